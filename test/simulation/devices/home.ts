@@ -270,6 +270,7 @@ export class Home {
       network,
       newId: this.#newId,
       now: () => this.clock.now() + machine.clockErrorMs,
+      random: seededRandom(1),
       signatures: { current: () => isSigned },
       trust: {
         clock: { status: () => ({ basis: "mesh", behindByMs: 0 }) as const },

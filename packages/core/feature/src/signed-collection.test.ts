@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { type Collection, defineCollection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
-import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { type LapsePolicy, SignedCollection } from "./signed-collection.ts";
@@ -21,7 +21,14 @@ function createMesh(whenLapsed: LapsePolicy) {
     const signatures = users.forNode();
     const documents = { mesh: { collection: <T>() => records as Collection<T> } };
     const notes = new SignedCollection(
-      { clock: systemClock(), logger: silentLogger, documents, signatures, trust: users },
+      {
+        clock: systemClock(),
+        logger: silentLogger,
+        random: seededRandom(1),
+        documents,
+        signatures,
+        trust: users,
+      },
       {
         kind: "note",
         collection,

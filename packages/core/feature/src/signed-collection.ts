@@ -4,6 +4,7 @@ import {
   type Clock,
   Emitter,
   type Logger,
+  type Random,
   Reconciler,
   type Service,
   Subscriptions,
@@ -22,6 +23,7 @@ import { type Signer, signRecord } from "./signing.ts";
 export interface SignedCollectionComponents {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly random: Random;
   readonly documents: { readonly mesh: Pick<WritableDocument, "collection"> };
   readonly signatures: Pick<UserSignatures, "problemOf" | "wasAccepted">;
   /** `view` is replaced whenever users, rights or members change. */
@@ -95,18 +97,16 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   #announced: SignedValues<Value> = { inEffect: [], ignored: [] };
 
   constructor(components: SignedCollectionComponents, options: SignedCollectionOptions<Stored, Value>) {
-    const { clock, logger } = components;
+    const { logger } = components;
     this.kind = options.kind;
     this.name = options.collection.name;
     this.#components = components;
     this.#options = options;
     this.#changed = new Emitter((error) => logger.error({ error }, `A listener for ${this.name} failed`));
-    this.#reconciler = new Reconciler(clock, () =>
-      this.#announce().catch((error: unknown) => {
-        logger.warn({ error }, `Could not verify ${this.name}`);
-        this.#reconciler.retryLater();
-      }),
-    );
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#announce(),
+      failureMessage: `Could not verify ${this.name}`,
+    });
   }
 
   async start(): Promise<void> {

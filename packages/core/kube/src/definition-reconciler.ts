@@ -1,12 +1,12 @@
-import { RetriedTask, type RetriedTaskComponents, type Service } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents, type Service } from "@pi-controller/runtime";
 import { type InstallOptions, installDefinitions, installedLists } from "./install-definitions.ts";
 import { type KubeClient, KubeError } from "./kube-client.ts";
 import { KubeWatch } from "./kube-watch.ts";
 
 /** Deleting a namespace or a manifest changes many objects at once. */
-const GATHER_MS = 200;
+const DEBOUNCE_MS = 200;
 
-export interface DefinitionReconcilerComponents extends RetriedTaskComponents {
+export interface DefinitionReconcilerComponents extends ReconcilerComponents {
   /** With an admin's rights. */
   readonly kube: Pick<KubeClient, "apply" | "get" | "watch">;
   /**
@@ -23,30 +23,32 @@ export class DefinitionReconciler implements Service {
   readonly name = "Kubernetes definitions";
   readonly #components: DefinitionReconcilerComponents;
   readonly #options: InstallOptions;
-  readonly #upkeep: RetriedTask;
+  readonly #upkeep: Reconciler;
   readonly #watches: readonly Service[];
 
   constructor(components: DefinitionReconcilerComponents, options: InstallOptions) {
     this.#components = components;
     this.#options = options;
-    this.#upkeep = new RetriedTask(components, {
-      what: "Installing the Kubernetes definitions",
-      gatherMs: GATHER_MS,
-      work: () => this.#install(),
+    this.#upkeep = new Reconciler(components, {
+      pass: () => this.#install(),
+      failureMessage: "Could not install the Kubernetes definitions; retrying",
+      logLevel: "info",
+      debounceMs: DEBOUNCE_MS,
     });
-    const check = () => this.#upkeep.ask();
+    const check = () => this.#upkeep.trigger();
     this.#watches = installedLists(options.definitions).map(
       (path) => new KubeWatch(components, { path, onChange: check, onListed: check }),
     );
   }
 
   async start(signal: AbortSignal): Promise<void> {
-    this.#upkeep.ask();
+    this.#upkeep.trigger();
     for (const watch of this.#watches) await watch.start(signal);
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#upkeep, ...this.#watches].map((part) => part.stop()));
+    this.#upkeep.stop();
+    await Promise.all([this.#upkeep.settled(), ...this.#watches.map((watch) => watch.stop())]);
   }
 
   async #install(): Promise<void> {

@@ -63,7 +63,12 @@ export class Alerting implements Service {
     const holders = new SecretHolders({ ...base, store });
     this.#parts = { ...base, store, state, holders, departures: new DepartureTracker({ ...base, state }) };
     this.#occurrences = new OccurrenceTracker(components.newId);
-    this.#upkeep = new Reconciler(components.clock, () => this.#keepUp());
+    this.#upkeep = new Reconciler(components, {
+      pass: () => this.#keepUp(),
+      failureMessage: "Could not update the alert channels",
+      // It is triggered every UPKEEP_MS anyway.
+      retry: false,
+    });
     this.store = store;
     this.editor = new ChannelEditor(this.#parts);
     this.views = new AlertViews(this.#parts);
@@ -241,19 +246,15 @@ export class Alerting implements Service {
   }
 
   async #keepUp(): Promise<void> {
-    const { holders, logger, state, store } = this.#parts;
-    try {
-      const isComplete = await store.reconcile();
-      const channels = store.all();
-      const isGone = (id: string) => !channels.some(({ record }) => record.id === id);
-      for (const id of [...this.#workers.keys()].filter(isGone)) this.#workers.delete(id);
-      // A channel that could not be verified yet may be the one that a queue belongs to.
-      if (isComplete) for (const id of state.channels().filter(isGone)) state.forgetChannel(id);
-      for (const channel of channels.filter(({ secret }) => secret !== undefined)) {
-        await (holders.isFirst(channel) ? holders.spread(channel) : holders.withdrawIfSurplus(channel));
-      }
-    } catch (error) {
-      if (!this.#stopped.signal.aborted) logger.warn({ error }, "Could not update the alert channels");
+    const { holders, state, store } = this.#parts;
+    const isComplete = await store.reconcile();
+    const channels = store.all();
+    const isGone = (id: string) => !channels.some(({ record }) => record.id === id);
+    for (const id of [...this.#workers.keys()].filter(isGone)) this.#workers.delete(id);
+    // A channel that could not be verified yet may be the one that a queue belongs to.
+    if (isComplete) for (const id of state.channels().filter(isGone)) state.forgetChannel(id);
+    for (const channel of channels.filter(({ secret }) => secret !== undefined)) {
+      await (holders.isFirst(channel) ? holders.spread(channel) : holders.withdrawIfSurplus(channel));
     }
   }
 }

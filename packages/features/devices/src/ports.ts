@@ -72,7 +72,10 @@ export interface DevicesPorts {
 }
 
 export interface DevicesContext
-  extends Pick<MeshContext, "calls" | "clock" | "logger" | "membership" | "network" | "newId" | "now"> {
+  extends Pick<
+    MeshContext,
+    "calls" | "clock" | "logger" | "membership" | "network" | "newId" | "now" | "random"
+  > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
   readonly signatures: Pick<FeatureContext["signatures"], "current">;

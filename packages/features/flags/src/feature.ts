@@ -18,7 +18,7 @@ export interface FlagsFeature extends Feature {
 }
 
 export interface FlagsContext
-  extends Pick<MeshContext, "clock" | "documents" | "logger" | "now">,
+  extends Pick<MeshContext, "clock" | "documents" | "logger" | "now" | "random">,
     Pick<FlagStoreComponents, "signatures" | "trust">,
     Pick<FlagEditorComponents, "events"> {
   readonly nodes: Pick<KnownNodes, "all" | "nameOf" | "self">;

@@ -11,7 +11,7 @@ import {
   revisionsCollection,
 } from "./revision.ts";
 
-export interface FlagStoreComponents extends Pick<MeshContext, "clock" | "logger"> {
+export interface FlagStoreComponents extends Pick<MeshContext, "clock" | "logger" | "random"> {
   readonly document: WritableDocument;
   readonly signatures: Pick<UserSignatures, "accepted" | "current">;
   /** `view` is replaced whenever users, rights or members change. */
@@ -46,16 +46,14 @@ export class FlagStore implements Service {
   #state: FlagState = { histories: new Map(), rejected: [] };
 
   constructor(components: FlagStoreComponents) {
-    const { clock, document, logger } = components;
+    const { document, logger } = components;
     this.#components = components;
     this.#records = document.collection(revisionsCollection);
     this.#changed = new Emitter((error) => logger.error({ error }, "A flag listener failed"));
-    this.#reconciler = new Reconciler(clock, () =>
-      this.#verifyAll().catch((error: unknown) => {
-        logger.warn({ error }, "Could not verify the flags");
-        this.#reconciler.retryLater();
-      }),
-    );
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#verifyAll(),
+      failureMessage: "Could not verify the flags",
+    });
   }
 
   /** Verifies revisions as they arrive, while their signers are still valid. */

@@ -39,19 +39,17 @@ export class NodeImages {
   readonly #files = new Map<string, string>();
 
   constructor(components: ImagesComponents) {
-    const { clock, documents, logger } = components;
+    const { clock, documents } = components;
     this.#components = components;
     this.#catalog = new ImageCatalog(components);
     this.#root = components.rootClient(imageActions);
     this.#statuses = documents.own.collection(statusCollection);
     this.#timer = new SingleTimer(clock, () => this.trigger());
-    this.#reconciler = new Reconciler(clock, () =>
-      this.#reconcile().catch((error: unknown) => {
-        if (this.#reconciler.isStopped) return;
-        logger.warn({ error }, "Could not update this node's container images");
-        this.#timer.set(CHEAP_RETRY_MS);
-      }),
-    );
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#reconcile(),
+      failureMessage: "Could not update this node's container images",
+      retry: { initialMs: FIRST_RETRY_MS, maximumMs: CHEAP_RETRY_MS, jitterFraction: 0.2 },
+    });
   }
 
   trigger(): void {

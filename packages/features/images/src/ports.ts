@@ -24,5 +24,14 @@ export interface ImagesOptions {
 export type ImagesComponents = ImagesPorts &
   Pick<
     FeatureContext,
-    "boardOf" | "clock" | "documents" | "files" | "logger" | "nodes" | "now" | "rootClient" | "signatures"
+    | "boardOf"
+    | "clock"
+    | "documents"
+    | "files"
+    | "logger"
+    | "nodes"
+    | "now"
+    | "random"
+    | "rootClient"
+    | "signatures"
   >;

@@ -25,6 +25,7 @@ export interface SchedulerContext
     | "newId"
     | "nodes"
     | "now"
+    | "random"
     | "signer"
   > {
   readonly documents: { readonly mesh: Pick<Context["documents"]["mesh"], "collection"> };

@@ -8,8 +8,11 @@ import { standingJobsCollection } from "./standing-collection.ts";
 
 /** Lets a newer record arrive first, and limits the writes that a hostile member can provoke. */
 const REPAIR_AFTER_MS = 15_000;
+/** A refused record may stay for good, and each check of it can ask other nodes. */
+const RETRY = { initialMs: 2_000, maximumMs: 10_000, jitterFraction: 0.2 } as const;
 
-export interface StandingJobsComponents extends Pick<SchedulerContext, "clock" | "documents" | "logger"> {
+export interface StandingJobsComponents
+  extends Pick<SchedulerContext, "clock" | "documents" | "logger" | "random"> {
   readonly admission: Admission;
   readonly store: Pick<JobStore, "job" | "standingTexts">;
 }
@@ -30,10 +33,14 @@ export class StandingJobs {
   constructor(components: StandingJobsComponents) {
     const { clock, documents, logger } = components;
     const warn = (error: unknown): void =>
-      logger.warn({ error }, "Could not synchronize schedules and services");
+      logger.warn({ error }, "Could not restore the records of schedules and services");
     this.#components = components;
     this.#records = documents.mesh.collection(standingJobsCollection);
-    this.#passes = new Reconciler(clock, () => this.#adoptRecords().catch(warn));
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#adoptRecords(),
+      failureMessage: "Could not synchronize schedules and services",
+      retry: RETRY,
+    });
     this.#repair = new SingleTimer(clock, () => void this.#restoreRecords().catch(warn));
   }
 

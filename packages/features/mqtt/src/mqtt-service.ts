@@ -46,7 +46,10 @@ export class MqttService implements Service {
 
   constructor(components: MqttServiceComponents, options: { readonly path: string }) {
     this.#components = components;
-    this.#reconciler = new Reconciler(components.clock, () => this.#switchBridge());
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#switchBridge(),
+      failureMessage: "Could not apply the MQTT settings",
+    });
     this.#store = new ConnectionStore({ ...components, onChange: () => this.#reconciler.trigger() }, options);
   }
 

@@ -1,7 +1,7 @@
 import type { Collection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { TestSignatures } from "@pi-controller/feature/testing";
-import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
 import { protectionsBackupPart } from "./backup-part.ts";
 import { protectNode } from "./contract/index.ts";
@@ -15,6 +15,7 @@ function createNode(records = memoryCollection<Protection>()) {
   return createProtections({
     clock: systemClock(),
     logger: silentLogger,
+    random: seededRandom(1),
     documents,
     signatures: users.forNode(),
     trust: users,

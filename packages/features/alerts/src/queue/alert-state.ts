@@ -18,7 +18,7 @@ export type Departure = SavedState["departures"][NodeId];
 
 const KEY = "state";
 
-export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "logger"> {
+export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "logger" | "random"> {
   readonly file: SealedFile<SavedState>;
 }
 
@@ -31,7 +31,10 @@ export class AlertState {
 
   constructor(components: AlertStateComponents) {
     this.#components = components;
-    this.#writer = new Reconciler(components.clock, () => this.#write());
+    this.#writer = new Reconciler(components, {
+      pass: () => this.#write(),
+      failureMessage: "Could not save the alert queue; alerts will still be sent",
+    });
   }
 
   async load(): Promise<void> {
@@ -47,8 +50,6 @@ export class AlertState {
 
   /** Waits for the changes so far to be written. @returns false if that failed; it is then tried again */
   async saved(): Promise<boolean> {
-    // A change that arrives as the writer finishes starts it again.
-    await this.#writer.settled();
     await this.#writer.settled();
     return !this.#isUnsaved;
   }
@@ -98,15 +99,12 @@ export class AlertState {
   }
 
   async #write(): Promise<void> {
-    const { file, logger } = this.#components;
     try {
-      await file.set(KEY, this.#state);
+      await this.#components.file.set(KEY, this.#state);
       this.#isUnsaved = false;
     } catch (error) {
-      if (!this.#isUnsaved)
-        logger.warn({ error }, "Could not save the alert queue; alerts will still be sent");
       this.#isUnsaved = true;
-      this.#writer.retryLater();
+      throw error;
     }
   }
 }

@@ -7,6 +7,7 @@ import { implementUpload, type UploadImplementation } from "@pi-controller/proce
 import {
   type Clock,
   type Logger,
+  type Random,
   Reconciler,
   repeat,
   type Service,
@@ -36,6 +37,7 @@ export interface ClusterBackupsComponents
   readonly kit: Pick<EmergencyKit, "current">;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly random: Random;
 }
 
 export interface ClusterBackupsOptions {
@@ -74,12 +76,18 @@ export function createClusterBackups(
     { keysPath: clusterKeysPath, directory: join(clusterDataPath, "restore") },
   );
   const stopped = new AbortController();
-  const onError = (error: unknown) => logger.warn({ error }, "Could not back up this node's cluster");
+  const onError = (error: unknown) =>
+    logger.warn({ error }, "Could not check whether a cluster backup is due");
   const backUpIfDue = async (): Promise<void> => {
     const present = await kit.current();
     if (present !== undefined) await maker.makeIfDue(directory.all()[0], present, stopped.signal);
   };
-  const reconciler = new Reconciler(clock, () => backUpIfDue().catch(onError));
+  const reconciler = new Reconciler(components, {
+    pass: backUpIfDue,
+    failureMessage: "Could not back up this node's cluster",
+    // A backup is expensive, so a failed one waits for the next check.
+    retry: false,
+  });
   let timer: Timer | undefined;
   return {
     clusterDirectory,

@@ -48,7 +48,10 @@ function podAccess(identity: PodIdentity): PodAdditions {
   };
 }
 
-export type GatewayConfigComponents = Pick<DeploymentsComponents, "apiUrl" | "clock" | "logger" | "trust">;
+export type GatewayConfigComponents = Pick<
+  DeploymentsComponents,
+  "apiUrl" | "clock" | "logger" | "random" | "trust"
+>;
 
 /** Keeps the ConfigMap that pods cannot start without. It has no watch: it is checked again after pods have changed. */
 export class GatewayConfig implements Service {
@@ -61,15 +64,13 @@ export class GatewayConfig implements Service {
   #checkedMs = -Infinity;
 
   constructor(components: GatewayConfigComponents, term: LeaderTerm) {
-    const { clock, logger } = components;
+    const { clock } = components;
     this.#components = components;
     this.#term = term;
-    this.#passes = new Reconciler(clock, () =>
-      this.#apply().catch((error: unknown) => {
-        logger.warn({ error }, "Could not write the gateway's ConfigMap");
-        this.#passes.retryLater();
-      }),
-    );
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#apply(),
+      failureMessage: "Could not write the gateway's ConfigMap",
+    });
     this.#recheck = new SingleTimer(clock, () => this.#passes.trigger());
   }
 

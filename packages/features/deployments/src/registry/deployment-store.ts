@@ -37,7 +37,7 @@ const claimSchema = z.object({ name: z.string(), number: z.int().max(1_000_000) 
 
 export interface DeploymentStoreComponents
   extends SignedRecordsComponents,
-    Pick<DeploymentsContext, "clock" | "newId" | "now"> {
+    Pick<DeploymentsContext, "clock" | "newId" | "now" | "random"> {
   readonly trust: Pick<DeploymentsContext["trust"], "observe">;
   /** Called when an entry loses to a concurrent change, except for those that had lost before the start. */
   readonly onOverruled: (entry: Entry) => void;
@@ -77,7 +77,10 @@ export class DeploymentStore implements Deployments, Service {
       idOf: ({ name }) => name,
     });
     this.#changes = new Emitter(warn);
-    this.#passes = new Reconciler(components.clock, () => this.#read().catch(warn));
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#read(),
+      failureMessage: "Could not read deployments",
+    });
   }
 
   async start(): Promise<void> {

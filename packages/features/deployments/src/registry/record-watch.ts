@@ -5,7 +5,7 @@ import type { SignedRecordsComponents } from "./signed-records.ts";
 
 export interface RecordWatchComponents
   extends SignedRecordsComponents,
-    Pick<DeploymentsContext, "caughtUp" | "clock">,
+    Pick<DeploymentsContext, "caughtUp" | "clock" | "random">,
     Pick<DeploymentsPorts, "ownNode"> {
   /** Called after each change while a deployment uses, or has used, this node's cluster; but not before `caughtUp`. */
   readonly onClusterUsed: () => Promise<unknown>;
@@ -25,12 +25,11 @@ export class RecordWatch implements Service {
 
   constructor(components: RecordWatchComponents) {
     this.#components = components;
-    this.#passes = new Reconciler(components.clock, () =>
-      this.#pass().catch((error: unknown) => {
-        components.logger.error({ error }, "Could not load deployments");
-        this.#passes.retryLater();
-      }),
-    );
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#pass(),
+      failureMessage: "Could not load deployments",
+      logLevel: "error",
+    });
   }
 
   async start(): Promise<void> {

@@ -3,7 +3,7 @@ import type { Collection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue, silentLogger } from "@pi-controller/runtime";
+import { SerialQueue, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { historyRows } from "../contract/deployments.ts";
@@ -66,6 +66,7 @@ async function startNode(collections = new Map<string, Collection<object>>(), la
   const context = {
     clock: new VirtualClock(),
     logger: silentLogger,
+    random: seededRandom(1),
     now: () => 0,
     newId: () => String(++ids).padStart(4, "0"),
     documents: { mesh: { collection } },

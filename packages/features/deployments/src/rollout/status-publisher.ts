@@ -11,7 +11,7 @@ const BATCH_MS = 200;
 const RECLAIM_MS = 2_000;
 
 export interface StatusPublisherComponents
-  extends Pick<DeploymentsComponents, "clock" | "findCluster" | "logger"> {
+  extends Pick<DeploymentsComponents, "clock" | "findCluster" | "logger" | "random"> {
   readonly documents: Pick<DeploymentsComponents["documents"], "own">;
   readonly nodes: Pick<DeploymentsComponents["nodes"], "self">;
   readonly statusReader: StatusReader;
@@ -28,7 +28,10 @@ export class StatusPublisher {
   constructor(components: StatusPublisherComponents, cluster: LeaderTerm["cluster"]) {
     this.#components = components;
     this.#cluster = cluster;
-    this.#writes = new Reconciler(components.clock, () => this.#write(true));
+    this.#writes = new Reconciler(components, {
+      pass: () => this.#write(true),
+      failureMessage: "Could not publish the status of deployments",
+    });
     this.#timer = new SingleTimer(components.clock, () => this.#writes.trigger());
   }
 
@@ -45,7 +48,10 @@ export class StatusPublisher {
     this.#timer.cancel();
     this.#writes.stop();
     await this.#writes.settled();
-    if (this.#isPublisher()) await this.#write(false);
+    if (!this.#isPublisher()) return;
+    await this.#write(false).catch((error: unknown) =>
+      this.#components.logger.warn({ error }, "Could not record that this node is no longer the leader"),
+    );
   }
 
   deployments(): string[] {
@@ -80,23 +86,18 @@ export class StatusPublisher {
   }
 
   async #write(isLeading: boolean): Promise<void> {
-    const { documents, logger } = this.#components;
+    const { documents } = this.#components;
     const term = (this.#publisher()?.term ?? 0) + (this.#isPublisher() ? 0 : 1);
-    try {
-      await documents.own.transact((transaction) => {
-        transaction.put(termsCollection, TERM_ID, { clusterUid: this.#cluster.uid, term, isLeading });
-        for (const { deployment } of transaction.all(unitStatusesCollection)) {
-          if (!this.#statuses.has(deployment)) transaction.delete(unitStatusesCollection, deployment);
-        }
-        for (const [deployment, status] of this.#statuses) {
-          if (isDeepStrictEqual(status, transaction.get(unitStatusesCollection, deployment))) continue;
-          transaction.put(unitStatusesCollection, deployment, status);
-        }
-      });
-    } catch (error) {
-      logger.warn({ error }, "Could not publish the status of deployments");
-      this.#writes.retryLater();
-    }
+    await documents.own.transact((transaction) => {
+      transaction.put(termsCollection, TERM_ID, { clusterUid: this.#cluster.uid, term, isLeading });
+      for (const { deployment } of transaction.all(unitStatusesCollection)) {
+        if (!this.#statuses.has(deployment)) transaction.delete(unitStatusesCollection, deployment);
+      }
+      for (const [deployment, status] of this.#statuses) {
+        if (isDeepStrictEqual(status, transaction.get(unitStatusesCollection, deployment))) continue;
+        transaction.put(unitStatusesCollection, deployment, status);
+      }
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 import { type KubeApi, KubeError } from "@pi-controller/kube";
 import { encodeJson } from "@pi-controller/mesh";
-import { silentLogger } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -48,6 +48,7 @@ class Cluster {
       now: () => this.clock.now(),
       events: { emit: this.emit },
       logger: { ...silentLogger, warn: this.warn },
+      random: seededRandom(1),
       settings: { prometheusUrl },
       nodes: { isAlive: () => true },
       findCluster: (id) => ({

@@ -12,7 +12,7 @@ const MIN_INTERVAL_MS = 1_000;
 const MAX_INTERVAL_MS = 10_000;
 const SAMPLES_PER_WINDOW = 4;
 
-export interface ScalerComponents extends LoadMeterComponents, Pick<DeploymentsComponents, "now"> {
+export interface ScalerComponents extends LoadMeterComponents, Pick<DeploymentsComponents, "now" | "random"> {
   readonly clock: DeploymentsComponents["clock"];
   readonly events: Pick<DeploymentsComponents["events"], "emit">;
 }
@@ -46,9 +46,10 @@ export class Scaler implements Service {
     this.#components = components;
     this.#term = term;
     this.#timer = new SingleTimer(components.clock, () => this.#passes.trigger());
-    this.#passes = new Reconciler(components.clock, async () => {
-      await this.#pass().catch((error: unknown) => components.logger.warn({ error }, "Scaling failed"));
-      this.#schedule(this.#targets());
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#pass().finally(() => this.#schedule(this.#targets())),
+      failureMessage: "Scaling failed",
+      retry: false,
     });
   }
 

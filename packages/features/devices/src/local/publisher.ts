@@ -5,7 +5,7 @@ import type { DevicesContext } from "../ports.ts";
 import { type DeviceRecord, deletionsCollection, devicesCollection } from "../records.ts";
 
 export interface PublisherComponents
-  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "signatures"> {
+  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random" | "signatures"> {
   readonly records: () => readonly DeviceRecord[];
   readonly remove: (record: DeviceRecord) => Promise<void>;
 }
@@ -19,8 +19,14 @@ export class Publisher {
 
   constructor(components: PublisherComponents) {
     this.#components = components;
-    this.#publishing = this.#reconciler("publish this node's devices", () => this.#publish());
-    this.#deleting = this.#reconciler("delete a device as requested", () => this.#takeDeletions());
+    this.#publishing = new Reconciler(components, {
+      pass: () => this.#publish(),
+      failureMessage: "Could not publish this node's devices; retrying",
+    });
+    this.#deleting = new Reconciler(components, {
+      pass: () => this.#takeDeletions(),
+      failureMessage: "Could not delete a device as requested; retrying",
+    });
   }
 
   start(): void {
@@ -43,17 +49,6 @@ export class Publisher {
   async publish(): Promise<void> {
     this.#publishing.trigger();
     await this.#publishing.settled();
-  }
-
-  #reconciler(what: string, pass: () => Promise<void>): Reconciler {
-    const { clock, logger } = this.#components;
-    const reconciler: Reconciler = new Reconciler(clock, () =>
-      pass().catch((error: unknown) => {
-        if (!reconciler.isStopped) logger.warn({ error }, `Could not ${what}; retrying`);
-        reconciler.retryLater();
-      }),
-    );
-    return reconciler;
   }
 
   async #publish(): Promise<void> {

@@ -48,13 +48,15 @@ export class Reservations {
   readonly #lossCheck: Reconciler;
   #isFollowing = false;
 
-  constructor(components: Pick<DevicesContext, "clock" | "logger"> & { readonly pins: DevicePins }) {
+  constructor(
+    components: Pick<DevicesContext, "clock" | "logger" | "random"> & { readonly pins: DevicePins },
+  ) {
     this.#components = components;
-    this.#lossCheck = new Reconciler(components.clock, () =>
-      this.#findLost().catch((error: unknown) =>
-        components.logger.debug({ error }, "Failed to list the pins"),
-      ),
-    );
+    this.#lossCheck = new Reconciler(components, {
+      pass: () => this.#findLost(),
+      failureMessage: "Failed to list the pins",
+      logLevel: "debug",
+    });
   }
 
   stop(): void {

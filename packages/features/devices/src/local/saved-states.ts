@@ -45,7 +45,7 @@ const LAZY_SAVE_MS = 5 * 60_000;
 /** More than people ever switch. Beyond that, a busy rule's changes are saved together. */
 const PROMPT_SAVES = { burst: 100, perSecond: 0.2, maxSenders: 1 };
 
-export interface SavedStatesComponents extends Pick<DevicesContext, "clock" | "logger"> {
+export interface SavedStatesComponents extends Pick<DevicesContext, "clock" | "logger" | "random"> {
   readonly statesFile: TextFile;
 }
 
@@ -65,7 +65,10 @@ export class SavedStates {
   constructor(components: SavedStatesComponents) {
     const { clock } = components;
     this.#components = components;
-    this.#writer = new Reconciler(clock, () => this.#write());
+    this.#writer = new Reconciler(components, {
+      pass: () => this.#write(),
+      failureMessage: "Failed to save the device states",
+    });
     this.#lazyTimer = new SingleTimer(clock, () => void this.saveNow());
     this.#throttleTimer = new SingleTimer(clock, () => void this.saveNow());
   }
@@ -128,7 +131,9 @@ export class SavedStates {
     this.#writer.stop();
     await this.#writer.settled();
     this.#takeChanges();
-    await this.#write();
+    await this.#write().catch((error: unknown) =>
+      this.#components.logger.warn({ error }, "Failed to save the device states before stopping"),
+    );
   }
 
   #takeChanges(): void {
@@ -144,9 +149,8 @@ export class SavedStates {
     try {
       await this.#components.statesFile.write(JSON.stringify(Object.fromEntries(this.#stored)));
     } catch (error) {
-      this.#components.logger.warn({ error }, "Failed to save the device states");
       this.#isDirty = true;
-      this.#writer.retryLater();
+      throw error;
     }
   }
 }

@@ -2,7 +2,7 @@ import { Fixture, type Peer } from "@pi-controller/document/testing";
 import type { SignatureCheck } from "@pi-controller/feature";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { nodesCollection } from "@pi-controller/roster";
-import { Emitter, silentLogger, startAll } from "@pi-controller/runtime";
+import { Emitter, seededRandom, silentLogger, startAll } from "@pi-controller/runtime";
 import {
   type Access,
   type Labels,
@@ -99,6 +99,7 @@ export class FlagsMesh {
       clock,
       documents,
       logger: silentLogger,
+      random: seededRandom(1),
       now: () => clock.now(),
       trust: this.#trust,
       events: { emit: (type, { data }) => void events.push({ type, data }) },

@@ -5,7 +5,7 @@ import type { CollectionDefinition } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import type { FileStore } from "@pi-controller/files";
 import { FilesMesh } from "@pi-controller/files/testing";
-import { Emitter, type Service, silentLogger } from "@pi-controller/runtime";
+import { Emitter, type Service, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import type { ImageList } from "../contract/index.ts";
@@ -99,6 +99,7 @@ export class ImageMesh {
       clock: this.clock,
       now: () => this.clock.now(),
       logger: silentLogger,
+      random: seededRandom(1),
       boardOf: () => ({ architecture: "arm64" }),
       documents: {
         mesh: this.#document("mesh"),

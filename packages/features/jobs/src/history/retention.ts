@@ -24,7 +24,7 @@ const IDLE_MS = 6 * 3_600_000;
 const URGENT_BYTES = 16 * 2 ** 20;
 const IS_CLOSED = "NOT (is_executing OR is_in_custody)";
 
-export interface RetentionComponents extends Pick<SchedulerContext, "clock" | "logger" | "now"> {
+export interface RetentionComponents extends Pick<SchedulerContext, "clock" | "logger" | "now" | "random"> {
   readonly sql: Sql;
   readonly store: Pick<JobStore, "forgetJob">;
   readonly runner: Pick<Runner, "remove">;
@@ -40,12 +40,14 @@ export class Retention {
   #newBytes = 0;
 
   constructor(components: RetentionComponents) {
-    const { clock, logger } = components;
+    const { clock } = components;
     this.#components = components;
     this.#age = new HistoryAge(components);
-    this.#passes = new Reconciler(clock, () =>
-      this.#prune().catch((error: unknown) => logger.warn({ error }, "Could not remove old jobs")),
-    );
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#prune(),
+      failureMessage: "Could not remove old jobs",
+      retry: false,
+    });
     this.#soon = new SingleTimer(clock, () => this.pruneNow());
     this.#idle = new SingleTimer(clock, () => this.pruneNow());
   }

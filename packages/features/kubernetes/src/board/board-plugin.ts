@@ -10,7 +10,7 @@ import {
   type sendUnaryData,
 } from "@grpc/grpc-js";
 import type { Logger, Service } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { type AllocateRequest, devicePlugin, registration, VERSION } from "./device-plugin-protocol.ts";
 
 /** The resource that a container requests to get the devices of its node's board. */
@@ -36,31 +36,33 @@ export class BoardPlugin implements Service {
   readonly name = "board plugin";
   readonly #logger: Logger;
   readonly #options: BoardPluginOptions;
-  readonly #registering: RetriedTask;
+  readonly #registering: Reconciler;
   #server: Server | undefined;
   #watcher: FSWatcher | undefined;
 
-  constructor(components: RetriedTaskComponents, options: BoardPluginOptions) {
+  constructor(components: ReconcilerComponents, options: BoardPluginOptions) {
     this.#logger = components.logger;
     this.#options = options;
-    this.#registering = new RetriedTask(components, {
-      what: "Registering this node's board with the kubelet",
-      gatherMs: 200,
-      work: () => this.#register(),
+    this.#registering = new Reconciler(components, {
+      pass: () => this.#register(),
+      failureMessage: "Could not register this node's board with the kubelet; retrying",
+      logLevel: "info",
+      debounceMs: 200,
     });
   }
 
   async start(): Promise<void> {
     // A kubelet forgets its plugins when it restarts. Its new socket often reuses the old inode, so only the event shows a restart.
     this.#watcher = watch(this.#options.directory, (_event, name) => {
-      if (name === KUBELET_SOCKET) this.#registering.ask();
+      if (name === KUBELET_SOCKET) this.#registering.trigger();
     });
-    this.#registering.ask();
+    this.#registering.trigger();
   }
 
   async stop(): Promise<void> {
     this.#watcher?.close();
-    await this.#registering.stop();
+    this.#registering.stop();
+    await this.#registering.settled();
     this.#server?.forceShutdown();
   }
 

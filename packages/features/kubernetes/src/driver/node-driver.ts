@@ -1,7 +1,7 @@
 import { KubeConnection } from "@pi-controller/kube";
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { HeldPin, OwnKubeNode } from "../ports.ts";
 import { awaitAdmission } from "../quota/claim-admission.ts";
@@ -16,7 +16,7 @@ import { type ResourceClaim, type WantedDevice, wantedDevices } from "./resource
 import { ResourceSlices } from "./resource-slices.ts";
 import { TakenPinRestorer } from "./taken-pin-restorer.ts";
 
-export interface NodeDriverComponents extends RetriedTaskComponents {
+export interface NodeDriverComponents extends ReconcilerComponents {
   readonly pins: NodePinsPort;
   readonly host: NodeHostPort;
   readonly claims: PreparedClaims;
@@ -40,8 +40,8 @@ export class NodeDriver implements Service {
   readonly #slices: ResourceSlices;
   readonly #pinRestorer: TakenPinRestorer;
   readonly #retries: PodRetries;
-  readonly #exposeDevices: RetriedTask;
-  readonly #claimCleanup: RetriedTask;
+  readonly #exposeDevices: Reconciler;
+  readonly #claimCleanup: Reconciler;
   #unsubscribe: Unsubscribe | undefined;
 
   constructor(components: NodeDriverComponents, node: OwnKubeNode) {
@@ -57,7 +57,7 @@ export class NodeDriver implements Service {
         unprepare: (claim) => this.#unprepare(claim),
         onRegistered: () => {
           this.#retries.registered();
-          this.#claimCleanup.ask();
+          this.#claimCleanup.trigger();
         },
       },
       host.places,
@@ -67,7 +67,7 @@ export class NodeDriver implements Service {
         ...components,
         kube: this.#kube,
         devices: () => this.#offered(),
-        onListed: () => this.#claimCleanup.ask(),
+        onListed: () => this.#claimCleanup.trigger(),
       },
       { nodeName: node.kubeName },
     );
@@ -94,21 +94,22 @@ export class NodeDriver implements Service {
       },
       { pool: node.kubeName },
     );
-    this.#exposeDevices = new RetriedTask(components, {
-      what: "Exposing this node's pins to Kubernetes",
-      gatherMs: 0,
-      work: async () => host.offerDevices(deviceNames((await this.#devices()).devices)),
+    this.#exposeDevices = new Reconciler(components, {
+      pass: async () => host.offerDevices(deviceNames((await this.#devices()).devices)),
+      failureMessage: "Could not expose this node's pins to Kubernetes; retrying",
+      logLevel: "info",
     });
-    this.#claimCleanup = new RetriedTask(components, {
-      what: "Releasing the pins of deleted claims",
-      gatherMs: KUBELET_SETTLES_MS,
-      work: () => claims.releaseGone(live),
+    this.#claimCleanup = new Reconciler(components, {
+      pass: () => claims.releaseGone(live),
+      failureMessage: "Could not release the pins of deleted claims; retrying",
+      logLevel: "info",
+      debounceMs: KUBELET_SETTLES_MS,
     });
   }
 
   async start(): Promise<void> {
     await this.#kubelet.start();
-    this.#exposeDevices.ask();
+    this.#exposeDevices.trigger();
     this.#unsubscribe = this.#components.pins.observe(() => {
       this.#slices.refresh();
       this.#pinRestorer.look();
@@ -122,8 +123,13 @@ export class NodeDriver implements Service {
     this.#unsubscribe?.();
     this.#kube.close();
     await this.#kubelet.stop();
-    const parts = [this.#exposeDevices, this.#claimCleanup, this.#pinRestorer, this.#retries, this.#slices];
-    await Promise.all(parts.map((part) => part.stop()));
+    this.#exposeDevices.stop();
+    this.#claimCleanup.stop();
+    await Promise.all([
+      this.#exposeDevices.settled(),
+      this.#claimCleanup.settled(),
+      ...[this.#pinRestorer, this.#retries, this.#slices].map((part) => part.stop()),
+    ]);
   }
 
   async #prepare(asked: KubeletClaim): Promise<readonly PreparedDevice[]> {

@@ -1,6 +1,6 @@
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { Service, Timer, Unsubscribe } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { clusterContext } from "../evidence/cluster-context.ts";
 import type { OwnKubeNode, OwnKubeNodePort } from "../ports.ts";
 import { DeviceSockets } from "./device-sockets.ts";
@@ -11,7 +11,7 @@ import { PreparedClaims } from "./prepared-claims.ts";
 
 const GRACE_MS = 10_000;
 
-export interface PinDriverComponents extends RetriedTaskComponents {
+export interface PinDriverComponents extends ReconcilerComponents {
   readonly ownNode: OwnKubeNodePort;
   readonly pins: NodePinsPort;
   readonly host: NodeHostPort;
@@ -24,7 +24,7 @@ export class PinDriver implements Service {
   readonly #components: PinDriverComponents;
   readonly #claims: PreparedClaims;
   readonly #sockets: DeviceSockets;
-  readonly #following: RetriedTask;
+  readonly #following: Reconciler;
   #unsubscribe: Unsubscribe | undefined;
   #start: Timer | undefined;
   /** This node's place in Kubernetes at the last check; undefined before the first. */
@@ -41,25 +41,26 @@ export class PinDriver implements Service {
       held: (device, records) => heldDevice(held, visibleName(device), records),
     });
     this.#claims = new PreparedClaims({ ...held, sockets: this.#sockets });
-    this.#following = new RetriedTask(components, {
-      what: "Starting this node's pin driver",
-      gatherMs: 0,
-      work: () => this.#follow(),
+    this.#following = new Reconciler(components, {
+      pass: () => this.#follow(),
+      failureMessage: "Could not start this node's pin driver; retrying",
+      logLevel: "info",
     });
   }
 
   async start(): Promise<void> {
     const { clock, ownNode } = this.#components;
-    this.#unsubscribe = ownNode.observe(() => this.#following.ask());
+    this.#unsubscribe = ownNode.observe(() => this.#following.trigger());
     // A node that has lost its documents gets them back from others.
     const graceMs = ownNode.get() === undefined ? GRACE_MS : 0;
-    this.#start = clock.setTimer(() => this.#following.ask(), graceMs);
+    this.#start = clock.setTimer(() => this.#following.trigger(), graceMs);
   }
 
   async stop(): Promise<void> {
     this.#unsubscribe?.();
     this.#start?.cancel();
-    await this.#following.stop();
+    this.#following.stop();
+    await this.#following.settled();
     await this.#driver?.stop();
     await this.#sockets.stop();
   }

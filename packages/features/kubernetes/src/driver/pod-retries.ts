@@ -1,16 +1,16 @@
 import { type KubeConnection, KubeError } from "@pi-controller/kube";
-import { RetriedTask, type RetriedTaskComponents, repeat, type Timer } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents, repeat, type Timer } from "@pi-controller/runtime";
 import type { KubeletClaim } from "./kubelet-protocol.ts";
 import { allocatedDevices, type PodReference, podsUsing, type ResourceClaim } from "./resource-claim.ts";
 
 const RETRY_ANNOTATION = "pi-controller.io/retried-at";
 /** Lets the kubelet record our last answer before it is made to ask again. */
-const GATHER_MS = 500;
+const DEBOUNCE_MS = 500;
 const QUOTA_POLL_MS = 5_000;
 /** Repeating does not help: the account lacks the right, or the pod is gone or was replaced. */
 const FINAL_STATUSES: readonly number[] = [403, 404, 409, 422];
 
-export interface PodRetriesComponents extends RetriedTaskComponents {
+export interface PodRetriesComponents extends ReconcilerComponents {
   readonly kube: Pick<KubeConnection, "merge">;
   /** The claims that pods of this node use, by uid. @throws KubeError */
   readonly live: () => Promise<ReadonlyMap<string, ResourceClaim>>;
@@ -38,7 +38,7 @@ type ClaimFilter = (claim: ResourceClaim) => boolean;
 export class PodRetries {
   readonly #components: PodRetriesComponents;
   readonly #pool: string;
-  readonly #work: RetriedTask;
+  readonly #work: Reconciler;
   /** By the claim's uid. */
   readonly #refusals = new Map<string, Refusal>();
   /** The claims whose pods are to be retried, by the reason for it. */
@@ -51,17 +51,19 @@ export class PodRetries {
   constructor(components: PodRetriesComponents, options: { readonly pool: string }) {
     this.#components = components;
     this.#pool = options.pool;
-    this.#work = new RetriedTask(components, {
-      what: "Retrying pods that are waiting for pins",
-      gatherMs: GATHER_MS,
-      work: () => this.#retryDue(),
+    this.#work = new Reconciler(components, {
+      pass: () => this.#retryDue(),
+      failureMessage: "Could not retry pods that are waiting for pins; retrying",
+      logLevel: "info",
+      debounceMs: DEBOUNCE_MS,
     });
   }
 
   stop(): Promise<void> {
     this.#isStopped = true;
     this.#forgetAll();
-    return this.#work.stop();
+    this.#work.stop();
+    return this.#work.settled();
   }
 
   /** The kubelet may have failed on any pod before it knew the driver. After a power cut, their status does not show which. */
@@ -110,7 +112,7 @@ export class PodRetries {
 
   /** To be called when a reservation or an emergency stop has come or gone. */
   pinsChanged(): void {
-    if (this.#refusals.size > 0) this.#work.ask();
+    if (this.#refusals.size > 0) this.#work.trigger();
   }
 
   /** The devices that are allocated to claims which could not be prepared. */
@@ -138,7 +140,7 @@ export class PodRetries {
 
   #schedule(reason: string, filter: ClaimFilter): void {
     this.#due.set(reason, filter);
-    this.#work.ask();
+    this.#work.trigger();
   }
 
   async #retryDue(): Promise<void> {

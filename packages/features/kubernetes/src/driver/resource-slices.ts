@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import { type KubeConnection, KubeError, type KubeObject, KubeWatch } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import type { SliceDevice } from "./devices.ts";
 import { DRIVER } from "./names.ts";
 
 const SLICES = "/apis/resource.k8s.io/v1/resourceslices";
-const GATHER_MS = 1_000;
+const DEBOUNCE_MS = 1_000;
 const CONFLICT = 409;
 
 interface ResourceSlice extends KubeObject {
@@ -16,7 +16,7 @@ interface ResourceSlice extends KubeObject {
   };
 }
 
-export interface ResourceSlicesComponents extends RetriedTaskComponents {
+export interface ResourceSlicesComponents extends ReconcilerComponents {
   readonly kube: KubeConnection;
   /** Lists the devices that this node offers now. */
   readonly devices: () => Promise<readonly SliceDevice[]>;
@@ -33,7 +33,7 @@ export class ResourceSlices implements Service {
   readonly #components: ResourceSlicesComponents;
   readonly #nodeName: string;
   readonly #watch: KubeWatch<ResourceSlice>;
-  readonly #upkeep: RetriedTask;
+  readonly #upkeep: Reconciler;
   #isListed = false;
 
   constructor(components: ResourceSlicesComponents, options: { readonly nodeName: string }) {
@@ -49,10 +49,11 @@ export class ResourceSlices implements Service {
         components.onListed();
       },
     });
-    this.#upkeep = new RetriedTask(components, {
-      what: "Publishing this node's pins to Kubernetes",
-      gatherMs: GATHER_MS,
-      work: () => this.#write(),
+    this.#upkeep = new Reconciler(components, {
+      pass: () => this.#write(),
+      failureMessage: "Could not publish this node's pins to Kubernetes; retrying",
+      logLevel: "info",
+      debounceMs: DEBOUNCE_MS,
     });
   }
 
@@ -61,13 +62,14 @@ export class ResourceSlices implements Service {
   }
 
   async stop(): Promise<void> {
-    await this.#upkeep.stop();
+    this.#upkeep.stop();
+    await this.#upkeep.settled();
     await this.#watch.stop();
   }
 
   /** Call this when the offered devices may have changed. */
   refresh(): void {
-    if (this.#isListed) this.#upkeep.ask();
+    if (this.#isListed) this.#upkeep.trigger();
   }
 
   async #write(): Promise<void> {

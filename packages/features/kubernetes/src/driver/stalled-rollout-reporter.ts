@@ -1,13 +1,13 @@
 import { type KubeClient, type KubeObject, KubeWatch, recordEvent } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { deviceLabel } from "./devices.ts";
 import { allocatedDevices, podsUsing, type ResourceClaim } from "./resource-claim.ts";
 
 /** The scheduler's words for a pod whose claims no node can satisfy. */
 const NO_DEVICE_FREE = "cannot allocate all claims";
 /** A rollout that stops old pods first has done so by then. */
-const GATHER_MS = 3_000;
+const DEBOUNCE_MS = 3_000;
 
 export interface RolloutPod extends KubeObject {
   readonly metadata: KubeObject["metadata"] & {
@@ -19,7 +19,7 @@ export interface RolloutPod extends KubeObject {
   readonly status?: { readonly conditions?: readonly { readonly type: string; readonly message?: string }[] };
 }
 
-export interface StalledRolloutReporterComponents extends RetriedTaskComponents {
+export interface StalledRolloutReporterComponents extends ReconcilerComponents {
   readonly kube: Pick<KubeClient, "create" | "get" | "watch">;
 }
 
@@ -31,7 +31,7 @@ export class StalledRolloutReporter implements Service {
   readonly name = "stalled rollouts";
   readonly #components: StalledRolloutReporterComponents;
   readonly #unscheduled: KubeWatch<RolloutPod>;
-  readonly #work: RetriedTask;
+  readonly #work: Reconciler;
   /** Uids of the pods that have their event. */
   readonly #warned = new Set<string>();
 
@@ -41,13 +41,14 @@ export class StalledRolloutReporter implements Service {
       path: "/api/v1/pods?fieldSelector=spec.nodeName=",
       onChange: (pod, isGone) => {
         if (isGone) this.#warned.delete(pod.metadata.uid);
-        else if (this.#needsCheck(pod)) this.#work.ask();
+        else if (this.#needsCheck(pod)) this.#work.trigger();
       },
     });
-    this.#work = new RetriedTask(components, {
-      what: "Checking for rollouts that are waiting for pins",
-      gatherMs: GATHER_MS,
-      work: () => this.#checkAll(),
+    this.#work = new Reconciler(components, {
+      pass: () => this.#checkAll(),
+      failureMessage: "Could not check for rollouts that are waiting for pins; retrying",
+      logLevel: "info",
+      debounceMs: DEBOUNCE_MS,
     });
   }
 
@@ -56,7 +57,8 @@ export class StalledRolloutReporter implements Service {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#unscheduled.stop(), this.#work.stop()]);
+    this.#work.stop();
+    await Promise.all([this.#unscheduled.stop(), this.#work.settled()]);
   }
 
   #needsCheck(pod: RolloutPod): boolean {

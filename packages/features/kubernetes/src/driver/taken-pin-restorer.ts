@@ -1,7 +1,7 @@
 import type { KubeConnection } from "@pi-controller/kube";
 import { type EventDetails, recordEvent } from "@pi-controller/kube";
 import type { Service, Timer } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deviceLabel } from "./devices.ts";
 import type { ClaimedDevice } from "./names.ts";
@@ -12,7 +12,7 @@ import { podsUsing, type ResourceClaim, wantedDevices } from "./resource-claim.t
 /** The same delay as for objects such as GPIOPin: whoever took the pin wanted it. */
 const AFTER_LOSS_MS = 30_000;
 
-export interface TakenPinRestorerComponents extends RetriedTaskComponents {
+export interface TakenPinRestorerComponents extends ReconcilerComponents {
   readonly kube: Pick<KubeConnection, "create">;
   readonly claims: Pick<PreparedClaims, "lost" | "prepare">;
   /** The claims that pods of this node use, by uid. @throws KubeError */
@@ -31,7 +31,7 @@ export class TakenPinRestorer implements Service {
   readonly name = "taken pins";
   readonly #components: TakenPinRestorerComponents;
   readonly #pool: string;
-  readonly #work: RetriedTask;
+  readonly #work: Reconciler;
   /** By claim and device. */
   readonly #losses = new Map<string, Loss>();
   #later: Timer | undefined;
@@ -40,10 +40,11 @@ export class TakenPinRestorer implements Service {
   constructor(components: TakenPinRestorerComponents, options: { readonly pool: string }) {
     this.#components = components;
     this.#pool = options.pool;
-    this.#work = new RetriedTask(components, {
-      what: "Checking pins that were taken from pods",
-      gatherMs: 0,
-      work: () => this.#lookAtAll(),
+    this.#work = new Reconciler(components, {
+      pass: () => this.#lookAtAll(),
+      failureMessage: "Could not check pins that were taken from pods; retrying",
+      logLevel: "info",
+      debounceMs: 0,
     });
   }
 
@@ -53,12 +54,13 @@ export class TakenPinRestorer implements Service {
 
   async stop(): Promise<void> {
     this.#later?.cancel();
-    await this.#work.stop();
+    this.#work.stop();
+    await this.#work.settled();
   }
 
   /** Call this when a reservation begins or ends. */
   look(): void {
-    this.#work.ask();
+    this.#work.trigger();
   }
 
   async #lookAtAll(): Promise<void> {

@@ -1,7 +1,7 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import { type KubeObject, withKube } from "@pi-controller/kube";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
-import { RetriedTask, type RetriedTaskComponents } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { GUEST_CLUSTER } from "../contract/holder.ts";
@@ -34,7 +34,7 @@ export function ownPod({
   return kubeName && namespace && name ? { kubeName, account: { namespace, name } } : undefined;
 }
 
-export interface GuestNodeComponents extends RetriedTaskComponents {
+export interface GuestNodeComponents extends ReconcilerComponents {
   readonly documents: Pick<Documents, "node" | "own">;
   /** All nodes of the mesh. */
   readonly members: () => readonly NodeId[];
@@ -52,27 +52,28 @@ export class GuestNode implements Service, OwnKubeNodePort {
   readonly name = "guest node";
   readonly #components: GuestNodeComponents;
   readonly #options: GuestNodeOptions;
-  readonly #finding: RetriedTask;
+  readonly #finding: Reconciler;
 
   constructor(components: GuestNodeComponents, options: GuestNodeOptions) {
     this.#components = components;
     this.#options = options;
-    this.#finding = new RetriedTask(components, {
-      what: "Detecting which cluster this pod is in",
-      gatherMs: 0,
-      work: () => this.#find(),
+    this.#finding = new Reconciler(components, {
+      pass: () => this.#find(),
+      failureMessage: "Could not detect which cluster this pod is in; retrying",
+      logLevel: "info",
     });
   }
 
   async start(): Promise<void> {
     const { pod, self } = this.#options;
-    if (pod !== undefined) this.#finding.ask();
+    if (pod !== undefined) this.#finding.trigger();
     // The data directory is now used by a peer that is not in a pod.
     else if (this.#own.get(self) !== undefined) await this.#own.delete(self);
   }
 
   stop(): Promise<void> {
-    return this.#finding.stop();
+    this.#finding.stop();
+    return this.#finding.settled();
   }
 
   get(): OwnKubeNode | undefined {

@@ -29,13 +29,10 @@ export class VoterSetReconciler {
   constructor(components: VoterSetReconcilerComponents, timing: LockTiming) {
     this.#components = components;
     this.#timing = timing;
-    this.#reconciler = new Reconciler(components.clock, async () => {
-      try {
-        await this.#check();
-      } catch (error) {
-        components.logger.warn({ error }, "Could not check the lock voters");
-      }
-      this.#schedule();
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#check().finally(() => this.#schedule()),
+      failureMessage: "Could not check the lock voters",
+      retry: false,
     });
     this.#timer = new SingleTimer(components.clock, () => this.#reconciler.trigger());
   }

@@ -38,14 +38,12 @@ export class Forwarding {
   #isCaughtUp = false;
 
   constructor(components: ForwardingComponents) {
-    const { clock, logger } = components;
+    const { clock } = components;
     this.#components = components;
-    this.#reconciler = new Reconciler(clock, () =>
-      this.#reconcile().catch((error: unknown) => {
-        logger.warn({ error }, "Could not apply the log forwarding settings");
-        this.#reconciler.retryLater();
-      }),
-    );
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#reconcile(),
+      failureMessage: "Could not apply the log forwarding settings",
+    });
     this.#checkpointTimer = new SingleTimer(clock, () => {
       this.#isCheckpointDue = true;
       this.#reconciler.trigger();

@@ -14,6 +14,8 @@ import { rightsOnAllDevices } from "./role-requester.ts";
 /** A signature is verified as of the time when it was made, so it need not last. */
 const SIGNED_FOR_MS = 1_000;
 const SECRET_TIMEOUT_MS = 3_000;
+/** While the password is missing, each retry asks every other node. */
+const RETRY = { initialMs: 1_000, maximumMs: 8_000, jitterFraction: 0.2 } as const;
 
 const secretSchema = z.object({ salt: z.string().max(64), password: z.string().max(1_024) });
 type Secret = z.infer<typeof secretSchema>;
@@ -61,7 +63,11 @@ export class ConnectionStore {
     const { clock } = components;
     this.#components = components;
     this.#file = new SealedMap(components, { path, schema: storedSchema });
-    this.#reconciler = new Reconciler(clock, () => this.#reconcile());
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#reconcile(),
+      failureMessage: "Could not store the MQTT connection",
+      retry: RETRY,
+    });
     this.#checks = new VerificationBackoff({ clock, onRetryDue: () => this.#reconciler.trigger() });
   }
 
@@ -127,13 +133,8 @@ export class ConnectionStore {
   }
 
   async #reconcile(): Promise<void> {
-    try {
-      await this.#syncRecord();
-      await this.#fetchSecret();
-    } catch (error) {
-      this.#components.logger.warn({ error }, "Could not store the MQTT connection");
-      this.#reconciler.retryLater();
-    }
+    await this.#syncRecord();
+    await this.#fetchSecret();
   }
 
   async #syncRecord(): Promise<void> {

@@ -6,6 +6,7 @@ import {
   type Clock,
   Emitter,
   type Logger,
+  type Random,
   Reconciler,
   type Service,
   Subscriptions,
@@ -53,6 +54,7 @@ export interface AgreedSettingsComponents {
   readonly otherDocuments: () => readonly ReadonlyDocument[];
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly random: Random;
 }
 
 /** The user who sets something, and signs it. */
@@ -81,12 +83,10 @@ export class AgreedSettings implements Service {
     this.#components = components;
     this.#self = options.self;
     this.#enforced = new EnforcedSettings(components);
-    this.#reconciler = new Reconciler(components.clock, () =>
-      this.#check().catch((error: unknown) => {
-        components.logger.warn({ error }, "Failed to check the mesh-wide settings");
-        this.#reconciler.retryLater();
-      }),
-    );
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#check(),
+      failureMessage: "Failed to check the mesh-wide settings",
+    });
     this.#checks = new VerificationBackoff({ ...components, onRetryDue: () => this.#reconciler.trigger() });
     this.#retirement = stopRetirement(components, this.#enforced);
     this.#changes = new Emitter((error) => components.logger.error({ error }, "A settings listener failed"));

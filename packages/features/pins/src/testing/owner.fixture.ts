@@ -197,6 +197,7 @@ export class OwnerFixture {
         isMember: (node) => node === NODE,
         otherDocuments: () => Array.from(this.otherNodes(), ({ document }) => document),
         clock: this.clock,
+        random: this.#random,
         logger,
       },
       { self: NODE },

@@ -53,11 +53,14 @@ export class LocalRules implements Service {
     this.#records = components.documents.own.collection(rulesCollection);
     this.#times = new TimeTriggers(components);
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
-    this.#listing = new Reconciler(components.clock, () =>
-      this.#changes.always(async () => {
-        for (const record of this.#recordsExcept(undefined)) await this.#publish(record);
-      }),
-    );
+    this.#listing = new Reconciler(components, {
+      pass: () =>
+        this.#changes.always(async () => {
+          await Promise.all(this.#recordsExcept(undefined).map((record) => this.#publish(record)));
+        }),
+      failureMessage: "Could not publish this node's rules",
+      logLevel: "error",
+    });
     this.#faultTimer = new SingleTimer(components.clock, () => {
       for (const rule of this.#rules.values()) rule.reportFaults();
     });
@@ -144,7 +147,7 @@ export class LocalRules implements Service {
       await this.#records.delete(name);
       if (rule === undefined) return;
       await this.#storage.write(this.#recordsExcept(name)).catch(async (error: unknown) => {
-        await this.#publish(rule.record);
+        await this.#publishOrRetry(rule.record);
         throw error;
       });
       this.#rules.delete(name);
@@ -216,7 +219,7 @@ export class LocalRules implements Service {
     await this.#storage.write([...this.#recordsExcept(name), record]);
     this.#rules.get(name)?.stop();
     const rule = this.#activate(record);
-    await this.#publish(record);
+    await this.#publishOrRetry(record);
     return { rule: rule.view(), revision: record.revision };
   }
 
@@ -238,9 +241,13 @@ export class LocalRules implements Service {
 
   async #publish({ author, revision, spec, updatedAt }: StoredRule): Promise<void> {
     if (this.#records.get(spec.name)?.revision === revision) return;
-    await this.#records.put(spec.name, { author, revision, spec, updatedAt }).catch((error: unknown) => {
+    await this.#records.put(spec.name, { author, revision, spec, updatedAt });
+  }
+
+  async #publishOrRetry(record: StoredRule): Promise<void> {
+    await this.#publish(record).catch((error: unknown) => {
       this.#components.logger.error(
-        { error, rule: spec.name },
+        { error, rule: record.spec.name },
         "A rule is running, but will not be listed until it can be published",
       );
       this.#listing.retryLater();

@@ -14,7 +14,7 @@ import {
   type Implementation,
   type Requester,
 } from "@pi-controller/procedures";
-import { Emitter, silentLogger, type TimeBasis } from "@pi-controller/runtime";
+import { Emitter, seededRandom, silentLogger, type TimeBasis } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type Access, MeshError, type MeshEvent, parseInput } from "@pi-controller/schema";
 import { createRule, getRule, type Rule, type RuleInput } from "../contract/index.ts";
@@ -247,6 +247,7 @@ export class TestHome {
     return {
       clock: this.clock,
       logger: silentLogger,
+      random: seededRandom(1),
       now: () => this.clock.now(),
       newId: () => String(this.#ids++),
       caughtUp: Promise.resolve(),

@@ -4,7 +4,7 @@ import { abortable, SingleTimer, type Unsubscribe } from "@pi-controller/runtime
 import { MeshError } from "@pi-controller/schema";
 import { settingDefaults } from "../../contract/index.ts";
 import type { Demands } from "../../demands.ts";
-import type { DevicesPorts } from "../../ports.ts";
+import type { DevicesContext, DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
 import { type Driver, type DriverComponents, timestamp } from "../driver.ts";
@@ -29,6 +29,7 @@ import { fingerprintOf, type Outcome, stateOf } from "./state.ts";
 
 export interface ControllerComponents
   extends Omit<DriverComponents, "record">,
+    Pick<DevicesContext, "random">,
     Pick<DevicesPorts, "rulesStarted"> {
   readonly demands: Pick<Demands, "follow">;
   readonly interlocks: Interlocks;

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, Reconciler } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 
 /** Runs a controller's passes one at a time, each after the code that asked for it has returned. */
 export class Passes {
@@ -7,17 +7,23 @@ export class Passes {
   #ended = 0;
   #nextEnd: PromiseWithResolvers<void> | undefined;
 
-  constructor(
-    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-    pass: () => Promise<void>,
-  ) {
-    this.#reconciler = new Reconciler(clock, async () => {
-      await Promise.resolve();
-      this.#begun++;
-      await pass().catch((error: unknown) => logger.error({ error }, "Failed to control an output"));
-      this.#ended++;
-      this.#nextEnd?.resolve();
-      this.#nextEnd = undefined;
+  constructor(components: ReconcilerComponents, pass: () => Promise<void>) {
+    this.#reconciler = new Reconciler(components, {
+      pass: async () => {
+        await Promise.resolve();
+        this.#begun++;
+        try {
+          await pass();
+        } finally {
+          this.#ended++;
+          this.#nextEnd?.resolve();
+          this.#nextEnd = undefined;
+        }
+      },
+      failureMessage: "Failed to control an output",
+      logLevel: "error",
+      // The controller schedules its own retries.
+      retry: false,
     });
   }
 

@@ -19,26 +19,27 @@ export interface DesiredWatch {
  * write there, so each needs a user's signature, and must pass the same checks as a direct write.
  */
 export function desiredWatch(parts: OwnerParts, writes: Writes): DesiredWatch {
-  const { node, mesh, evidence, registry, records, events, clock, trustedNow, onError } = parts;
+  const { node, mesh, evidence, registry, records, events, trustedNow } = parts;
   /** The last validly signed write of each reservation, so that neither it nor an older one is replayed. */
   const done = new RecentMap<string, Pick<DesiredRecord, "signature" | "writtenAt">>(MAX_REMEMBERED);
   let unsubscribe: Unsubscribe | undefined;
-  const reconciler = new Reconciler(clock, takeAll);
+  const reconciler = new Reconciler(parts, {
+    pass: takeAll,
+    failureMessage: "Failed to apply a value that was written while this node was down",
+  });
 
   async function takeAll(): Promise<void> {
     const collection = mesh.collection(desiredCollection);
+    const errors: unknown[] = [];
     for (const desired of collection.all()) {
       if (reconciler.isStopped) return;
       // A record whose key differs from its id is hostile, and cannot be looked up by id.
       const isItself = collection.get(desired.id)?.signature === desired.signature;
       if (desired.node !== node || !isItself) continue;
-      try {
-        await take(desired);
-      } catch (error) {
-        onError(error, "Failed to apply a value that was written while this node was down");
-        reconciler.retryLater();
-      }
+      // One failing pin must not hold up the others.
+      await take(desired).catch((error: unknown) => errors.push(error));
     }
+    if (errors.length > 0) throw errors[0];
   }
 
   async function take(desired: DesiredRecord): Promise<void> {

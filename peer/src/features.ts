@@ -1,5 +1,4 @@
 // The one place that knows all features, and connects them to each other.
-import { join } from "node:path";
 import { securityProcedures, usersBackupPart } from "@pi-controller/access";
 import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
@@ -11,7 +10,7 @@ import { flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
 import { identityFeature } from "@pi-controller/identity";
 import { imagesFeature } from "@pi-controller/images";
-import { type JobsFeature, type JobsPorts, jobsFeature } from "@pi-controller/jobs";
+import { jobsFeature } from "@pi-controller/jobs";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
 import { logsFeature } from "@pi-controller/logs";
@@ -34,19 +33,7 @@ import { createHomeFeatures } from "./home-features.ts";
 import { type Member, openShared } from "./member/feature-context.ts";
 import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
-import { ownVault, sealOf } from "./member/own-seal.ts";
-import {
-  CLUSTER_DATA,
-  CLUSTER_KEYS,
-  IDENTITY_CONTEST,
-  JOBS,
-  LOCK_VOTER,
-  LOG_FORWARDING,
-  RESTORED,
-  SCHEDULE,
-  TARGETS,
-  TRIAL,
-} from "./storage/data-directory.ts";
+import { sealOf } from "./member/own-seal.ts";
 import { buildDateMs, productVersion } from "./version.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
@@ -78,23 +65,25 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   const address = meshAddressFeature(context(manifests.meshAddress));
   const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
   const flags = flagsFeature(context(manifests.flags));
-  const clusterLocks = clusterLocksFeature(context(manifests.locks), clusters.access);
-  const locks = locksFeature(context(manifests.locks), {
-    storage: new JournalStorage({ path: join(config.dataDir, LOCK_VOTER) }),
-    confirm: context(manifests.locks).confirm,
+  const locksContext = context(manifests.locks);
+  const clusterLocks = clusterLocksFeature(locksContext, clusters.access);
+  const locks = locksFeature(locksContext, {
+    storage: new JournalStorage({ path: locksContext.paths.voter }),
+    confirm: locksContext.confirm,
     clusterLocks: clusterLocks.backend,
   });
-  const jobs = createJobs(member, context, {
+  const jobs = jobsFeature(context(manifests.jobs), {
     clusters: clusters.access,
     locks: locks.locks,
     pins: jobPinsPorts(member, pins.local),
+    signAsUser: (...args) => security.signAsUser(...args),
   });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
     createIdentity(member, context, pins),
     { procedures: operationProcedures(member.operations) },
-    createLogs(member, context),
+    logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
     interfacesFeature(context(manifests.machine), pins.local),
     createDoctor(member, context),
@@ -126,10 +115,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     }),
     address,
     flags,
-    topologyFeature(context(manifests.topology), {
-      flags,
-      locks: locks.locks,
-    }),
+    topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
     linksFeature(context(manifests.topology), { network: member.network, connector: member.connector }),
     firewallFeature(context(manifests.firewall), {
       ownPorts: () => peerPorts(config, member.ports()),
@@ -170,14 +156,7 @@ function createIdentity(member: Member, context: Context, pins: PinsFeature): Me
       suspendPins: pins.suspend,
       onSettled: member.onIdentitySettled,
     },
-    { ...member.node, contestPath: join(member.config.dataDir, IDENTITY_CONTEST) },
-  );
-}
-
-function createLogs({ config, node, recentLog }: Member, context: Context): MemberFeature {
-  return logsFeature(
-    { ...context(manifests.logs), lines: recentLog, run: String(node.bootEpoch) },
-    { checkpointPath: join(config.dataDir, LOG_FORWARDING) },
+    member.node,
   );
 }
 
@@ -208,22 +187,6 @@ function createApps(
     ownNode: clusters.ownNode,
   });
   return [images, deployments];
-}
-
-function createJobs(
-  member: Member,
-  context: Context,
-  ports: Pick<JobsPorts, "clusters" | "locks" | "pins">,
-): JobsFeature {
-  return jobsFeature(
-    context(manifests.jobs),
-    {
-      ...ports,
-      signAsUser: (...args) => member.security.signAsUser(...args),
-      vault: ownVault(member.privateKey, "job secrets"),
-    },
-    { directory: join(member.config.dataDir, JOBS) },
-  );
 }
 
 function createDoctor(member: Member, context: Context): MemberFeature {
@@ -259,10 +222,10 @@ function createBackups(
   context: Context,
   ports: Pick<BackupsPorts, "clusterToBackUp" | "parts" | "pins">,
 ): BackupsFeature {
-  const { component, config, documents, security, signer, trust } = member;
-  const pathOf = (name: string) => join(config.dataDir, name);
+  const { component, documents, security, signer, trust } = member;
+  const backups = context(manifests.backups);
   return backupsFeature(
-    context(manifests.backups),
+    backups,
     {
       ...ports,
       trust,
@@ -272,16 +235,8 @@ function createBackups(
       keptCopy: member.keptCopy,
       auditedCalls: member.gateway.callsFor("restore"),
       signAsMesh: (bytes, password, call) => security.signAsMesh(bytes, password, call),
-      trial: new PeerTrial(component("backups"), { directory: pathOf(TRIAL) }),
-      vault: ownVault(member.privateKey, "backup targets"),
+      trial: new PeerTrial(component("backups"), { directory: backups.paths.trial }),
     },
-    {
-      version: productVersion(),
-      restoredPath: pathOf(RESTORED),
-      schedulePath: pathOf(SCHEDULE),
-      targetsPath: pathOf(TARGETS),
-      clusterKeysPath: pathOf(CLUSTER_KEYS),
-      clusterDataPath: pathOf(CLUSTER_DATA),
-    },
+    { version: productVersion() },
   );
 }

@@ -1,5 +1,4 @@
 // The features for everyday use: sensors, devices, and what is built on them.
-import { join } from "node:path";
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { devicesFeature, textFile } from "@pi-controller/devices";
@@ -11,18 +10,7 @@ import { sensorsFeature } from "@pi-controller/sensors";
 import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { mqttPorts } from "./member/mqtt-ports.ts";
-import { ownVault } from "./member/own-seal.ts";
 import { rulesPorts } from "./member/rules-ports.ts";
-import {
-  ALERT_CHANNELS,
-  ALERT_QUEUE,
-  DEVICE_STATES,
-  DEVICES,
-  HISTORY,
-  LOST_HISTORY,
-  MQTT_CONNECTION,
-  RULES,
-} from "./storage/data-directory.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
 
@@ -39,47 +27,29 @@ export function createHomeFeatures(
   context: Context,
   { downtimeOf, pins, jobs }: HomePorts,
 ): readonly MemberFeature[] {
-  const pathOf = (name: string) => join(member.config.dataDir, name);
-  const sensors = sensorsFeature(
-    context(manifests.sensors),
-    { pins: pins.owner },
-    { simulationFile: pathOf("simulated-sensors") },
-  );
-  const devices = devicesFeature(context(manifests.devices), {
+  const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
+  const devicesContext = context(manifests.devices);
+  const devices = devicesFeature(devicesContext, {
     pins,
     sensors: sensors.sensors,
     machineTime: member.hardware.pinMachine.time,
     rulesStarted: () => rules.started,
-    definitionsFile: textFile(pathOf(DEVICES)),
-    statesFile: textFile(pathOf(DEVICE_STATES)),
+    definitionsFile: textFile(devicesContext.paths.definitions),
+    statesFile: textFile(devicesContext.paths.states),
   });
-  const history = historyFeature(
-    context(manifests.history),
-    { devices: devices.directory },
-    { path: pathOf(HISTORY), lostPath: pathOf(LOST_HISTORY) },
-  );
-  const alerts = alertsFeature(
-    context(manifests.alerts),
-    {
-      devices: devices.directory,
-      downtimeOf,
-      observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
-    },
-    {
-      vault: ownVault(member.privateKey, "alert channels"),
-      channelsPath: pathOf(ALERT_CHANNELS),
-      queuePath: pathOf(ALERT_QUEUE),
-    },
-  );
+  const history = historyFeature(context(manifests.history), { devices: devices.directory });
+  const alerts = alertsFeature(context(manifests.alerts), {
+    devices: devices.directory,
+    downtimeOf,
+    observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
+  });
+  const rulesContext = context(manifests.rules);
   const rules: RulesFeature = rulesFeature(
-    context(manifests.rules),
+    rulesContext,
     { ...rulesPorts(member), devices: devices.directory, alerts, jobs },
-    ruleFile(pathOf(RULES)),
+    ruleFile(rulesContext.paths.rules),
   );
   const mqttContext = context(manifests.mqtt);
-  const mqtt = mqttFeature(
-    { ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) },
-    { path: pathOf(MQTT_CONNECTION) },
-  );
+  const mqtt = mqttFeature({ ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) });
   return [sensors, devices, history, alerts, rules, mqtt];
 }

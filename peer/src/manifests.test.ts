@@ -12,6 +12,7 @@ import {
 } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { settingDefinitions } from "./config/settings.ts";
+import { OWNED_FILES } from "./storage/data-directory.ts";
 
 const all: readonly Manifest[] = [coreManifest, ...Object.values(manifests)];
 const { builtInRoles, resources } = accessModelOf(Object.values(manifests));
@@ -37,6 +38,8 @@ describe("the manifests of all features", () => {
     ["resource", resources],
     ["event type", eventTypes],
     ["setting", settingDefinitions.map(({ key }) => key)],
+    ["file", OWNED_FILES.map(({ name }) => name)],
+    ["vault subject", all.flatMap(({ vaultSubject }) => vaultSubject ?? [])],
   ])("declare no %s twice", (_kind, names) => {
     expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
   });
@@ -44,6 +47,20 @@ describe("the manifests of all features", () => {
   it("use names that other peers accept", () => {
     expect(resources.filter((name) => !resourceSchema.safeParse(name).success)).toEqual([]);
     expect(eventTypes.filter((type) => !eventSchema.shape.type.safeParse(type).success)).toEqual([]);
+  });
+
+  it("name only files directly in the data directory", () => {
+    // The peer wipes by listing that directory, so it would miss a nested path.
+    expect(OWNED_FILES.filter(({ name }) => !/^\w[\w.-]*$/.test(name))).toEqual([]);
+  });
+
+  it("keep the released vault subjects, so that stored secrets can still be decrypted", () => {
+    expect(manifests).toMatchObject({
+      alerts: { vaultSubject: "alert channels" },
+      backups: { vaultSubject: "backup targets" },
+      jobs: { vaultSubject: "job secrets" },
+      mqtt: { vaultSubject: "mqtt" },
+    });
   });
 
   it("give the built-in roles the rules that they had in the first release", () => {

@@ -17,7 +17,6 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loadConfig } from "../../peer/src/config/config.ts";
 import { createPeer, type Peer } from "../../peer/src/create-peer.ts";
 import { createLog } from "../../peer/src/log.ts";
-import { ACCEPTED, CLUSTER_KEYS, RESTORED, TARGETS } from "../../peer/src/storage/data-directory.ts";
 import {
   type AskApi,
   askAt,
@@ -132,7 +131,7 @@ describe("a peer whose files are damaged", () => {
     await victim.peer.stop();
     expect(filesOf(sound)).toContainEqual(expect.stringMatching(/\.ldb$/));
     // Files that only some nodes have. A damaged one has no content that matters.
-    for (const name of [RESTORED, TARGETS, CLUSTER_KEYS, ACCEPTED])
+    for (const name of ["restored.json", "backup-targets", "cluster-keys", "accepted-signatures"])
       writeFileSync(join(sound, name), "{ ... }");
   });
 

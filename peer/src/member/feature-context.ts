@@ -1,11 +1,13 @@
 import { join } from "node:path";
 import type { Gateway } from "@pi-controller/access";
 import type { FeatureContext } from "@pi-controller/feature";
+import { statePaths } from "@pi-controller/feature/state-paths";
 import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
 import type { RecentLines } from "@pi-controller/logs/recent-lines";
+import type { Manifest } from "@pi-controller/schema";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
 import { isSimulated } from "../machine/board.ts";
@@ -16,6 +18,7 @@ import { FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
 import type { FeatureParts } from "./core.ts";
 import type { Hardware } from "./hardware.ts";
 import type { LocalNode } from "./local-node.ts";
+import { ownVault } from "./own-seal.ts";
 import type { MemberSecurity } from "./security.ts";
 
 /** The parts of a member that features are built from. */
@@ -54,9 +57,13 @@ export function openShared(member: Member) {
     { path: join(config.dataDir, FILES), bootEpoch: member.node.bootEpoch },
   );
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
+  const vaultOf = ({ vaultSubject }: Manifest) =>
+    vaultSubject === undefined ? undefined : ownVault(member.privateKey, vaultSubject);
   const context = <Declared extends FeatureManifest>(manifest: Declared): FeatureContext<Declared> => ({
     ...member.meshContext(manifest),
     settings: settingsOf(manifest, config),
+    paths: statePaths(manifest, config.dataDir),
+    vault: vaultOf(manifest) as FeatureContext<Declared>["vault"],
     files,
     signatures: security.signatures,
     confirm: (password, call) => security.confirm(password, call),

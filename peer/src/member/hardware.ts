@@ -1,5 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { statePaths } from "@pi-controller/feature/state-paths";
 import {
   hardwareMonitor,
   type Machine,
@@ -18,7 +20,7 @@ import { createMachine } from "../machine/board.ts";
 import { createHost, type OwnHost } from "../machine/host.ts";
 import { machineTime } from "../machine/machine-time.ts";
 import { saveBootEpoch } from "../storage/boot-epoch.ts";
-import { CARD_NOTE, GPIO_LEASES } from "../storage/data-directory.ts";
+import { CARD_NOTE } from "../storage/data-directory.ts";
 import type { Card } from "./card-guard.ts";
 import type { MemberCore } from "./core.ts";
 
@@ -72,7 +74,7 @@ function createPinMachine(config: Config, machine: Machine, { component, env }: 
         pigpiodAddress: config.pigpiod,
         simulationFile: join(config.dataDir, SIMULATION_FILE),
       }),
-    leasePage: unsyncedPageFile({ path: join(config.dataDir, GPIO_LEASES) }),
+    leasePage: unsyncedPageFile({ path: statePaths(manifests.pins, config.dataDir).leases }),
     saveBootEpoch: (epoch) => saveBootEpoch(config.dataDir, epoch),
     time: machineTime(),
     measure: () => machine.sample(),

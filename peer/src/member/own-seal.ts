@@ -17,10 +17,7 @@ export function sealOf(privateKey: { readonly raw: Uint8Array }): Seal {
 }
 
 /** Encrypts data that only this node may read. Each subject has its own key, which is derived in the same way. */
-export function ownVault(
-  privateKey: { readonly raw: Uint8Array },
-  subject: "alert channels" | "backup targets" | "job secrets" | "mqtt",
-): Vault {
+export function ownVault(privateKey: { readonly raw: Uint8Array }, subject: string): Vault {
   const key = deriveKey(privateKey.raw.subarray(0, SEED_BYTES), subject);
   return {
     seal: (text) => seal(key, Buffer.from(text), subject),

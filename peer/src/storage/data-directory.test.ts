@@ -16,12 +16,49 @@ import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { plainKeys, silentLogger } from "@pi-controller/runtime";
 import { TrustStore } from "@pi-controller/trust";
 import { type TestMesh, testMesh } from "@pi-controller/trust/testing";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { forgetMesh, isForgetting, markForgetting } from "./data-directory.ts";
 import { memoryDirectory } from "./memory-directory.ts";
 import { mendDataDirectory } from "./mend-data-directory.ts";
 
 const MOVED = ["documents", "files", "events.db", "boot-epoch", "identity.key", "trust.db"];
+/** Every name that a release has owned. Never remove one: an upgraded node may still have the file. */
+const RELEASED = [
+  "accepted-deployment-signatures",
+  "accepted-flag-signatures",
+  "accepted-signatures",
+  "alert-channels",
+  "alert-queue",
+  "audit.db",
+  "backup-schedule",
+  "backup-targets",
+  "backup-trial",
+  "boot-epoch",
+  "cluster-data",
+  "cluster-keys",
+  "device-states.json",
+  "devices.json",
+  "document-clocks",
+  "documents",
+  "events.db",
+  "files",
+  "gpio-leases",
+  "history",
+  "identity-contest",
+  "identity.key",
+  "jobs",
+  "lock-voter",
+  "log-forwarding",
+  "lost-history.json",
+  "mqtt-connection",
+  "node-authority.key",
+  "restored.json",
+  "rules.json",
+  "sessions.db",
+  "tls-leaf.pem",
+  "tpm-key.json",
+  "trust.db",
+];
 
 let directory: string;
 beforeEach(() => {
@@ -46,7 +83,7 @@ it("forgetMesh deletes the peer's files, including partial and damaged ones, and
     "documents/level/000003.log",
     "documents.damaged-2026-01-01T00-00-02-000Z/level/000003.log",
   ];
-  const others = ["documents.txt", "identity.key.pub", "my-trust.db", "config.yaml"];
+  const others = ["documents.txt", "identity.key.pub", "my-trust.db", "config.yaml", "simulated-sensors"];
   for (const name of [...own, ...others]) {
     mkdirSync(join(directory, name, ".."), { recursive: true });
     writeFileSync(join(directory, name), "content");
@@ -56,6 +93,44 @@ it("forgetMesh deletes the peer's files, including partial and damaged ones, and
   await forgetMesh(directory);
   expect(readdirSync(directory).sort()).toEqual([...others].sort());
   await forgetMesh(directory);
+});
+
+it("forgetMesh deletes every file that a release has owned", async () => {
+  for (const name of RELEASED) writeFileSync(join(directory, name), "content");
+  await forgetMesh(directory);
+  expect(readdirSync(directory)).toEqual([]);
+});
+
+describe("a feature's file", () => {
+  const mend = (logger = silentLogger) =>
+    mendDataDirectory(directory, logger, { recover: false, nowMs: 0, openKeys: async () => plainKeys });
+
+  it("is set aside with the manifest's warning if it is damaged", async () => {
+    writeFileSync(join(directory, "rules.json"), "[{");
+    const warn = vi.fn();
+    await mend({ ...silentLogger, warn });
+    expect(readdirSync(directory)).toEqual(["rules.json.damaged-1970-01-01T00-00-00-000Z"]);
+    expect(warn).toHaveBeenCalledExactlyOnceWith(
+      { file: join(directory, "rules.json"), problem: "it is not valid JSON" },
+      "A damaged file was set aside: this node's rules do not run until they are saved again",
+    );
+  });
+
+  it("is left in place if the manifest does not say what its loss means", async () => {
+    mkdirSync(join(directory, "lock-voter"));
+    await mend();
+    expect(readdirSync(directory)).toEqual(["lock-voter"]);
+  });
+
+  it("is linked instead of copied into memory if it is large", async () => {
+    for (const name of ["history", "rules.json"]) writeFileSync(join(directory, name), "[]");
+    const memory = await memoryDirectory(directory);
+    const linked = readdirSync(memory.path).filter((name) =>
+      lstatSync(join(memory.path, name)).isSymbolicLink(),
+    );
+    await memory.close();
+    expect(linked).toEqual(["history"]);
+  });
 });
 
 describe("data that was moved to another disk and symlinked", () => {

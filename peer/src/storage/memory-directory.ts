@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { copyFile, cp, mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
-import { BOOT_EPOCH, FILES, HISTORY, isKept } from "./data-directory.ts";
+import { BOOT_EPOCH, ownedFileOf } from "./data-directory.ts";
 
 /** An in-memory file system that every Linux has. */
 const MEMORY = "/dev/shm";
@@ -29,7 +29,9 @@ export async function memoryDirectory(directory: string): Promise<MemoryDirector
   for (const name of await readdir(source)) {
     // Without this file, the run gets a boot epoch above every one that is on the disk.
     if (name === BOOT_EPOCH) continue;
-    const isCopied = isKept(name) && name !== FILES && name !== HISTORY && !name.includes(".damaged-");
+    const file = ownedFileOf(name);
+    const isCopied =
+      file !== undefined && !(file.isLarge && file.name === name) && !name.includes(".damaged-");
     if (isCopied) await cp(join(source, name), join(path, name), { recursive: true, dereference: true });
     else await symlink(join(source, name), join(path, name));
   }

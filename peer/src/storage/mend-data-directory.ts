@@ -3,66 +3,13 @@ import { lstat, open, readdir, readFile, readlink, rename, rm, stat } from "node
 import { join } from "node:path";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { errorCode, errorMessage, ifThere, type KeyCipher, type Logger } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type StateFile } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
-import {
-  ACCEPTED,
-  ALERT_CHANNELS,
-  ALERT_QUEUE,
-  AUTHORITY_KEY,
-  BOOT_EPOCH,
-  CARD_NOTE,
-  CLUSTER_KEYS,
-  DEVICE_STATES,
-  DEVICES,
-  DOCUMENT_CLOCKS,
-  DOCUMENTS,
-  FILES,
-  GPIO_LEASES,
-  HISTORY,
-  IDENTITY_CONTEST,
-  KEPT,
-  LOG_FORWARDING,
-  MQTT_CONNECTION,
-  RESTORED,
-  RULES,
-  SCHEDULE,
-  TARGETS,
-  TRUST,
-} from "./data-directory.ts";
+import { AUTHORITY_KEY, DOCUMENTS, OWNED_FILES, ownedFileOf, TRUST } from "./data-directory.ts";
 import { IDENTITY } from "./data-place.ts";
 
-/** Files that a peer can do without, and what their loss means for users. */
-const REPLACED: Readonly<Record<string, string>> = {
-  [BOOT_EPOCH]: "the boot counter continues from a higher number",
-  [DOCUMENT_CLOCKS]: "nothing changes, because only older releases use it",
-  [GPIO_LEASES]: "leases expire as if they had not been renewed",
-  [HISTORY]: "the history of this node and its devices starts over",
-  [AUTHORITY_KEY]: "browsers show a certificate warning for this node until an admin logs in on it",
-  "tls-leaf.pem": "a new certificate is generated",
-  "setup-code": "the set-up code file is written again",
-  "sessions.db": "all users have to log in on this node again",
-  "audit.db": "the audit log starts over",
-  "events.db": "the event log starts over",
-  [IDENTITY_CONTEST]: "detection of other machines with this identity starts over",
-  [CARD_NOTE]: "a card swap since the last start will not be detected",
-  [DEVICES]: "this node's devices have to be restored from a backup, or added again",
-  [DEVICE_STATES]: "counters are reset, and outputs lose their last state",
-  [RULES]: "this node's rules do not run until they are saved again",
-  [FILES]: "files are fetched from other nodes again",
-  [RESTORED]: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
-  [SCHEDULE]: "the backup schedule is fetched from the mesh again",
-  [TARGETS]: "this node's backup targets have to be added again",
-  [CLUSTER_KEYS]: "a cluster that was being restored has to be restored again",
-  [MQTT_CONNECTION]: "the MQTT connection is fetched from other nodes again",
-  [ACCEPTED]: "user signatures are verified again",
-  [ALERT_CHANNELS]:
-    "alert channels are fetched from other nodes again, or need their destinations entered again",
-  [ALERT_QUEUE]: "pending alerts that only this node had will not be sent",
-  [LOG_FORWARDING]: "log forwarding continues with new lines",
-};
-const JSON_FILES: ReadonlySet<string> = new Set([CARD_NOTE, RESTORED, DEVICES, DEVICE_STATES, RULES]);
-const DIRECTORIES: ReadonlySet<string> = new Set([DOCUMENTS, FILES]);
+/** Checked like the owned files, but not wiped with them: an unclaimed peer writes and removes it itself. */
+const SETUP_CODE: StateFile = { name: "setup-code", ifLost: "the set-up code file is written again" };
 /** LevelDB's subdirectory in the documents' directory. */
 const LEVEL = "level";
 /** The suffixes of an SQLite database's journal files (sqlite.org/tempfiles.html). */
@@ -106,7 +53,7 @@ export async function mendDataDirectory(
       throw new MeshError("DATA_LOSS", `${lost}. ${remedy}`);
     }
     // It returns as a new node: a mesh never admits an identity twice, and a new one cannot decrypt the old data.
-    for (const name of KEPT) await setAside(name);
+    for (const { name } of OWNED_FILES) await setAside(name);
     logger.warn(
       {},
       `${lost}: all data was set aside, and this node is waiting to be admitted to its mesh as a new node`,
@@ -117,11 +64,12 @@ export async function mendDataDirectory(
     if (!(error instanceof MeshError) || error.code !== "DATA_LOSS") throw error;
     return beginAnew(error.message, "If the TPM was cleared or replaced,");
   });
-  for (const [name, consequence] of Object.entries(REPLACED)) {
+  for (const { name, ifLost } of [...OWNED_FILES, SETUP_CODE]) {
+    if (ifLost === undefined) continue;
     const problem = await problemOf(directory, name, keys);
     if (problem === undefined) continue;
     await setAside(name);
-    logger.warn({ file: join(directory, name), problem }, `A damaged file was set aside: ${consequence}`);
+    logger.warn({ file: join(directory, name), problem }, `A damaged file was set aside: ${ifLost}`);
   }
   const documents = await problemOf(directory, DOCUMENTS, keys);
   if (documents !== undefined) {
@@ -180,13 +128,14 @@ async function membershipProblem(directory: string, keys: KeyCipher): Promise<st
  * checked together with its journal files. Undefined if the entry is fine or does not exist.
  */
 async function problemOf(directory: string, name: string, keys: KeyCipher): Promise<string | undefined> {
+  const kind = ownedFileOf(name)?.kind;
   const names = name.endsWith(".db") ? [name, ...COMPANIONS.map((suffix) => name + suffix)] : [name];
   for (const part of names) {
-    const problem = await problemOfPath(join(directory, part), DIRECTORIES.has(name) ? "directory" : "file");
+    const problem = await problemOfPath(join(directory, part), kind === "directory" ? "directory" : "file");
     if (problem !== undefined) return part === name ? problem : `${part}: ${problem}`;
   }
   if (name === AUTHORITY_KEY) return problemOfKey(join(directory, name), keys);
-  if (JSON_FILES.has(name)) return problemOfJson(join(directory, name));
+  if (kind === "json") return problemOfJson(join(directory, name));
   return name === DOCUMENTS ? problemOfDocuments(join(directory, name)) : undefined;
 }
 

@@ -1,9 +1,9 @@
 // Loaded on demand, so that an unclaimed peer pays for the backup format only when it restores one.
-import { join } from "node:path";
 import { type RestoreMeshComponents, restoreMesh } from "@pi-controller/backups";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { statePaths } from "@pi-controller/feature/state-paths";
 import { preparePinRestore } from "@pi-controller/pins";
 import type { RestoreRequest } from "@pi-controller/schema";
-import { RESTORED } from "../storage/data-directory.ts";
 
 /** Founds a mesh from a backup. See `restoreMesh` for the result and errors. */
 export function restoreFromBackup(
@@ -11,6 +11,6 @@ export function restoreFromBackup(
   request: RestoreRequest,
   dataDir: string,
 ): Promise<string> {
-  const restoredPath = join(dataDir, RESTORED);
+  const restoredPath = statePaths(manifests.backups, dataDir).restored;
   return restoreMesh({ ...components, preparePins: preparePinRestore }, request, { restoredPath });
 }

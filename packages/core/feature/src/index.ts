@@ -27,6 +27,7 @@ import type {
   Manifest,
   MetricsSample,
   NodeId,
+  PathsOf,
   SettingsOf,
 } from "@pi-controller/schema";
 import type { EventBus } from "@pi-controller/telemetry";
@@ -34,6 +35,7 @@ import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
+import type { Vault } from "./sealed-map.ts";
 import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 
 export type * from "./signatures.ts";
@@ -149,10 +151,14 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
  * What the peer offers to every feature. A feature picks the members that it uses, and declares a port for anything that it
  * needs from another feature.
  *
- * @typeParam Declared `typeof manifest`, which gives `settings` and `events` their types
+ * @typeParam Declared `typeof manifest`, which gives `settings`, `events`, `paths` and `vault` their types
  */
 export interface FeatureContext<Declared extends Manifest = Manifest> extends MeshContext<Declared> {
   readonly settings: SettingsOf<Declared>;
+  /** The paths of the manifest's `stateFiles`. The feature creates each on first use. */
+  readonly paths: PathsOf<Declared>;
+  /** Encrypts with a key that only this feature on this node has. Available if the manifest has a `vaultSubject`. */
+  readonly vault: Declared extends { readonly vaultSubject: string } ? Vault : unknown;
   /** Large files, which nodes fetch from each other. */
   readonly files: FileStore;
 

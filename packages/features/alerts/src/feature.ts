@@ -2,7 +2,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { backgroundService } from "@pi-controller/runtime";
 import { alertsBackupPart } from "./backup-part.ts";
-import type { AlertsOptions } from "./open-alerting.ts";
+import type { AlertStorage } from "./open-alerting.ts";
 import type { Alarms, AlertSender, AlertsContext, AlertsPorts } from "./ports.ts";
 import { alertProcedures, type LazyAlerting } from "./procedures.ts";
 import { channelsCollection, holdingsCollection, METHODS } from "./records.ts";
@@ -12,16 +12,12 @@ const REMEMBERED_DIPS = 8;
 export type AlertsFeature = Feature & AlertSender;
 
 /** Tells users by ntfy, webhook or email when something fails. Nothing is loaded until the mesh has a channel. */
-export function alertsFeature(
-  context: AlertsContext,
-  ports: AlertsPorts,
-  options: AlertsOptions,
-): AlertsFeature {
+export function alertsFeature(context: AlertsContext & AlertStorage, ports: AlertsPorts): AlertsFeature {
   const { clock, documents, logger, network } = context;
   const alarms: Alarms = { isHot: false, isVoltageLow: false, voltageDipsMs: [] };
   const service = new LazyService("alerts", async () => {
     const { openAlerting } = await import("./open-alerting.ts");
-    return openAlerting({ ...context, ...ports, alarms }, options);
+    return openAlerting({ ...context, ...ports, alarms });
   });
   const channels = () => documents.mesh.collection(channelsCollection);
   const isUsed = () =>

@@ -7,4 +7,14 @@ export const manifest = defineManifest({
     alerts: readableByAll,
     "alert-messages": { operator: ["*"] },
   },
+  stateFiles: {
+    /** The channels, with the secrets of those that this node sends for, encrypted. */
+    channels: {
+      name: "alert-channels",
+      ifLost: "alert channels are fetched from other nodes again, or need their destinations entered again",
+    },
+    /** The alerts that wait for delivery, and those that were delivered recently, encrypted. */
+    queue: { name: "alert-queue", ifLost: "pending alerts that only this node had will not be sent" },
+  },
+  vaultSubject: "alert channels",
 });

@@ -23,4 +23,26 @@ export const manifest = defineManifest({
       bad(`could not copy backups to a target: ${problem}`),
     ),
   },
+  stateFiles: {
+    /** What remains to be applied from the backup that this node was restored from. */
+    restored: {
+      name: "restored.json",
+      kind: "json",
+      ifLost: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
+    },
+    /** The credentials of this node's backup targets, encrypted. */
+    targets: { name: "backup-targets", ifLost: "this node's backup targets have to be added again" },
+    /** The schedule that this node has accepted, encrypted. */
+    schedule: { name: "backup-schedule", ifLost: "the backup schedule is fetched from the mesh again" },
+    /** The keys of the cluster backups that this node is restoring, encrypted. */
+    clusterKeys: {
+      name: "cluster-keys",
+      ifLost: "a cluster that was being restored has to be restored again",
+    },
+    /** The contents of a cluster backup, while it is inspected or handed to K3s. */
+    clusterData: { name: "cluster-data" },
+    /** The data directory of the temporary peer that test-restores a backup. */
+    trial: { name: "backup-trial" },
+  },
+  vaultSubject: "backup targets",
 });

@@ -1,15 +1,10 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
-import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { Access, NodeId } from "@pi-controller/schema";
 import { BackupMaker } from "./backup-maker.ts";
 import { clusterSource } from "./clusters/cluster-source.ts";
-import {
-  type ClusterBackups,
-  type ClusterBackupsOptions,
-  createClusterBackups,
-} from "./clusters/create-cluster-backups.ts";
+import { type ClusterBackups, createClusterBackups } from "./clusters/create-cluster-backups.ts";
 import { DeletedBackups } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { EmergencyKit } from "./emergency-kit.ts";
@@ -41,16 +36,11 @@ export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleCompo
   readonly k3s: K3sSnapshots;
   readonly trial: RestoreTrial;
   readonly signer: NodeSigner;
-  readonly vault: Vault;
 }
 
-export interface BackupsOptions extends ClusterBackupsOptions {
-  /** The file that `restoreMesh` leaves for the member to finish. */
-  readonly restoredPath: string;
-  /** The file with the credentials for this node's backup targets. */
-  readonly targetsPath: string;
-  /** The file with the schedule that this node has accepted. */
-  readonly schedulePath: string;
+export interface BackupsOptions {
+  /** The version of this peer, which backups record. */
+  readonly version: string;
 }
 
 /** The stateful objects that the feature consists of. */
@@ -74,7 +64,7 @@ export function createModules(
   ports: BackupsPorts,
   options: BackupsOptions,
 ): BackupModules {
-  const { boardOf, documents, nodes, signatures } = context;
+  const { boardOf, documents, nodes, paths, signatures } = context;
   const { signer, trust } = ports;
   const shared = {
     ...context,
@@ -103,18 +93,18 @@ export function createModules(
   const kit = new EmergencyKit({ ...shared, authority: kitAuthority(ports) });
   const schedule = new Schedule(
     { ...shared, isSigned: signatures.current(MAY_UPDATE) },
-    { path: options.schedulePath },
+    { path: paths.schedule },
   );
   const lostNodes = new LostNodes(shared);
   const finisher = new RestoreFinisher(
     { ...shared, lostNodes, schedule, adopt: (source, signal) => adoptRestoreSource(shared, source, signal) },
-    { path: options.restoredPath },
+    { path: paths.restored },
   );
   const maker = new BackupMaker(
     { ...shared, kit, schedule, onTrialEnded: () => maintenance.checkSoon() },
     options,
   );
-  const secrets = new TargetSecrets(shared, { path: options.targetsPath });
+  const secrets = new TargetSecrets(shared, { path: paths.targets });
   const targets = new Targets({
     ...shared,
     secrets,
@@ -130,7 +120,7 @@ export function createModules(
       clusters: clusterSource(ports.clusterToBackUp, ports.k3s),
       isGenuine: (node, bytes, signature) => wasMember(node) && verify(node, bytes, signature),
     },
-    options,
+    { ...options, clusterDataPath: paths.clusterData, clusterKeysPath: paths.clusterKeys },
   );
   const modules = { deleted, directory, kit, maker, schedule, targets };
   const maintenance: BackupMaintenance = new BackupMaintenance({

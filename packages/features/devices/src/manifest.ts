@@ -34,4 +34,18 @@ export const manifest = defineManifest({
     ),
     "devices.device.recovered": meshEvent({ name }, (data) => good(`reports that ${data.name} works again`)),
   },
+  stateFiles: {
+    /** The devices that are wired to this node. */
+    definitions: {
+      name: "devices.json",
+      kind: "json",
+      ifLost: "this node's devices have to be restored from a backup, or added again",
+    },
+    /** The totals of this node's counters, and the states that its outputs return to after a restart. */
+    states: {
+      name: "device-states.json",
+      kind: "json",
+      ifLost: "counters are reset, and outputs lose their last state",
+    },
+  },
 });

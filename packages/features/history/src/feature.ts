@@ -1,4 +1,4 @@
-import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext, MeshContext } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
 import { backgroundService } from "@pi-controller/runtime";
@@ -12,6 +12,7 @@ import {
   listHistory,
 } from "./contract/index.ts";
 import { LocalHistory } from "./local-history.ts";
+import type { manifest } from "./manifest.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
 import { pageFile } from "./store/page-file.ts";
 
@@ -19,24 +20,16 @@ export interface HistoryPorts {
   readonly devices: Devices;
 }
 
-export interface HistoryOptions {
-  /** The history file. */
-  readonly path: string;
-  /** The file for the history of lost nodes, after this node has restored a mesh. */
-  readonly lostPath: string;
-}
-
 const handlers = () => import("./handlers.ts");
 
 /** Records this node's devices and metrics, and answers queries for the history of any node. */
 export function historyFeature(
-  context: MeshContext,
+  context: MeshContext & Pick<FeatureContext<typeof manifest>, "paths">,
   { devices }: HistoryPorts,
-  { path, lostPath }: HistoryOptions,
 ): Feature {
-  const { clock, logger, nodes, trust } = context;
-  const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(path) });
-  const components = { ...context, devices, history, lostPath };
+  const { clock, logger, nodes, paths, trust } = context;
+  const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(paths.history) });
+  const components = { ...context, devices, history, lostPath: paths.lostHistory };
   const backups = historyBackups(components);
   return {
     procedures: [

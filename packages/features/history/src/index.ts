@@ -1,1 +1,1 @@
-export { type HistoryOptions, type HistoryPorts, historyFeature } from "./feature.ts";
+export { type HistoryPorts, historyFeature } from "./feature.ts";

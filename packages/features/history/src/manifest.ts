@@ -1,3 +1,15 @@
 import { defineManifest } from "@pi-controller/schema";
 
-export const manifest = defineManifest({ name: "history" });
+export const manifest = defineManifest({
+  name: "history",
+  stateFiles: {
+    /** The history of this node's devices and metrics. */
+    history: {
+      name: "history",
+      isLarge: true,
+      ifLost: "the history of this node and its devices starts over",
+    },
+    /** The history of lost nodes from a restored backup, until machines replace them. */
+    lostHistory: { name: "lost-history.json" },
+  },
+});

@@ -26,8 +26,6 @@ export interface IdentityOptions {
   readonly runId: string;
   /** Unix time in ms. */
   readonly startedAtMs: number;
-  /** The file that exists while a conflict is undecided. */
-  readonly contestPath: string;
 }
 
 /** The part of this feature that the peer's network, roster and HTTP edge call. */
@@ -37,7 +35,7 @@ export type IdentityCheck = Pick<Identity, "answer" | "introduction" | "machines
 export function identityFeature(
   context: FeatureContext<typeof manifest>,
   ports: IdentityPorts,
-  { contestPath, runId, startedAtMs }: IdentityOptions,
+  { runId, startedAtMs }: IdentityOptions,
 ): Feature & { readonly identity: IdentityCheck } {
   const { documents, events, logger, network, signatures } = context;
   const { self } = network;
@@ -75,7 +73,7 @@ export function identityFeature(
         if (node !== self) report(node, machines);
       },
     },
-    { self, runId, contestPath },
+    { self, runId, contestPath: context.paths.contest },
   );
   identity.serve(network);
   // It starts before the pins, so that a node in an undecided conflict never drives an output.

@@ -10,4 +10,11 @@ export const manifest = defineManifest({
       ),
     ),
   },
+  stateFiles: {
+    /** Exists while another machine has this node's identity. */
+    contest: {
+      name: "identity-contest",
+      ifLost: "detection of other machines with this identity starts over",
+    },
+  },
 });

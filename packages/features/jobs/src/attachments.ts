@@ -1,12 +1,13 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Vault } from "@pi-controller/feature/sealed-map";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService } from "@pi-controller/runtime";
 import { uploadJobFile } from "./contract/attachments.ts";
 import { InputFiles } from "./files/input-files.ts";
 import { type OutputFilesComponents, outputFileProcedures } from "./files/output-files.ts";
-import { DepositStore, type Vault } from "./secrets/deposit-store.ts";
+import { DepositStore } from "./secrets/deposit-store.ts";
 import { JobSecrets, type JobSecretsComponents } from "./secrets/job-secrets.ts";
 import { admitLock, depositSecrets, SHARE_METHOD } from "./secrets/messages.ts";
 

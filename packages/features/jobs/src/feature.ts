@@ -4,7 +4,7 @@ import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
-import { type AttachmentPorts, jobAttachments } from "./attachments.ts";
+import { jobAttachments } from "./attachments.ts";
 import { jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { lazyRunner } from "./lazy-runner.ts";
@@ -17,7 +17,7 @@ import { SchedulerLoader } from "./scheduler-loader.ts";
 import { serveScheduler } from "./serve.ts";
 import { type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
-export interface JobsPorts extends Pick<AttachmentPorts, "vault">, Pick<TerminalPorts, "signAsUser"> {
+export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
   readonly clusters: ClusterAccess;
   readonly locks: LocksPort;
   readonly pins: JobPinsPorts;
@@ -31,16 +31,9 @@ export interface JobsFeature extends Feature {
   };
 }
 
-/**
- * Jobs and terminals.
- *
- * @param options.directory is created on first use
- */
-export function jobsFeature(
-  context: FeatureContext<typeof manifest>,
-  ports: JobsPorts,
-  { directory }: { readonly directory: string },
-): JobsFeature {
+/** Jobs and terminals. */
+export function jobsFeature(context: FeatureContext<typeof manifest>, ports: JobsPorts): JobsFeature {
+  const { directory } = context.paths;
   const runner = lazyRunner(async () => {
     const { createRunner } = await import("./runner/create-runner.ts");
     return createRunner(context, { directory });
@@ -54,7 +47,7 @@ export function jobsFeature(
   const attachments = jobAttachments(
     context,
     {
-      vault: ports.vault,
+      vault: context.vault,
       // If the scheduler could not start, nothing is thrown away.
       isNeeded: (sha256) => loader.loaded?.needs(sha256) ?? loader.hasJobs,
       matches: (selector, node) => selector === "" || labelMatcher(selector)(context.roster.get(node).value),

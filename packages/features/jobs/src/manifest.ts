@@ -59,4 +59,9 @@ export const manifest = defineManifest({
       defaultValue: 30,
     },
   ],
+  stateFiles: {
+    /** The jobs that this node knows, its runs, and their secrets and files. */
+    directory: { name: "jobs" },
+  },
+  vaultSubject: "job secrets",
 });

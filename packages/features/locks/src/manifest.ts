@@ -24,4 +24,8 @@ export const manifest = defineManifest({
       eventText.warning(`forced new lock voters: ${voters.map((id) => format.nodeName(id)).join(", ")}`),
     ),
   },
+  stateFiles: {
+    /** This node's persistent state as a lock voter. */
+    voter: { name: "lock-voter" },
+  },
 });

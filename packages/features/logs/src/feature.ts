@@ -15,24 +15,22 @@ import {
 import { forwardingBackupPart } from "./forwarding/backup-part.ts";
 import { nodeStatuses } from "./forwarding/node-statuses.ts";
 import { decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
+import type { manifest } from "./manifest.ts";
 import { type LogComponents, readLog } from "./read-log.ts";
 
-export type LogsContext = JournalContext & LogComponents & Pick<FeatureContext, "calls">;
-
-export interface LogsOptions {
-  /** The file that records how far the journal was forwarded. */
-  readonly checkpointPath: string;
-}
+export type LogsContext = JournalContext &
+  LogComponents &
+  Pick<FeatureContext<typeof manifest>, "calls" | "paths">;
 
 /** Reads the logs of nodes, and forwards them to a syslog server. */
-export function logsFeature(context: LogsContext, { checkpointPath }: LogsOptions): Feature {
+export function logsFeature(context: LogsContext): Feature {
   const records = context.documents.mesh.collection(decisionsCollection);
   let loading: Promise<JournalComponents> | undefined;
   let unsubscribe: Unsubscribe | undefined;
 
   function load(): Promise<JournalComponents> {
     loading ??= import("./components.ts").then(async ({ createComponents }) => {
-      const components = createComponents(context, checkpointPath);
+      const components = createComponents(context, context.paths.checkpoint);
       await components.forwarding.start();
       return components;
     });

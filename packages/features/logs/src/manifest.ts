@@ -4,4 +4,8 @@ export const manifest = defineManifest({
   name: "logs",
   // `journal` is apart from `logs`, because the logs of other programs can hold anybody's secrets.
   resources: { logs: adminOnly, journal: adminOnly, "log-forwarding": adminOnly },
+  stateFiles: {
+    /** How far the journal was forwarded to syslog. */
+    checkpoint: { name: "log-forwarding", ifLost: "log forwarding continues with new lines" },
+  },
 });

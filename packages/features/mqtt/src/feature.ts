@@ -8,17 +8,13 @@ import { deleteMqtt, getMqtt, setMqtt } from "./contract/index.ts";
 import { CONNECTION, connectionCollection, getBridgeStatus, idleStatus, SECRET_METHOD } from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
 
-/**
- * Publishes this node and its devices to an MQTT broker. Nothing is imported until a connection has been set.
- *
- * @param options.path the file for the connection that this node has accepted, and its password
- */
-export function mqttFeature(components: MqttComponents, options: { readonly path: string }): Feature {
+/** Publishes this node and its devices to an MQTT broker. Nothing is imported until a connection has been set. */
+export function mqttFeature(components: MqttComponents): Feature {
   const { documents, logger, network } = components;
   const records = documents.mesh.collection(connectionCollection);
   const service = new LazyService("mqtt", async () => {
     const { MqttService } = await import("./mqtt-service.ts");
-    return new MqttService({ ...components, records }, options);
+    return new MqttService({ ...components, records }, { path: components.paths.connection });
   });
   const ifUsed = async () => (records.get(CONNECTION) === undefined ? service.loaded : service.load());
   const loader = backgroundService("mqtt loader", (subscriptions) => {

@@ -1,3 +1,11 @@
 import { adminOnly, defineManifest } from "@pi-controller/schema";
 
-export const manifest = defineManifest({ name: "mqtt", resources: { mqtt: adminOnly } });
+export const manifest = defineManifest({
+  name: "mqtt",
+  resources: { mqtt: adminOnly },
+  stateFiles: {
+    /** The connection that this node has accepted, and its password, encrypted. */
+    connection: { name: "mqtt-connection", ifLost: "the MQTT connection is fetched from other nodes again" },
+  },
+  vaultSubject: "mqtt",
+});

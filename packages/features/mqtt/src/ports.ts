@@ -1,8 +1,8 @@
 import type { DeviceDirectory } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { Requester } from "@pi-controller/procedures";
 import type { Access } from "@pi-controller/schema";
+import type { manifest } from "./manifest.ts";
 
 /** The origin of a command, for the audit log. */
 export interface CommandCaller {
@@ -27,12 +27,11 @@ export interface MqttPorts {
     device: string,
     work: () => Promise<unknown>,
   ) => Promise<unknown>;
-  readonly vault: Vault;
 }
 
 export type MqttComponents = MqttPorts &
   Pick<
-    FeatureContext,
+    FeatureContext<typeof manifest>,
     | "boardOf"
     | "calls"
     | "caughtUp"
@@ -42,8 +41,10 @@ export type MqttComponents = MqttPorts &
     | "network"
     | "nodes"
     | "now"
+    | "paths"
     | "random"
     | "roster"
     | "signatures"
     | "trust"
+    | "vault"
   >;

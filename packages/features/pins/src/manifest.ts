@@ -102,4 +102,8 @@ export const manifest = defineManifest({
       defaultValue: "127.0.0.1:8888",
     },
   ],
+  stateFiles: {
+    /** The expiry times of the leases on this node's pins. */
+    leases: { name: "gpio-leases", ifLost: "leases expire as if they had not been renewed" },
+  },
 });

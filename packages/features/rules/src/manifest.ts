@@ -12,4 +12,12 @@ export const manifest = defineManifest({
       eventText.bad(`suspended rule ${name}: ${reason}`),
     ),
   },
+  stateFiles: {
+    /** The rules that this node runs. */
+    rules: {
+      name: "rules.json",
+      kind: "json",
+      ifLost: "this node's rules do not run until they are saved again",
+    },
+  },
 });

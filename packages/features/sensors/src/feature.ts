@@ -4,31 +4,23 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import { implement } from "@pi-controller/procedures";
 import { listChips, scanSensors } from "./contract/index.ts";
 import type { SensorDriver } from "./driver.ts";
+import type { manifest } from "./manifest.ts";
 import type { SensorsPorts } from "./ports.ts";
 
 export type SensorsContext = Pick<
-  FeatureContext,
-  "clock" | "isSimulated" | "logger" | "random" | "rootClient"
+  FeatureContext<typeof manifest>,
+  "clock" | "isSimulated" | "logger" | "paths" | "random" | "rootClient"
 >;
-
-export interface SensorsOptions {
-  /** The path of the file that sets the values of simulated sensors. */
-  readonly simulationFile: string;
-}
 
 export interface SensorsFeature extends Feature {
   readonly sensors: Sensors;
 }
 
 /** This node's sensor chips. Their code is loaded when the first one is used. */
-export function sensorsFeature(
-  context: SensorsContext,
-  ports: SensorsPorts,
-  options: SensorsOptions,
-): SensorsFeature {
+export function sensorsFeature(context: SensorsContext, ports: SensorsPorts): SensorsFeature {
   const service = new LazyService("sensors", async () => {
     const { NodeSensors } = await import("./node-sensors.ts");
-    return new NodeSensors(await createDriver(context, ports, options), context.logger);
+    return new NodeSensors(await createDriver(context, ports), context.logger);
   });
   return {
     // Devices open their sensors while they start, which may be before the ordinary services do.
@@ -50,14 +42,10 @@ export function sensorsFeature(
   };
 }
 
-async function createDriver(
-  context: SensorsContext,
-  ports: SensorsPorts,
-  { simulationFile }: SensorsOptions,
-): Promise<SensorDriver> {
+async function createDriver(context: SensorsContext, ports: SensorsPorts): Promise<SensorDriver> {
   if (context.isSimulated) {
     const { simulatedDriver } = await import("./simulated/simulated-driver.ts");
-    return simulatedDriver(context.clock, simulationFile);
+    return simulatedDriver(context.clock, context.paths.simulation);
   }
   const [{ LinuxDriver }, { sensorActions }] = await Promise.all([
     import("./linux/linux-driver.ts"),

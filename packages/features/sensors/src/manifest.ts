@@ -1,3 +1,10 @@
 import { defineManifest, writableByOperators } from "@pi-controller/schema";
 
-export const manifest = defineManifest({ name: "sensors", resources: { sensors: writableByOperators } });
+export const manifest = defineManifest({
+  name: "sensors",
+  resources: { sensors: writableByOperators },
+  stateFiles: {
+    /** Sets the values of simulated sensors. */
+    simulation: { name: "simulated-sensors", isWrittenByUser: true },
+  },
+});

@@ -1,6 +1,7 @@
 import type { Verb } from "../access.ts";
 import type { EventDefinitions } from "./events.ts";
 import type { SettingDefinition } from "./settings.ts";
+import type { StateFile } from "./state.ts";
 
 /** The verbs that the built-in roles may use on a resource. `admin` may always use all of them. */
 export interface RoleGrants {
@@ -28,10 +29,14 @@ export interface Manifest {
   readonly events?: EventDefinitions;
   /** Its flags, environment variables and configuration keys. */
   readonly settings?: readonly SettingDefinition[];
+  /** Everything that it keeps in the data directory, by the keys of `FeatureContext.paths`. */
+  readonly stateFiles?: Readonly<Record<string, StateFile>>;
+  /** Gives it a `FeatureContext.vault`. The key is derived from this text, so once released it must never change. */
+  readonly vaultSubject?: string;
 }
 
 /**
- * Declares a feature's manifest, keeping the literal types that `EventsOf` and `SettingsOf` need.
+ * Declares a feature's manifest, keeping the literal types that `EventsOf`, `SettingsOf` and `PathsOf` need.
  *
  * @example
  * export const manifest = defineManifest({

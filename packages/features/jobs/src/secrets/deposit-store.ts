@@ -1,5 +1,6 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { Vault } from "@pi-controller/feature/sealed-map";
 import {
   type Clock,
   ifThere,
@@ -12,13 +13,6 @@ import {
 import { MeshError } from "@pi-controller/schema";
 import { Sweeper } from "../files/sweeper.ts";
 import { type Deposit, depositSchema, MAX_EXTRA_LOCKS } from "./messages.ts";
-
-/** Port: encrypts with a key that only this node has. */
-export interface Vault {
-  seal(text: string): string;
-  /** @throws if the text was damaged, or sealed by another node */
-  open(sealed: string): string;
-}
 
 export interface DepositStoreComponents {
   readonly clock: Clock;

@@ -162,8 +162,9 @@ describe("log forwarding", () => {
       documents: { mesh: { collection: () => records } },
       signatures: { accepted: () => async () => true },
       trust: { observe: () => () => undefined },
+      paths: { checkpoint: checkpointPath },
     } as unknown as LogsContext;
-    const [service] = logsFeature(context, { checkpointPath }).services ?? [];
+    const [service] = logsFeature(context).services ?? [];
     await service?.start(new AbortController().signal);
     await service?.stop();
     expect(JSON.parse(await readFile(checkpointPath, "utf8"))).toEqual({ revision: 7 });

@@ -1,8 +1,8 @@
-import { encodeJson } from "@pi-controller/mesh";
+import { askPeer, InvalidResponseError } from "@pi-controller/mesh";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { FileDirectory } from "./file-directory.ts";
-import { decodePieces, decodeReadAnswer, PIECES_METHOD, READ_METHOD } from "./file-messages.ts";
+import { decodePieces, decodeReadAnswer, piecesMethod, readMethod } from "./file-messages.ts";
 import type { ComingFile } from "./file-server.ts";
 import { type MeshFileStoreComponents, type StoredFile, throwIfCancelled } from "./file-store.ts";
 import type { Holders } from "./holders.ts";
@@ -128,14 +128,15 @@ export class Download {
       for (const node of known.filter((holder) => !distrusted.has(holder))) {
         try {
           const options = { timeoutMs: TIMEOUT_MS, signal };
-          const answer = await network.request(node, PIECES_METHOD, encodeJson({ sha256 }), options);
+          const answer = await askPeer(network, node, piecesMethod, { sha256 }, options);
           const pieces = decodePieces(answer, this.#file);
           if (pieces !== undefined) return { node, pieces };
           holders.forget(node, sha256);
         } catch (error) {
           throwIfCancelled(signal);
           if (!(error instanceof MeshError)) throw error;
-          if (error.code === "NOT_FOUND") holders.forget(node, sha256);
+          if (error.code === "NOT_FOUND" || error instanceof InvalidResponseError)
+            holders.forget(node, sha256);
         }
       }
       const waitedMs = clock.monotonic() - startedAtMs;
@@ -202,7 +203,7 @@ export class Download {
     let payload: Uint8Array;
     try {
       const options = { timeoutMs: TIMEOUT_MS, signal };
-      payload = await network.request(node, READ_METHOD, encodeJson({ sha256, piece, asked }), options);
+      payload = await askPeer(network, node, readMethod, { sha256, piece, asked: [...asked] }, options);
     } catch (error) {
       throwIfCancelled(signal);
       if (!(error instanceof MeshError)) throw error;

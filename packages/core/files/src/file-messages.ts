@@ -1,13 +1,18 @@
-import { encodeJson, readPayload } from "@pi-controller/mesh";
-import { MeshError, nodeIdSchema, sha256Schema } from "@pi-controller/schema";
+import {
+  encodeJson,
+  NO_INPUT,
+  type PeerInput,
+  type PeerOutput,
+  peerMethod,
+  RAW_BYTES,
+  readPayload,
+} from "@pi-controller/mesh";
+import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_FILE_BYTES, type StoredFile } from "./file-store.ts";
 import { HASH_BYTES, type PieceList, pieceCount } from "./pieces.ts";
 
-/** Request methods and the gossip topic. */
-export const HELD_METHOD = "files.held";
-export const PIECES_METHOD = "files.pieces";
-export const READ_METHOD = "files.read";
+/** The gossip topic on which a node announces its `HeldList`. */
 export const HELD_TOPIC = "files";
 
 const MAX_QUESTION_BYTES = 16 * 1024;
@@ -29,26 +34,38 @@ export const heldListSchema = z.strictObject({
 });
 export type HeldList = z.infer<typeof heldListSchema>;
 
-/** A node's own files, and what it knows of other nodes' files. */
-export const heldAnswerSchema = z.strictObject({
-  own: heldListSchema,
-  others: z.array(heldListSchema.extend({ node: nodeIdSchema })).max(MAX_NODES),
+/** Asks for a node's own files, and what it knows of other nodes' files. */
+export const heldMethod = peerMethod({
+  name: "files.held",
+  input: NO_INPUT,
+  output: z.strictObject({
+    own: heldListSchema,
+    others: z.array(heldListSchema.extend({ node: nodeIdSchema })).max(MAX_NODES),
+  }),
 });
-export type HeldAnswer = z.infer<typeof heldAnswerSchema>;
+export type HeldAnswer = PeerOutput<typeof heldMethod>;
 
-export const piecesQuestionSchema = z.strictObject({ sha256: sha256Schema });
-const piecesAnswerSchema = z.strictObject({
-  bytes: z.int().positive().max(MAX_FILE_BYTES),
-  hashes: z.base64(),
+export const piecesMethod = peerMethod({
+  name: "files.pieces",
+  input: z.strictObject({ sha256: sha256Schema }),
+  output: z.strictObject({ bytes: z.int().positive().max(MAX_FILE_BYTES), hashes: z.base64() }),
+  maxRequestBytes: MAX_QUESTION_BYTES,
 });
+type PiecesAnswer = PeerOutput<typeof piecesMethod>;
 
-export const readQuestionSchema = z.strictObject({
-  sha256: sha256Schema,
-  piece: z.int().nonnegative(),
-  /** Nodes that have already failed to supply this piece. */
-  asked: z.array(nodeIdSchema).max(MAX_ASKED),
+/** The response is an encoded `ReadAnswer`. */
+export const readMethod = peerMethod({
+  name: "files.read",
+  input: z.strictObject({
+    sha256: sha256Schema,
+    piece: z.int().nonnegative(),
+    /** Nodes that have already failed to supply this piece. */
+    asked: z.array(nodeIdSchema).max(MAX_ASKED),
+  }),
+  output: RAW_BYTES,
+  maxRequestBytes: MAX_QUESTION_BYTES,
 });
-export type ReadQuestion = z.infer<typeof readQuestionSchema>;
+export type ReadQuestion = PeerInput<typeof readMethod>;
 
 /** `ask` redirects to nodes that have recently received the piece. */
 export type ReadAnswer = { readonly content: Uint8Array } | { readonly ask: readonly string[] };
@@ -56,13 +73,6 @@ export type ReadAnswer = { readonly content: Uint8Array } | { readonly ask: read
 const CONTENT = 0;
 const ASK = 1;
 const askSchema = z.array(nodeIdSchema).min(1).max(MAX_ASKED);
-
-/** @throws MeshError INVALID_ARGUMENT */
-export function parseQuestion<T>(schema: z.ZodType<T>, payload: Uint8Array): T {
-  const question = readPayload(schema, payload, MAX_QUESTION_BYTES);
-  if (question === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid file request");
-  return question;
-}
 
 export function encodeReadAnswer(answer: ReadAnswer): Uint8Array {
   const isContent = "content" in answer;
@@ -81,14 +91,13 @@ export function decodeReadAnswer(payload: Uint8Array): ReadAnswer | undefined {
   return ask && { ask };
 }
 
-export function encodePieces({ bytes, hashes }: PieceList): Uint8Array {
-  return encodeJson({ bytes, hashes: hashes.toString("base64") });
+export function encodePieces({ bytes, hashes }: PieceList): PiecesAnswer {
+  return { bytes, hashes: hashes.toString("base64") };
 }
 
-/** @returns undefined if the payload is not a valid piece list for this file */
-export function decodePieces(payload: Uint8Array, { bytes }: StoredFile): PieceList | undefined {
-  const answer = readPayload(piecesAnswerSchema, payload);
-  if (answer?.bytes !== bytes) return undefined;
+/** @returns undefined if the answer is not a valid piece list for this file */
+export function decodePieces(answer: PiecesAnswer, { bytes }: StoredFile): PieceList | undefined {
+  if (answer.bytes !== bytes) return undefined;
   const hashes = Buffer.from(answer.hashes, "base64");
   return hashes.byteLength === pieceCount(bytes) * HASH_BYTES ? { bytes, hashes } : undefined;
 }

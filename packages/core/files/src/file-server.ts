@@ -1,16 +1,13 @@
-import { ConcurrencyLimiter, type IncomingRequest, type Network } from "@pi-controller/mesh";
+import { ConcurrencyLimiter, type IncomingRequest, type Network, serveMethod } from "@pi-controller/mesh";
 import type { Clock, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type FileDirectory, missing } from "./file-directory.ts";
 import {
   encodePieces,
   encodeReadAnswer,
-  PIECES_METHOD,
-  parseQuestion,
-  piecesQuestionSchema,
-  READ_METHOD,
+  piecesMethod,
   type ReadQuestion,
-  readQuestionSchema,
+  readMethod,
 } from "./file-messages.ts";
 import { type PieceList, pieceCount } from "./pieces.ts";
 
@@ -54,15 +51,13 @@ export function serveFiles(components: FileServerComponents): readonly Unsubscri
     });
   const reads = new ConcurrencyLimiter({ perSender: MAX_READS, inAll: MAX_READS, refusal });
   return [
-    network.handle(PIECES_METHOD, async ({ payload }) => {
-      const { sha256 } = parseQuestion(piecesQuestionSchema, payload);
-      return encodePieces(coming(sha256)?.pieces ?? (await directory.pieces(sha256)));
-    }),
-    network.handle(READ_METHOD, answerRead),
+    serveMethod(network, piecesMethod, async ({ sha256 }) =>
+      encodePieces(coming(sha256)?.pieces ?? (await directory.pieces(sha256))),
+    ),
+    serveMethod(network, readMethod, answerRead),
   ];
 
-  async function answerRead({ from, payload }: IncomingRequest): Promise<Uint8Array> {
-    const question = parseQuestion(readQuestionSchema, payload);
+  async function answerRead(question: ReadQuestion, { from }: IncomingRequest): Promise<Uint8Array> {
     const takers = takersOf(question);
     const others = [...takers].filter((node) => node !== from && !question.asked.includes(node));
     if (others.length >= COPIES) return encodeReadAnswer({ ask: others.slice(0, COPIES) });

@@ -1,13 +1,12 @@
-import { encodeJson, readPayload } from "@pi-controller/mesh";
+import { askPeer, encodeJson, readPayload, serveMethod } from "@pi-controller/mesh";
 import { SingleTimer, type Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
-  HELD_METHOD,
   HELD_TOPIC,
   type HeldAnswer,
   type HeldList,
-  heldAnswerSchema,
   heldListSchema,
+  heldMethod,
   MAX_FILES,
 } from "./file-messages.ts";
 import type { MeshFileStoreComponents, StoredFile } from "./file-store.ts";
@@ -53,7 +52,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
     start(subscriptions) {
       subscriptions.add(
         announcement,
-        network.handle(HELD_METHOD, async () => encodeJson(allLists())),
+        serveMethod(network, heldMethod, allLists),
         gossip.subscribe(HELD_TOPIC, ({ from, payload }) => {
           const list = readPayload(heldListSchema, payload);
           if (list !== undefined) lists.set(from, { ...list, isFirstHand: true });
@@ -96,9 +95,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
 
   async function ask(peer: NodeId): Promise<void> {
     try {
-      const payload = await network.request(peer, HELD_METHOD, new Uint8Array(), { timeoutMs: TIMEOUT_MS });
-      const answer = readPayload(heldAnswerSchema, payload);
-      if (answer !== undefined) hear(peer, answer);
+      hear(peer, await askPeer(network, peer, heldMethod, undefined, { timeoutMs: TIMEOUT_MS }));
     } catch (error) {
       // The peer runs an older version, or has disconnected.
       if (!(error instanceof MeshError)) throw error;

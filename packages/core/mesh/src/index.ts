@@ -42,4 +42,17 @@ export {
   type RequestHandler,
   type RequestOptions,
 } from "./network.ts";
+export {
+  answerRequest,
+  askPeer,
+  InvalidResponseError,
+  NO_INPUT,
+  type PeerInput,
+  type PeerMethod,
+  type PeerOutput,
+  peerMethod,
+  peerMethods,
+  RAW_BYTES,
+  serveMethod,
+} from "./peer-method.ts";
 export { isNotConnected } from "./request-calls.ts";

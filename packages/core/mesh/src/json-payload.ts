@@ -24,7 +24,12 @@ export function decodeJson(payload: Uint8Array): unknown {
   }
 }
 
-/** Decodes and validates a JSON payload. @returns undefined if it is longer than `maxBytes` or invalid */
+/**
+ * Decodes and validates JSON that is not a whole request or response, such as a gossip message or part of a binary one. For
+ * requests, use `peerMethod`.
+ *
+ * @returns undefined if it is longer than `maxBytes` or invalid
+ */
 export function readPayload<T>(
   schema: z.ZodType<T>,
   payload: Uint8Array,

@@ -1,7 +1,7 @@
-import { decodeJson, encodeJson, readPayload } from "@pi-controller/mesh";
-import { forwardedError, invalidResponse, whileAlive } from "@pi-controller/procedures";
+import { askPeer, InvalidResponseError, serveMethod } from "@pi-controller/mesh";
+import { forwardedError, whileAlive } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
-import { type NodeId, parseInput } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
 import { Coordinators } from "./coordinator/coordinators.ts";
 import type { OperationsOptions } from "./coordinator/operation-runner.ts";
@@ -11,15 +11,7 @@ import { progressGossip } from "./progress-gossip.ts";
 import { StepQueries } from "./step-queries.ts";
 import { StepRunner } from "./target/step-runner.ts";
 import type { Operations } from "./use-cases.ts";
-import {
-  ASK_METHOD,
-  MAX_MESSAGE_BYTES,
-  STEP_METHOD,
-  type StepAnswer,
-  type StepRequest,
-  stepAnswerSchema,
-  stepRequestSchema,
-} from "./wire.ts";
+import { queryMethod, type StepAnswer, type StepRequest, stepMethod } from "./wire.ts";
 
 export const defaultOperationsOptions: OperationsOptions = {
   awayMs: 10 * 60_000,
@@ -51,10 +43,8 @@ export function createOperations(
     { ...options, self },
   );
   const useCases = new MeshOperations({ ...parts, progress, queries });
-  network.handle(STEP_METHOD, async ({ from, payload }) =>
-    encodeJson(await runner.answer(from, parseInput(stepRequestSchema, decodeJson(payload), "step"))),
-  );
-  network.handle(ASK_METHOD, (request) => queries.answer(request));
+  serveMethod(network, stepMethod, (request, { from }) => runner.answer(from, request));
+  serveMethod(network, queryMethod, (query, { from }) => queries.answer(from, query));
   return { useCases, services: [runner, coordinators] };
 }
 
@@ -66,11 +56,10 @@ async function sendStep(
 ): Promise<StepAnswer> {
   const timeoutMs = request.waitMs + 5_000;
   const ask = (there: AbortSignal) =>
-    network.request(node, STEP_METHOD, encodeJson(request), { timeoutMs, signal: there });
-  const answer = await whileAlive(nodes, node, ask, signal).catch((error: unknown) => {
-    throw forwardedError(error, node);
+    askPeer(network, node, stepMethod, request, { timeoutMs, signal: there });
+  return whileAlive(nodes, node, ask, signal).catch((error: unknown) => {
+    throw error instanceof InvalidResponseError
+      ? new InvalidResponseError(nodes.nameOf(node))
+      : forwardedError(error, node);
   });
-  const parsed = readPayload(stepAnswerSchema, answer, MAX_MESSAGE_BYTES);
-  if (parsed !== undefined) return parsed;
-  throw invalidResponse(nodes.nameOf(node));
 }

@@ -11,7 +11,7 @@ import {
 } from "./records.ts";
 import { contextOf, OperationsWorld, planOf } from "./testing/operations.fixture.ts";
 import type { OperationPlan } from "./use-cases.ts";
-import { STEP_METHOD } from "./wire.ts";
+import { stepMethod } from "./wire.ts";
 
 const wholes = (world: OperationsWorld) =>
   world.machines.map(({ things }) => [...things.values()].filter((state) => state === "whole").length);
@@ -427,7 +427,7 @@ describe("an operation among old or hostile peers", () => {
     const { documents, network } = processOf(world, 2);
     const term = Number.MAX_SAFE_INTEGER;
     const claim = encodeJson({ operation: id, step: "make-0", direction: "run", term, waitMs: 0 });
-    const answer = await world.finish(network.request(a, STEP_METHOD, claim, { timeoutMs: 5_000 }));
+    const answer = await world.finish(network.request(a, stepMethod.name, claim, { timeoutMs: 5_000 }));
     expect(decodeJson(answer)).toMatchObject({ kind: "refused" });
     const run = { id, term, coordinator: c, problem: null, end: null };
     await world.finish(documents.mesh.collection(runsCollection).put(id, run));
@@ -444,7 +444,7 @@ describe("an operation among old or hostile peers", () => {
     const run = { id, term: 900, coordinator: c, problem, end: null };
     await world.finish(documents.mesh.collection(runsCollection).put(id, run));
     const claim = encodeJson({ operation: id, step: "make-0", direction: "undo", term: 901, waitMs: 0 });
-    const answer = await world.finish(network.request(a, STEP_METHOD, claim, { timeoutMs: 5_000 }));
+    const answer = await world.finish(network.request(a, stepMethod.name, claim, { timeoutMs: 5_000 }));
     expect(decodeJson(answer)).toMatchObject({ kind: "refused" });
     await world.clock.advance(60_000);
     expect(world.of(0).get(id).state).toBe("done");

@@ -1,12 +1,12 @@
-import { ConcurrencyLimiter, decodeJson, encodeJson, type IncomingRequest } from "@pi-controller/mesh";
+import { answerRequest, askPeer, ConcurrencyLimiter, type Network } from "@pi-controller/mesh";
 import { forwardedError } from "@pi-controller/procedures";
 import { pollPauseMs, sleep, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
 import { hasEnded, type StoredOperation } from "./operation-store.ts";
 import { objectionTo, type SignaturesComponents } from "./signatures.ts";
 import type { Operations } from "./use-cases.ts";
-import { ASK_METHOD, askRequestSchema, MAX_MESSAGE_BYTES } from "./wire.ts";
+import { type Query, queryMethod } from "./wire.ts";
 
 type StepQueriesComponents = SignaturesComponents & Pick<OperationsComponents, "network" | "clock">;
 
@@ -24,6 +24,11 @@ export class StepQueries {
   readonly #components: StepQueriesComponents;
   readonly #answers = new Map<string, Answer>();
   readonly #inFlight = new ConcurrencyLimiter(IN_FLIGHT);
+  /** A query to this node is encoded and validated like any other, so that it gives the same result. */
+  readonly #loopback: Pick<Network, "request"> = {
+    request: (self, _method, payload) =>
+      answerRequest(queryMethod, payload, (query) => this.answer(self, query)),
+  };
 
   constructor(components: StepQueriesComponents) {
     this.#components = components;
@@ -44,12 +49,12 @@ export class StepQueries {
     payload: unknown,
   ): Promise<unknown> {
     const { clock, network } = this.#components;
-    const request = encodeJson({ ...from, question, payload: payload ?? null });
+    const query = { ...from, question, payload: payload ?? null };
+    const transport = node === network.self ? this.#loopback : network;
     const startedMs = clock.monotonic();
     for (;;) {
       try {
-        if (node === network.self) return decodeJson(await this.answer({ from: node, payload: request }));
-        return decodeJson(await network.request(node, ASK_METHOD, request, { timeoutMs: TIMEOUT_MS }));
+        return await askPeer(transport, node, queryMethod, query, { timeoutMs: TIMEOUT_MS });
       } catch (error) {
         const isEarly = error instanceof MeshError && error.code === "UNAVAILABLE";
         const waitedMs = clock.monotonic() - startedMs;
@@ -60,18 +65,14 @@ export class StepQueries {
   }
 
   /** Answers only nodes whose step is running or being undone, in an operation signed by an authorised user. */
-  answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
-    if (payload.byteLength > MAX_MESSAGE_BYTES) {
-      throw new MeshError("INVALID_ARGUMENT", `The query is larger than ${MAX_MESSAGE_BYTES} bytes`);
-    }
-    const request = parseInput(askRequestSchema, decodeJson(payload), "question");
+  answer(from: NodeId, request: Query): Promise<unknown> {
     return this.#inFlight.run(from, async () => {
       const answer = this.#answers.get(request.question);
       if (answer === undefined) throw new MeshError("UNIMPLEMENTED", "This node does not support the query");
       const { isUndoing, operation } = await this.#activeStep(from, request);
       const steps = operation.plan.steps.filter(({ node }) => node === from);
       const asker = { node: from, operation: operation.id, isUndoing, steps };
-      return encodeJson((await answer(request.payload, asker)) ?? null);
+      return (await answer(request.payload, asker)) ?? null;
     });
   }
 

@@ -1,17 +1,14 @@
+import { type PeerInput, type PeerOutput, peerMethod } from "@pi-controller/mesh";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { operationIdSchema, stepIdSchema } from "./contract/index.ts";
 import { outcomeSchema } from "./records.ts";
 
-/** A coordinator requests a step and receives its outcome. */
-export const STEP_METHOD = "operations.step";
-/** A running step asks another node for data that must not be stored in a document. */
-export const ASK_METHOD = "operations.ask";
 /** Gossip topic for the progress of running steps. */
 export const PROGRESS_TOPIC = "operation-progress";
-export const MAX_MESSAGE_BYTES = 256 * 1024;
+const MAX_MESSAGE_BYTES = 256 * 1024;
 
-export const stepRequestSchema = z.strictObject({
+const stepRequestSchema = z.strictObject({
   operation: operationIdSchema,
   step: stepIdSchema,
   direction: z.enum(["run", "undo"]),
@@ -19,9 +16,8 @@ export const stepRequestSchema = z.strictObject({
   /** How long the answer may wait for the step to end. */
   waitMs: z.int().min(0).max(30_000),
 });
-export type StepRequest = z.infer<typeof stepRequestSchema>;
 
-export const stepAnswerSchema = z.discriminatedUnion("kind", [
+const stepAnswerSchema = z.discriminatedUnion("kind", [
   /** The current outcome; `running` and `undoing` are polled again. */
   z.object({ kind: z.literal("outcome"), outcome: outcomeSchema }),
   /** The node follows another coordinator. */
@@ -29,14 +25,30 @@ export const stepAnswerSchema = z.discriminatedUnion("kind", [
   /** Refused for now: the node lacks information, or cannot verify the request. */
   z.object({ kind: z.literal("refused"), reason: z.string().max(1_000) }),
 ]);
-export type StepAnswer = z.infer<typeof stepAnswerSchema>;
 
-export const askRequestSchema = z.strictObject({
-  operation: operationIdSchema,
-  step: stepIdSchema,
-  question: z.string().min(1).max(80),
-  payload: z.unknown(),
+/** A coordinator requests a step and receives its outcome. */
+export const stepMethod = peerMethod({
+  name: "operations.step",
+  input: stepRequestSchema,
+  output: stepAnswerSchema,
+  maxResponseBytes: MAX_MESSAGE_BYTES,
 });
+export type StepRequest = PeerInput<typeof stepMethod>;
+export type StepAnswer = PeerOutput<typeof stepMethod>;
+
+/** A running step asks another node for data that must not be stored in a document. */
+export const queryMethod = peerMethod({
+  name: "operations.ask",
+  input: z.strictObject({
+    operation: operationIdSchema,
+    step: stepIdSchema,
+    question: z.string().min(1).max(80),
+    payload: z.unknown(),
+  }),
+  output: z.unknown(),
+  maxRequestBytes: MAX_MESSAGE_BYTES,
+});
+export type Query = PeerInput<typeof queryMethod>;
 
 export const progressSchema = z.strictObject({
   operation: operationIdSchema,

@@ -8,7 +8,6 @@ export type { EarlierMethod } from "./mesh/call-message.ts";
 export {
   expectMember,
   forwardedError,
-  invalidResponse,
   isAway,
   isGone,
   type MeshNodes,

@@ -1,5 +1,5 @@
-import { encodeJson, readPayload } from "@pi-controller/mesh";
-import { MeshError, type NodeId, sha256Schema, ulidSchema } from "@pi-controller/schema";
+import { answerRequest, askPeer, type PeerInput, type PeerOutput, peerMethods } from "@pi-controller/mesh";
+import { type NodeId, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { secretSchema } from "./channels/destination.ts";
 import { channelNameSchema } from "./contract/index.ts";
@@ -7,29 +7,36 @@ import type { AlertsContext } from "./ports.ts";
 import { journalSchema, reportSchema } from "./queue/journal.ts";
 import { channelRecordSchema, type Method } from "./records.ts";
 
-const requests = {
-  /** Asks which version of a channel a node trusts, and for its `holderProof` if it has the secret. */
-  "alerts.vouch": {
-    input: z.object({ name: channelNameSchema }),
-    output: z.object({ digest: sha256Schema.nullable(), proof: sha256Schema.nullable() }),
-  },
-  "alerts.hand-over": {
-    input: z.object({ record: channelRecordSchema, secret: secretSchema }),
-    output: z.object({}),
-  },
-  /** Exchanges journals with a holder. */
-  "alerts.sync": {
-    input: z.object({ channel: ulidSchema, journal: journalSchema }),
-    output: z.object({ journal: journalSchema, isSending: z.boolean(), isFailing: z.boolean() }),
-  },
-  "alerts.report": {
-    input: z.object({ channel: ulidSchema, withAlerts: z.boolean() }),
-    output: reportSchema,
-  },
-} as const satisfies Record<Method, unknown>;
+/** Above a full journal of the longest alerts. */
+const MAX_PAYLOAD_BYTES = 4 * 1024 * 1024;
+const LIMITS = { maxRequestBytes: MAX_PAYLOAD_BYTES, maxResponseBytes: MAX_PAYLOAD_BYTES };
 
-export type Input<M extends Method> = z.infer<(typeof requests)[M]["input"]>;
-export type Output<M extends Method> = z.infer<(typeof requests)[M]["output"]>;
+const requests = peerMethods(
+  {
+    /** Asks which version of a channel a node trusts, and for its `holderProof` if it has the secret. */
+    "alerts.vouch": {
+      input: z.object({ name: channelNameSchema }),
+      output: z.object({ digest: sha256Schema.nullable(), proof: sha256Schema.nullable() }),
+    },
+    "alerts.hand-over": {
+      input: z.object({ record: channelRecordSchema, secret: secretSchema }),
+      output: z.object({}),
+    },
+    /** Exchanges journals with a holder. */
+    "alerts.sync": {
+      input: z.object({ channel: ulidSchema, journal: journalSchema }),
+      output: z.object({ journal: journalSchema, isSending: z.boolean(), isFailing: z.boolean() }),
+    },
+    "alerts.report": {
+      input: z.object({ channel: ulidSchema, withAlerts: z.boolean() }),
+      output: reportSchema,
+    },
+  } satisfies Record<Method, unknown>,
+  LIMITS,
+);
+
+export type Input<M extends Method> = PeerInput<(typeof requests)[M]>;
+export type Output<M extends Method> = PeerOutput<(typeof requests)[M]>;
 export type Handlers = {
   readonly [M in Method]: (input: Input<M>, from: NodeId) => Output<M> | Promise<Output<M>>;
 };
@@ -41,8 +48,6 @@ export type Ask = <M extends Method>(
   input: Input<M>,
 ) => Promise<Output<M> | undefined>;
 
-/** Above a full journal of the longest alerts. */
-const MAX_PAYLOAD_BYTES = 4 * 1024 * 1024;
 const TIMEOUT_MS = 8_000;
 /** A node that is believed to be down is still asked, briefly, because the belief lags when a network heals. */
 const ABSENT_TIMEOUT_MS = 2_000;
@@ -55,10 +60,7 @@ export function asker(
   return async <M extends Method>(node: NodeId, method: M, input: Input<M>) => {
     const timeoutMs = nodes.isAlive(node) ? TIMEOUT_MS : ABSENT_TIMEOUT_MS;
     try {
-      const response = await network.request(node, method, encodeJson(input), { timeoutMs, signal });
-      return readPayload<unknown>(requests[method].output, response, MAX_PAYLOAD_BYTES) as
-        | Output<M>
-        | undefined;
+      return await askPeer(network, node, requests[method], input, { timeoutMs, signal });
     } catch (error) {
       logger.debug({ error, method, node }, "A node did not respond to an alerts request");
       return undefined;
@@ -67,13 +69,10 @@ export function asker(
 }
 
 /** @throws MeshError INVALID_ARGUMENT; the handler's errors */
-export async function answer(
+export function answer<M extends Method>(
   handlers: Handlers,
-  method: Method,
+  method: M,
   { from, payload }: { readonly from: NodeId; readonly payload: Uint8Array },
 ): Promise<Uint8Array> {
-  const input = readPayload<unknown>(requests[method].input, payload, MAX_PAYLOAD_BYTES);
-  if (input === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid ${method} request`);
-  const handler = handlers[method] as (input: unknown, from: NodeId) => unknown;
-  return encodeJson(await handler(input, from));
+  return answerRequest(requests[method], payload, (input) => handlers[method](input, from));
 }

@@ -9,7 +9,7 @@ import { InputFiles } from "./files/input-files.ts";
 import { type OutputFilesComponents, outputFileProcedures } from "./files/output-files.ts";
 import { DepositStore } from "./secrets/deposit-store.ts";
 import { JobSecrets, type JobSecretsComponents } from "./secrets/job-secrets.ts";
-import { admitLock, depositSecrets, SHARE_METHOD } from "./secrets/messages.ts";
+import { admitLock, depositSecrets, shareMethod } from "./secrets/messages.ts";
 
 export interface AttachmentPorts
   extends Pick<JobSecretsComponents, "lockHolder" | "matches">,
@@ -41,7 +41,7 @@ export function jobAttachments(
   const inputs = new InputFiles(components, join(directory, "inputs"));
   const outputs = outputFileProcedures(components);
   const keeper = backgroundService("job secret storage", (subscriptions) =>
-    subscriptions.add(context.network.handle(SHARE_METHOD, (request) => secrets.answer(request))),
+    subscriptions.add(context.network.handle(shareMethod.name, (request) => secrets.answer(request))),
   );
   return {
     secrets,

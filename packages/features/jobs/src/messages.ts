@@ -1,4 +1,5 @@
 // What peers say to each other about jobs; see docs/protocol/jobs.md. The feature loads this file even when it is unused.
+import { type PeerInput, type PeerOutput, peerMethods } from "@pi-controller/mesh";
 import { pollSchema, procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -34,19 +35,24 @@ export const offerAnswerSchema = z.discriminatedUnion("result", [
 ]);
 export type OfferAnswer = z.infer<typeof offerAnswerSchema>;
 
+const MAX_MESSAGE_BYTES = 512 * 1024;
+
 /** Requests that no user is behind. Only a job's signature gives them authority. */
-export const requests = {
-  "jobs.deliver": { input: signedJobSchema, output: statusSchema },
-  "jobs.offer": { input: signedJobSchema, output: offerAnswerSchema },
-  "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
-  "jobs.report": {
-    input: z.object({ job: jobIdSchema, progress: progressSchema, runs: runRecordsSchema }),
-    output: z.null(),
+export const requests = peerMethods(
+  {
+    "jobs.deliver": { input: signedJobSchema, output: statusSchema },
+    "jobs.offer": { input: signedJobSchema, output: offerAnswerSchema },
+    "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
+    "jobs.report": {
+      input: z.object({ job: jobIdSchema, progress: progressSchema, runs: runRecordsSchema }),
+      output: z.null(),
+    },
   },
-} as const;
+  { maxRequestBytes: MAX_MESSAGE_BYTES, maxResponseBytes: MAX_MESSAGE_BYTES },
+);
 export type Method = keyof typeof requests;
-export type InputOf<Name extends Method> = z.output<(typeof requests)[Name]["input"]>;
-export type OutputOf<Name extends Method> = z.output<(typeof requests)[Name]["output"]>;
+export type InputOf<Name extends Method> = PeerInput<(typeof requests)[Name]>;
+export type OutputOf<Name extends Method> = PeerOutput<(typeof requests)[Name]>;
 
 /** What one node knows about one job. */
 export const accountSchema = z.object({

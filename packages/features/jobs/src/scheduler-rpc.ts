@@ -1,8 +1,7 @@
-import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
-import { invalidResponse, whileAlive } from "@pi-controller/procedures";
+import { answerRequest, askPeer, type IncomingRequest } from "@pi-controller/mesh";
+import { whileAlive } from "@pi-controller/procedures";
 import { abortable, errorMessage, RateLimiter } from "@pi-controller/runtime";
 import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
-import type * as z from "zod";
 import { type InputOf, type Method, type OutputOf, requests } from "./messages.ts";
 import type { SchedulerContext } from "./ports.ts";
 
@@ -10,7 +9,6 @@ export type Handlers = {
   readonly [Name in Method]: (input: InputOf<Name>, from: NodeId) => OutputOf<Name> | Promise<OutputOf<Name>>;
 };
 
-const MAX_MESSAGE_BYTES = 512 * 1024;
 /** For each peer. A job takes about five requests. */
 const RATE = { perSecond: 500, burst: 2_000, maxSenders: 1_024 };
 /** An offer includes acquiring a lock and asking the custodians. */
@@ -42,17 +40,14 @@ export class SchedulerRpc {
     const { membership, network } = this.#context;
     if (node === network.self)
       return abortable(Promise.resolve(this.#handlers()[method](input, node)), signal);
-    const request = async (whileThere: AbortSignal): Promise<Uint8Array> => {
+    const request = async (whileThere: AbortSignal): Promise<OutputOf<Name>> => {
       whileThere.throwIfAborted();
-      return network.request(node, method, encodeJson(input), {
+      return askPeer(network, node, requests[method], input, {
         timeoutMs: TIMEOUT_MS[method],
         signal: whileThere,
       });
     };
-    const answer = await whileAlive(membership, node, request, signal);
-    const output = readPayload(requests[method].output as z.ZodType, answer, MAX_MESSAGE_BYTES);
-    if (output === undefined) throw invalidResponse(node);
-    return output as OutputOf<Name>;
+    return whileAlive(membership, node, request, signal);
   }
 
   /** Like `ask`, but a node that does not answer gives undefined. */
@@ -71,12 +66,9 @@ export class SchedulerRpc {
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED, INVALID_ARGUMENT, or the handler's error */
-  async answer(method: Method, { from, payload }: IncomingRequest): Promise<Uint8Array> {
+  async answer<Name extends Method>(method: Name, { from, payload }: IncomingRequest): Promise<Uint8Array> {
     requireNoWait(this.#rate.take(from, this.#context.clock.monotonic()), "Too many job requests");
-    const input = readPayload(requests[method].input as z.ZodType, payload, MAX_MESSAGE_BYTES);
-    if (input === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid ${method} request`);
-    const handler = this.#handlers()[method] as (input: unknown, from: NodeId) => unknown;
-    return encodeJson(await handler(input, from));
+    return answerRequest(requests[method], payload, (input) => this.#handlers()[method](input, from));
   }
 }
 

@@ -1,8 +1,8 @@
 import type { Collection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
-import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
+import { answerRequest, type IncomingRequest } from "@pi-controller/mesh";
 import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { Voters } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
 import { Acquirer } from "./proposer/acquirer.ts";
@@ -11,12 +11,7 @@ import { Quorum } from "./proposer/quorum.ts";
 import { Waiters } from "./proposer/waiters.ts";
 import { ForeignLeases } from "./protocol/foreign-leases.ts";
 import { KnownSet } from "./protocol/known-set.ts";
-import {
-  type ReplyEnvelope,
-  type RequestEnvelope,
-  requestEnvelopeSchema,
-  type Terms,
-} from "./protocol/messages.ts";
+import { locksMethod, type ReplyEnvelope, type RequestEnvelope, type Terms } from "./protocol/messages.ts";
 import { SeenProgress } from "./protocol/seen-progress.ts";
 import type { LockTiming } from "./protocol/timing.ts";
 import { Transport } from "./protocol/transport.ts";
@@ -121,10 +116,8 @@ export class LockEngine {
   }
 
   /** Answers another peer's request. */
-  async handle({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
-    const request = readPayload(requestEnvelopeSchema, payload);
-    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid lock request");
-    return encodeJson(await this.#answer(request, from));
+  handle({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
+    return answerRequest(locksMethod, payload, (request) => this.#answer(request, from));
   }
 
   /** Asks the voters how they are. Forms no set. */

@@ -1,11 +1,12 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { mqttBackupPart } from "./backup-part.ts";
 import { deleteMqtt, getMqtt, setMqtt } from "./contract/index.ts";
-import { CONNECTION, connectionCollection, getBridgeStatus, idleStatus, SECRET_METHOD } from "./messages.ts";
+import { CONNECTION, connectionCollection, getBridgeStatus, idleStatus, secretMethod } from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
 
 /** Publishes this node and its devices to an MQTT broker. Nothing is imported until a connection has been set. */
@@ -22,7 +23,7 @@ export function mqttFeature(components: MqttComponents): Feature {
       void ifUsed().catch((error: unknown) => logger.warn({ error }, "Could not start MQTT"));
     subscriptions.add(
       records.observe(load),
-      network.handle(SECRET_METHOD, async ({ payload }) => (await inUse()).answerSecret(payload)),
+      serveMethod(network, secretMethod, async ({ digest }) => (await inUse()).secretFor(digest)),
     );
     load();
   });

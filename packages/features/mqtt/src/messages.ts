@@ -1,5 +1,7 @@
 // What nodes store in the mesh document, and what they ask each other.
+
 import { defineCollection } from "@pi-controller/document";
+import { peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -20,8 +22,17 @@ export type ConnectionRecord = z.infer<typeof connectionRecordSchema>;
 export const connectionCollection = defineCollection({ name: "mqtt", schema: connectionRecordSchema });
 export const CONNECTION = "connection";
 
+export const secretSchema = z.object({ salt: z.string().max(64), password: z.string().max(1_024) });
+export type Secret = z.infer<typeof secretSchema>;
+
 /** A request from node to node, because no user is present when a node joins or comes back. */
-export const SECRET_METHOD = "mqtt.secret";
+export const secretMethod = peerMethod({
+  name: "mqtt.secret",
+  input: z.object({ digest: sha256Schema }),
+  output: secretSchema,
+  maxRequestBytes: 256,
+  invalidRequestCode: "NOT_FOUND",
+});
 
 export const getBridgeStatus = procedure({
   name: "mqtt-node.status",

@@ -16,7 +16,7 @@ import type {
   MqttSettings,
 } from "./contract/index.ts";
 import type { MeshFacts } from "./discovery/publisher.ts";
-import { type ConnectionRecord, getBridgeStatus, idleStatus } from "./messages.ts";
+import { type ConnectionRecord, getBridgeStatus, idleStatus, type Secret } from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
 
 /** Both leave time to answer within a request's deadline. */
@@ -121,8 +121,8 @@ export class MqttService implements Service {
     await this.#store.set(undefined, call);
   }
 
-  answerSecret(payload: Uint8Array): Uint8Array {
-    return this.#store.answerSecret(payload);
+  secretFor(digest: string): Secret {
+    return this.#store.secretFor(digest);
   }
 
   async #test(access: BrokerAccess): Promise<void> {

@@ -1,4 +1,10 @@
-import { decodeJson, encodeJson, type Network, type RequestOptions } from "@pi-controller/mesh";
+import {
+  decodeJson,
+  encodeJson,
+  InvalidResponseError,
+  type Network,
+  type RequestOptions,
+} from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallContext } from "../call-context.ts";
@@ -12,14 +18,7 @@ import {
   MAX_TIMEOUT_MS,
   NOT_KNOWN,
 } from "./call-message.ts";
-import {
-  expectMember,
-  forwardedError,
-  invalidResponse,
-  isGone,
-  type MeshNodes,
-  whileAlive,
-} from "./mesh-nodes.ts";
+import { expectMember, forwardedError, isGone, type MeshNodes, whileAlive } from "./mesh-nodes.ts";
 
 /** How long another node may take for a read that has no deadline. A change may take up to `MAX_TIMEOUT_MS`. */
 const UNTIMED_READ_MS = 10_000;
@@ -114,7 +113,7 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       throw forwardedError(error, node);
     });
     const parsed = definition.output.safeParse(answer);
-    if (!parsed.success || !isAnswer(parsed.data)) throw invalidResponse(node);
+    if (!parsed.success || !isAnswer(parsed.data)) throw new InvalidResponseError(node);
     return parsed.data;
   };
 }

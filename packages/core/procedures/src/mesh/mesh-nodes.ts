@@ -80,11 +80,6 @@ export function forwardedError(error: unknown, node: NodeId): unknown {
   return error;
 }
 
-/** The error for an invalid response from another node. */
-export function invalidResponse(node: NodeId): MeshError {
-  return new MeshError("UNAVAILABLE", `${node} sent an invalid response`);
-}
-
 /**
  * Whether a request failed because its node is away, starting or stopping, and so will pick up pending work at its next start.
  * An error for a single write does not count, not even the hardware's UNAVAILABLE. A request without a response may have run,

@@ -1,6 +1,6 @@
-import { decodeJson, encodeJson, type IncomingRequest, type Network } from "@pi-controller/mesh";
+import { askPeer, type Network, type PeerOutput, peerMethod, serveMethod } from "@pi-controller/mesh";
 import { type Clock, type Logger, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
-import { type NodeId, parseInput } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { NodeKey } from "../crypto/index.ts";
 import { meshSecretContext, sealMeshSecret } from "./building/mesh-secrets.ts";
@@ -9,15 +9,15 @@ import { MAX_RING } from "./secret-ring.ts";
 import { boxSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 
-const METHOD = "trust.older-secrets";
 const TIMEOUT_MS = 5_000;
 /** The pause after all peers have been asked in vain. It doubles up to the maximum, as nobody may have the secret. */
 const FIRST_RETRY_MS = 5_000;
 const MAX_RETRY_MS = 600_000;
 
-const requestSchema = z.object({ tags: z.array(z.base64url().max(64)).max(MAX_RING) });
-const responseSchema = z.object({
-  secrets: z.array(z.object({ epoch: z.int().min(1), box: boxSchema })).max(MAX_RING),
+const secretsMethod = peerMethod({
+  name: "trust.older-secrets",
+  input: z.object({ tags: z.array(z.base64url().max(64)).max(MAX_RING) }),
+  output: z.object({ secrets: z.array(z.object({ epoch: z.int().min(1), box: boxSchema })).max(MAX_RING) }),
 });
 
 export interface OlderSecretsComponents {
@@ -54,7 +54,7 @@ export class OlderSecrets implements Service {
   async start(): Promise<void> {
     const { network, secrets } = this.#components;
     this.#subscriptions.add(
-      network.handle(METHOD, (request) => this.#serve(request)),
+      serveMethod(network, secretsMethod, ({ tags }, { from }) => this.#sealFor(from, tags)),
       network.observe((event) => {
         if (event.kind === "connected") void this.#fetch();
         else if (event.kind === "disconnected") this.#asked.delete(event.peer);
@@ -105,9 +105,8 @@ export class OlderSecrets implements Service {
   async #fetchFrom(peer: NodeId): Promise<void> {
     const { network, node, secrets } = this.#components;
     const { signal } = this.#stopped;
-    const request = encodeJson({ tags: secrets.missing.map(({ tag }) => tag) });
-    const payload = await network.request(peer, METHOD, request, { timeoutMs: TIMEOUT_MS, signal });
-    const response = parseInput(responseSchema, decodeJson(payload), "older mesh secrets");
+    const tags = secrets.missing.map(({ tag }) => tag);
+    const response = await askPeer(network, peer, secretsMethod, { tags }, { timeoutMs: TIMEOUT_MS, signal });
     for (const { epoch, box } of response.secrets) {
       const secret = await node.box.open(box, meshSecretContext(node.node, epoch));
       signal.throwIfAborted();
@@ -115,17 +114,15 @@ export class OlderSecrets implements Service {
     }
   }
 
-  /** @throws MeshError INVALID_ARGUMENT for a malformed request */
-  async #serve({ from, payload }: IncomingRequest): Promise<Uint8Array> {
+  async #sealFor(from: NodeId, tags: readonly string[]): Promise<PeerOutput<typeof secretsMethod>> {
     const { secrets, trust } = this.#components;
-    const { tags } = parseInput(requestSchema, decodeJson(payload), "request for older mesh secrets");
     const member = trust.view.members.get(from);
-    if (member === undefined) return encodeJson({ secrets: [] });
+    if (member === undefined) return { secrets: [] };
     // A newer secret may have been made to lock the caller out, by a revocation that has not arrived here yet.
     const callerEpoch = trust.view.meshSecrets.get(from)?.epoch ?? 0;
     const sealing = secrets.ring
       .filter(({ epoch, tag }) => epoch < callerEpoch && tags.includes(tag))
       .map(async (secret) => ({ epoch: secret.epoch, box: await sealMeshSecret(member, secret) }));
-    return encodeJson({ secrets: await Promise.all(sealing) });
+    return { secrets: await Promise.all(sealing) };
   }
 }

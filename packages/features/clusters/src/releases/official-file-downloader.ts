@@ -1,7 +1,7 @@
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
 import { type StoredFile, type TransferOptions, throwIfCancelled } from "@pi-controller/files";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { encodeJson, readPayload } from "@pi-controller/mesh";
+import { askPeer, type PeerOutput, peerMethod, serveMethod } from "@pi-controller/mesh";
 import { abortable, RecentMap, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
@@ -18,14 +18,13 @@ export interface OfficialFileDownloaderComponents
 }
 
 /** Asks a node to download a file, and to report its progress. */
-const OBTAIN_METHOD = "k3s-releases.obtain";
-const questionSchema = z.strictObject({ version: k3sVersionSchema, fileName: releaseFileNameSchema });
-const answerSchema = z.object({
-  bytes: z.int().positive().nullable(),
-  doneBytes: z.int(),
-  isHere: z.boolean(),
+const obtainMethod = peerMethod({
+  name: "k3s-releases.obtain",
+  input: z.strictObject({ version: k3sVersionSchema, fileName: releaseFileNameSchema }),
+  output: z.object({ bytes: z.int().positive().nullable(), doneBytes: z.int(), isHere: z.boolean() }),
+  maxRequestBytes: 1_024,
 });
-type Progress = z.infer<typeof answerSchema>;
+type Progress = PeerOutput<typeof obtainMethod>;
 
 const TIMEOUT_MS = 20_000;
 const ASK_AGAIN_MS = 1_000;
@@ -59,12 +58,7 @@ export class OfficialFileDownloader {
   /** Answers other nodes' requests. May be called before the network starts. */
   serve(): Unsubscribe {
     const { network } = this.#components;
-    const unsubscribe = network.handle(OBTAIN_METHOD, async ({ payload }) => {
-      const question = readPayload(questionSchema, payload, 1_024);
-      if (question === undefined)
-        throw new MeshError("INVALID_ARGUMENT", "Invalid request for a K3s release file");
-      return encodeJson(await this.#obtain(question));
-    });
+    const unsubscribe = serveMethod(network, obtainMethod, (file) => this.#obtain(file));
     return () => {
       unsubscribe();
       this.#stopping.abort(new MeshError("CANCELLED", "The peer is shutting down"));
@@ -100,14 +94,16 @@ export class OfficialFileDownloader {
     { onProgress, signal }: TransferOptions,
   ): Promise<StoredFile | undefined> {
     const { clock, network } = this.#components;
-    const question = encodeJson({ version, fileName });
     const options = { timeoutMs: TIMEOUT_MS, signal };
     try {
       for (;;) {
-        const payload = await network.request(node, OBTAIN_METHOD, question, options);
-        const answer = readPayload(answerSchema, payload);
-        if (answer === undefined) return undefined;
-        const { bytes, doneBytes, isHere } = answer;
+        const { bytes, doneBytes, isHere } = await askPeer(
+          network,
+          node,
+          obtainMethod,
+          { version, fileName },
+          options,
+        );
         if (isHere) return bytes === null ? undefined : { sha256, bytes };
         onProgress?.(doneBytes);
         await sleep(clock, ASK_AGAIN_MS, signal);

@@ -1,7 +1,7 @@
 // The server's side of giving a refused agent a new token.
 import { defineCollection } from "@pi-controller/document";
 import { withKube } from "@pi-controller/kube";
-import { encodeJson } from "@pi-controller/mesh";
+import { NO_INPUT, type PeerOutput, peerMethod, serveMethod } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -11,9 +11,13 @@ import { agentTokens } from "../steps/answer-questions.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
 import type { UpkeepComponents } from "./components.ts";
 
-export const AGENT_TOKEN_METHOD = "clusters.agent-token";
-/** The token is a secret. */
-export const agentTokenSchema = z.object({ url: z.url(), token: z.string().max(512) });
+export const agentTokenMethod = peerMethod({
+  name: "clusters.agent-token",
+  input: NO_INPUT,
+  /** The token is a secret. */
+  output: z.object({ url: z.url(), token: z.string().max(512) }),
+});
+export type AgentToken = PeerOutput<typeof agentTokenMethod>;
 
 /**
  * Agents that this server has seen in Kubernetes: key `kube-agents/<id>` of its own document. Any node can claim to be a member,
@@ -53,9 +57,9 @@ function agentsOf({ directory }: UpkeepComponents, cluster: ClusterKey) {
 export function serveAgentTokens(components: UpkeepComponents): Unsubscribe {
   const { documents, host, network, own } = components;
   const tokenFor = agentTokens(components);
-  return network.handle(AGENT_TOKEN_METHOD, async ({ from }) => encodeJson(await answer(from)));
+  return serveMethod(network, agentTokenMethod, (_input, { from }) => answer(from));
 
-  async function answer(from: NodeId): Promise<z.infer<typeof agentTokenSchema>> {
+  async function answer(from: NodeId): Promise<AgentToken> {
     const agent = documents.own.collection(admittedAgentsCollection).get(from);
     const server = agent && own.get(agent.cluster);
     if (

@@ -2,11 +2,10 @@
 // expired or its Node was deleted, and then only a new token helps.
 import { hash } from "node:crypto";
 import { KubeError, parseKubeconfig, withKube } from "@pi-controller/kube";
-import { readPayload } from "@pi-controller/mesh";
-import type * as z from "zod";
+import { askPeer } from "@pi-controller/mesh";
 import type { ClusterRecord, KubeNodeRecord } from "../records.ts";
 import { LocalK3s } from "../steps/run-k3s.ts";
-import { AGENT_TOKEN_METHOD, agentTokenSchema } from "./admitted-agents.ts";
+import { type AgentToken, agentTokenMethod } from "./admitted-agents.ts";
 import type { UpkeepComponents } from "./components.ts";
 
 /** K3s gets this long to start before it is restarted: loading images from a slow card takes minutes. */
@@ -55,16 +54,15 @@ export function agentRejoin(
 async function askForToken(
   { directory, host, logger, network }: UpkeepComponents,
   cluster: ClusterRecord,
-): Promise<z.infer<typeof agentTokenSchema> | undefined> {
+): Promise<AgentToken | undefined> {
   // A token pins its cluster's certificate authority. Without this check, a node that poses as a server could take the agent over.
   const { authority } = parseKubeconfig(await host.nodeKubeconfig());
   const prefix = `K10${hash("sha256", Buffer.from(authority, "base64"))}::`;
   for (const { record } of directory.serversOf(cluster).filter(({ isAlive }) => isAlive)) {
     try {
       const options = { timeoutMs: ANSWER_WITHIN_MS };
-      const payload = await network.request(record.node, AGENT_TOKEN_METHOD, new Uint8Array(), options);
-      const answer = readPayload(agentTokenSchema, payload);
-      if (answer?.token.startsWith(prefix)) return answer;
+      const answer = await askPeer(network, record.node, agentTokenMethod, undefined, options);
+      if (answer.token.startsWith(prefix)) return answer;
       logger.warn({ node: record.node }, "A server sent a token for a different cluster");
     } catch (error) {
       logger.info({ error, node: record.node }, "Failed to get a new agent token from a server");

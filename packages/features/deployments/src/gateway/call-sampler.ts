@@ -1,4 +1,4 @@
-import { type Network, readPayload } from "@pi-controller/mesh";
+import { askPeer, type Network, NO_INPUT, peerMethod } from "@pi-controller/mesh";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
@@ -27,7 +27,12 @@ export interface CallSample {
 }
 
 const TIMEOUT_MS = 2_000;
-const MAX_ANSWER_BYTES = 1024 * 1024;
+const figuresMethod = peerMethod({
+  name: FIGURES_METHOD,
+  input: NO_INPUT,
+  output: nodeFiguresSchema,
+  maxResponseBytes: 1024 * 1024,
+});
 
 /** Collects call figures from the nodes of a cluster, for its leader. It has no timer: the caller sets the pace. */
 export class CallSampler {
@@ -68,8 +73,7 @@ export class CallSampler {
     const { network, ownFigures } = this.#components;
     if (node === network.self) return ownFigures();
     try {
-      const answer = await network.request(node, FIGURES_METHOD, new Uint8Array(), { timeoutMs: TIMEOUT_MS });
-      return readPayload(nodeFiguresSchema, answer, MAX_ANSWER_BYTES);
+      return await askPeer(network, node, figuresMethod, undefined, { timeoutMs: TIMEOUT_MS });
     } catch (error) {
       if (error instanceof MeshError) return undefined;
       throw error;

@@ -1,5 +1,10 @@
-import { ConcurrencyLimiter, type IncomingRequest, isNotConnected } from "@pi-controller/mesh";
-import { demand, forwardedError, invalidResponse, whileAlive } from "@pi-controller/procedures";
+import {
+  ConcurrencyLimiter,
+  type IncomingRequest,
+  InvalidResponseError,
+  isNotConnected,
+} from "@pi-controller/mesh";
+import { demand, forwardedError, whileAlive } from "@pi-controller/procedures";
 import type { RelayContext, RelayResponse } from "@pi-controller/procedures/relay";
 import { RateLimiter } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -56,7 +61,7 @@ export class MeshCalls {
         throw call.signal.aborted ? error : forwardedError(error, node);
       });
     const response = decodeMessage(responseHeadSchema, answer);
-    if (response === undefined) throw invalidResponse(node);
+    if (response === undefined) throw new InvalidResponseError(node);
     if ("notDelivered" in response.head) throw new NotDelivered(response.head.notDelivered);
     return { ...response.head, body: response.body };
   }

@@ -1,16 +1,13 @@
-import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
+import { answerRequest, type IncomingRequest } from "@pi-controller/mesh";
 import { Emitter, sleepUntilWoken } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
 import type { DevicesContext } from "../ports.ts";
-import { MAX_CHANGES, type StatesAnswer, statesRequestSchema, WAIT_MS } from "../remote/protocol.ts";
+import { MAX_CHANGES, type StatesAnswer, statesMethod, WAIT_MS } from "../remote/protocol.ts";
 
 type Change = StatesAnswer["states"][number];
 
 export interface StateLogComponents extends Pick<DevicesContext, "clock" | "logger" | "newId"> {
   readonly currentStates: () => Change[];
 }
-
-const MAX_REQUEST_BYTES = 256;
 
 /** The latest changes of this node's devices, so that a watcher on another node sees even a short press of a button. */
 export class StateLog {
@@ -41,13 +38,13 @@ export class StateLog {
   }
 
   /** Answers another node's request. @throws MeshError INVALID_ARGUMENT */
-  async answer({ payload, signal }: IncomingRequest): Promise<Uint8Array> {
-    const request = readPayload(statesRequestSchema, payload, MAX_REQUEST_BYTES);
-    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid request for device states");
-    if (request.cursor === this.#cursor) {
-      await sleepUntilWoken(this.#components.clock, WAIT_MS, (wake) => this.#added.on(wake), signal);
-    }
-    return encodeJson(this.#since(request.cursor ?? ""));
+  answer({ payload, signal }: IncomingRequest): Promise<Uint8Array> {
+    return answerRequest(statesMethod, payload, async ({ cursor = "" }) => {
+      if (cursor === this.#cursor) {
+        await sleepUntilWoken(this.#components.clock, WAIT_MS, (wake) => this.#added.on(wake), signal);
+      }
+      return this.#since(cursor);
+    });
   }
 
   get #cursor(): string {

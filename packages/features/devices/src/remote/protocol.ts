@@ -1,6 +1,6 @@
 import { type DeviceInfo, deviceNameSchema, deviceStateSchema } from "@pi-controller/device-model";
-import { encodeJson, readPayload } from "@pi-controller/mesh";
-import { invalidResponse, isGone, whileAlive } from "@pi-controller/procedures";
+import { askPeer, type PeerOutput, peerMethod } from "@pi-controller/mesh";
+import { isGone, whileAlive } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DevicesContext } from "../ports.ts";
@@ -11,22 +11,25 @@ export const WAIT_MS = 5_000;
 /** How many changes a node keeps for readers that lag behind. */
 export const MAX_CHANGES = 512;
 const ANSWER_WITHIN_MS = 2_000;
-const MAX_ANSWER_BYTES = 1024 * 1024;
-
-export const statesRequestSchema = z.object({ cursor: z.string().max(64).optional() });
 
 const sentStateSchema = deviceStateSchema.extend({
   /** The units of its values, as `unitsOf` gives them. Earlier releases leave them out. */
   units: z.string().max(1_024).optional(),
 });
 
-const statesAnswerSchema = z.object({
-  cursor: z.string().max(64),
-  /** True if `states` has every device once, and false if it has each change since the cursor, in order. */
-  isComplete: z.boolean(),
-  states: z.array(z.tuple([deviceNameSchema, sentStateSchema])).max(MAX_CHANGES),
+export const statesMethod = peerMethod({
+  name: STATES_METHOD,
+  input: z.object({ cursor: z.string().max(64).optional() }),
+  output: z.object({
+    cursor: z.string().max(64),
+    /** True if `states` has every device once, and false if it has each change since the cursor, in order. */
+    isComplete: z.boolean(),
+    states: z.array(z.tuple([deviceNameSchema, sentStateSchema])).max(MAX_CHANGES),
+  }),
+  maxRequestBytes: 256,
+  maxResponseBytes: 1024 * 1024,
 });
-export type StatesAnswer = z.infer<typeof statesAnswerSchema>;
+export type StatesAnswer = PeerOutput<typeof statesMethod>;
 
 /** A text that changes when a device's values get another meaning, such as "temperature °C,humidity %". */
 export function unitsOf({ channels }: Pick<DeviceInfo, "channels">): string {
@@ -46,14 +49,8 @@ export async function requestStates(
   if (isGone(membership, node)) throw new MeshError("UNAVAILABLE", `${membership.nameOf(node)} is down`);
   const timeoutMs = ANSWER_WITHIN_MS + (cursor === undefined ? 0 : WAIT_MS);
   const ask = (aborted: AbortSignal) =>
-    network.request(node, STATES_METHOD, encodeJson({ cursor }), { timeoutMs, signal: aborted });
-  const answer = readPayload(
-    statesAnswerSchema,
-    await whileAlive(membership, node, ask, signal),
-    MAX_ANSWER_BYTES,
-  );
-  if (answer === undefined) throw invalidResponse(node);
-  return answer;
+    askPeer(network, node, statesMethod, { cursor }, { timeoutMs, signal: aborted });
+  return whileAlive(membership, node, ask, signal);
 }
 
 /** The state of every device of a node that does not answer. */

@@ -5,13 +5,7 @@ import { implement } from "@pi-controller/procedures";
 import { backgroundService, type Clock, RateLimiter } from "@pi-controller/runtime";
 import { requireNoWait } from "@pi-controller/schema";
 import type { MeshDaysComponents } from "./mesh-days.ts";
-import {
-  DAYS_METHOD,
-  LOST_DAYS_METHOD,
-  restoreDays,
-  type SavedHistory,
-  savedHistorySchema,
-} from "./saved.ts";
+import { daysMethod, lostDaysMethod, restoreDays, type SavedHistory, savedHistorySchema } from "./saved.ts";
 
 const meshDays = () => import("./mesh-days.ts");
 const lostDays = () => import("./lost-days.ts");
@@ -46,8 +40,8 @@ export function historyBackups(
     services: [
       backgroundService("history for backups", (subscriptions) =>
         subscriptions.add(
-          serve(DAYS_METHOD, async () => (await meshDays()).answerDays(components)),
-          serve(LOST_DAYS_METHOD, async ({ payload }) =>
+          serve(daysMethod.name, async ({ payload }) => (await meshDays()).answerDays(components, payload)),
+          serve(lostDaysMethod.name, async ({ payload }) =>
             (await lostDays()).answerLostDays(components, payload),
           ),
         ),

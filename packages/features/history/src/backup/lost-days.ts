@@ -2,13 +2,13 @@
 import { readFile, rm } from "node:fs/promises";
 import { defineCollection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { answerRequest, askPeer } from "@pi-controller/mesh";
 import { ifThere, writePrivateFile } from "@pi-controller/runtime";
-import { MeshError, type NodeId, nodeIdSchema, parseInput, parseJson } from "@pi-controller/schema";
+import { MeshError, type NodeId, nodeIdSchema, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { LocalHistory } from "../local-history.ts";
 import { fillDays } from "./days.ts";
-import { LOST_DAYS_METHOD, type SavedHistory, savedHistorySchema, TIMEOUT_MS } from "./saved.ts";
+import { lostDaysMethod, type SavedHistory, savedHistorySchema, TIMEOUT_MS } from "./saved.ts";
 
 export interface LostDaysComponents extends Pick<MeshContext, "documents" | "network" | "nodes"> {
   readonly history: LocalHistory;
@@ -20,7 +20,6 @@ const holdersCollection = defineCollection({
   name: "lost-history",
   schema: z.object({ holder: nodeIdSchema }),
 });
-const requestSchema = z.object({ node: nodeIdSchema });
 
 export async function holdDays(
   { documents, lostPath, nodes }: LostDaysComponents,
@@ -61,12 +60,8 @@ export async function removeUnneeded({ documents, lostPath }: LostDaysComponents
   if (documents.mesh.collection(holdersCollection).all().length === 0) await rm(lostPath, { force: true });
 }
 
-export async function answerLostDays(
-  components: LostDaysComponents,
-  payload: Uint8Array,
-): Promise<Uint8Array> {
-  const { node } = parseInput(requestSchema, decodeJson(payload), "history request");
-  return encodeJson(await heldDays(components, node));
+export function answerLostDays(components: LostDaysComponents, payload: Uint8Array): Promise<Uint8Array> {
+  return answerRequest(lostDaysMethod, payload, ({ node }) => heldDays(components, node));
 }
 
 async function fetchDays(
@@ -76,10 +71,7 @@ async function fetchDays(
 ): Promise<SavedHistory> {
   const { network } = components;
   if (holder === network.self) return heldDays(components, lost);
-  const answer = await network.request(holder, LOST_DAYS_METHOD, encodeJson({ node: lost }), {
-    timeoutMs: TIMEOUT_MS,
-  });
-  return parseInput(savedHistorySchema, decodeJson(answer), "history");
+  return askPeer(network, holder, lostDaysMethod, { node: lost }, { timeoutMs: TIMEOUT_MS });
 }
 
 /** A damaged file counts as empty: it must not keep a node from being replaced. */

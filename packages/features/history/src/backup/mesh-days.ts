@@ -1,22 +1,14 @@
 // Collects the daily values of all nodes for a backup, and compares them with a backup.
 import type { MeshContext } from "@pi-controller/feature";
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { decodeJson, encodeJson } from "@pi-controller/mesh";
+import { answerRequest, askPeer } from "@pi-controller/mesh";
 import { whileAlive } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import * as z from "zod";
 import { keyOf } from "../bucket.ts";
 import type { HandlerComponents } from "../handlers.ts";
 import { decodeDays, isKept, keptDays, saveDays } from "./days.ts";
 import { type LostDaysComponents, removeUnneeded } from "./lost-days.ts";
-import {
-  DAYS_METHOD,
-  restoreDays,
-  type SavedHistory,
-  type SavedSeries,
-  savedSeriesSchema,
-  TIMEOUT_MS,
-} from "./saved.ts";
+import { daysMethod, restoreDays, type SavedHistory, type SavedSeries, TIMEOUT_MS } from "./saved.ts";
 
 export interface MeshDaysComponents
   extends HandlerComponents,
@@ -40,8 +32,10 @@ export function withinBudget<Series extends SavedSeries>(
     });
 }
 
-export async function answerDays(components: MeshDaysComponents): Promise<Uint8Array> {
-  return encodeJson(limited(await ownDays(components), components.logger));
+export function answerDays(components: MeshDaysComponents, payload: Uint8Array): Promise<Uint8Array> {
+  return answerRequest(daysMethod, payload, async () =>
+    limited(await ownDays(components), components.logger),
+  );
 }
 
 /** A backup is also the daily occasion to tidy up after a restore that other nodes have finished. */
@@ -145,10 +139,9 @@ async function daysOfNodes(
 async function daysOf(components: MeshDaysComponents, node: NodeId): Promise<SavedSeries[]> {
   const { membership, network } = components;
   if (node === network.self) return ownDays(components);
-  const answer = await whileAlive(membership, node, (signal) =>
-    network.request(node, DAYS_METHOD, encodeJson({}), { timeoutMs: TIMEOUT_MS, signal }),
+  return whileAlive(membership, node, (signal) =>
+    askPeer(network, node, daysMethod, {}, { timeoutMs: TIMEOUT_MS, signal }),
   );
-  return z.array(savedSeriesSchema).parse(decodeJson(answer));
 }
 
 function limited<Series extends SavedSeries>(

@@ -1,14 +1,11 @@
 import { deviceNameSchema } from "@pi-controller/device-model";
+import { peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 
-/** A request between peers for a node's daily values. */
-export const DAYS_METHOD = "history.days";
-/** A request for the daily values of a lost node, to the node that holds them. */
-export const LOST_DAYS_METHOD = "history.lost-days";
-/** For both. A user's request to make or restore a backup has 8 s, and must not fail because one node hangs. */
+/** For both requests between peers. A user's request to make or restore a backup has 8 s, and must not fail because one node hangs. */
 export const TIMEOUT_MS = 5_000;
 
 /** 400 days of 16 bytes, in Base64. */
@@ -33,6 +30,20 @@ export const savedHistorySchema = z.array(
   savedSeriesSchema.extend({ node: nodeIdSchema, nodeName: z.string() }),
 );
 export type SavedHistory = z.infer<typeof savedHistorySchema>;
+
+/** Asks a node for its daily values. Callers send `{}`. */
+export const daysMethod = peerMethod({
+  name: "history.days",
+  input: z.unknown(),
+  output: z.array(savedSeriesSchema),
+});
+
+/** Asks for the daily values of a lost node, at the node that holds them. */
+export const lostDaysMethod = peerMethod({
+  name: "history.lost-days",
+  input: z.object({ node: nodeIdSchema }),
+  output: savedHistorySchema,
+});
 
 export const restoreDays = procedure({
   name: "history.restore",

@@ -1,6 +1,6 @@
 import { hash, randomBytes } from "node:crypto";
 import type { MeshContext } from "@pi-controller/feature";
-import { encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
+import { answerRequest, askPeer, encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage, RateLimiter, rendezvousOrder } from "@pi-controller/runtime";
 import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
@@ -13,9 +13,8 @@ import {
   bundleSchema,
   type Deposit,
   depositSecrets,
-  SHARE_METHOD,
-  shareRequestSchema,
-  shareSchema,
+  type ShareRequest,
+  shareMethod,
 } from "./messages.ts";
 import { combine, type Share, sharesOf, split } from "./shares.ts";
 
@@ -126,18 +125,18 @@ export class JobSecrets {
    * @throws MeshError NOT_FOUND, PERMISSION_DENIED, RESOURCE_EXHAUSTED, INVALID_ARGUMENT
    */
   async answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
-    const { clock, store } = this.#components;
-    requireNoWait(this.#rate.take(from, clock.monotonic()), "Too many requests for secrets");
-    const request = readPayload(shareRequestSchema, payload, 1_024);
-    if (request === undefined)
-      throw new MeshError("INVALID_ARGUMENT", "Expected the digest of a job's secrets");
-    const deposit = await store.get(request.digest);
+    requireNoWait(this.#rate.take(from, this.#components.clock.monotonic()), "Too many requests for secrets");
+    return answerRequest(shareMethod, payload, (request) => this.#shareFor(from, request));
+  }
+
+  async #shareFor(from: NodeId, request: ShareRequest): Promise<Share> {
+    const deposit = await this.#components.store.get(request.digest);
     if (deposit === undefined)
       throw new MeshError("NOT_FOUND", "This node has no share of the job's secrets");
     if (!(await this.#includes(deposit, from, request.lock))) {
       throw new MeshError("PERMISSION_DENIED", "Could not confirm that the requesting node may run the job");
     }
-    return encodeJson(deposit.share);
+    return deposit.share;
   }
 
   /** Stores the whole secrets, so that later runs on this node need no keeper. @param own this node's deposit as a keeper */
@@ -217,8 +216,7 @@ export class JobSecrets {
     const ask = async (keeper: NodeId): Promise<void> => {
       try {
         const options = { timeoutMs: SHARE_TIMEOUT_MS };
-        const answer = await network.request(keeper, SHARE_METHOD, encodeJson({ digest, lock }), options);
-        shares.push(readPayload(shareSchema, answer) ?? []);
+        shares.push(await askPeer(network, keeper, shareMethod, { digest, lock }, options));
         const secret = combine(shares, digest);
         if (secret !== undefined) resolve(secret);
       } catch (error) {

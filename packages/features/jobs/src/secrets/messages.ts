@@ -1,4 +1,5 @@
 // What nodes send each other about secrets, and what they store.
+import { type PeerInput, peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -30,7 +31,7 @@ export type Bundle = z.infer<typeof bundleSchema>;
 
 /** Base64 adds a third, and the rest is room for the bundle's other fields. */
 const MAX_PART_LENGTH = MAX_SECRETS_BYTES * 1.5;
-export const shareSchema = z.array(z.base64().max(MAX_PART_LENGTH).nullable()).length(PART_COUNT).readonly();
+const shareSchema = z.array(z.base64().max(MAX_PART_LENGTH).nullable()).length(PART_COUNT).readonly();
 
 /** What one node holds of one job's secrets. */
 export const depositSchema = z.object({
@@ -66,6 +67,11 @@ export const admitLock = procedure({
   at: ({ node }) => node,
 });
 
-/** A request from node to node, because no user is present when a job starts. The response is a share. */
-export const SHARE_METHOD = "job-secrets.share";
-export const shareRequestSchema = z.object({ digest: sha256Schema, lock: lockNameSchema.optional() });
+/** A request from node to node, because no user is present when a job starts. */
+export const shareMethod = peerMethod({
+  name: "job-secrets.share",
+  input: z.object({ digest: sha256Schema, lock: lockNameSchema.optional() }),
+  output: shareSchema,
+  maxRequestBytes: 1_024,
+});
+export type ShareRequest = PeerInput<typeof shareMethod>;

@@ -1,7 +1,9 @@
 // What peers ask each other; see docs/protocol/locks.md. Times are durations, because clocks are never compared.
+import { peerMethod } from "@pi-controller/mesh";
 import * as z from "zod";
 import { leaseIdSchema, lockNameSchema } from "../contract/index.ts";
 import { MAX_HOLDER_LENGTH, MAX_NOTE_BYTES, MAX_TTL_MS } from "../limits.ts";
+import { LOCKS_METHOD } from "./names.ts";
 import { randomIdSchema, setIdSchema, voterSetSchema } from "./voter-set.ts";
 
 const name = lockNameSchema;
@@ -136,7 +138,7 @@ export type Operation = keyof typeof operations;
 export type RequestOf<Op extends Operation> = z.infer<(typeof operations)[Op]["request"]>;
 export type ReplyOf<Op extends Operation> = z.infer<(typeof operations)[Op]["reply"]>;
 
-export const requestEnvelopeSchema = z.object({
+const requestEnvelopeSchema = z.object({
   operation: z.string().max(32),
   /** The set that the sender takes for the current one. */
   set: setIdSchema.optional(),
@@ -146,7 +148,7 @@ export const requestEnvelopeSchema = z.object({
 });
 export type RequestEnvelope = z.infer<typeof requestEnvelopeSchema>;
 
-export const replyEnvelopeSchema = z.object({
+const replyEnvelopeSchema = z.object({
   /** Sent instead of a body if the receiver knows a newer set than the sender. */
   newer: voterSetSchema.optional(),
   progress: progressSchema.optional(),
@@ -154,3 +156,9 @@ export const replyEnvelopeSchema = z.object({
   body: z.unknown().optional(),
 });
 export type ReplyEnvelope = z.infer<typeof replyEnvelopeSchema>;
+
+export const locksMethod = peerMethod({
+  name: LOCKS_METHOD,
+  input: requestEnvelopeSchema,
+  output: replyEnvelopeSchema,
+});

@@ -1,18 +1,17 @@
 import type { MeshContext } from "@pi-controller/feature";
-import { encodeJson, readPayload } from "@pi-controller/mesh";
+import { askPeer } from "@pi-controller/mesh";
 import { unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { KnownSet } from "./known-set.ts";
 import {
+  locksMethod,
   type Operation,
   operations,
   type ReplyEnvelope,
   type ReplyOf,
   type RequestEnvelope,
   type RequestOf,
-  replyEnvelopeSchema,
 } from "./messages.ts";
-import { LOCKS_METHOD } from "./names.ts";
 import type { SeenProgress } from "./seen-progress.ts";
 import type { LockTiming } from "./timing.ts";
 import { idOf, type SetId } from "./voter-set.ts";
@@ -120,9 +119,6 @@ export class Transport {
         Promise.reject(new MeshError("DEADLINE_EXCEEDED", "This node's disk is not responding")),
       );
     }
-    const payload = await network.request(node, LOCKS_METHOD, encodeJson(request), { timeoutMs });
-    const reply = readPayload(replyEnvelopeSchema, payload);
-    if (reply === undefined) throw new MeshError("UNAVAILABLE", "A lock voter sent an invalid response");
-    return reply;
+    return askPeer(network, node, locksMethod, request, { timeoutMs });
   }
 }

@@ -2,23 +2,28 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { memoryCollection } from "@pi-controller/document/simulated";
-import { encodeJson } from "@pi-controller/mesh";
+import { answerRequest, encodeJson } from "@pi-controller/mesh";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { settings } from "../bridge.fixture.ts";
-import { CONNECTION, type ConnectionRecord } from "../messages.ts";
+import { CONNECTION, type ConnectionRecord, secretMethod } from "../messages.ts";
 import { ConnectionStore } from "./connection-store.ts";
 
 const admin = { signIntent: async (digest: string) => `signed ${digest}` };
 const access = { settings: { ...settings, userName: "pis" }, password: "hunter2" };
+
+function answerFrom(store: ConnectionStore) {
+  return (payload: Uint8Array) =>
+    answerRequest(secretMethod, payload, ({ digest }) => store.secretFor(digest));
+}
 
 function createMesh() {
   const directory = mkdtempSync(join(tmpdir(), "mqtt-store-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
   const clock = new VirtualClock();
   const records = memoryCollection<ConnectionRecord>();
-  const answers = new Map<string, (payload: Uint8Array) => Uint8Array>();
+  const answers = new Map<string, (payload: Uint8Array) => Uint8Array | Promise<Uint8Array>>();
   /** The resources on which the signer has no rights. */
   const denied = new Set<string>();
   async function start(self: string): Promise<ConnectionStore> {
@@ -46,7 +51,7 @@ function createMesh() {
       },
       { path: join(directory, self) },
     );
-    answers.set(self, (payload) => store.answerSecret(payload));
+    answers.set(self, answerFrom(store));
     onTestFinished(() => store.stop());
     await store.start();
     return store;
@@ -72,7 +77,7 @@ describe("the MQTT connection", () => {
     const b = await start("b");
     await expect.poll(() => clock.pendingTimers).toBe(1);
     expect(b.current()).toMatchObject({ password: undefined, lacksPassword: true });
-    answers.set("a", (payload) => a.answerSecret(payload));
+    answers.set("a", answerFrom(a));
     await clock.advance(10_000);
     await expect.poll(() => b.current()?.password).toBe(access.password);
   });
@@ -116,7 +121,7 @@ describe("the MQTT connection", () => {
     await records.put(CONNECTION, old);
     await expect.poll(() => record().settings).toBeNull();
     expect(a.current()).toBeUndefined();
-    expect(() => a.answerSecret(encodeJson({ digest: old.secretDigest }))).toThrow("does not have");
+    expect(() => a.secretFor(String(old.secretDigest))).toThrow("does not have");
   });
 
   it("can be changed while the clock is in 1970", async () => {

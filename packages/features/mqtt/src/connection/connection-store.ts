@@ -1,13 +1,20 @@
 import { hash, randomBytes } from "node:crypto";
 import { type Collection, canonicalJson } from "@pi-controller/document";
 import { SealedMap } from "@pi-controller/feature/sealed-map";
-import { encodeJson, readPayload } from "@pi-controller/mesh";
+import { askPeer } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, Subscriptions, shuffle, VerificationBackoff } from "@pi-controller/runtime";
-import { type Access, MeshError, sha256Schema } from "@pi-controller/schema";
+import { type Access, MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { MqttSettings } from "../contract/index.ts";
-import { CONNECTION, type ConnectionRecord, connectionRecordSchema, SECRET_METHOD } from "../messages.ts";
+import {
+  CONNECTION,
+  type ConnectionRecord,
+  connectionRecordSchema,
+  type Secret,
+  secretMethod,
+  secretSchema,
+} from "../messages.ts";
 import type { MqttComponents } from "../ports.ts";
 import { rightsOnAllDevices } from "./role-requester.ts";
 
@@ -17,9 +24,6 @@ const SECRET_TIMEOUT_MS = 3_000;
 /** While the password is missing, each retry asks every other node. */
 const RETRY = { initialMs: 1_000, maximumMs: 8_000, jitterFraction: 0.2 } as const;
 
-const secretSchema = z.object({ salt: z.string().max(64), password: z.string().max(1_024) });
-type Secret = z.infer<typeof secretSchema>;
-const secretRequestSchema = z.object({ digest: sha256Schema });
 const storedSchema = z.object({ record: connectionRecordSchema, secret: secretSchema.optional() });
 type Stored = z.infer<typeof storedSchema>;
 
@@ -119,13 +123,12 @@ export class ConnectionStore {
   }
 
   /** Answers another member's request for the password. @throws MeshError NOT_FOUND */
-  answerSecret(payload: Uint8Array): Uint8Array {
-    const request = readPayload(secretRequestSchema, payload, 256);
+  secretFor(digest: string): Secret {
     const stored = this.#stored();
-    if (stored?.secret === undefined || stored.record.secretDigest !== request?.digest) {
+    if (stored?.secret === undefined || stored.record.secretDigest !== digest) {
       throw new MeshError("NOT_FOUND", "This node does not have that password");
     }
-    return encodeJson(stored.secret);
+    return stored.secret;
   }
 
   #stored(): Stored | undefined {
@@ -168,13 +171,14 @@ export class ConnectionStore {
     const others = nodes.all().filter((node) => node !== nodes.self && nodes.isAlive(node));
     for (const node of shuffle(random, others)) {
       if (this.#reconciler.isStopped) return;
-      const secret = await network
-        .request(node, SECRET_METHOD, encodeJson({ digest }), { timeoutMs: SECRET_TIMEOUT_MS })
-        .then(
-          (answer) => readPayload(secretSchema, answer),
-          // It may not have the password yet, or run an older version.
-          () => undefined,
-        );
+      // It may not have the password yet, or run an older version.
+      const secret = await askPeer(
+        network,
+        node,
+        secretMethod,
+        { digest },
+        { timeoutMs: SECRET_TIMEOUT_MS },
+      ).catch(() => undefined);
       if (secret !== undefined && digestOfSecret(secret) === digest)
         return this.#accept({ ...stored, secret });
     }

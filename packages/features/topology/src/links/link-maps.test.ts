@@ -6,7 +6,7 @@ import { linksNote, listedLinks } from "../cli/links.ts";
 import { failuresOf, getLinks, type LinkMap, probeLink } from "../contract/index.ts";
 import { call, id, TestMesh } from "./mesh.fixture.ts";
 import { REPORT_METHOD } from "./protocol.ts";
-import { type Report, reportRequestSchema, signReport } from "./report.ts";
+import { type Report, reportMethod, signReport } from "./report.ts";
 
 const reportsOf = ({ nodes }: LinkMap) => nodes.map(({ report }) => report);
 const notUp = ({ links }: LinkMap) =>
@@ -23,7 +23,7 @@ function lie(mesh: TestMesh, index: number, answer: (survey: string) => Uint8Arr
   mesh
     .peer(index)
     .network.handle(REPORT_METHOD, async ({ payload }) =>
-      answer(reportRequestSchema.parse(JSON.parse(Buffer.from(payload).toString())).survey),
+      answer(reportMethod.input.parse(JSON.parse(Buffer.from(payload).toString())).survey),
     );
 }
 

@@ -1,27 +1,24 @@
 import {
+  answerRequest,
+  askPeer,
   ConcurrencyLimiter,
   type ConnectionStatus,
-  encodeJson,
   type IncomingRequest,
-  readPayload,
 } from "@pi-controller/mesh";
-import { invalidResponse } from "@pi-controller/procedures";
 import { RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { LinkView } from "../contract/index.ts";
 import type { Components } from "./components.ts";
 import { PORT_TIMEOUT_MS, shortReason } from "./probe.ts";
-import { REPORT_METHOD } from "./protocol.ts";
 import {
   MAX_LINKS,
-  MAX_REPORT_BYTES,
   REPORT_TIMEOUT_MS,
   type Report,
-  reportRequestSchema,
+  type ReportRequest,
+  reportMethod,
   signReport,
 } from "./report.ts";
 
-const MAX_REQUEST_BYTES = 2_048;
 /** How long the result of a port check is reused. A failure is checked again sooner, because somebody is probably fixing it. */
 const OPEN_PORT_MS = 60_000;
 const CLOSED_PORT_MS = 4_000;
@@ -64,30 +61,23 @@ export class LinkReporter {
   }
 
   /** @throws MeshError INVALID_ARGUMENT, RESOURCE_EXHAUSTED, or the error of the next hop */
-  async answer({ from, payload, signal }: IncomingRequest): Promise<Uint8Array> {
-    const request = readPayload(reportRequestSchema, payload, MAX_REQUEST_BYTES);
-    if (request === undefined) throw new MeshError("INVALID_ARGUMENT", "Invalid link report request");
-    const { survey } = request;
-    const [next, ...route] = request.route;
-    return this.#requests.run(from, async () =>
-      next === undefined
-        ? signReport(this.#components.signer, survey, await this.report())
-        : this.#relay(next, encodeJson({ survey, route }), signal),
+  answer({ from, payload, signal }: IncomingRequest): Promise<Uint8Array> {
+    return answerRequest(reportMethod, payload, ({ survey, route: [next, ...route] }) =>
+      this.#requests.run(from, async () =>
+        next === undefined
+          ? signReport(this.#components.signer, survey, await this.report())
+          : this.#relay(next, { survey, route }, signal),
+      ),
     );
   }
 
-  async #relay(next: NodeId, payload: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  async #relay(next: NodeId, request: ReportRequest, signal: AbortSignal): Promise<Uint8Array> {
     const { network } = this.#components;
     // The request would dial otherwise, and a survey must not change what it measures.
     if (!network.status().connections.some(({ peer }) => peer === next)) {
       throw new MeshError("UNAVAILABLE", "This node is not connected to the next hop");
     }
-    const answer = await network.request(next, REPORT_METHOD, payload, {
-      timeoutMs: REPORT_TIMEOUT_MS,
-      signal,
-    });
-    if (answer.byteLength > MAX_REPORT_BYTES) throw invalidResponse(next);
-    return answer;
+    return askPeer(network, next, reportMethod, request, { timeoutMs: REPORT_TIMEOUT_MS, signal });
   }
 
   async #viewOf({ direction, peer, roundTripMs }: ConnectionStatus): Promise<LinkView> {

@@ -1,9 +1,8 @@
-import { encodeJson } from "@pi-controller/mesh";
+import { askPeer } from "@pi-controller/mesh";
 import { isGone } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Components } from "./components.ts";
-import { REPORT_METHOD } from "./protocol.ts";
-import { MAX_HOPS, REPORT_TIMEOUT_MS, type Report, verifyReport } from "./report.ts";
+import { MAX_HOPS, REPORT_TIMEOUT_MS, type Report, reportMethod, verifyReport } from "./report.ts";
 
 /** A node's report, or why there is none. */
 export type Outcome = Report | "no-answer" | "unsupported";
@@ -66,9 +65,7 @@ export class LinkSurvey {
     const { network, signer } = this.#components;
     const survey = this.#id;
     try {
-      const answer = await network.request(first, REPORT_METHOD, encodeJson({ survey, route }), {
-        timeoutMs,
-      });
+      const answer = await askPeer(network, first, reportMethod, { survey, route }, { timeoutMs });
       return verifyReport(signer, { author: node, survey }, answer) ?? "no-answer";
     } catch (error) {
       return error instanceof MeshError && error.code === "UNIMPLEMENTED" ? "unsupported" : "no-answer";

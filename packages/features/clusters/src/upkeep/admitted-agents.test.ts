@@ -22,7 +22,7 @@ function askForToken({ isAdmitted, isListed, ownRole }: Situation): Promise<unkn
     host: { kubeconfig: () => Promise.reject(new Error("Kubernetes was asked")) },
     network: {
       handle: (_method: string, handler: (request: object) => Promise<unknown>) =>
-        answer.resolve(handler({ from: "b" })),
+        answer.resolve(handler({ from: "b", payload: new Uint8Array() })),
     },
   } as unknown as UpkeepComponents);
   return answer.promise;

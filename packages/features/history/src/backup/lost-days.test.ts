@@ -55,7 +55,7 @@ it("restores a lost node's history to its replacement once the node that stores 
     holder,
     saved.map((series) => ({ ...series, node: "lost-node", nodeName: "shed" })),
   );
-  expect(await takeOverDays(taker, "lost-node")).toEqual(["History, which founder holds: no connection"]);
+  expect(await takeOverDays(taker, "lost-node")).toEqual(["History stored on founder: no connection"]);
   await removeUnneeded(holder);
   isReachable = true;
   expect(await takeOverDays(taker, "lost-node")).toEqual([]);

@@ -43,7 +43,7 @@ export class SimulatedJobDatabase implements DatabaseSource {
   /** @returns writes the copy back; no peer may be running */
   copy(): () => void {
     const names = this.#rows(
-      "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'",
+      "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%' AND name != 'migrations'",
     );
     const tables = names.map(([name]) => ({ name, rows: this.#rows(`SELECT * FROM ${String(name)}`) }));
     return () => {

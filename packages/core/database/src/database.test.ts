@@ -33,7 +33,6 @@ afterEach(() => {
 });
 
 const tables: Tables = {
-  version: 2,
   sync: "commit",
   maxBytes: 2 ** 20,
   cacheBytes: 2 ** 16,
@@ -92,16 +91,6 @@ describe("a database", () => {
     const error = describeFailure(failure(open), file);
     expect(error.code).toBe("FAILED_PRECONDITION");
     expect(error.message).toContain(`The notebook ${file.path} is in use by another process`);
-  });
-
-  it("rejects a file from a newer version without changing it", () => {
-    open({ version: 3 }).close();
-    const before = readFileSync(file.path);
-    expect(failure(open)).toMatchObject({
-      code: "FAILED_PRECONDITION",
-      message: `The notebook ${file.path} was written by a newer version (schema version 3, this peer supports 2)`,
-    });
-    expect(readFileSync(file.path)).toEqual(before);
   });
 
   it("is closed again if the callback of openDatabase throws", () => {

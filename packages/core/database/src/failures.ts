@@ -1,3 +1,4 @@
+import type { DatabaseSync } from "node:sqlite";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DatabaseFile } from "./files.ts";
@@ -18,6 +19,17 @@ const sqliteErrorSchema = z.object({ code: z.literal("ERR_SQLITE_ERROR"), errcod
 export function isDamage(error: unknown): boolean {
   const code = resultCode(error);
   return code === CORRUPT || code === NOT_A_DATABASE;
+}
+
+/**
+ * Checks the whole database, which reads every page.
+ *
+ * @returns a description of the first damage; undefined if the database is sound
+ * @throws SQLite's errors, including damage that prevents the check
+ */
+export function findDamage(database: DatabaseSync): string | undefined {
+  const verdict = String(database.prepare("PRAGMA quick_check(1)").get()?.["quick_check"]);
+  return verdict === "ok" ? undefined : verdict;
 }
 
 /** Whether the disk is full, or the database has reached its size limit. */

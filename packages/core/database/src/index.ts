@@ -1,4 +1,5 @@
-export { describeFailure, describingFailures, isDamage, isFull } from "./failures.ts";
+export { describeFailure, describingFailures, findDamage, isDamage, isFull } from "./failures.ts";
 export { type DatabaseFile, moveAside, removeFiles, syncDirectory } from "./files.ts";
-export { inTransaction, openDatabase, openOrReplace, type Tables } from "./open.ts";
+export { openDatabase, openOrReplace, type Tables } from "./open.ts";
 export { readPage } from "./page.ts";
+export { inTransaction } from "./transaction.ts";

@@ -126,7 +126,6 @@ export class EventStore {
  */
 function eventTables(maxBytes: number, newLogId: string): Tables {
   return {
-    version: 1,
     sync: "later",
     maxBytes,
     cacheBytes: 2 ** 20,

@@ -31,7 +31,7 @@ export class AuditStore {
   /** @throws as `openDatabase` */
   static open(file: DatabaseFile, maxBytes: number): AuditStore {
     const create = (database: DatabaseSync) => database.exec(newTables());
-    const tables: Tables = { version: 1, sync: "commit", maxBytes, cacheBytes: 2 ** 20, create };
+    const tables: Tables = { sync: "commit", maxBytes, cacheBytes: 2 ** 20, create };
     return openDatabase(file, tables, (database) => new AuditStore(database));
   }
 

@@ -13,7 +13,6 @@ import { type Session, type StoredTimes, sessionSchema } from "./session.ts";
 
 /** Every commit is on disk when it returns: a session that was ended must not come back after a power cut. */
 const tables: Tables = {
-  version: 1,
   sync: "commit",
   // A session has about 1 kB.
   maxBytes: 32 * 2 ** 20,

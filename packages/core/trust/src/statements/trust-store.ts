@@ -17,7 +17,6 @@ import { type Envelope, meshIdSchema } from "./statements.ts";
 
 /** Commits are durable, so that a revocation survives a power cut. There are few of them. */
 const trustTables: Tables = {
-  version: 1,
   sync: "commit",
   maxBytes: 64 * 2 ** 20,
   cacheBytes: 2 ** 20,

@@ -3,7 +3,6 @@ import type { DatabaseSync } from "node:sqlite";
 import { type DatabaseFile, openDatabase, type Tables } from "@pi-controller/database";
 
 const tables: Tables = {
-  version: 1,
   // The store syncs the writes that promise something, and spares the card the others.
   sync: "later",
   maxBytes: 256 * 2 ** 20,
@@ -46,35 +45,40 @@ const tables: Tables = {
       -- One-off jobs that have left the history, and must not be accepted again.
       CREATE TABLE spent_jobs (id TEXT PRIMARY KEY, expires_ms INTEGER NOT NULL) WITHOUT ROWID;
     `),
+  // IF NOT EXISTS, because some builds created these two tables without recording a migration.
+  migrations: [
+    {
+      // The latest run of a schedule that another node has started.
+      name: "add witnessed_runs",
+      apply: (database) =>
+        database.exec(`
+          CREATE TABLE IF NOT EXISTS witnessed_runs (
+            job TEXT NOT NULL,
+            node TEXT NOT NULL,
+            slot INTEGER NOT NULL,
+            attempt INTEGER NOT NULL,
+            PRIMARY KEY (job, node)
+          ) WITHOUT ROWID`),
+    },
+    {
+      // See `HistoryAge`.
+      name: "add history_marks",
+      apply: (database) =>
+        database.exec(`
+          CREATE TABLE IF NOT EXISTS history_marks (
+            age_ms INTEGER NOT NULL,
+            run_sequence INTEGER NOT NULL,
+            job_row INTEGER NOT NULL
+          )`),
+    },
+  ],
 };
 
 export function jobDatabaseFile(path: string): DatabaseFile {
   return { path, name: "job database" };
 }
 
-/** The latest run of a schedule that another node has started. Added without a new `version`, so that earlier releases still open the file. */
-const CREATE_WITNESSED_RUNS = `
-  CREATE TABLE IF NOT EXISTS witnessed_runs (
-    job TEXT NOT NULL,
-    node TEXT NOT NULL,
-    slot INTEGER NOT NULL,
-    attempt INTEGER NOT NULL,
-    PRIMARY KEY (job, node)
-  ) WITHOUT ROWID`;
-
-/** See `HistoryAge`. Also added without a new `version`. */
-const CREATE_HISTORY_MARKS = `
-  CREATE TABLE IF NOT EXISTS history_marks (
-    age_ms INTEGER NOT NULL,
-    run_sequence INTEGER NOT NULL,
-    job_row INTEGER NOT NULL
-  )`;
-
 /** @param path in an existing directory, or `:memory:` */
 export function openJobDatabase(path: string): DatabaseSync {
-  return openDatabase(jobDatabaseFile(path), tables, (database) => {
-    database.exec(CREATE_WITNESSED_RUNS);
-    database.exec(CREATE_HISTORY_MARKS);
-    return database;
-  });
+  return openDatabase(jobDatabaseFile(path), tables, (database) => database);
 }

@@ -28,7 +28,7 @@ export class HistoryAge {
     const count = (): void => {
       sql.run("UPDATE history_marks SET age_ms = age_ms + ?", nowMs - (this.#countedAtMs ?? nowMs));
       sql.run(
-        `INSERT INTO history_marks
+        `INSERT INTO history_marks (age_ms, run_sequence, job_row)
          SELECT 0, (SELECT coalesce(max(sequence), 0) FROM runs), (SELECT coalesce(max(rowid), 0) FROM jobs)
          WHERE NOT EXISTS (SELECT 1 FROM history_marks WHERE age_ms < ?)`,
         MARK_INTERVAL_MS,

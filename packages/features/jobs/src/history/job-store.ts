@@ -108,7 +108,7 @@ export class JobStore {
   /** Removes a one-off job that has no runs left. */
   forgetJob({ expiresAtMs, id }: Pick<AcceptedJob, "expiresAtMs" | "id">): void {
     const forget = (): void => {
-      this.#sql.run("INSERT OR REPLACE INTO spent_jobs VALUES (?, ?)", id, expiresAtMs);
+      this.#sql.run("INSERT OR REPLACE INTO spent_jobs (id, expires_ms) VALUES (?, ?)", id, expiresAtMs);
       this.#sql.run("DELETE FROM jobs WHERE id = ?", id);
     };
     this.#sql.transaction(forget, { isDurable: false });
@@ -154,7 +154,8 @@ export class JobStore {
         const endedMs = run.endedAt === null ? null : Date.parse(run.endedAt);
         // Replacing the row gives it a new sequence number, by which followers find changes.
         this.#sql.run(
-          "INSERT OR REPLACE INTO runs VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)",
+          `INSERT OR REPLACE INTO runs (id, job, node, slot, attempt, ended_ms, output_bytes, record)
+           VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
           ...[run.id, id, run.node, run.slot, run.attempt, endedMs],
           ...[run === runs[0] ? outputBytes : 0, JSON.stringify(run)],
         );
@@ -214,7 +215,13 @@ export class JobStore {
   witness(job: string, node: NodeId, { attempt, slot }: RunKey): void {
     const known = this.witnessed(job, node);
     if (known?.slot === slot && known.attempt >= attempt) return;
-    this.#sql.run("INSERT OR REPLACE INTO witnessed_runs VALUES (?, ?, ?, ?)", job, node, slot, attempt);
+    this.#sql.run(
+      "INSERT OR REPLACE INTO witnessed_runs (job, node, slot, attempt) VALUES (?, ?, ?, ?)",
+      job,
+      node,
+      slot,
+      attempt,
+    );
   }
 
   /** The latest run that another node is known to have started. */

@@ -1,7 +1,7 @@
 // The job database is what keeps a node from running a job twice, so a node that loses it has to remember when.
 import { existsSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { isDamage, moveAside } from "@pi-controller/database";
+import { findDamage, isDamage, moveAside } from "@pi-controller/database";
 import { errorMessage, ifThere, writePrivateFile } from "@pi-controller/runtime";
 import type { SchedulerContext } from "../ports.ts";
 import { openJobDatabase } from "./database.ts";
@@ -45,8 +45,7 @@ function damageOf(path: string): string | undefined {
   if (statSync(path).size === 0) return "the file is empty";
   try {
     using database = openJobDatabase(path);
-    const verdict = String(database.prepare("PRAGMA quick_check(1)").get()?.["quick_check"]);
-    return verdict === "ok" ? undefined : verdict;
+    return findDamage(database);
   } catch (error) {
     if (isDamage(error)) return errorMessage(error);
     throw error;

@@ -1,0 +1,209 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { type DatabaseFile, openDatabase, openOrReplace, removeFiles, type Tables } from "./index.ts";
+import type { Migration } from "./migrations.ts";
+
+const PAGE_BYTES = 4_096;
+let folder: string;
+let file: DatabaseFile;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "pi-controller-migrations-"));
+  file = { path: join(folder, "notes.db"), name: "notebook" };
+});
+
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const tables: Tables = {
+  sync: "commit",
+  maxBytes: 32 * PAGE_BYTES,
+  cacheBytes: 2 ** 16,
+  create: (database) => database.exec("CREATE TABLE notes (text TEXT NOT NULL) STRICT"),
+};
+
+const step = (name: string, sql: string): Migration => ({ name, apply: (database) => database.exec(sql) });
+const addColour = step("add colour", "ALTER TABLE notes ADD COLUMN colour TEXT NOT NULL DEFAULT 'white'");
+const indexColour = step("index colour", "CREATE INDEX notes_by_colour ON notes (colour)");
+const renameText = { ...step("rename text", "ALTER TABLE notes RENAME text TO body"), raisesVersionTo: 2 };
+
+function open(migrations: readonly Migration[], changed: Partial<Tables> = {}): DatabaseSync {
+  return openDatabase(file, { ...tables, migrations, ...changed }, (database) => database);
+}
+
+/** What `openDatabase` does in release ca314f6b, which has no migrations. */
+function openAsReleased(): DatabaseSync {
+  const database = new DatabaseSync(file.path);
+  database.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL");
+  const [version] = column(database, "PRAGMA user_version");
+  if (Number(version) > 1) {
+    database.close();
+    throw new Error("written by a newer version");
+  }
+  if (version === 0) {
+    tables.create(database);
+    database.exec("PRAGMA user_version = 1");
+  }
+  return database;
+}
+
+function writeAsReleased(text: string): void {
+  using database = openAsReleased();
+  database.prepare("INSERT INTO notes (text) VALUES (?)").run(text);
+}
+
+function column(database: DatabaseSync, sql: string): unknown[] {
+  return database
+    .prepare(sql)
+    .all()
+    .map((row) => Object.values(row)[0]);
+}
+
+const columnNames = (database: DatabaseSync) =>
+  column(database, "SELECT name FROM pragma_table_info('notes')");
+
+describe("migrations", () => {
+  it("run in order on a new database", () => {
+    using database = open([addColour, indexColour]);
+    expect(column(database, "SELECT name FROM pragma_index_list('notes')")).toEqual(["notes_by_colour"]);
+  });
+
+  it("continue after those that an earlier release applied", () => {
+    open([addColour]).close();
+    using database = open([addColour, indexColour]);
+    expect(column(database, "SELECT name FROM migrations")).toEqual(["add colour", "index colour"]);
+  });
+
+  it.each([
+    ["that has had them all", () => open([addColour, renameText]), [addColour, renameText]],
+    ["of an earlier release if there are none", openAsReleased, []],
+  ])("write nothing to a database %s", (_case, prepare, migrations) => {
+    prepare().close();
+    const before = readFileSync(file.path);
+    using _database = open(migrations);
+    expect(statSync(`${file.path}-wal`, { throwIfNoEntry: false })?.size ?? 0).toBe(0);
+    expect(readFileSync(file.path).equals(before)).toBe(true);
+  });
+
+  it("leave a whole version wherever a power cut ends the write-ahead log", () => {
+    writeAsReleased("one");
+    const migrations = [
+      addColour,
+      step("add two", "ALTER TABLE notes ADD a ANY; ALTER TABLE notes ADD b ANY"),
+    ];
+    const [before, copy] = [readFileSync(file.path), join(folder, "log")];
+    {
+      using _database = open(migrations);
+      cpSync(`${file.path}-wal`, copy);
+    }
+    const log = readFileSync(copy);
+    const versions = new Set<string>();
+    for (let length = 0; length < log.length + PAGE_BYTES; length += PAGE_BYTES / 2) {
+      writeFileSync(file.path, before);
+      writeFileSync(`${file.path}-wal`, log.subarray(0, length));
+      {
+        using database = openAsReleased();
+        versions.add(columnNames(database).join());
+      }
+      using database = open(migrations);
+      expect(columnNames(database)).toEqual(["text", "colour", "a", "b"]);
+    }
+    expect([...versions]).toEqual(["text", "text,colour", "text,colour,a,b"]);
+  });
+});
+
+describe("going back one release", () => {
+  it("keeps the rows that the earlier release writes before the next upgrade", () => {
+    const addLength = step("add length", "ALTER TABLE notes ADD COLUMN length INTEGER AS (length(text))");
+    writeAsReleased("before");
+    open([addColour, addLength]).close();
+    writeAsReleased("meanwhile");
+    using database = open([addColour, addLength]);
+    expect(database.prepare("SELECT * FROM notes").all()).toEqual([
+      { text: "before", colour: "white", length: 6 },
+      { text: "meanwhile", colour: "white", length: 9 },
+    ]);
+  });
+
+  it("keeps the record of migrations that the earlier release does not know", () => {
+    open([addColour, indexColour]).close();
+    open([addColour]).close();
+    expect(() => open([addColour, indexColour]).close()).not.toThrow();
+  });
+
+  it("is refused after a breaking migration, without changing the file", () => {
+    open([addColour, renameText, indexColour]).close();
+    const before = readFileSync(file.path);
+    expect(() => open([addColour])).toThrow(
+      expect.objectContaining({
+        code: "FAILED_PRECONDITION",
+        message: `The notebook ${file.path} was written by a newer version (schema version 2, this peer supports 1)`,
+      }),
+    );
+    expect(openAsReleased).toThrow("newer version");
+    expect(readFileSync(file.path).equals(before)).toBe(true);
+  });
+
+  it("works after a breaking migration if the earlier release supports the new version", () => {
+    open([renameText]).close();
+    using database = open([], { alsoSupportsVersion: 2 });
+    expect(columnNames(database)).toEqual(["body"]);
+  });
+
+  it("stays possible from a release that only supports the next version", () => {
+    open([], { alsoSupportsVersion: 2 }).close();
+    expect(() => writeAsReleased("one")).not.toThrow();
+  });
+});
+
+describe("a failing migration", () => {
+  const failing = (sql: string): Migration => ({
+    ...step("faulty", `DELETE FROM notes; ${sql}`),
+    raisesVersionTo: 2,
+  });
+  // Deleting a row that a full-text index lacks makes SQLite report SQLITE_CORRUPT_VTAB.
+  const FALSE_DAMAGE = `
+    CREATE VIRTUAL TABLE search USING fts5(text, content=notes);
+    INSERT INTO search (search, rowid, text) VALUES ('delete', 1, 'one')`;
+
+  it.each([
+    ["invalid SQL", "DROP TABLE missing", "UNAVAILABLE", "no such table: missing"],
+    [
+      "a full disk",
+      "CREATE TABLE big AS SELECT zeroblob(1e6)",
+      "RESOURCE_EXHAUSTED",
+      "database or disk is full",
+    ],
+    ["a false report of damage", FALSE_DAMAGE, "UNAVAILABLE", "database disk image is malformed"],
+  ])("leaves the database usable by the earlier release after %s", (_case, sql, code, reason) => {
+    writeAsReleased("one");
+    const upgrade = () => open([addColour, failing(sql), indexColour]);
+    expect(() => openOrReplace(upgrade, () => removeFiles(file.path))).toThrow(
+      expect.objectContaining({
+        code,
+        message: `Migration "faulty" of the notebook ${file.path} failed and was rolled back: ${reason}`,
+      }),
+    );
+    using database = openAsReleased();
+    expect(column(database, "SELECT text FROM notes")).toEqual(["one"]);
+    expect(column(database, "SELECT name FROM migrations")).toEqual(["add colour"]);
+  });
+
+  it("is tried again at the next start", () => {
+    const copy = step("add copies", "CREATE TABLE copies AS SELECT zeroblob(1e6)");
+    expect(() => open([copy])).toThrow("full");
+    using database = open([copy], { maxBytes: 2 ** 21 });
+    expect(column(database, "SELECT COUNT(*) FROM copies")).toEqual([1]);
+  });
+
+  it("lets the caller replace a database that really is damaged", () => {
+    writeAsReleased("one");
+    // The second page holds the notes, which nothing reads before the index is built.
+    writeFileSync(file.path, readFileSync(file.path).fill(0xff, PAGE_BYTES, 2 * PAGE_BYTES));
+    const upgrade = () => open([addColour, indexColour]);
+    using database = openOrReplace(upgrade, () => removeFiles(file.path));
+    expect(column(database, "SELECT text FROM notes")).toEqual([]);
+  });
+});

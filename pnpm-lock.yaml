@@ -611,6 +611,9 @@ importers:
 
   packages/core/runtime:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 2.17.0
+        version: 2.17.0
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -1015,9 +1018,6 @@ importers:
 
   packages/features/deployments:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 2.17.0
-        version: 2.17.0
       '@pi-controller/cli-kit':
         specifier: workspace:*
         version: link:../../core/cli-kit
@@ -1322,9 +1322,6 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
-      protobufjs:
-        specifier: 7.6.6
-        version: 7.6.6
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -2,17 +2,28 @@ import { EventEmitter } from "node:events";
 import { linkSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Client, credentials, Server, ServerCredentials, type ServerUnaryCall } from "@grpc/grpc-js";
+import {
+  Client,
+  credentials,
+  Server,
+  ServerCredentials,
+  type ServerUnaryCall,
+  type sendUnaryData,
+} from "@grpc/grpc-js";
 import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
+import { DecodedFields, encodeFields } from "@pi-controller/runtime/protobuf";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { BOARD_RESOURCE, BoardPlugin } from "./board-plugin.ts";
-import { devicePlugin, registration } from "./device-plugin-protocol.ts";
 
 interface Registered {
   readonly version: string;
   readonly endpoint: string;
   readonly resource_name: string;
 }
+
+const decode = (bytes: Buffer) => new DecodedFields(bytes);
+const encode = (bytes: Uint8Array) => Buffer.from(bytes);
+const EMPTY = new Uint8Array();
 
 let directory: string;
 let plugin: BoardPlugin;
@@ -36,12 +47,18 @@ async function startKubelet() {
   const requests = new EventEmitter<{ register: [Registered] }>();
   const nextRegistration = () => new Promise<Registered>((resolve) => requests.once("register", resolve));
   const server = new Server();
-  server.addService(registration, {
-    Register({ request }: ServerUnaryCall<Registered, object>, answer: (error: null, value: object) => void) {
-      answer(null, {});
-      requests.emit("register", request);
-    },
-  });
+  const register = (
+    { request }: ServerUnaryCall<DecodedFields, Uint8Array>,
+    answer: sendUnaryData<Uint8Array>,
+  ) => {
+    answer(null, EMPTY);
+    requests.emit("register", {
+      version: request.text(1),
+      endpoint: request.text(2),
+      resource_name: request.text(3),
+    });
+  };
+  server.register("/v1beta1.Registration/Register", register, encode, decode, "unary");
   const socket = join(directory, "new.sock");
   await new Promise<void>((listening, reject) => {
     server.bindAsync(`unix:${socket}`, ServerCredentials.createInsecure(), (error) =>
@@ -57,26 +74,29 @@ async function ask({
   endpoint,
 }: Registered): Promise<{ readonly devices: unknown; readonly given: unknown }> {
   const client = new Client(`unix:${join(directory, endpoint)}`, credentials.createInsecure());
-  const { Allocate, ListAndWatch } = devicePlugin;
-  const listed = client.makeServerStreamRequest(
-    ListAndWatch.path,
-    ListAndWatch.requestSerialize,
-    ListAndWatch.responseDeserialize,
-    {},
-  );
-  listed.on("error", () => undefined);
-  const devices = await new Promise((resolve) => listed.once("data", resolve));
-  const given = await new Promise((resolve, reject) => {
-    client.makeUnaryRequest(
-      Allocate.path,
-      Allocate.requestSerialize,
-      Allocate.responseDeserialize,
-      { container_requests: [{ devices_ids: ["board"] }] },
-      (error, answer) => (error === null ? resolve(answer) : reject(error)),
+  const stream = client.makeServerStreamRequest("/v1beta1.DevicePlugin/ListAndWatch", encode, decode, EMPTY);
+  stream.on("error", () => undefined);
+  const listed = await new Promise<DecodedFields>((resolve) => stream.once("data", resolve));
+  const request = encodeFields([[1, encodeFields([[1, "board"]])]]);
+  const allocated = await new Promise<DecodedFields | undefined>((resolve, reject) => {
+    client.makeUnaryRequest("/v1beta1.DevicePlugin/Allocate", encode, decode, request, (error, answer) =>
+      error === null ? resolve(answer) : reject(error),
     );
   });
   client.close();
-  return { devices, given };
+  const specOf = (spec: DecodedFields) => ({
+    container_path: spec.text(1),
+    host_path: spec.text(2),
+    permissions: spec.text(3),
+  });
+  return {
+    devices: {
+      devices: listed.messages(1).map((device) => ({ ID: device.text(1), health: device.text(2) })),
+    },
+    given: {
+      container_responses: allocated?.messages(1).map((each) => ({ devices: each.messages(3).map(specOf) })),
+    },
+  };
 }
 
 it("exposes only the board's pins and buses, even to a kubelet that starts later", async () => {

@@ -11,7 +11,14 @@ import {
 } from "@grpc/grpc-js";
 import type { Logger, Service } from "@pi-controller/runtime";
 import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
-import { type AllocateRequest, devicePlugin, registration, VERSION } from "./device-plugin-protocol.ts";
+import {
+  type AllocateRequest,
+  type AllocateResponse,
+  devicePlugin,
+  encodeRegisterRequest,
+  type ListAndWatchResponse,
+  REGISTER_PATH,
+} from "./device-plugin-protocol.ts";
 
 /** The resource that a container requests to get the devices of its node's board. */
 export const BOARD_RESOURCE = "pi-controller.io/board";
@@ -73,15 +80,14 @@ export class BoardPlugin implements Service {
     // A starting kubelet removes the sockets of all plugins.
     await this.#serve(join(directory, SOCKET));
     const client = new Client(`unix:${kubelet}`, credentials.createInsecure());
-    const { path, requestSerialize, responseDeserialize } = registration.Register;
-    const request = { version: VERSION, endpoint: SOCKET, resource_name: BOARD_RESOURCE };
+    const request = { endpoint: SOCKET, resource_name: BOARD_RESOURCE };
     try {
       await new Promise<void>((resolve, reject) => {
         const deadline = Date.now() + ANSWER_WITHIN_MS;
         client.makeUnaryRequest(
-          path,
-          requestSerialize,
-          responseDeserialize,
+          REGISTER_PATH,
+          encodeRegisterRequest,
+          () => ({}),
           request,
           { deadline },
           (error) => (error === null ? resolve() : reject(error)),
@@ -99,9 +105,12 @@ export class BoardPlugin implements Service {
     server.addService(devicePlugin, {
       GetDevicePluginOptions: (_call: unknown, answer: sendUnaryData<object>) => answer(null, {}),
       // The stream stays open, because the board cannot disappear while its node runs.
-      ListAndWatch: (call: ServerWritableStream<object, object>) =>
+      ListAndWatch: (call: ServerWritableStream<object, ListAndWatchResponse>) =>
         void call.write({ devices: [{ ID: "board", health: "Healthy" }] }),
-      Allocate: ({ request }: ServerUnaryCall<AllocateRequest, object>, answer: sendUnaryData<object>) => {
+      Allocate: (
+        { request }: ServerUnaryCall<AllocateRequest, object>,
+        answer: sendUnaryData<AllocateResponse>,
+      ) => {
         const devices = this.#devices().map((path) => ({
           container_path: path,
           host_path: path,

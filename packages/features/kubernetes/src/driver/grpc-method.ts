@@ -1,30 +1,31 @@
-import type { ServiceDefinition } from "@grpc/grpc-js";
-import protobuf from "protobufjs";
+import type { MethodDefinition } from "@grpc/grpc-js";
+import { DecodedFields, encodeFields, type Field } from "@pi-controller/runtime/protobuf";
 
-type Method = ServiceDefinition[string];
+interface ServedMethod<Request, Response> {
+  readonly path: string;
+  readonly decode: (request: DecodedFields) => Request;
+  readonly encode: (response: Response) => readonly Field[];
+  readonly responseStream?: boolean;
+}
 
-/**
- * @param messages protobuf message definitions
- * @returns a function that defines a method from its path and its request and response messages
- */
-export function methodsOf(
-  messages: string,
-): (path: string, request: string, response: string, options?: { readonly streams: boolean }) => Method {
-  const { root } = protobuf.parse(messages, { keepCase: true });
-  const serialize = (type: protobuf.Type) => (message: object) =>
-    Buffer.from(type.encode(type.fromObject(message)).finish());
-  const deserialize = (type: protobuf.Type) => (bytes: Buffer) =>
-    type.toObject(type.decode(bytes), { defaults: true });
-  return (path, request, response, { streams } = { streams: false }) => {
-    const [asked, answered] = [root.lookupType(request), root.lookupType(response)];
-    return {
-      path,
-      requestStream: false,
-      responseStream: streams,
-      requestSerialize: serialize(asked),
-      requestDeserialize: deserialize(asked),
-      responseSerialize: serialize(answered),
-      responseDeserialize: deserialize(answered),
-    };
+/** Defines a method for a grpc-js server. A request that `decode` rejects fails with INTERNAL. */
+export function servedMethod<Request, Response>({
+  path,
+  decode,
+  encode,
+  responseStream = false,
+}: ServedMethod<Request, Response>): MethodDefinition<Request, Response> {
+  return {
+    path,
+    requestStream: false,
+    responseStream,
+    requestDeserialize: (bytes) => decode(new DecodedFields(bytes)),
+    responseSerialize: (response) => Buffer.from(encodeFields(encode(response))),
+    requestSerialize: forClientsOnly,
+    responseDeserialize: forClientsOnly,
   };
+}
+
+function forClientsOnly(): never {
+  throw new Error("A gRPC server cannot send requests or receive responses");
 }

@@ -5,6 +5,7 @@ import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { type handleUnaryCall, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { MAX_RELAYED_BYTES, type RelayRequest } from "@pi-controller/procedures/relay";
+import { encodeFields, mapFields } from "@pi-controller/runtime/protobuf";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MembershipState } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -13,7 +14,6 @@ import { type Call, type InvocationTarget, NotDelivered } from "../call.ts";
 import { CallMeter } from "../call-meter.ts";
 import { invokeWeb, sampleCall, sampleRelayRequest, sampleSite } from "../gateway.fixture.ts";
 import { FunctionCalls } from "./function-calls.ts";
-import { encodeFields, mapFields } from "./protobuf.ts";
 
 const HOST = "127.0.0.1";
 const AUTHORITY = `${objectName("hello", "web")}.apps.svc.cluster.local`;

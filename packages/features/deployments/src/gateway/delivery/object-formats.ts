@@ -1,5 +1,6 @@
 // Objects as the original system's gateway writes them: `ObjData` of oprc-data.proto, as JSON or protobuf.
 import type { RelayRequest, RelayResponse } from "@pi-controller/procedures/relay";
+import { DecodedFields, encodeFields, mapFields } from "@pi-controller/runtime/protobuf";
 import { fieldError, MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -9,7 +10,6 @@ import {
   type ObjectEntries,
   type ObjectPage,
 } from "../../store/object-store.ts";
-import { DecodedFields, encodeFields, mapFields } from "./protobuf.ts";
 
 const BYTES_TYPE = 0;
 const NO_TRIGGERS = "must be empty: triggers are not supported";
@@ -61,7 +61,7 @@ function entriesOfProtobuf(body: Uint8Array): ObjectEntries {
     const fields = new DecodedFields(body);
     if (fields.bytes(3).byteLength > 0) throw fieldError("Invalid object", "event", NO_TRIGGERS);
     return new Map(
-      fields.entries(4).map((entry) => {
+      fields.messages(4).map((entry) => {
         const value = new DecodedFields(entry.bytes(2));
         if (value.integer(2) !== BYTES_TYPE) throw fieldError("Invalid object", "type", ONLY_BYTES);
         return [entry.text(1), value.bytes(1)];

@@ -1,7 +1,7 @@
 // The messages of `oprc.OprcFunction`, as in oprc-invoke.proto of the original system.
 import { FUNCTION_STATUS_HEADER, type RelayResponse } from "@pi-controller/procedures/relay";
+import { DecodedFields, encodeFields, mapFields } from "@pi-controller/runtime/protobuf";
 import { type Invocation, invalidAnswer } from "./function-client.ts";
-import { DecodedFields, encodeFields, mapFields } from "./protobuf.ts";
 
 export interface InvocationResponse {
   readonly payload: Uint8Array;
@@ -38,7 +38,7 @@ export function decodeInvocationResponse(message: Uint8Array): InvocationRespons
   let response: InvocationResponse;
   try {
     const fields = new DecodedFields(message);
-    const headers = fields.entries(3).map((entry) => [entry.text(1).toLowerCase(), entry.text(2)] as const);
+    const headers = fields.messages(3).map((entry) => [entry.text(1).toLowerCase(), entry.text(2)] as const);
     response = { payload: fields.bytes(1), status: fields.integer(2), headers: Object.fromEntries(headers) };
   } catch {
     throw invalidAnswer("is not a valid InvocationResponse");

@@ -1,9 +1,10 @@
-// The little that the original system's messages need on top of a wire reader and writer.
+// Encodes and decodes protobuf messages by field number, for the few messages that we exchange in other projects' protocols.
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 
 /** A number is a varint; text, bytes and nested messages are length-delimited. Undefined is left out. */
 export type Field = readonly [number: number, value: number | string | Uint8Array | undefined];
 
+/** Encodes one message. A repeated field is listed once for each value. Numbers must be unsigned 32-bit integers. */
 export function encodeFields(fields: readonly Field[]): Uint8Array {
   const writer = new BinaryWriter();
   for (const [number, value] of fields) {
@@ -12,6 +13,11 @@ export function encodeFields(fields: readonly Field[]): Uint8Array {
     else if (value !== undefined) writer.tag(number, WireType.LengthDelimited).bytes(value);
   }
   return writer.finish();
+}
+
+/** The fields of a repeated string, bytes or nested message. */
+export function repeatedFields(number: number, values: readonly (string | Uint8Array)[]): Field[] {
+  return values.map((value) => [number, value]);
 }
 
 /** A map is a repeated message of key and value. */
@@ -59,8 +65,8 @@ export class DecodedFields {
     return utf8.decode(this.bytes(number));
   }
 
-  /** The entries of a map: field 1 is the key, and field 2 the value. */
-  entries(number: number): DecodedFields[] {
+  /** The values of a repeated message, or the entries of a map, in which field 1 is the key and field 2 the value. */
+  messages(number: number): DecodedFields[] {
     return this.#fields.flatMap(([each, value]) =>
       each === number ? new DecodedFields(bytesOf(value, number)) : [],
     );

@@ -1,5 +1,5 @@
 // The fields that this feature reads from Kubernetes objects.
-import type { Condition, ContainerStatus } from "@pi-controller/kube/pod-status";
+import type { Condition, PodStatus } from "@pi-controller/kube/pod-status";
 
 export interface Metadata {
   readonly name: string;
@@ -34,14 +34,7 @@ export interface KubePod {
     }[];
     readonly initContainers?: readonly { readonly name: string }[];
   };
-  readonly status: {
-    readonly phase?: string;
-    readonly reason?: string;
-    readonly message?: string;
-    readonly conditions?: readonly Condition[];
-    readonly containerStatuses?: readonly ContainerStatus[];
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-  };
+  readonly status: PodStatus;
 }
 
 /** A Deployment, StatefulSet, DaemonSet or Job. Each has only some of these fields. */

@@ -99,7 +99,7 @@ describe("a healthy workload", () => {
     expect(healthAt(129, { pods })).toMatchObject({ state: "Progressing", reason: "NodeNotReady" });
     expect(healthAt(130, { pods })).toMatchObject({
       state: "Degraded",
-      message: "Pod new-pod: its node pi-c is not ready",
+      message: "Pod new-pod: Node pi-c is not ready",
     });
   });
 
@@ -147,30 +147,30 @@ describe("a failing workload", () => {
     expect(healthAt(30, { pods: [podWith(container)] })).toMatchObject({
       state: "Degraded",
       reason: "CrashLoopBackOff",
-      message: "Pod new-pod: the container keeps exiting with code 3 (Error)",
+      message: "Pod new-pod: Container function keeps restarting: it exited with code 3",
     });
   });
 
   it.each([
-    ["Error", "requirepass hunter2", "Error"],
-    ["StartError", "no such file", "no such file"],
+    ["Error", "requirepass hunter2", "exited with code 3"],
+    ["StartError", "no such file", "could not start: no such file"],
   ])("shows the message for exit reason %s only if the runtime wrote it", (reason, message, shown) => {
     const state = { terminated: { ...crash.terminated, reason, message } };
     expect(healthAt(30, { pods: [podWith({ restartCount: 1, state })] }).message).toBe(
-      `Pod new-pod: the container keeps exiting with code 3 (${shown})`,
+      `Pod new-pod: Container function keeps restarting: it ${shown}`,
     );
   });
 
   it("is Degraded with the probe's error within a minute, even after a slow start", () => {
     const existing = {
       pods: [podWith({ state: { running: { startedAt: at(20) } } })],
-      warnings: [warningAbout("new-pod", "Unhealthy", "connection refused")],
+      warnings: [warningAbout("new-pod", "Unhealthy", "Readiness probe failed: hunter2: connection refused")],
     };
     expect(healthAt(49, existing).state).toBe("Progressing");
     expect(healthAt(50, existing)).toMatchObject({
       state: "Degraded",
       reason: "NotReady",
-      message: expect.stringContaining("connection refused"),
+      message: "Pod new-pod: running, but not ready after 30 s: Readiness probe failed: connection refused",
     });
     expect(healthAt(50, existing, { startupSeconds: 120 }).state).toBe("Progressing");
   });

@@ -1,14 +1,8 @@
+import { diagnosePod } from "@pi-controller/kube/pod-diagnosis";
 import { isReady, type LiveChild, type Pod } from "../runtime/children.ts";
 import type { RuntimeView } from "../runtime/extension.ts";
 import { TEMPLATE_ANNOTATION } from "../runtime/names.ts";
 import type { Health, RuntimeState, WorkloadStatus } from "../runtime/status.ts";
-import {
-  type Cause,
-  DEFAULT_STARTUP_SECONDS,
-  degradedAfter,
-  GRACE_MS,
-  unreadyPodHealth,
-} from "./pod-health.ts";
 
 export interface Workload {
   readonly kind: "Deployment" | "StatefulSet" | "KnativeService";
@@ -19,6 +13,17 @@ export interface Workload {
   readonly startupSeconds?: number | undefined;
 }
 
+interface Cause {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Obstacles often clear by themselves: an image is still being imported, or a volume is being bound. */
+const GRACE_MS = 30_000;
+/** Leaves half of the promised minute for scheduling the pod, starting its container and reporting the state. */
+const DEFAULT_STARTUP_SECONDS = 30;
+/** For a pod that reports no problem, which usually means that it is pulling a large image. */
+const CREATION_TIMEOUT_MS = 600_000;
 const WORST_FIRST: readonly RuntimeState[] = ["Degraded", "Pending", "Applying", "Progressing", "Available"];
 /** The time that the scheduler and the quota need to notice that a pod has gone. */
 const RELEASE_MS = 15_000;
@@ -64,11 +69,7 @@ export function workloadHealth(view: RuntimeView, workload: Workload): WorkloadS
   const { nowMs } = view;
   const { startupSeconds = DEFAULT_STARTUP_SECONDS } = workload;
   const problems = [
-    ...current
-      .filter((pod) => !isReady(pod))
-      .map((pod) =>
-        unreadyPodHealth(pod, { nowMs, startupSeconds, warning: view.warning(pod.metadata.uid) }),
-      ),
+    ...current.filter((pod) => !isReady(pod)).map((pod) => unreadyPodHealth(view, pod, startupSeconds)),
     isObserved ? controllerHealth(view, kind, live, { isShort: current.length < replicas }) : undefined,
   ].filter((health) => health !== undefined);
   const waiting: Health =
@@ -76,6 +77,29 @@ export function workloadHealth(view: RuntimeView, workload: Workload): WorkloadS
       ? { state: "Progressing", reason: "RollingUpdate", message: `${name} is replacing its replicas` }
       : { state: "Progressing", reason: "Starting", message: `${name} is waiting for its replicas` };
   return { ...worst([...problems.map((health) => excused(health, pods, nowMs)), waiting]), ...counts };
+}
+
+/** @returns undefined while the pod is starting normally */
+function unreadyPodHealth(view: RuntimeView, pod: Pod, startupSeconds: number): Health | undefined {
+  const { name, uid } = pod.metadata;
+  const { kind, message, reason, sinceMs } = diagnosePod(pod, view.warning(uid));
+  if (kind === "blocked" || kind === "setupFailed")
+    return degradedAfter(sinceMs + GRACE_MS, view.nowMs, {
+      reason,
+      message: `Pod ${name}: ${message ?? reason}`,
+    });
+  const [allowedMs, problem] =
+    kind === "creating"
+      ? [CREATION_TIMEOUT_MS, `not started after ${CREATION_TIMEOUT_MS / 60_000} minutes`]
+      : [startupSeconds * 1_000, `running, but not ready after ${startupSeconds} s`];
+  if (view.nowMs < sinceMs + allowedMs) return undefined;
+  const detail = message === undefined ? "" : `: ${message}`;
+  return { state: "Degraded", reason, message: `Pod ${name}: ${problem}${detail}` };
+}
+
+/** `Progressing` until the deadline, and `Degraded` from then on. */
+function degradedAfter(deadlineMs: number, nowMs: number, cause: Cause): Health {
+  return { state: nowMs >= deadlineMs ? "Degraded" : "Progressing", ...cause };
 }
 
 /** A new pod may have to wait for the pin, the memory or the quota of a pod that is still shutting down. */

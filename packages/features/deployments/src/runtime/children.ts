@@ -1,5 +1,5 @@
 import type { KubeObject } from "@pi-controller/kube";
-import type { Condition, ContainerStatus } from "@pi-controller/kube/pod-status";
+import type { Condition, PodStatus } from "@pi-controller/kube/pod-status";
 
 /** The kinds that a ClassRuntime can own. Each costs the leader one watch. */
 export const CHILD_KINDS = {
@@ -68,13 +68,7 @@ export interface LiveChild extends KubeObject {
 export interface Pod extends KubeObject {
   readonly metadata: Omit<LiveChild["metadata"], "managedFields">;
   readonly spec: { readonly nodeName?: string };
-  readonly status?: {
-    readonly phase?: string;
-    readonly podIP?: string;
-    readonly conditions?: readonly Condition[];
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-    readonly containerStatuses?: readonly ContainerStatus[];
-  };
+  readonly status?: PodStatus;
 }
 
 /** A Kubernetes event of type `Warning`. */

@@ -15,7 +15,13 @@ function pod(name: string, second: number, status: Pod["status"]): Pod {
 
 const exited = (exitCode: number, reason = "Error"): Pod["status"] => ({
   phase: exitCode === 0 ? "Succeeded" : "Failed",
-  containerStatuses: [{ state: { terminated: { exitCode, reason, startedAt: at(1), finishedAt: at(2) } } }],
+  containerStatuses: [
+    {
+      name: "job",
+      restartCount: 0,
+      state: { terminated: { exitCode, reason, startedAt: at(1), finishedAt: at(2) } },
+    },
+  ],
 });
 
 function snapshot(pods: readonly Pod[], outcome?: "Complete" | "Failed"): Snapshot {

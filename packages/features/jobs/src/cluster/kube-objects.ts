@@ -1,4 +1,5 @@
 // Where jobs are stored in a cluster, and the fields of Kubernetes' objects that we read.
+import type { Condition, PodStatus } from "@pi-controller/kube/pod-status";
 import { correlationIdSchema, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { jobIdSchema, jobSpecSchema } from "../contract/index.ts";
@@ -45,12 +46,6 @@ export interface Metadata {
   readonly ownerReferences?: readonly { readonly uid: string }[];
 }
 
-export interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly message?: string;
-}
-
 export interface KubeJob {
   readonly metadata: Metadata;
   readonly status?: { readonly conditions?: readonly Condition[] };
@@ -61,28 +56,10 @@ export interface CronJob {
   readonly spec: { readonly suspend?: boolean };
 }
 
-export interface ContainerState {
-  readonly waiting?: { readonly reason?: string; readonly message?: string };
-  readonly running?: { readonly startedAt?: string };
-  readonly terminated?: {
-    readonly exitCode: number;
-    readonly reason?: string;
-    readonly message?: string;
-    readonly startedAt?: string | null;
-    readonly finishedAt?: string | null;
-  };
-}
-
 export interface Pod {
   readonly metadata: Metadata;
   readonly spec: { readonly nodeName?: string };
-  readonly status: {
-    readonly phase: string;
-    readonly reason?: string;
-    readonly message?: string;
-    readonly conditions?: readonly Condition[];
-    readonly containerStatuses?: readonly { readonly state: ContainerState }[];
-  };
+  readonly status: PodStatus;
 }
 
 /** One of our jobs with its objects. */

@@ -1,4 +1,5 @@
 // Describes Kubernetes' objects as our jobs and runs.
+import { describeExit, diagnosePod } from "@pi-controller/kube/pod-diagnosis";
 import { type Job, jobKindOf, MAX_REASON_LENGTH, type Run } from "../contract/index.ts";
 import { nameOf } from "../model/check-spec.ts";
 import { nextTime } from "../model/cron.ts";
@@ -88,19 +89,16 @@ function runOf(pod: Pod, job: KubeJob): Omit<Run, "job" | "attempt"> {
 function runStateOf(pod: Pod): Pick<Run, "state" | "reason"> {
   const { conditions = [], containerStatuses, message, phase, reason } = pod.status;
   const { terminated, waiting } = containerStatuses?.[0]?.state ?? {};
-  if (phase === "Pending") {
-    const unscheduled = conditions.find(({ status, type }) => type === "PodScheduled" && status === "False");
-    return { state: "waiting", reason: unscheduled?.message ?? waiting?.message ?? waiting?.reason ?? null };
-  }
+  if (phase === "Pending")
+    return { state: "waiting", reason: diagnosePod(pod).message ?? waiting?.reason ?? null };
   if (phase !== "Succeeded" && phase !== "Failed") return { state: "running", reason: null };
   if (isCancelled(pod)) return { state: "cancelled", reason: null };
   if (phase === "Succeeded") return { state: "succeeded", reason: null };
   const disruption = conditions.find(({ status, type }) => type === "DisruptionTarget" && status === "True");
   if (disruption !== undefined) return { state: "lost", reason: disruption.message ?? "evicted" };
   if (reason === "DeadlineExceeded") return { state: "failed", reason: "reached its time limit" };
-  if (terminated?.reason === "OOMKilled") return { state: "failed", reason: "ran out of memory" };
   if (terminated === undefined) return { state: "failed", reason: message ?? reason ?? null };
-  return { state: "failed", reason: terminated.message ?? `exited with code ${terminated.exitCode}` };
+  return { state: "failed", reason: terminated.message ?? describeExit(terminated) };
 }
 
 /** Kubernetes reports 1970 for a container that never started. */

@@ -1,7 +1,7 @@
 import type { ContainerStatus } from "@pi-controller/kube/pod-status";
 import { describe, expect, it } from "vitest";
 import type { KubeController, KubePod, KubeWarning } from "../kube-objects.ts";
-import { describePod } from "./pod-health.ts";
+import { describePod } from "./describe-pod.ts";
 import { describeWorkloads } from "./workload-health.ts";
 
 const metadata = (name: string) => ({

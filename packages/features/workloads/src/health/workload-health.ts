@@ -7,7 +7,7 @@ import {
   type KubeWarning,
   ownerOf,
 } from "../kube-objects.ts";
-import { describePod, shortReason } from "./pod-health.ts";
+import { describePod, shortReason } from "./describe-pod.ts";
 
 export interface ClusterObjects {
   readonly cluster: string;

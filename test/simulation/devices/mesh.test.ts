@@ -13,6 +13,7 @@ import {
 } from "@pi-controller/devices/contract";
 import { defineCollection } from "@pi-controller/document";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import { successorsAmong } from "@pi-controller/feature/backup";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
@@ -187,6 +188,7 @@ describe("a backup", () => {
       calls: home.mesh.peer(0).procedures,
       context: contextOf(),
       origin: { meshId: "m", node: first },
+      successorOf: successorsAmong(home.mesh.peer(0).parts.nodes),
     };
     const compare = async () =>
       (await part.compare(part.schema.parse(JSON.parse(saved)), request)).differences;

@@ -1,6 +1,6 @@
 // How a feature takes part in backups.
 import { isDeepStrictEqual } from "node:util";
-import type { CallContext, Procedures } from "@pi-controller/procedures";
+import type { CallContext, MeshNodes, Procedures } from "@pi-controller/procedures";
 import {
   displayNameSchema,
   type NodeId,
@@ -47,10 +47,25 @@ export interface PartRestoreRequest {
   readonly context: CallContext;
   /** The mesh that was backed up, and the node that made and signed the backup. */
   readonly origin: { readonly meshId: string; readonly node: NodeId };
+  /**
+   * Finds the member that takes the place of a node in the backup: the node itself, or else the one with its saved name. A node
+   * that was set up again has a new id, but usually its old name.
+   *
+   * @returns undefined if there is neither
+   */
+  readonly successorOf: (node: NodeId, savedName: string | undefined) => NodeId | undefined;
   /** The user's own password, if they gave it. */
   readonly password?: string | undefined;
   /** The password for accounts that have to be created again, if the user chose one. */
   readonly newPassword?: string | undefined;
+}
+
+/** Creates `PartRestoreRequest.successorOf` for the current members. */
+export function successorsAmong(nodes: Pick<MeshNodes, "all" | "nameOf">): PartRestoreRequest["successorOf"] {
+  return (node, savedName) => {
+    const members = nodes.all();
+    return members.includes(node) ? node : members.find((id) => nodes.nameOf(id) === savedName);
+  };
 }
 
 export interface PartComparison {

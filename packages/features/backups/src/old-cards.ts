@@ -1,6 +1,6 @@
 // The newer copy that a node keeps after a start from an old card is restored like a part of a backup.
 import type { MeshContext } from "@pi-controller/feature";
-import type { Difference } from "@pi-controller/feature/backup";
+import { type Difference, successorsAmong } from "@pi-controller/feature/backup";
 import { type KeptCopy, OLD_CARD_NOTICE, oldCardNotices } from "@pi-controller/feature/old-card";
 import { type CallContext, type Implementation, implement, procedure } from "@pi-controller/procedures";
 import { MeshError, nodeIdSchema, parseInput } from "@pi-controller/schema";
@@ -64,7 +64,7 @@ export function oldCardProcedures(components: OldCardsComponents): readonly Impl
 
 /** @throws MeshError INVALID_ARGUMENT naming `part` or `names`; NOT_FOUND; UNAVAILABLE if the node is down */
 async function restore(
-  { auditedCalls, calls, parts, trust }: OldCardsComponents,
+  { auditedCalls, calls, nodes, parts, trust }: OldCardsComponents,
   { dryRun, names, node, part: wanted }: OldCardRestore,
   context: CallContext,
 ): Promise<OldCardChange[]> {
@@ -73,7 +73,12 @@ async function restore(
   const chosen = offered.filter(({ name }) => (wanted ?? name) === name);
   if (chosen.length === 0)
     throw invalid("part", `must be one of ${offered.map(({ name }) => name).join(", ")}`);
-  const request = { calls: auditedCalls, context, origin: { meshId: trust.view.meshId, node } };
+  const request = {
+    calls: auditedCalls,
+    context,
+    origin: { meshId: trust.view.meshId, node },
+    successorOf: successorsAmong(nodes),
+  };
   const known: string[] = [];
   const differences: (readonly [part: string, Difference])[] = [];
   for (const part of chosen) {

@@ -13,7 +13,7 @@ const FETCH_TIMEOUT_MS = 30_000;
 export interface BackupProceduresComponents
   extends BackupModules,
     Pick<BackupsPorts, "auditedCalls" | "parts" | "signer">,
-    Pick<FeatureContext, "clock" | "documents" | "now"> {}
+    Pick<FeatureContext, "clock" | "documents" | "nodes" | "now"> {}
 
 export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
   const { clock, directory, kit, lostNodes, maker, schedule, targets, maintenance } = components;

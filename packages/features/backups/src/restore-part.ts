@@ -1,9 +1,11 @@
 import { readFile } from "node:fs/promises";
-import type {
-  BackupPart,
-  Difference,
-  PartComparison,
-  PartRestoreRequest,
+import type { KnownNodes } from "@pi-controller/feature";
+import {
+  type BackupPart,
+  type Difference,
+  type PartComparison,
+  type PartRestoreRequest,
+  successorsAmong,
 } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
@@ -15,6 +17,7 @@ import { partsOf } from "./format/mesh-content.ts";
 
 export interface RestorePartComponents {
   readonly directory: Pick<Directory, "pathOf">;
+  readonly nodes: Pick<KnownNodes, "all" | "nameOf">;
   readonly parts: () => readonly BackupPart[];
   /** Calls through the gateway, so that each change is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
@@ -36,7 +39,7 @@ export function restorableParts(parts: readonly BackupPart[]): readonly Comparab
  * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND
  */
 export async function restorePart(
-  { auditedCalls, directory, parts, signer }: RestorePartComponents,
+  { auditedCalls, directory, nodes, parts, signer }: RestorePartComponents,
   { dryRun, id, kitKey, names, part: partName, ...passwords }: PartRestore,
   context: CallContext,
 ): Promise<PartRestoreResult> {
@@ -46,7 +49,13 @@ export async function restorePart(
   const backup = await openBackup(await readFile(path, "utf8"), key, "kitKey");
   requireSigned(backup, signer);
   const { madeAt, mesh, node } = backup.about;
-  const request = { ...passwords, calls: auditedCalls, context, origin: { meshId: mesh.id, node } };
+  const request = {
+    ...passwords,
+    calls: auditedCalls,
+    context,
+    origin: { meshId: mesh.id, node },
+    successorOf: successorsAmong(nodes),
+  };
   const chosen = choose(await part.compare(savedDataOf(part, backup), request), names);
   if (!dryRun) for (const difference of chosen) if ("apply" in difference) difference.validate?.();
   const changes: Change[] = [];

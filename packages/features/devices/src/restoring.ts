@@ -86,14 +86,10 @@ export function compareDevices(
 function differenceOf(
   { catalog, membership }: BackupComponents,
   { name, node: savedNode, nodeName, settings }: SavedDevice,
-  { calls, context }: PartRestoreRequest,
+  { calls, context, successorOf }: PartRestoreRequest,
 ): Difference | undefined {
   const current = catalog.find(name);
-  // A node that was set up again has a new id, but usually its old name.
-  const members = membership.all();
-  const node = members.includes(savedNode)
-    ? savedNode
-    : (members.find((id) => membership.nameOf(id) === nodeName) ?? current?.node);
+  const node = successorOf(savedNode, nodeName) ?? current?.node;
   if (node === undefined) {
     const problem = `Its node is not in the mesh. Name the replacement ${nodeName}, and try again`;
     return { name, change: "Create the device", problem };

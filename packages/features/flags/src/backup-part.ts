@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference } from "@pi-controller/feature/backup";
+import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { definitionSchema, flagNameSchema, type Override, setFlag } from "./contract/index.ts";
 import type { FlagStore } from "./flag-store.ts";
@@ -12,10 +13,12 @@ const savedSchema = z.object({
   nodeNames: z.record(z.string(), z.string()),
 });
 type Saved = z.infer<typeof savedSchema>;
-type Nodes = Pick<KnownNodes, "all" | "nameOf">;
 
 /** Saves the flags without their history. There is no `restore`, because a flag needs the signature of a user who is logged in. */
-export function flagsBackupPart(store: Pick<FlagStore, "read">, nodes: Nodes): BackupPart<Saved> {
+export function flagsBackupPart(
+  store: Pick<FlagStore, "read">,
+  nodes: Pick<KnownNodes, "nameOf">,
+): BackupPart<Saved> {
   return {
     name: "flags",
     description: "Flags and their overrides",
@@ -28,11 +31,11 @@ export function flagsBackupPart(store: Pick<FlagStore, "read">, nodes: Nodes): B
       return flags.length === 0 ? undefined : { flags, nodeNames };
     },
 
-    async compare({ flags, nodeNames }, { calls, context }) {
+    async compare({ flags, nodeNames }, { calls, context, successorOf }) {
       const { histories } = await store.read();
       const differences = flags.flatMap(({ name, definition: saved }): Difference[] => {
         const overrides = saved.overrides.map((each) =>
-          withCurrentNode(each, saved.overrides, nodeNames, nodes),
+          withSuccessor(each, saved.overrides, (node) => successorOf(node, nodeNames[node])),
         );
         const definition = { ...saved, overrides };
         const current = histories.get(name)?.[0].definition ?? null;
@@ -47,16 +50,13 @@ export function flagsBackupPart(store: Pick<FlagStore, "read">, nodes: Nodes): B
   };
 }
 
-/** A node that was set up again has a new id, but usually its old name. It gets the old override, unless it has its own. */
-function withCurrentNode(
+/** A node's successor gets its override, unless it has its own. */
+function withSuccessor(
   override: Override,
   all: readonly Override[],
-  nodeNames: Saved["nodeNames"],
-  nodes: Nodes,
+  successorOf: (node: NodeId) => NodeId | undefined,
 ): Override {
-  const { node } = override;
-  if (node === undefined || nodes.all().includes(node)) return override;
-  const successor = nodes.all().find((id) => nodes.nameOf(id) === nodeNames[node]);
+  const successor = override.node === undefined ? undefined : successorOf(override.node);
   return successor === undefined || all.some((each) => each.node === successor)
     ? override
     : { ...override, node: successor };

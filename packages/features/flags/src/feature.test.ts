@@ -1,3 +1,4 @@
+import { successorsAmong } from "@pi-controller/feature/backup";
 import { describe, expect, it, vi } from "vitest";
 import {
   deleteFlag,
@@ -274,7 +275,12 @@ it("restores flags from a backup, and maps overrides to the new node ids", async
     overrides: [{ node: "old-node-id", value: 2 }],
   };
   const saved = { flags: [{ name, definition }], nodeNames: { "old-node-id": a.id } };
-  const request = { calls: a, context: mesh.as("ada"), origin: { meshId: "", node: a.id } };
+  const request = {
+    calls: a,
+    context: mesh.as("ada"),
+    origin: { meshId: "", node: a.id },
+    successorOf: successorsAmong({ all: () => [a.id], nameOf: (id) => id }),
+  };
 
   const [difference] = (await part?.compare?.(part.schema.parse(saved), request))?.differences ?? [];
   if (difference !== undefined && "apply" in difference) await difference.apply();

@@ -1,4 +1,4 @@
-import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
 import { expect, it } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
 import { pauseJob } from "./contract/index.ts";
@@ -32,6 +32,7 @@ it("restores services into another mesh by node name, and keeps paused ones paus
     calls: { call: (definition, input) => after.call(definition, input) },
     context: testCall("admin", () => after.clock.now()),
     origin: { meshId: "mesh", node: before.node("pi-a").id },
+    successorOf: successorsAmong({ all: () => [after.node("pi-b").id], nameOf: () => "pi-b" }),
   };
   const compare = async () => {
     const all = [...saved, orphan, secret].filter((job) => job !== undefined);

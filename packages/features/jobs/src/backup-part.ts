@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
-import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { pauseJob, resumeJob, submitJob } from "./contract/jobs.ts";
 import { jobNameSchema, jobSpecSchema } from "./contract/spec.ts";
@@ -16,13 +15,12 @@ const savedJobSchema = z.object({
   nodeNames: z.record(z.string(), z.string()),
 });
 type SavedJob = z.infer<typeof savedJobSchema>;
-type Nodes = Pick<KnownNodes, "all" | "nameOf">;
 type StandingJob = Pick<JobDefinition, "secrets" | "spec" | "state">;
 
 /** Saves schedules and services. There is no `restore`, because a job needs the signature of a user who is logged in. */
 export function jobsBackupPart(
   standingJobs: () => readonly StandingJob[],
-  nodes: Nodes,
+  nodes: Pick<KnownNodes, "nameOf">,
 ): BackupPart<SavedJob[]> {
   return {
     name: "jobs",
@@ -42,9 +40,7 @@ export function jobsBackupPart(
       const current = new Map(standingJobs().map((job) => [job.spec.name, job]));
       return {
         names: saved.map(({ spec }) => spec.name),
-        differences: saved.flatMap(
-          (job) => differenceOf(job, current.get(job.spec.name), nodes, request) ?? [],
-        ),
+        differences: saved.flatMap((job) => differenceOf(job, current.get(job.spec.name), request) ?? []),
       };
     },
   };
@@ -53,15 +49,12 @@ export function jobsBackupPart(
 function differenceOf(
   saved: SavedJob,
   current: StandingJob | undefined,
-  nodes: Nodes,
-  { calls, context }: PartRestoreRequest,
+  { calls, context, successorOf }: PartRestoreRequest,
 ): Difference | undefined {
   const { isPaused, nodeNames, secretNames } = saved;
   const { name, placement } = saved.spec;
-  // A node that was set up again has a new id, but usually its old name.
-  const successorOf = (id: NodeId): NodeId =>
-    nodes.all().includes(id) ? id : (nodes.all().find((each) => nodes.nameOf(each) === nodeNames[id]) ?? id);
-  const named = placement.kind === "nodes" ? placement.nodes.map(successorOf) : [];
+  const savedNodes = placement.kind === "nodes" ? placement.nodes : [];
+  const named = savedNodes.map((node) => successorOf(node, nodeNames[node]) ?? node);
   const spec = {
     ...saved.spec,
     placement: placement.kind === "nodes" ? { ...placement, nodes: named } : placement,
@@ -74,7 +67,7 @@ function differenceOf(
     return { name, change: isPaused ? "Pause it" : "Resume it", apply };
   }
   const change = current === undefined ? "Create it" : "Replace it with the saved version";
-  const missing = named.find((node) => !nodes.all().includes(node));
+  const missing = savedNodes.find((node) => successorOf(node, nodeNames[node]) === undefined);
   if (missing !== undefined)
     return { name, change, problem: `${nodeNames[missing] ?? missing} is no longer in the mesh` };
   if (secretNames.length > 0) {

@@ -24,11 +24,10 @@ export function protectionsBackupPart(
       return saved.length === 0 ? undefined : saved;
     },
 
-    async compare(saved, { calls, context }) {
+    async compare(saved, { calls, context, successorOf }) {
       const current = await protectedNodes(protections);
       const differences = saved.flatMap(({ name, node: id, reason }): Difference[] => {
-        // A node that was set up again has a new id, but usually its old name.
-        const node = nodes.all().includes(id) ? id : nodes.all().find((each) => nodes.nameOf(each) === name);
+        const node = successorOf(id, name);
         const change = "Protect it from restarts and shutdowns";
         if (node === undefined) return [{ name, change, problem: "It is no longer in the mesh" }];
         if (current.has(node)) return [];

@@ -1,5 +1,6 @@
 import type { Collection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
+import { successorsAmong } from "@pi-controller/feature/backup";
 import { TestSignatures } from "@pi-controller/feature/testing";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
@@ -47,7 +48,12 @@ describe("the backup part", () => {
     await protections.delete("b1");
 
     const call = vi.fn();
-    const request = { calls: { call }, context: user, origin: { meshId: "home", node: "a1" } };
+    const request = {
+      calls: { call },
+      context: user,
+      origin: { meshId: "home", node: "a1" },
+      successorOf: successorsAmong(mesh("a1", "b2")),
+    };
     const { differences = [] } =
       (await protectionsBackupPart(protections, mesh("a1", "b2")).compare?.(saved, request)) ?? {};
     expect(differences).toMatchObject([{ name: "b" }, { name: "c", problem: "It is no longer in the mesh" }]);

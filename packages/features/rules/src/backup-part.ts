@@ -8,7 +8,7 @@ import { publishedRules, rulesCollection } from "./published.ts";
 
 const savedSchema = z.object({
   rules: z.array(ruleSpecSchema),
-  /** The names of the nodes that rules refer to. A node that was set up again has a new id, but usually its old name. */
+  /** The names of the nodes that rules refer to, by id. */
   nodeNames: z.record(nodeIdSchema, z.string()),
 });
 type Saved = z.infer<typeof savedSchema>;
@@ -33,14 +33,10 @@ export function rulesBackupPart(context: Pick<RulesContext, "documents" | "nodes
 
     fromNewerCopy: (copy) => ({ rules: copy.all(rulesCollection).map(({ spec }) => spec), nodeNames: {} }),
 
-    compare({ nodeNames, rules }, { calls, context: call }) {
+    compare({ nodeNames, rules }, { calls, context: call, successorOf }) {
       const existing = new Map(current().map((spec) => [spec.name, spec]));
-      const successorOf = (id: NodeId): NodeId =>
-        nodes.all().includes(id)
-          ? id
-          : (nodes.all().find((each) => nodes.nameOf(each) === nodeNames[id]) ?? id);
       const differences = rules.flatMap((saved): Difference[] => {
-        const spec = withNodes(saved, successorOf);
+        const spec = withNodes(saved, (node) => successorOf(node, nodeNames[node]) ?? node);
         const now = existing.get(spec.name);
         if (isDeepStrictEqual(now, spec)) return [];
         const change = now === undefined ? "Create the rule" : "Replace the rule with the saved one";

@@ -1,3 +1,4 @@
+import { successorsAmong } from "@pi-controller/feature/backup";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
@@ -254,6 +255,7 @@ it("restores rules from a backup, on the node that now has the old name", async 
     calls: home.callsAt(HOUSE),
     context: home.as("ada"),
     origin: { meshId: "", node: HOUSE },
+    successorOf: successorsAmong(home.componentsOf(HOUSE).nodes),
   };
   const differences = async () =>
     (await part.compare?.(part.schema.parse(JSON.parse(text)), request))?.differences ?? [];

@@ -60,13 +60,13 @@ export async function collectDays(components: MeshDaysComponents): Promise<Saved
 export async function compareDays(
   components: MeshDaysComponents,
   saved: SavedHistory,
-  { calls, context }: PartRestoreRequest,
+  { calls, context, successorOf }: PartRestoreRequest,
 ): Promise<PartComparison> {
   const { nodes, now } = components;
   const entries = saved.map((series) => ({
     series,
     name: series.device ?? `node/${series.nodeName}`,
-    node: targetOf(components, series),
+    node: deviceNodeOf(components, series) ?? successorOf(series.node, series.nodeName),
   }));
   const current = await daysOfNodes(components, [...new Set(entries.flatMap(({ node }) => node ?? []))]);
   const differences = entries.flatMap(
@@ -87,14 +87,10 @@ export async function compareDays(
   return { names: [...new Set(entries.map(({ name }) => name))], differences };
 }
 
-/** The device's present node, or else the node that measured it. One that was set up again has a new id, but its old name. */
-function targetOf({ devices, nodes }: MeshDaysComponents, { device, node, nodeName }: SavedHistory[number]) {
-  const present = device === undefined ? undefined : devices.get(device)?.node;
-  const members = nodes.all();
-  return (
-    [present, node].find((each) => each !== undefined && members.includes(each)) ??
-    members.find((each) => nodes.nameOf(each) === nodeName)
-  );
+/** The member that has the series' device now. It gets the history in place of the node that measured it. */
+function deviceNodeOf({ devices, nodes }: MeshDaysComponents, { device }: SavedSeries): NodeId | undefined {
+  const node = device === undefined ? undefined : devices.get(device)?.node;
+  return node !== undefined && nodes.all().includes(node) ? node : undefined;
 }
 
 function countMissing(

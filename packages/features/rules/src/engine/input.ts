@@ -39,6 +39,7 @@ export class Input {
   #info: DeviceInfo | undefined;
   #channel: Channel | undefined;
   #hasHadValue = false;
+  #isStopped = false;
   #readAt: string | undefined;
   /** Why the latest state had no value. */
   #gap: string | undefined;
@@ -74,6 +75,7 @@ export class Input {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#subscriptions.end();
   }
 
@@ -91,6 +93,8 @@ export class Input {
   }
 
   #onState({ at, changedBy, isReset, problem, status, values }: DeviceState): void {
+    // The change of a device that has stopped the rule still reaches the observers that it had until then.
+    if (this.#isStopped) return;
     const { device, staleAfterSeconds = Infinity } = this.#options;
     if (isReset === true) this.#listener.onReset?.();
     const value = this.#channel && values[this.#channel.name];

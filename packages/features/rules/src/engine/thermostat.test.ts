@@ -1,7 +1,7 @@
 // What a thermostat asks for. test/simulation/devices/thermostats.test.ts shows what its output then does.
 import { describe, expect, it } from "vitest";
 import type { RuleInput } from "../contract/index.ts";
-import { TestHome } from "../testing/test-home.ts";
+import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";
 import { FIRST_VALUE_WITHIN_MS } from "./input.ts";
 
 const basic = { sensor: "air", output: "heater", target: 20, hysteresis: 2 };
@@ -58,6 +58,17 @@ describe("a thermostat", () => {
     await home.hold(10, 1);
     home.deleteDevice("air");
     expect(home.wanted("heater")).toBe("off");
+  });
+
+  it("stays off when its sensor returns with another unit and a reading", async () => {
+    const home = await homeWith({}, { onStale: "on" });
+    home.deleteDevice("air");
+    home.setState("air", { status: "ok", values: { temperature: 10 } });
+    const channels = [{ name: "temperature", type: "gauge", unit: "°F", decimals: 1 } as const];
+    home.addDevice({ name: "air", displayName: "air", node: HOUSE, kind: "sensor", channels });
+    const wanted = [home.wanted("heater")];
+    await home.clock.advance(10 * MINUTE);
+    expect([...wanted, home.wanted("heater")]).toEqual(["off", "off"]);
   });
 
   it("does not heat based on a stale reading", async () => {

@@ -185,6 +185,11 @@ export class TestHome {
   }
 
   /** @returns a function that adds the device again */
+  addDevice(info: DeviceInfo): void {
+    this.infos.push(info);
+    this.#definitions.emit();
+  }
+
   deleteDevice(name: string): () => void {
     const deleted = this.infos.splice(
       this.infos.findIndex((info) => info.name === name),

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import type { Lease } from "./locks.ts";
-import { isNewer } from "./protocol/voter-set.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { isNewer, voterSetsCollection } from "./protocol/voter-set.ts";
+import { type LockMesh, startLockMesh } from "./testing/lock-mesh.ts";
 
 const TTL_MS = 120_000;
 const LONE_TTL_MS = 30_000;
 const HISTORIES = ["after the others joined", "after the image, while alone", "before the image"] as const;
 
 interface Split {
-  readonly mesh: TestMesh;
+  readonly mesh: LockMesh;
   /** Of `door`, granted by the real mesh. */
   readonly real: Lease;
   /** Of `gate`, granted by `a` alone. */
@@ -17,34 +17,33 @@ interface Split {
 
 /** Starts `a` from an image that it made while it was alone, out of reach of `b` and `c`. Both sides grant a lock. */
 async function split(firstLock: (typeof HISTORIES)[number], seed = 1): Promise<Split> {
-  const mesh = new TestMesh(1, { seed });
-  const machine = mesh.machine("a");
+  const mesh = await startLockMesh(1, { seed });
+  const [node, disk] = [mesh.node("a"), mesh.disk("a")];
   const useLock = async () => mesh.release("a", await mesh.hold("a"));
   if (firstLock === "before the image") await useLock();
   await mesh.stop("a");
-  const image = { entries: new Map(machine.disk.entries), sets: [...machine.sets] };
-  mesh.start("a");
+  const entries = new Map(disk.entries);
+  const restoreCard = node.copyCard();
+  await mesh.start("a");
   if (firstLock === "after the image, while alone") await useLock();
-  mesh.add();
-  mesh.add();
+  await mesh.grow(2);
   await mesh.clock.advance(20_000);
   const real = await mesh.hold("b", { ttlMs: TTL_MS });
-  mesh.shareSets();
+  mesh.mergeDocuments();
   mesh.crash("a");
-  machine.disk.entries = image.entries;
-  machine.sets.clear();
-  for (const [key, set] of image.sets) machine.sets.set(key, set);
-  machine.members = ["a"];
-  mesh.network.partition([["a"], ["b", "c"]]);
-  mesh.start("a");
-  machine.clock.jumpTo(machine.clock.now() + 86_400_000);
+  disk.entries = entries;
+  restoreCard();
+  mesh.setMembers("a", ["a"]);
+  mesh.cut(["a"], ["b", "c"]);
+  await mesh.start("a");
+  node.clock.jumpTo(node.clock.now() + 86_400_000);
   return { mesh, real, lone: await mesh.hold("a", { name: "gate", ttlMs: LONE_TTL_MS }) };
 }
 
-async function meet(mesh: TestMesh): Promise<void> {
-  mesh.machine("a").members = undefined;
-  for (const id of ["b", "c"]) mesh.network.heal("a", id);
-  mesh.shareSets();
+async function meet(mesh: LockMesh): Promise<void> {
+  mesh.setMembers("a", undefined);
+  mesh.network.healAll();
+  mesh.mergeDocuments();
   await mesh.clock.advance(100);
 }
 
@@ -64,7 +63,7 @@ describe.each(HISTORIES)(
       const { lone, mesh } = await split(firstLock);
       await meet(mesh);
       const next = await mesh.hold("c", { name: "gate", waitMs: LONE_TTL_MS + 3_000 });
-      expect(mesh.machine("a").clock.monotonic()).toBeGreaterThan(lone.validUntilMs);
+      expect(mesh.node("a").clock.monotonic()).toBeGreaterThan(lone.validUntilMs);
       expect(next.token).toBeGreaterThan(lone.token);
     });
   },
@@ -74,27 +73,27 @@ describe("a voter set that supersedes a conflicting set", () => {
   it("waits for the longest TTL if the other set's voters do not respond, even after a restart", async () => {
     const { mesh } = await split("after the others joined");
     mesh.crash("a");
-    mesh.shareSets();
+    mesh.mergeDocuments();
     await mesh.clock.advance(20_000);
     for (const id of ["b", "c"]) await mesh.stop(id);
-    for (const id of ["b", "c"]) mesh.start(id);
+    for (const id of ["b", "c"]) await mesh.start(id);
     await expect(mesh.acquire("b", { name: "gate" })).rejects.toThrow(/Grants resume in 30\d s/);
     await mesh.clock.advance(mesh.timing.maxTtlMs + 30_000);
-    expect(mesh.machine("b").sets.size).toBe(1);
+    expect(mesh.node("b").documents.mesh.collection(voterSetsCollection).all()).toHaveLength(1);
     expect(await mesh.acquire("b", { name: "gate" })).toBeDefined();
   });
 
   it.each([1, 2, 3, 4])("does not grant a lock that the other set has granted (seed %i)", async (seed) => {
-    const mesh = new TestMesh(6, { seed });
+    const mesh = await startLockMesh(6, { seed });
     const [left, right] = [
       ["a", "b", "c"],
       ["d", "e", "f"],
     ];
-    for (const side of [left, right]) for (const id of side) mesh.machine(id).members = side;
+    for (const side of [left, right]) for (const id of side) mesh.setMembers(id, side);
     const leases = [await mesh.hold("a", { name: "a" }), await mesh.hold("d", { name: "d" })];
     const [lost] = isNewer(mesh.at("a").set, mesh.at("d").set) ? leases.toReversed() : leases;
-    for (const machine of mesh.machines.values()) machine.members = undefined;
-    mesh.shareSets();
+    for (const { name } of mesh.nodes) mesh.setMembers(name, undefined);
+    mesh.mergeDocuments();
     await mesh.hold("b", { name: lost?.name ?? "", waitMs: 15_000 });
     expect(mesh.clock.monotonic()).toBeGreaterThan(lost?.validUntilMs ?? Number.NaN);
   });

@@ -1,13 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { acquireWithin } from "./backend.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { type LockMesh, startLockMesh } from "./testing/lock-mesh.ts";
 
-const writesOf = (mesh: TestMesh) =>
-  [...mesh.machines.values()].reduce((sum, { disk }) => sum + disk.writes, 0);
+const writesOf = (mesh: LockMesh) => mesh.nodes.reduce((sum, { id }) => sum + mesh.disk(id).writes, 0);
 
 describe("a lock", () => {
   it("has one holder at a time, and a higher token for each", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const first = await mesh.hold("a");
     expect(await mesh.acquire("b")).toBeUndefined();
     await mesh.release("c", first);
@@ -16,7 +15,7 @@ describe("a lock", () => {
   });
 
   it("is acquired from any node in one round trip, with no disk write", async () => {
-    const mesh = new TestMesh(3, { links: { latencyMs: 10 } });
+    const mesh = await startLockMesh(3, { links: { latencyMs: 10 } });
     for (const id of ["a", "b", "c"]) await mesh.release(id, await mesh.hold(id));
     await mesh.clock.advance(1_000);
     const writes = writesOf(mesh);
@@ -32,7 +31,7 @@ describe("a lock", () => {
   });
 
   it("causes no disk writes when it changes hands quickly after a long hold", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const long = await mesh.hold("a");
     await mesh.clock.advance(1_000);
     await mesh.release("a", long);
@@ -44,7 +43,7 @@ describe("a lock", () => {
   });
 
   it("can be renewed through any node without a disk write, and expires otherwise", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     await mesh.clock.advance(1_000);
     const writes = writesOf(mesh);
@@ -57,13 +56,13 @@ describe("a lock", () => {
     expect(await mesh.acquire("b")).toBeUndefined();
     await mesh.clock.advance(2_000);
     expect(await mesh.renew("a", lease)).toBeUndefined();
-    expect(mesh.events.filter(({ type }) => type === "locks.lease.expired")).toEqual([
-      { type: "locks.lease.expired", data: { name: "door", holder: "a", token: lease.token } },
+    expect(mesh.events.filter(({ type }) => type === "locks.lease.expired").map(({ data }) => data)).toEqual([
+      { name: "door", holder: "a", token: lease.token },
     ]);
   });
 
   it("goes to a waiter as soon as it is released", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     const waiting = mesh
       .at("b")
@@ -76,10 +75,10 @@ describe("a lock", () => {
   });
 
   it("goes to exactly one of several nodes that request it concurrently", async () => {
-    const mesh = new TestMesh(5);
+    const mesh = await startLockMesh(5);
     const leases = await mesh.run(
       Promise.all(
-        [...mesh.machines.keys()].map((id) =>
+        mesh.nodes.map(({ id }) =>
           mesh.at(id).acquirer.acquire({ name: "door", ttlMs: 10_000, holder: id, waitMs: 0 }),
         ),
       ),
@@ -89,7 +88,7 @@ describe("a lock", () => {
   });
 
   it("is no longer waited for after the timeout, or once the caller aborts", async () => {
-    const mesh = new TestMesh(1);
+    const mesh = await startLockMesh(1);
     await mesh.hold("a");
     expect(await mesh.acquire("a", { waitMs: 2_500 })).toBeUndefined();
     const caller = new AbortController();
@@ -98,9 +97,9 @@ describe("a lock", () => {
   });
 
   it("is neither granted nor renewed on the minority side of a partition", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
-    mesh.network.partition([["a"], ["b", "c"]]);
+    mesh.cut(["a"], ["b", "c"]);
     await expect(mesh.renew("a", lease)).rejects.toMatchObject({ code: "UNAVAILABLE" });
     await expect(mesh.acquire("a", { name: "other" })).rejects.toMatchObject({
       code: "UNAVAILABLE",
@@ -111,19 +110,19 @@ describe("a lock", () => {
   });
 
   it("is denied within two rounds if a voter that granted it is cut off", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     await mesh.release("a", await mesh.hold("a"));
     await mesh.stop("c");
     await mesh.hold("a", { ttlMs: 60_000 });
-    mesh.start("c");
-    mesh.network.partition([["a"], ["b", "c"]]);
+    await mesh.start("c");
+    mesh.cut(["a"], ["b", "c"]);
     const startMs = mesh.clock.monotonic();
     expect(await mesh.acquire("b")).toBeUndefined();
     expect(mesh.clock.monotonic() - startMs).toBeLessThan(2.5 * mesh.timing.requestTimeoutMs);
   });
 
   it("is released if the grant arrives after the caller's deadline", async () => {
-    const mesh = new TestMesh(3, { links: { latencyMs: 500 } });
+    const mesh = await startLockMesh(3, { links: { latencyMs: 500 } });
     await mesh.release("a", await mesh.hold("a"));
     const { acquirer, leases } = mesh.at("a");
     const backend = { acquire: acquirer.acquire.bind(acquirer), release: leases.release.bind(leases) };
@@ -135,7 +134,7 @@ describe("a lock", () => {
   });
 
   it("cannot be renewed once revoked, and stays blocked until its lease expires", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     expect(await mesh.run(mesh.at("b").leases.revoke("door"))).toMatchObject({
       holder: "a",
@@ -147,7 +146,7 @@ describe("a lock", () => {
   });
 
   it("is listed without its lease id", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     await mesh.release("a", await mesh.hold("a", { name: "released" }));
     const { held } = await mesh.run(mesh.at("c").leases.read());
@@ -158,19 +157,19 @@ describe("a lock", () => {
 
 describe("a lock's note", () => {
   it("survives a crash of all voters until it expires", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     await mesh.run(mesh.at("a").leases.setNote(lease, "started", 60_000));
     await mesh.run(mesh.at("a").leases.setNote(lease, "finished", 60_000));
     for (const id of mesh.voters) mesh.crash(id);
-    for (const id of mesh.machines.keys()) mesh.start(id);
+    for (const { id } of mesh.nodes) await mesh.start(id);
     expect(await mesh.hold("b", { waitMs: 20_000 })).toMatchObject({ note: "finished" });
     await mesh.clock.advance(60_000);
     expect((await mesh.hold("b")).note).toBeUndefined();
   });
 
   it("cannot be set by a former holder", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     await mesh.hold("b", { waitMs: 20_000 });
     const setting = mesh.at("a").leases.setNote(lease, "late", 60_000);
@@ -180,54 +179,54 @@ describe("a lock's note", () => {
 
 describe("a voter that restarts", () => {
   it("keeps the lease of a live holder, even if it is the only voter and crashed", async () => {
-    const mesh = new TestMesh(1);
+    const mesh = await startLockMesh(1);
     await mesh.release("a", await mesh.hold("a"));
     const lease = await mesh.hold("a");
     await mesh.clock.advance(300);
     mesh.crash("a");
-    mesh.start("a");
+    await mesh.start("a");
     expect(await mesh.renew("a", lease)).toMatchObject({ token: lease.token });
     expect(await mesh.acquire("a")).toBeUndefined();
   });
 
   it("waits for unrecorded leases to expire, then grants a higher token, even in 1970", async () => {
-    const mesh = new TestMesh(1);
+    const mesh = await startLockMesh(1);
     await mesh.release("a", await mesh.hold("a"));
     const lease = await mesh.hold("a");
     mesh.crash("a");
-    mesh.machine("a").clock.jumpTo(0);
-    mesh.start("a");
+    mesh.node("a").clock.jumpTo(0);
+    await mesh.start("a");
     await expect(mesh.acquire("a")).rejects.toThrow("Grants resume in 11 s");
     expect((await mesh.hold("a", { waitMs: 20_000 })).token).toBeGreaterThan(lease.token);
     expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
   });
 
   it("does not revive a lease that it has replaced", async () => {
-    const mesh = new TestMesh(1);
+    const mesh = await startLockMesh(1);
     const first = await mesh.hold("a");
     await mesh.clock.advance(1_000);
     await mesh.release("a", first);
     await mesh.hold("a");
     mesh.crash("a");
-    mesh.start("a");
+    await mesh.start("a");
     expect(await mesh.renew("a", first)).toBeUndefined();
   });
 
   it("grants locks immediately after a clean shutdown", async () => {
-    const mesh = new TestMesh(1);
+    const mesh = await startLockMesh(1);
     const lease = await mesh.hold("a");
     await mesh.stop("a");
-    mesh.start("a");
+    await mesh.start("a");
     expect(await mesh.acquire("a", { name: "other" })).toBeDefined();
     expect(await mesh.renew("a", lease)).toBeDefined();
   });
 
   it("adopts a lease granted while it was down, so that another voter can fail", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     await mesh.release("a", await mesh.hold("a"));
     await mesh.stop("c");
     const lease = await mesh.hold("a");
-    mesh.start("c");
+    await mesh.start("c");
     await mesh.renew("a", lease);
     await mesh.clock.advance(100);
     mesh.crash("b");
@@ -235,14 +234,14 @@ describe("a voter that restarts", () => {
   });
 
   it("does not adopt a lease that may have ended before its reply arrived", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     await mesh.release("a", await mesh.hold("a"));
     await mesh.stop("c");
     const lease = await mesh.hold("a", { ttlMs: 1_000 });
     await mesh.clock.advance(10);
-    mesh.start("c");
+    await mesh.start("c");
     await mesh.run(mesh.at("a").voters());
-    mesh.network.links.except({ from: "c", to: "a" }, { latencyMs: 1_500 });
+    mesh.network.links.except({ from: mesh.node("c").id, to: mesh.node("a").id }, { latencyMs: 1_500 });
     expect(await mesh.renew("a", lease)).toBeDefined();
     await mesh.clock.advance(1_700);
     expect(mesh.at("c").promiseCount).toBe(0);

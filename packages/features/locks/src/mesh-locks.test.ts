@@ -3,10 +3,10 @@ import { expect, it } from "vitest";
 import { MeshLocks } from "./mesh-locks.ts";
 import { LockMetrics } from "./metrics.ts";
 import { defaultTiming } from "./protocol/timing.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { startLockMesh } from "./testing/lock-mesh.ts";
 
 it("fails to list the locks without a majority, instead of reporting none", async () => {
-  const mesh = new TestMesh(3);
+  const mesh = await startLockMesh(3);
   const components = {
     engine: async () => mesh.at("a"),
     gossip: { publish: async () => [], subscribe: () => () => {} },

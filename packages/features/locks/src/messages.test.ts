@@ -3,17 +3,17 @@ import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { describe, expect, it } from "vitest";
 import type { ReplyEnvelope, RequestEnvelope } from "./protocol/messages.ts";
 import type { VoterSet } from "./protocol/voter-set.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { type LockMesh, startLockMesh } from "./testing/lock-mesh.ts";
 
 const RANDOM_ID = "0".repeat(32);
 
-async function send(mesh: TestMesh, to: string, request: RequestEnvelope): Promise<ReplyEnvelope> {
-  const reply = await mesh.run(mesh.at(to).handle({ from: "a", payload: encodeJson(request) }));
+async function send(mesh: LockMesh, to: string, request: RequestEnvelope): Promise<ReplyEnvelope> {
+  const reply = await mesh.run(mesh.at(to).handle({ from: mesh.node("a").id, payload: encodeJson(request) }));
   return decodeJson(reply) as ReplyEnvelope;
 }
 
-async function meshInUse(size: number): Promise<{ mesh: TestMesh; set: VoterSet; next: VoterSet }> {
-  const mesh = new TestMesh(size);
+async function meshInUse(size: number): Promise<{ mesh: LockMesh; set: VoterSet; next: VoterSet }> {
+  const mesh = await startLockMesh(size);
   await mesh.release("a", await mesh.hold("a"));
   const set = mesh.set ?? expect.unreachable();
   return { mesh, set, next: { ...set, epoch: 2, voters: set.voters.slice(0, 1), previous: set.voters } };
@@ -24,8 +24,7 @@ describe("an interrupted change of voters", () => {
     const { mesh, next, set } = await meshInUse(3);
     const body = { ballot: { round: 1, proposer: RANDOM_ID }, next };
     for (const id of ["a", "b"]) await send(mesh, id, { operation: "accept", set, body });
-    mesh.add();
-    mesh.add();
+    await mesh.grow(2);
     await mesh.clock.advance(20_000);
     const [, second] = mesh.events.filter(({ type }) => type === "locks.voters.changed");
     expect(second?.data).toEqual({ epoch: 2, voters: [next.voters[0]?.node] });
@@ -35,7 +34,7 @@ describe("an interrupted change of voters", () => {
     const { mesh, next, set } = await meshInUse(1);
     await send(mesh, "a", { operation: "seal", set: next, body: { next } });
     mesh.crash("a");
-    mesh.start("a");
+    await mesh.start("a");
     expect(await send(mesh, "a", { operation: "read", set, body: {} })).toEqual({ newer: next });
     expect(await mesh.acquire("a", { waitMs: 20_000 })).toBeDefined();
   });

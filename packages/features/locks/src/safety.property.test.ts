@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import type { LockEngine } from "./engine.ts";
 import type { Lease } from "./locks.ts";
 import { History } from "./testing/history.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { LockMesh } from "./testing/lock-mesh.ts";
 
 const [firstSeed = 1, lastSeed = firstSeed] = (process.env.LOCK_SEEDS ?? "1-4").split("-").map(Number);
 const seeds = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
@@ -17,7 +17,7 @@ const MAX_MACHINES = 6;
 const DRIFT = 0.0049;
 
 class Scenario {
-  readonly mesh: TestMesh;
+  readonly mesh: LockMesh;
   readonly history = new History();
   isRunning = true;
   readonly #rates = new Map<NodeId, number>();
@@ -25,7 +25,7 @@ class Scenario {
   #lastNote = 0;
 
   constructor(seed: number) {
-    this.mesh = new TestMesh(1 + (seed % 4), {
+    this.mesh = new LockMesh({
       seed,
       writeMs: 200,
       timing: { checkIntervalMs: 2_000, replaceAfterMs: 2_000, requestTimeoutMs: 1_500 },
@@ -70,9 +70,12 @@ class Scenario {
   #fault(): () => void {
     const { mesh } = this;
     const { network, random } = mesh;
-    const ids = shuffle(random, [...mesh.machines.keys()]);
+    const ids = shuffle(
+      random,
+      mesh.nodes.map(({ id }) => id),
+    );
     const [id = "", other = id] = ids;
-    const machine = mesh.machine(id);
+    const disk = mesh.disk(id);
     const impair = (begin: () => void, end: () => void) => {
       if (this.#impaired.has(id)) return () => {};
       this.#impaired.add(id);
@@ -94,12 +97,12 @@ class Scenario {
         );
       case 3:
         return impair(
-          () => Object.assign(machine, { isDiskBroken: true }),
-          () => Object.assign(machine, { isDiskBroken: false }),
+          () => Object.assign(disk, { isBroken: true }),
+          () => Object.assign(disk, { isBroken: false }),
         );
       case 4:
-        if (mesh.machines.size < MAX_MACHINES && mesh.set !== undefined) mesh.add();
-        machine.clock.jumpTo(random.next() * Date.UTC(2040, 0));
+        if (mesh.nodes.length < MAX_MACHINES && mesh.set !== undefined) void mesh.grow(1);
+        mesh.node(id).clock.jumpTo(random.next() * Date.UTC(2040, 0));
         return () => {};
       case 5:
         void this.#call((engine) => engine.leases.revoke("door"));
@@ -122,8 +125,8 @@ class Scenario {
   #start(id: NodeId): void {
     const rate = 1 + DRIFT * (this.mesh.random.next() < 0.5 ? -1 : 1);
     this.#rates.set(id, rate);
-    this.mesh.machine(id).clock.setRate(rate);
-    this.mesh.start(id);
+    this.mesh.node(id).clock.setRate(rate);
+    void this.mesh.start(id);
   }
 
   async #setNote(lease: Lease): Promise<void> {
@@ -137,10 +140,9 @@ class Scenario {
   #obtain(request: (engine: LockEngine) => Promise<Lease | undefined>): Promise<Lease | undefined> {
     return this.#call(async (engine, id) => {
       const lease = await request(engine);
-      const machine = this.mesh.machine(id);
-      if (lease === undefined || machine.engine !== engine) return undefined;
+      if (lease === undefined || this.#engineOf(id) !== engine) return undefined;
       const nowMs = this.mesh.clock.monotonic();
-      const leftMs = (lease.validUntilMs - machine.clock.monotonic()) / (this.#rates.get(id) ?? 1);
+      const leftMs = (lease.validUntilMs - this.mesh.node(id).clock.monotonic()) / (this.#rates.get(id) ?? 1);
       this.history.held(lease, nowMs, nowMs + leftMs);
       return lease;
     });
@@ -148,8 +150,9 @@ class Scenario {
 
   /** @returns undefined if the call fails, or its peer dies meanwhile */
   async #call<T>(work: (engine: LockEngine, id: NodeId) => Promise<T>): Promise<T | undefined> {
-    const { clock, machines, random } = this.mesh;
-    const { engine, id = "" } = pick(random, [...machines.values()]) ?? {};
+    const { clock, nodes, random } = this.mesh;
+    const id = pick(random, nodes)?.id ?? "";
+    const engine = this.#engineOf(id);
     if (engine === undefined || this.#impaired.has(id)) return undefined;
     try {
       return await Promise.race([work(engine, id), sleep(clock, 6_000).then(() => undefined)]);
@@ -157,6 +160,10 @@ class Scenario {
       if (error instanceof MeshError && ["ABORTED", "UNAVAILABLE"].includes(error.code)) return undefined;
       throw error;
     }
+  }
+
+  #engineOf(id: NodeId): LockEngine | undefined {
+    return this.mesh.isRunning(id) ? this.mesh.at(id) : undefined;
   }
 
   #pause(upToMs: number): Promise<void> {
@@ -170,6 +177,7 @@ describe("under random faults", () => {
     async (seed) => {
       const scenario = new Scenario(seed);
       const { history, mesh } = scenario;
+      await mesh.grow(1 + (seed % 4));
       const running = Promise.all([
         scenario.faults(),
         ...Array.from({ length: CLIENTS }, () => scenario.client()),

@@ -1,23 +1,23 @@
 import { describe, expect, it } from "vitest";
 import type { Lease } from "./locks.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { type LockMesh, startLockMesh } from "./testing/lock-mesh.ts";
 
 /** Renews through `a` every three seconds, and fails if the lease is lost. */
-async function keep(mesh: TestMesh, lease: Lease, forMs: number): Promise<void> {
+async function keep(mesh: LockMesh, lease: Lease, forMs: number): Promise<void> {
   for (let passedMs = 0; passedMs < forMs; passedMs += 3_000) {
     await mesh.clock.advance(3_000);
     expect(await mesh.renew("a", lease)).toMatchObject({ token: lease.token });
   }
 }
 
-const describeAt = (mesh: TestMesh, id: string) => mesh.run(mesh.at(id).voters());
+const describeAt = (mesh: LockMesh, id: string) => mesh.run(mesh.at(id).voters());
 
 describe("the first set of voters", () => {
   it("is not formed until a lock is used", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 0, items: [] });
     expect(mesh.clock.pendingTimers).toBe(0);
-    expect([...mesh.machines.values()].map(({ disk }) => disk.writes)).toEqual([0, 0, 0]);
+    expect(mesh.nodes.map(({ id }) => mesh.disk(id).writes)).toEqual([0, 0, 0]);
   });
 
   it.each([
@@ -27,7 +27,7 @@ describe("the first set of voters", () => {
     [4, 3],
     [7, 5],
   ])("in a mesh of %i nodes has %i voters", async (size, voters) => {
-    const mesh = new TestMesh(size);
+    const mesh = await startLockMesh(size);
     await mesh.hold("a");
     expect(mesh.voters).toHaveLength(voters);
     const { summary, toleratedFailures } = await describeAt(mesh, "a");
@@ -36,7 +36,7 @@ describe("the first set of voters", () => {
   });
 
   it("can be formed while the founding node is down", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     mesh.crash("a");
     expect(await mesh.acquire("b")).toBeDefined();
   });
@@ -46,10 +46,10 @@ describe("the first set of voters", () => {
     { left: ["a", "d"], right: ["b", "c"], leftKnows: ["a", "b", "d"], rightKnows: ["a", "b", "c"] },
   ])("is formed on only one side of a partition, even if some of $right joined during it", async (sides) => {
     const { left, leftKnows, right, rightKnows } = sides;
-    const mesh = new TestMesh(left.length + right.length);
-    for (const id of left) mesh.machine(id).members = leftKnows;
-    for (const id of right) mesh.machine(id).members = rightKnows;
-    mesh.network.partition([left, right]);
+    const mesh = await startLockMesh(left.length + right.length);
+    for (const id of left) mesh.setMembers(id, leftKnows);
+    for (const id of right) mesh.setMembers(id, rightKnows);
+    mesh.cut(left, right);
     expect(await mesh.acquire("a")).toBeDefined();
     await expect(mesh.acquire("c")).rejects.toThrow(/needs more nodes.*: a/);
   });
@@ -57,12 +57,11 @@ describe("the first set of voters", () => {
 
 describe("the set of voters", () => {
   it("grows with the mesh, and preserves leases and notes", async () => {
-    const mesh = new TestMesh(1);
+    const mesh = await startLockMesh(1);
     const lease = await mesh.hold("a");
     await mesh.run(mesh.at("a").leases.setNote(lease, "kept", 600_000));
     for (const size of [3, 5]) {
-      mesh.add();
-      mesh.add();
+      await mesh.grow(2);
       await keep(mesh, lease, 18_000);
       expect(mesh.voters).toHaveLength(size);
     }
@@ -76,11 +75,11 @@ describe("the set of voters", () => {
   it.each(["is down", "has a broken disk"])(
     "replaces a voter that %s, after a grace period",
     async (fate) => {
-      const mesh = new TestMesh(4, { timing: { replaceAfterMs: 30_000 } });
+      const mesh = await startLockMesh(4, { timing: { replaceAfterMs: 30_000 } });
       await mesh.release("a", await mesh.hold("a"));
       const lost = mesh.voters.find((id) => id !== "a") ?? "";
       if (fate === "is down") mesh.crash(lost);
-      else mesh.machine(lost).isDiskBroken = true;
+      else mesh.disk(lost).isBroken = true;
       const lease = await mesh.hold("a");
       await keep(mesh, lease, 27_000);
       expect(mesh.voters).toContain(lost);
@@ -91,10 +90,10 @@ describe("the set of voters", () => {
   );
 
   it("shrinks to one when a voter leaves a mesh of three", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     const lease = await mesh.hold("a");
     mesh.crash("c");
-    for (const id of ["a", "b"]) mesh.machine(id).members = ["a", "b"];
+    for (const id of ["a", "b"]) mesh.setMembers(id, ["a", "b"]);
     await keep(mesh, lease, 18_000);
     expect(mesh.voters).toHaveLength(1);
   });
@@ -102,21 +101,25 @@ describe("the set of voters", () => {
   it.each(["lost", "rolled back"])(
     "ignores a voter whose disk was %s until it has rejoined the set",
     async (fate) => {
-      const mesh = new TestMesh(3);
+      const mesh = await startLockMesh(3);
       await mesh.release("a", await mesh.hold("a"));
       await mesh.stop("b");
-      const { disk } = mesh.machine("b");
+      const disk = mesh.disk("b");
       const earlier = new Map(fate === "lost" ? [] : disk.entries);
-      mesh.start("b");
+      await mesh.start("b");
       await mesh.stop("c");
       const lease = await mesh.hold("a", { ttlMs: 60_000 });
       await mesh.renew("a", lease);
       mesh.crash("b");
       disk.entries = earlier;
       await mesh.clock.advance(100);
-      mesh.start("b");
-      mesh.start("c");
-      expect((await describeAt(mesh, "a")).items).toContainEqual({ id: "b", name: "b", state: "data lost" });
+      await mesh.start("b");
+      await mesh.start("c");
+      expect((await describeAt(mesh, "a")).items).toContainEqual({
+        id: mesh.node("b").id,
+        name: "b",
+        state: "data lost",
+      });
       expect(await mesh.acquire("c")).toBeUndefined();
       await mesh.clock.advance(20_000);
       expect(await describeAt(mesh, "a")).toMatchObject({ epoch: 2, toleratedFailures: 1 });
@@ -128,29 +131,29 @@ describe("the set of voters", () => {
 
 describe("forcing a new set of voters", () => {
   it("is rejected while a majority is available", async () => {
-    const mesh = new TestMesh(3);
+    const mesh = await startLockMesh(3);
     await mesh.hold("a");
     mesh.crash("c");
     await expect(mesh.run(mesh.at("a").resetVoters())).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
   it("resumes grants after the longest TTL, with higher tokens", async () => {
-    const mesh = new TestMesh(3, { timing: { maxTtlMs: 60_000 } });
+    const mesh = await startLockMesh(3, { timing: { maxTtlMs: 60_000 } });
     await mesh.release("a", await mesh.hold("a"));
     mesh.crash("a");
-    mesh.machine("b").clock.jumpTo(Date.UTC(2100, 0));
+    mesh.node("b").clock.jumpTo(Date.UTC(2100, 0));
     const lease = await mesh.hold("b", { ttlMs: 60_000 });
     mesh.crash("b");
     mesh.crash("c");
-    mesh.start("a");
+    await mesh.start("a");
     expect((await describeAt(mesh, "a")).summary).toContain("pictl locks reset-voters");
     expect(await mesh.run(mesh.at("a").resetVoters())).toMatchObject({ epoch: 2, isAvailable: false });
     mesh.crash("a");
-    mesh.start("a");
+    await mesh.start("a");
     expect((await mesh.hold("a", { waitMs: 70_000 })).token).toBeGreaterThan(lease.token);
     expect(mesh.clock.monotonic()).toBeGreaterThan(lease.validUntilMs);
-    mesh.start("b");
-    mesh.start("c");
+    await mesh.start("b");
+    await mesh.start("c");
     await mesh.clock.advance(40_000);
     expect(mesh.at("b").set).toMatchObject({ generation: 1 });
     expect(mesh.voters).toEqual(["a", "b", "c"]);

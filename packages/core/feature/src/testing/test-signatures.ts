@@ -1,16 +1,27 @@
-import type { CallContext } from "@pi-controller/procedures";
+import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { Access, SignatureProblem } from "@pi-controller/schema";
+import { type Access, MeshError, type NodeId, type SignatureProblem } from "@pi-controller/schema";
 import type { UserSignatures } from "../signatures.ts";
 import { refusalOf } from "../signing.ts";
 
-/** Users and their signatures without cryptography. A signature is `USER/DIGEST`, and every user has all rights at first. */
+/** The node to which a user is connected. */
+interface Login {
+  readonly node: NodeId;
+  /** Unix time in ms. */
+  readonly now: () => number;
+}
+
+/**
+ * Users and their signatures without cryptography. Every user has all rights at first. A signature is `USER/DIGEST`, followed
+ * by `/NODE/EXPIRY` if it was made on a node.
+ */
 export class TestSignatures {
   /** Replaced by each change, like a trust view. */
   view: object = {};
   readonly #listeners = new Set<() => void>();
   readonly #problems = new Map<string, SignatureProblem>();
   readonly #rights = new Map<string, (access: Access) => boolean>();
+  readonly #removedNodes = new Set<NodeId>();
 
   observe(listener: () => void): Unsubscribe {
     this.#listeners.add(listener);
@@ -18,14 +29,15 @@ export class TestSignatures {
   }
 
   /** A call by this user. */
-  signer(user: string): CallContext {
+  signer(user: string, login?: Login): CallContext {
     return {
-      requester: { userName: user, userId: user, refusal: (access) => this.#refusal(user, access) },
+      requester: this.#requester(user),
       correlationId: "test",
       idempotencyKey: undefined,
       timeoutMs: 10_000,
       evidence: async () => user,
-      signIntent: async (digest) => `${user}/${digest}`,
+      signIntent: async (digest, validForMs) =>
+        [user, digest, ...(login === undefined ? [] : [login.node, login.now() + validForMs])].join("/"),
     };
   }
 
@@ -33,12 +45,24 @@ export class TestSignatures {
   setProblem(user: string, problem: SignatureProblem | undefined): void {
     if (problem === undefined) this.#problems.delete(user);
     else this.#problems.set(user, problem);
-    this.#change();
+    this.notify();
   }
 
   setRights(user: string, isAllowed: (access: Access) => boolean): void {
     this.#rights.set(user, isAllowed);
-    this.#change();
+    this.notify();
+  }
+
+  /** Makes the signatures that were made on this node fail. */
+  removeNode(node: NodeId): void {
+    this.#removedNodes.add(node);
+    this.notify();
+  }
+
+  /** Replaces the view and calls the observers, as any change of trust does. */
+  notify(): void {
+    this.view = {};
+    for (const listener of this.#listeners) listener();
   }
 
   /** Creates the verifier of one node, which has accepted nothing yet. */
@@ -47,22 +71,52 @@ export class TestSignatures {
     return {
       wasAccepted: async (digest) => accepted.has(digest),
       problemOf: async ({ digest, rights, signature }) => {
-        const [user = "", signed] = signature.split("/");
-        if (signed !== digest) return "invalid";
-        if (this.#problems.has(user)) return this.#problems.get(user);
-        if (refusalOf(this.signer(user).requester, rights) !== undefined) return "right-lost";
+        const problem = this.#problemOf(signature, digest);
+        if (problem !== undefined) return problem;
+        if (refusalOf(this.#requester(parse(signature).user), rights) !== undefined) return "right-lost";
         accepted.add(digest);
         return undefined;
       },
     };
   }
 
-  #refusal(user: string, access: Access): string | undefined {
-    return this.#rights.get(user)?.(access) === false ? "Not allowed" : undefined;
+  /** Verifies forwarded calls and signed intents. @param now Unix time in ms */
+  evidence(now: () => number): UserEvidence {
+    const isRemoved = (user: string) => this.#problems.get(user) === "user-removed";
+    return {
+      verify: async (user) => {
+        if (isRemoved(user)) throw new MeshError("UNAUTHENTICATED", `The user ${user} no longer exists`);
+        return this.#requester(user);
+      },
+      verifyIntent: async (signature, digest, options) => {
+        const { expiresAtMs, user } = parse(signature);
+        const isExpired = options?.isLasting !== true && now() > expiresAtMs;
+        if (isExpired || this.#problemOf(signature, digest) !== undefined)
+          throw new MeshError("UNAUTHENTICATED", "The signature is not valid");
+        return this.#requester(user);
+      },
+      recallIntent: (signature) => {
+        const { node, user } = parse(signature);
+        const signer = isRemoved(user) ? undefined : this.#requester(user);
+        return { signer, isNodeMember: !this.#removedNodes.has(node) };
+      },
+    };
   }
 
-  #change(): void {
-    this.view = {};
-    for (const listener of this.#listeners) listener();
+  #problemOf(signature: string, digest: string): SignatureProblem | undefined {
+    const signed = parse(signature);
+    if (signed.digest !== digest) return "invalid";
+    return this.#removedNodes.has(signed.node) ? "node-removed" : this.#problems.get(signed.user);
   }
+
+  #requester(user: string): Requester {
+    const refusal = (access: Access) =>
+      this.#rights.get(user)?.(access) === false ? "Not allowed" : undefined;
+    return { userName: user, userId: user, refusal };
+  }
+}
+
+function parse(signature: string): { user: string; digest: string; node: NodeId; expiresAtMs: number } {
+  const [user = "", digest = "", node = "", expiry = "Infinity"] = signature.split("/");
+  return { user, digest, node, expiresAtMs: Number(expiry) };
 }

@@ -1,10 +1,9 @@
 import { encodeJson } from "@pi-controller/mesh";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
-import type { Access } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { linksNote, listedLinks } from "../cli/links.ts";
 import { failuresOf, getLinks, type LinkMap, probeLink } from "../contract/index.ts";
-import { call, id, TestMesh } from "./mesh.fixture.ts";
+import { id, type LinksMesh, startMesh } from "./mesh.fixture.ts";
 import { REPORT_METHOD } from "./protocol.ts";
 import { type Report, reportMethod, signReport } from "./report.ts";
 
@@ -19,9 +18,9 @@ const connectedTo = (peer: string): Report[number] => ({
 });
 
 /** Makes a peer without the feature answer every request for a report, its own or another node's, as the test says. */
-function lie(mesh: TestMesh, index: number, answer: (survey: string) => Uint8Array): void {
+function lie(mesh: LinksMesh, index: number, answer: (survey: string) => Uint8Array): void {
   mesh
-    .peer(index)
+    .peer(id(index))
     .network.handle(REPORT_METHOD, async ({ payload }) =>
       answer(reportMethod.input.parse(JSON.parse(Buffer.from(payload).toString())).survey),
     );
@@ -29,7 +28,7 @@ function lie(mesh: TestMesh, index: number, answer: (survey: string) => Uint8Arr
 
 describe("the link map", () => {
   it("has both views of every link in a small mesh", async () => {
-    const mesh = await TestMesh.start(3);
+    const mesh = await startMesh(3);
     const map = await mesh.call(getLinks, {});
     expect(map).toMatchObject({ seenFrom: id(0), isSparse: false });
     expect(reportsOf(map)).toEqual(["answered", "answered", "answered"]);
@@ -43,15 +42,14 @@ describe("the link map", () => {
   });
 
   it("is denied to a user who may not list nodes", async () => {
-    const mesh = await TestMesh.start(1);
-    const refusal = ({ resource }: Access) => (resource === "nodes" ? "No permission" : undefined);
-    const restricted = { ...call, requester: { ...call.requester, refusal } };
-    await expect(mesh.peer(0).dispatcher.call(getLinks, {}, restricted)).rejects.toThrow("No permission");
+    const mesh = await startMesh(1);
+    mesh.users.setRights("ada", ({ resource }) => resource !== "nodes");
+    await expect(mesh.call(getLinks, {})).rejects.toThrow("Not allowed");
   });
 
   it("shows a cut link as broken until it heals, and reaches the far node through a relay", async () => {
-    const mesh = await TestMesh.start(3);
-    const heal = mesh.hub.cut(id(0), id(1));
+    const mesh = await startMesh(3);
+    const heal = mesh.network.cut(id(0), id(1));
     for (const reason of [/stopped responding/, /timed out/]) {
       const map = await mesh.call(getLinks, {});
       expect(reportsOf(map)).toEqual(["answered", "answered", "answered"]);
@@ -65,14 +63,14 @@ describe("the link map", () => {
   });
 
   it("tries another route if a link has failed unnoticed", async () => {
-    const mesh = await TestMesh.start(3);
-    mesh.hub.cut(id(0), id(1));
-    vi.spyOn(mesh.peer(0).network, "isSilent").mockReturnValue(false);
+    const mesh = await startMesh(3);
+    mesh.network.cut(id(0), id(1));
+    vi.spyOn(mesh.peer(id(0)).network, "isSilent").mockReturnValue(false);
     expect(reportsOf(await mesh.call(getLinks, {}))).toEqual(["answered", "answered", "answered"]);
   });
 
   it("shows a link that only one end can open as one-way, starting at that end", async () => {
-    const mesh = await TestMesh.start(3, { blocked: [[1, 2]] });
+    const mesh = await startMesh(3, { blocked: [[1, 2]] });
     const map = await mesh.call(getLinks, {});
     expect(notUp(map)).toEqual([[id(2), id(1), "one-way"]]);
     expect(map.links.flatMap((link) => failuresOf(link, String))).toEqual([
@@ -81,24 +79,23 @@ describe("the link map", () => {
   });
 
   it("shows packet loss in one direction as broken, because TCP needs both", async () => {
-    const mesh = await TestMesh.start(3);
-    mesh.hub.cutOneWay(id(1), id(2));
+    const mesh = await startMesh(3);
+    mesh.network.cutOneWay(id(1), id(2));
     await mesh.clock.advance(40_000);
     expect(notUp(await mesh.call(getLinks, {}))).toEqual([[id(1), id(2), "broken"]]);
   });
 
   it("does not show the links of a node that is down as broken", async () => {
-    const mesh = await TestMesh.start(3);
-    mesh.hub.powerOff(id(2));
-    mesh.states.set(id(2), "dead");
+    const mesh = await startMesh(3);
+    mesh.powerOff(id(2));
     const map = await mesh.call(getLinks, {});
     expect(reportsOf(map)).toEqual(["answered", "answered", "not-asked"]);
     expect(map.links.map(({ state }) => state)).toEqual(["up", "offline", "offline"]);
   });
 
   it("shows an older peer and a hanging one, with their links as the others see them", async () => {
-    const mesh = await TestMesh.start(4, { older: [2, 3] });
-    mesh.peer(3).network.handle(REPORT_METHOD, () => new Promise(() => {}));
+    const mesh = await startMesh(4, { older: [2, 3] });
+    mesh.peer(id(3)).network.handle(REPORT_METHOD, () => new Promise(() => {}));
     const map = await mesh.call(getLinks, {});
     expect(reportsOf(map)).toEqual(["answered", "answered", "unsupported", "no-answer"]);
     expect(map.links).toHaveLength(5);
@@ -106,14 +103,14 @@ describe("the link map", () => {
   });
 
   it("covers 100 nodes over existing connections, once for all viewers, and then stays quiet", async () => {
-    const mesh = await TestMesh.start(100);
+    const mesh = await startMesh(100);
     // Connections to stand-ins are closed after a minute.
     await mesh.clock.advance(70_000);
     const traffic: string[] = [];
-    mesh.hub.observe((event) => void traffic.push(JSON.stringify(event)));
-    const asked = vi.spyOn(mesh.peer(0).network, "request");
+    mesh.network.observe((event) => void traffic.push(JSON.stringify(event)));
+    const asked = vi.spyOn(mesh.peer(id(0)).network, "request");
     const viewers = Array.from({ length: 20 }, () => mesh.begin(getLinks, {}));
-    await mesh.settle(Promise.all(viewers));
+    await mesh.run(Promise.all(viewers));
     const map = await mesh.call(getLinks, {});
     expect(new Set(reportsOf(map))).toEqual(new Set(["answered"]));
     expect(map.isSparse).toBe(true);
@@ -133,8 +130,8 @@ describe("the link map", () => {
 
 describe("a lying peer", () => {
   it("cannot invent links or nodes", async () => {
-    const mesh = await TestMesh.start(3, { older: [2] });
-    mesh.hub.cut(id(1), id(2));
+    const mesh = await startMesh(3, { older: [2] });
+    mesh.network.cut(id(1), id(2));
     const claims = [id(0), id(1), id(1), id(2), "node-made-up"].map(connectedTo);
     lie(mesh, 2, (survey) => signReport(simulatedSigner(id(2)), survey, claims));
     const map = await mesh.call(getLinks, {});
@@ -144,10 +141,10 @@ describe("a lying peer", () => {
   });
 
   it("cannot forge a report that it relays, and is bypassed", async () => {
-    const mesh = await TestMesh.start(4, { older: [1] });
-    mesh.hub.cut(id(0), id(3));
+    const mesh = await startMesh(4, { older: [1] });
+    mesh.network.cut(id(0), id(3));
     // The honest relay is slower, so the route through the liar is tried first.
-    mesh.hub.links.except({ from: id(2), to: id(0) }, { latencyMs: 50 });
+    mesh.network.links.except({ from: id(2), to: id(0) }, { latencyMs: 50 });
     lie(mesh, 1, (survey) => signReport(simulatedSigner(id(1)), survey, [0, 2, 3].map(id).map(connectedTo)));
     const map = await mesh.call(getLinks, {});
     expect(new Set(reportsOf(map))).toEqual(new Set(["answered"]));
@@ -161,7 +158,7 @@ describe("a lying peer", () => {
     ["too many links", (survey) => signReport(signer, survey, Array(129).fill(connectedTo(id(0))))],
     ["a negative time", (survey) => signReport(signer, survey, [{ ...connectedTo(id(0)), roundTripMs: -1 }])],
   ])("counts as not responding if it sends %s", async (_what, answer) => {
-    const mesh = await TestMesh.start(2, { older: [1] });
+    const mesh = await startMesh(2, { older: [1] });
     lie(mesh, 1, answer);
     expect(reportsOf(await mesh.call(getLinks, {}))).toEqual(["answered", "no-answer"]);
   });
@@ -171,21 +168,21 @@ describe("a lying peer", () => {
     [{ survey: "a", route: Array(10).fill(id(0)) }, "INVALID_ARGUMENT"],
     [{ survey: "a", route: [id(7)] }, "UNAVAILABLE"],
   ])("cannot have %j relayed", async (request, code) => {
-    const mesh = await TestMesh.start(2);
+    const mesh = await startMesh(2);
     const asked = mesh
-      .peer(0)
+      .peer(id(0))
       .network.request(id(1), REPORT_METHOD, encodeJson(request), { timeoutMs: 1_000 });
-    await expect(mesh.settle(asked)).rejects.toMatchObject({ code });
+    await expect(mesh.run(asked)).rejects.toMatchObject({ code });
   });
 });
 
 describe("a probe", () => {
   it("measures a pair that a sparse mesh does not connect", async () => {
-    const mesh = await TestMesh.start(40, { link: { latencyMs: 3 } });
+    const mesh = await startMesh(40, { link: { latencyMs: 3 } });
     await mesh.clock.advance(70_000);
     expect(
       mesh
-        .peer(1)
+        .peer(id(1))
         .network.status()
         .connections.map(({ peer }) => peer),
     ).not.toContain(id(4));
@@ -196,17 +193,17 @@ describe("a probe", () => {
   });
 
   it("distinguishes an older peer, a one-way link and a cut link", async () => {
-    const mesh = await TestMesh.start(4, { older: [3], blocked: [[1, 2]] });
+    const mesh = await startMesh(4, { older: [3], blocked: [[1, 2]] });
     const stateOf = async (from: number, to: number) =>
       (await mesh.call(probeLink, { from: id(from), to: id(to) })).state;
     expect(await stateOf(1, 3)).toBe("connected");
     expect([await stateOf(1, 2), await stateOf(2, 1)]).toEqual(["inbound-only", "connected"]);
-    mesh.hub.cut(id(1), id(2));
+    mesh.network.cut(id(1), id(2));
     expect(await stateOf(2, 1)).toBe("unreachable");
   });
 
   it("rejects a node paired with itself or with an unknown node", async () => {
-    const mesh = await TestMesh.start(2);
+    const mesh = await startMesh(2);
     await expect(mesh.call(probeLink, { from: id(1), to: id(1) })).rejects.toThrow(
       "to: must be a different node",
     );

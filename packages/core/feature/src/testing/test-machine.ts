@@ -1,0 +1,71 @@
+// The part of a `FeatureContext` that the peer takes from its machine, its keys and its configuration.
+import type { FileStore } from "@pi-controller/files";
+import { type Access, type Manifest, MeshError } from "@pi-controller/schema";
+import type { FeatureContext, MeshContext, SignatureCheck, UserSignatures } from "../index.ts";
+import type { Vault } from "../sealed-map.ts";
+import { statePaths } from "../state-paths.ts";
+import type { TestNode } from "./test-node.ts";
+
+/** Every user's password. */
+export const TEST_PASSWORD = "correct horse battery staple";
+
+/** Root actions and packages fail when they are used. A test that needs them replaces them in the context. */
+export function machineContext<Declared extends Manifest>(
+  manifest: Declared,
+  node: TestNode,
+  files: FileStore | undefined,
+): Omit<FeatureContext<Declared>, keyof MeshContext> {
+  type Context = FeatureContext<Declared>;
+  return {
+    settings: defaultSettings(manifest) as Context["settings"],
+    paths: statePaths(manifest, node.directory),
+    vault: testVault(`${node.id} ${manifest.vaultSubject}`) as Context["vault"],
+    files: files ?? missing("files"),
+    signatures: withChecks(node.signatures),
+    async confirm(password) {
+      if (password !== TEST_PASSWORD) throw new MeshError("UNAUTHENTICATED", "The password is wrong");
+    },
+    host: missing("host"),
+    rootClient: () => missing("rootClient"),
+    hasRoot: () => false,
+    isSimulated: true,
+    packages: missing("packages"),
+    apiUrl: () => `https://${node.name}.invalid`,
+    hostNames: () => [`${node.name}.invalid`],
+    isReady: async () => true,
+  };
+}
+
+function defaultSettings({ settings = [] }: Manifest): object {
+  const toCamelCase = (key: string) => key.replaceAll(/-./g, (match) => match.charAt(1).toUpperCase());
+  return Object.fromEntries(settings.map(({ defaultValue, key }) => [toCamelCase(key), defaultValue]));
+}
+
+/** Does not encrypt. It only keeps the text from being found by a search, and from being opened with another key. */
+function testVault(key: string): Vault {
+  const prefix = `${key}:`;
+  return {
+    seal: (text) => prefix + Buffer.from(text).toString("base64"),
+    open(sealed) {
+      if (!sealed.startsWith(prefix)) throw new MeshError("DATA_LOSS", "It was encrypted with another key");
+      return Buffer.from(sealed.slice(prefix.length), "base64").toString();
+    },
+  };
+}
+
+function missing(name: string): never {
+  const get = (_target: object, member: string | symbol) => {
+    throw new Error(`This test mesh has no ${name}, but a feature uses ${name}.${String(member)}`);
+  };
+  return new Proxy({}, { get }) as never;
+}
+
+function withChecks({ problemOf, wasAccepted }: TestNode["signatures"]): UserSignatures {
+  const current =
+    (access: Access): SignatureCheck =>
+    async (signature, digest) =>
+      (await problemOf({ signature, digest, rights: [access] })) === undefined;
+  const accepted: typeof current = (access) => async (signature, digest) =>
+    (await wasAccepted(digest)) || current(access)(signature, digest);
+  return { problemOf, wasAccepted, current, accepted, former: current };
+}

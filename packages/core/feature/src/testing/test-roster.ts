@@ -1,0 +1,92 @@
+// The real roster over a test mesh's documents and liveness.
+import type { MeshNodes } from "@pi-controller/procedures";
+import {
+  boardsCollection,
+  createNodes,
+  type NodesComponents,
+  type NodeUseCases,
+  nodesCollection,
+} from "@pi-controller/roster";
+import type { Board, Labels, MetricsSample, NodeId } from "@pi-controller/schema";
+import type { TestNode } from "./test-node.ts";
+
+const BOARD: Board = {
+  model: "Raspberry Pi 4 Model B Rev 1.5",
+  family: "pi-4",
+  revision: "a03115",
+  architecture: "arm64",
+  cpuCores: 4,
+  memoryBytes: 2 ** 30,
+  gpioChips: [],
+  i2cBuses: [1],
+  spiDevices: [],
+  pwmChips: [],
+  storage: [],
+  operatingSystem: "Debian",
+  kernel: "6.12",
+  hostname: "raspberrypi",
+  simulated: true,
+};
+const METRICS_STALE_AFTER_MS = 60_000;
+
+export interface NodeDescription {
+  readonly labels?: Labels;
+  /** How it differs from a Pi 4 with 1 GiB. */
+  readonly board?: Partial<Board>;
+}
+
+/** Writes a node's roster entry and board into its documents. What is not given stays as it was. */
+export async function describeNode(node: TestNode, description: NodeDescription): Promise<void> {
+  const { clock, documents, id, name } = node;
+  const entries = documents.mesh.collection(nodesCollection);
+  const boards = documents.own.collection(boardsCollection);
+  const updatedAt = new Date(clock.now()).toISOString();
+  const before = entries.get(id) ?? { id, kind: "peer" as const, name, labels: {}, createdAt: updatedAt };
+  await entries.put(id, { ...before, labels: description.labels ?? before.labels, updatedAt });
+  const board = { ...BOARD, ...boards.get(id)?.board, ...description.board };
+  await boards.put(id, { id, board, detectedAt: updatedAt });
+}
+
+interface RosterComponents
+  extends Pick<NodesComponents, "clock" | "documents" | "events" | "logger" | "network"> {
+  readonly membership: MeshNodes;
+  /** When a node entered its state, as Unix time in ms. */
+  readonly stateSinceMs: (node: NodeId) => number;
+  readonly nodeOf: (id: NodeId) => Pick<TestNode, "bootEpoch" | "metrics"> | undefined;
+}
+
+export function createTestRoster(components: RosterComponents, self: TestNode): NodeUseCases {
+  const { clock, membership, nodeOf, stateSinceMs } = components;
+  const received = (sample: MetricsSample | undefined) =>
+    sample && { sample, receivedAtMs: clock.monotonic() };
+  return createNodes(
+    {
+      ...components,
+      members: { has: (id) => membership.all().includes(id) },
+      membership: {
+        localHealth: () => 0,
+        member: (id) => ({
+          id,
+          state: membership.stateOf(id),
+          sinceMs: stateSinceMs(id),
+          incarnation: 0,
+          bootEpoch: nodeOf(id)?.bootEpoch ?? 0,
+          lastHeardMs: membership.stateOf(id) === "alive" ? clock.now() : stateSinceMs(id),
+          lastHeardMonotonicMs: null,
+        }),
+      },
+      metrics: {
+        last: (id) => received(nodeOf(id)?.metrics),
+        history: () => [],
+        staleAfterMs: () => METRICS_STALE_AFTER_MS,
+        watch: () => {},
+      },
+      discovery: undefined,
+      partition: () => undefined,
+      clockBehindByMs: () => 0,
+      isPending: async () => false,
+      toMultiaddrs: async () => [],
+    },
+    { name: self.name, version: "1.0.0", bootEpoch: self.bootEpoch, startedAtMs: clock.now() },
+  );
+}

@@ -1,4 +1,4 @@
-import { silentLogger } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { formerMember } from "./former-member.ts";
@@ -13,7 +13,12 @@ async function cleanupsRun(failures: number): Promise<readonly string[]> {
     if (failuresLeft-- > 0) throw new Error("The helper does not answer");
   };
   const second = async () => void ran.push("second");
-  const service = formerMember({ cleanups: [first, second], clock, logger: silentLogger });
+  const service = formerMember({
+    cleanups: [first, second],
+    clock,
+    logger: silentLogger,
+    random: seededRandom(1),
+  });
   await service.start(new AbortController().signal);
   await clock.advance(60_000);
   await service.stop();

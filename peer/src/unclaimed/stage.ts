@@ -188,9 +188,9 @@ class UnclaimedStage implements Stage {
   }
 
   #createCleanup(): Service {
-    const { clock, logger } = this.#context.component("peer");
+    const { clock, logger, random } = this.#context.component("peer");
     const cleanups = allowList.map((set) => () => set.cleanUp(helperClient, logger));
-    return formerMember({ cleanups, clock, logger });
+    return formerMember({ cleanups, clock, logger, random });
   }
 
   /** Under systemd, writes the set-up code and the page's URLs where the console shows them. */

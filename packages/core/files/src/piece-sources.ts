@@ -1,4 +1,4 @@
-import { pick, type Random, shuffle } from "@pi-controller/runtime";
+import { backoffMs, pick, type Random, shuffle } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { MAX_ASKED } from "./file-messages.ts";
 
@@ -26,8 +26,7 @@ const PER_SOURCE = 2;
 const LOOK_AHEAD = 64;
 /** Limit on retries at a node that is still downloading the piece itself. */
 const MAX_WAITS = 10;
-const FIRST_BACKOFF_MS = 500;
-const MAX_BACKOFF_MS = 30_000;
+const BACKOFF = { initialMs: 500, maximumMs: 30_000 } as const;
 
 /** Chooses the next piece to request, and from which node. Does no I/O; times are monotonic. */
 export class PieceSources {
@@ -118,8 +117,8 @@ export class PieceSources {
   failed(wanted: WantedPiece, node: NodeId, nowMs: number): void {
     const source = this.#source(node);
     source.underWay -= 1;
-    source.notBeforeMs = nowMs + Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** source.failures);
     source.failures += 1;
+    source.notBeforeMs = nowMs + backoffMs(source.failures, BACKOFF);
     cannotGive(wanted, node);
     this.#wanted.push(wanted);
   }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { rootCertificates } from "node:tls";
-import { silentLogger } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ElectedService } from "./elected-service.ts";
@@ -38,6 +38,7 @@ async function controllerAt(onConnection: (socket: Socket) => void, onLook = () 
       createService: () => Promise.reject(new Error("It never leads")),
       clock,
       logger: silentLogger,
+      random: seededRandom(1),
     },
     { subject: "pins", leaseName: "pins", identity: "a" },
   );

@@ -1,8 +1,12 @@
-import type { Clock, Logger, Service, Timer, Unsubscribe } from "@pi-controller/runtime";
+import {
+  Reconciler,
+  type ReconcilerComponents,
+  type Service,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import { KubeConnection } from "./kube-connection.ts";
 import { LeaderElection } from "./leader-election.ts";
 
-const RETRY_MS = 5_000;
 /** How long a stopping leader waits for a hanging API to release its lease. */
 const RELEASE_LEASE_WITHIN_MS = 2_000;
 
@@ -15,9 +19,7 @@ export interface Candidate {
   readonly account?: { readonly namespace: string };
 }
 
-export interface ElectedServiceComponents<Own extends Candidate> {
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface ElectedServiceComponents<Own extends Candidate> extends ReconcilerComponents {
   /** Reads the cluster's admin kubeconfig. */
   readonly kubeconfig: () => Promise<string>;
   /** `get` returns undefined while this node is in no cluster. */
@@ -40,44 +42,34 @@ export class ElectedService<Own extends Candidate> implements Service {
   readonly #components: ElectedServiceComponents<Own>;
   readonly #options: ElectedServiceOptions;
   /** Serializes the work of entering and leaving a cluster. */
-  #work: Promise<void> = Promise.resolve();
+  readonly #candidacy: Reconciler;
   #unsubscribe: Unsubscribe | undefined;
-  #retry: Timer | undefined;
   #standing: { readonly key: string; stop(): Promise<void> } | undefined;
-  #isStopped = false;
 
   constructor(components: ElectedServiceComponents<Own>, options: ElectedServiceOptions) {
     this.name = `${options.subject} controller election`;
     this.#components = components;
     this.#options = options;
+    this.#candidacy = new Reconciler(components, {
+      pass: () => this.#settle(),
+      failureMessage: `Failed to join the leader election for ${options.subject}; retrying`,
+      logLevel: "info",
+    });
   }
 
   async start(): Promise<void> {
-    this.#unsubscribe = this.#components.ownNode.observe(() => this.#follow());
-    this.#follow();
+    this.#unsubscribe = this.#components.ownNode.observe(() => this.#candidacy.trigger());
+    this.#candidacy.trigger();
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
     this.#unsubscribe?.();
-    this.#retry?.cancel();
-    await this.#work;
+    this.#candidacy.stop();
+    await this.#candidacy.settled();
     await this.#standing?.stop();
   }
 
-  #follow(): void {
-    this.#work = this.#work
-      .then(() => this.#settle())
-      .catch((error: unknown) => {
-        const { clock, logger } = this.#components;
-        logger.info({ error }, `Failed to join the leader election for ${this.#options.subject}; retrying`);
-        this.#retry?.cancel();
-        this.#retry = clock.setTimer(() => this.#follow(), RETRY_MS);
-      });
-  }
-
   async #settle(): Promise<void> {
-    if (this.#isStopped) return;
     const own = this.#components.ownNode.get();
     const key = own?.role === "server" ? own.cluster.uid : undefined;
     if (this.#standing?.key === key) return;
@@ -126,31 +118,30 @@ export class ElectedService<Own extends Candidate> implements Service {
 
   /** Starts the controller in the background, so that the lease is still renewed, and retries while the cluster does not answer. */
   #begin(own: Own, isLeading: () => boolean) {
-    const { clock, createService, logger } = this.#components;
+    const { createService } = this.#components;
     const ending = new AbortController();
     let controller: Service | undefined;
-    let retry: Timer | undefined;
     const start = async (): Promise<void> => {
-      let made: Service | undefined;
+      const service = await createService(own, isLeading);
       try {
-        made = await createService(own, isLeading);
-        await made.start(ending.signal);
-        controller = made;
+        await service.start(ending.signal);
       } catch (error) {
-        await made?.stop();
-        if (ending.signal.aborted) return;
-        logger.info({ error }, `Failed to start the controller for ${this.#options.subject}; retrying`);
-        retry = clock.setTimer(() => {
-          starting = start();
-        }, RETRY_MS);
+        await service.stop();
+        throw error;
       }
+      controller = service;
     };
-    let starting = start();
+    const starting = new Reconciler(this.#components, {
+      pass: start,
+      failureMessage: `Failed to start the controller for ${this.#options.subject}; retrying`,
+      logLevel: "info",
+    });
+    starting.trigger();
     return {
       async stop() {
         ending.abort();
-        retry?.cancel();
-        await starting;
+        starting.stop();
+        await starting.settled();
         await controller?.stop();
       },
     };

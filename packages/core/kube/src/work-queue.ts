@@ -1,13 +1,10 @@
-import { backoffMs, type Clock, type Logger, type Random, type Timer } from "@pi-controller/runtime";
+import { backoffMs, errorMessage, type ReconcilerComponents, type Timer } from "@pi-controller/runtime";
 
 const RETRY = { initialMs: 500, maximumMs: 30_000, jitterFraction: 0.2 } as const;
 /** Limits the load on the API server, and on whatever else `work` calls. */
 const MAX_RUNNING = 16;
 
-export interface WorkQueueComponents {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
+export interface WorkQueueComponents extends ReconcilerComponents {
   /** Reconciles one key. @returns true to be retried with exponential backoff, which also follows a rejection */
   readonly work: (key: string) => Promise<boolean>;
 }
@@ -17,7 +14,7 @@ export class WorkQueue {
   readonly #components: WorkQueueComponents;
   readonly #waiting = new Set<string>();
   readonly #running = new Map<string, Promise<void>>();
-  readonly #failures = new Map<string, number>();
+  readonly #failures = new Map<string, { readonly count: number; readonly message: string | undefined }>();
   readonly #timers = new Map<string, Timer>();
   #isStarted = false;
   #isStopped = false;
@@ -78,16 +75,20 @@ export class WorkQueue {
     const { logger, random, work } = this.#components;
     // `work` may add its own key, which must by then count as running.
     await Promise.resolve();
+    const previous = this.#failures.get(key);
+    let message: string | undefined;
     const isUnfinished = await work(key).catch((error: unknown) => {
-      logger.info({ error, key }, "Failed to process a work item; retrying");
+      message = errorMessage(error);
+      if (message !== previous?.message)
+        logger.info({ error, key }, "Failed to process a work item; retrying");
       return true;
     });
     if (!isUnfinished) {
       this.#failures.delete(key);
       return;
     }
-    const failures = (this.#failures.get(key) ?? 0) + 1;
-    this.#failures.set(key, failures);
-    this.addLater(key, backoffMs(failures, RETRY, random));
+    const count = (previous?.count ?? 0) + 1;
+    this.#failures.set(key, { count, message });
+    this.addLater(key, backoffMs(count, RETRY, random));
   }
 }

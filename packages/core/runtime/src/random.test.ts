@@ -29,6 +29,11 @@ describe("shuffle and pick", () => {
 });
 
 describe("backoffMs", () => {
+  it("has no jitter without a source of randomness", () => {
+    const range = { initialMs: 100, maximumMs: 300 };
+    expect([1, 2, 3, 5_000].map((failures) => backoffMs(failures, range))).toEqual([100, 200, 300, 300]);
+  });
+
   it("doubles up to the maximum and stays within the jitter", () => {
     const options = { initialMs: 100, maximumMs: 1_000, jitterFraction: 0.2 };
     const still = { next: () => 0.5 };

@@ -1,3 +1,4 @@
+import { backoffMs } from "./backoff.ts";
 import type { Clock, Timer } from "./clock.ts";
 
 interface VerificationBackoffComponents {
@@ -6,7 +7,7 @@ interface VerificationBackoffComponents {
   readonly onRetryDue: () => void;
 }
 
-const FIRST_MS = 10_000;
+const BACKOFF = { initialMs: 10_000, maximumMs: Number.POSITIVE_INFINITY } as const;
 /** The last check comes an hour and a half after the first. */
 const MAX_CHECKS = 10;
 
@@ -43,7 +44,7 @@ export class VerificationBackoff<Item extends object> {
   /** Records a failed verification, and schedules the retry. */
   failed(item: Item): void {
     const checks = (this.#failed.get(item)?.checks ?? 0) + 1;
-    const dueMs = this.#components.clock.monotonic() + FIRST_MS * 2 ** (checks - 1);
+    const dueMs = this.#components.clock.monotonic() + backoffMs(checks, BACKOFF);
     this.#failed.set(item, { checks, dueMs });
     if (checks < MAX_CHECKS) this.#wakeAt(dueMs);
   }

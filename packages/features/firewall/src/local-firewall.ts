@@ -1,6 +1,6 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { Host } from "@pi-controller/hosts";
-import type { Clock, Logger, Service } from "@pi-controller/runtime";
+import type { ReconcilerComponents, Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { FirewallPreview, FirewallResult } from "./contract/index.ts";
@@ -21,7 +21,7 @@ export const firewallsCollection = defineCollection({
   }),
 });
 
-export interface LocalFirewallComponents {
+export interface LocalFirewallComponents extends ReconcilerComponents {
   readonly host: Pick<Host, "listeners">;
   readonly root: FirewallClient;
   /** Whether the root helper is available. */
@@ -30,8 +30,6 @@ export interface LocalFirewallComponents {
   /** What this node uses now. */
   readonly network: () => UsedNetwork;
   readonly newId: () => string;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 const NO_HELPER =

@@ -1,4 +1,4 @@
-import { silentLogger } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
 import type { FirewallRules } from "./contract/rules.ts";
@@ -18,6 +18,7 @@ async function start(hasRoot: () => boolean) {
     onChecked: async () => {},
     clock,
     logger: silentLogger,
+    random: seededRandom(1),
   });
   await updater.start();
   await clock.advance(1_000);

@@ -1,9 +1,9 @@
 import type { Host, Listener } from "@pi-controller/hosts";
-import type { Clock, Logger, Service, Timer } from "@pi-controller/runtime";
+import { Reconciler, type ReconcilerComponents, type Service, SingleTimer } from "@pi-controller/runtime";
 import type { FirewallRules } from "./contract/rules.ts";
 import type { FirewallClient } from "./root/index.ts";
 
-export interface RulesUpdaterComponents {
+export interface RulesUpdaterComponents extends ReconcilerComponents {
   readonly host: Pick<Host, "listeners">;
   readonly root: Pick<FirewallClient, "changeFirewall" | "firewall">;
   /** Whether the root helper is available. */
@@ -12,45 +12,45 @@ export interface RulesUpdaterComponents {
   readonly rules: (kept: FirewallRules, sshPorts: readonly number[]) => FirewallRules;
   /** Called after every successful check. */
   readonly onChecked: () => Promise<void>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** How often to check whether the node's ports have changed. The check is cheap and needs no root. */
 const FOLLOW_MS = 3_000;
 /** How often to reapply unchanged rules, in case something has flushed the kernel's tables. */
 const REAPPLY_MS = 3_600_000;
-const RETRY_MS = 60_000;
+/** How often to check whether a missing root helper has appeared. */
+const HELPER_CHECK_MS = 60_000;
+const RETRY = { initialMs: FOLLOW_MS, maximumMs: 60_000, jitterFraction: 0.2 } as const;
 
 /** Updates this machine's rules, while its firewall is on, when it starts or stops using a port. */
 export class RulesUpdater implements Service {
   readonly name = "firewall";
   readonly #components: RulesUpdaterComponents;
+  readonly #checks: Reconciler;
+  readonly #nextCheck: SingleTimer;
   /** sshd may listen on other ports than 22. */
   #sshPorts: readonly number[] | undefined;
   /** The rules that were last applied, as JSON. */
   #applied: string | undefined;
   #appliedMs = 0;
-  /** Keeps a lasting failure, such as a full disk, from being logged repeatedly. */
-  #isFailing = false;
-  /** The pending or running check; undefined while the firewall is off. */
-  #timer: Timer | undefined;
-  /** Whether a trial has begun since the last check started. */
-  #isResumed = false;
-  #isStopped = false;
 
   constructor(components: RulesUpdaterComponents) {
     this.#components = components;
+    this.#checks = new Reconciler(components, {
+      pass: () => this.#check(),
+      failureMessage: "Failed to update the firewall rules",
+      retry: RETRY,
+    });
+    this.#nextCheck = new SingleTimer(components.clock, () => this.#checks.trigger());
   }
 
   async start(): Promise<void> {
-    this.#isStopped = false;
     this.#schedule(0);
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#checks.stop();
+    this.#nextCheck.cancel();
   }
 
   get sshPorts(): readonly number[] {
@@ -68,8 +68,7 @@ export class RulesUpdater implements Service {
 
   /** Call this after a trial has begun. */
   resume(): void {
-    this.#isResumed = true;
-    if (this.#timer === undefined) this.#schedule(FOLLOW_MS);
+    this.#schedule(FOLLOW_MS);
   }
 
   /** Call this after the rules have been removed. */
@@ -78,30 +77,17 @@ export class RulesUpdater implements Service {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#isStopped) return;
-    this.#timer = this.#components.clock.setTimer(() => void this.#follow(), delayMs);
+    if (!this.#checks.isStopped) this.#nextCheck.ensure(delayMs);
   }
 
-  /** Never rejects. */
-  async #follow(): Promise<void> {
-    const { hasRoot, root, logger, onChecked } = this.#components;
-    let nextMs: number | undefined;
-    this.#isResumed = false;
-    try {
-      const { kept, trying } = await root.firewall();
-      if (kept !== null && trying === null) await this.#apply(kept);
-      await onChecked();
-      this.#isFailing = false;
-      if (kept !== null || trying !== null || this.#isResumed) nextMs = FOLLOW_MS;
-      // The mesh is told that the helper is missing, so it must also be told when it appears.
-      else if (!hasRoot()) nextMs = RETRY_MS;
-    } catch (error) {
-      if (!this.#isFailing) logger.warn({ error }, "Failed to update the firewall rules");
-      this.#isFailing = true;
-      nextMs = RETRY_MS;
-    }
-    this.#timer = undefined;
-    if (nextMs !== undefined) this.#schedule(nextMs);
+  async #check(): Promise<void> {
+    const { hasRoot, root, onChecked } = this.#components;
+    const { kept, trying } = await root.firewall();
+    if (kept !== null && trying === null) await this.#apply(kept);
+    await onChecked();
+    if (kept !== null || trying !== null) this.#schedule(FOLLOW_MS);
+    // The mesh is told that the helper is missing, so it must also be told when it appears.
+    else if (!hasRoot()) this.#schedule(HELPER_CHECK_MS);
   }
 
   async #apply(kept: FirewallRules): Promise<void> {

@@ -1,6 +1,6 @@
 import type { Collection } from "@pi-controller/document";
 import { imageArchitectureOf } from "@pi-controller/kube/images";
-import { errorMessage, Reconciler, SingleTimer } from "@pi-controller/runtime";
+import { backoffMs, errorMessage, Reconciler, SingleTimer } from "@pi-controller/runtime";
 import { type CatalogContent, type CatalogImage, ImageCatalog } from "./catalog.ts";
 import type { ImageState } from "./contract/index.ts";
 import type { ImagesComponents } from "./ports.ts";
@@ -126,10 +126,8 @@ export class NodeImages {
     } catch (error) {
       this.#stopping.signal.throwIfAborted();
       const attempts = (this.#failures.get(keyOf(image))?.attempts ?? 0) + 1;
-      const delayMs = Math.min(
-        image.isConfirmed ? maxDelayMs : RECHECK_MS,
-        FIRST_RETRY_MS * 2 ** (attempts - 1),
-      );
+      const maximumMs = image.isConfirmed ? maxDelayMs : RECHECK_MS;
+      const delayMs = backoffMs(attempts, { initialMs: FIRST_RETRY_MS, maximumMs });
       this.#failures.set(keyOf(image), { attempts, retryAtMs: clock.monotonic() + delayMs });
       await this.#report(image, attempts > QUIET_ATTEMPTS ? "failed" : "pending", errorMessage(error));
     }

@@ -1,4 +1,4 @@
-import { jitter, type Random } from "@pi-controller/runtime";
+import { backoffMs, type Random } from "@pi-controller/runtime";
 
 /**
  * Responses are delayed randomly within this range, so that peers do not all answer at once (RFC 6762 section
@@ -50,6 +50,10 @@ export function questionDelayMs(
 ): number {
   if (asked === 0) return FIRST_QUESTION_DELAY_MS * random.next();
   const steadyMs = Math.min(MIN_STEADY_INTERVAL_MS + knownPeers * INTERVAL_PER_PEER_MS, longestMs);
-  const delayMs = Math.min(SECOND_QUESTION_DELAY_MS * 2 ** Math.min(asked - 1, 20), steadyMs);
-  return jitter(random, delayMs, JITTER_FRACTION);
+  const options = {
+    initialMs: SECOND_QUESTION_DELAY_MS,
+    maximumMs: steadyMs,
+    jitterFraction: JITTER_FRACTION,
+  };
+  return backoffMs(asked, options, random);
 }

@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type Clock,
   RateLimiter,
   type RateLimiterOptions,
@@ -34,7 +35,7 @@ export function failuresAt(attempts: Attempts | undefined, policy: AttemptPolicy
 /** @returns the wait in ms after the last of this many consecutive failures */
 export function penaltyMs(failures: number, policy: AttemptPolicy): number {
   if (failures < policy.free) return 0;
-  return Math.min(policy.initialMs * 2 ** Math.min(failures - policy.free, 30), policy.maximumMs);
+  return backoffMs(failures - policy.free + 1, policy);
 }
 
 /** @returns the ms until the next attempt is allowed; 0 if it is allowed now */

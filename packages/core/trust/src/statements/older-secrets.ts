@@ -1,5 +1,12 @@
 import { askPeer, type Network, type PeerOutput, peerMethod, serveMethod } from "@pi-controller/mesh";
-import { type Clock, type Logger, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import {
+  backoffMs,
+  type Clock,
+  type Logger,
+  type Service,
+  SingleTimer,
+  Subscriptions,
+} from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { NodeKey } from "../crypto/index.ts";
@@ -11,8 +18,7 @@ import type { Trust } from "./trust.ts";
 
 const TIMEOUT_MS = 5_000;
 /** The pause after all peers have been asked in vain. It doubles up to the maximum, as nobody may have the secret. */
-const FIRST_RETRY_MS = 5_000;
-const MAX_RETRY_MS = 600_000;
+const RETRY = { initialMs: 5_000, maximumMs: 600_000 } as const;
 
 const secretsMethod = peerMethod({
   name: "trust.older-secrets",
@@ -41,14 +47,12 @@ export class OlderSecrets implements Service {
   readonly #asked = new Set<NodeId>();
   readonly #stopped = new AbortController();
   readonly #retry: SingleTimer;
-  #retryMs = FIRST_RETRY_MS;
+  #round = 1;
   #isFetching = false;
 
   constructor(components: OlderSecretsComponents) {
     this.#components = components;
-    this.#retry = new SingleTimer(components.clock, () =>
-      this.#startRound(Math.min(2 * this.#retryMs, MAX_RETRY_MS)),
-    );
+    this.#retry = new SingleTimer(components.clock, () => this.#startRound(this.#round + 1));
   }
 
   async start(): Promise<void> {
@@ -59,7 +63,7 @@ export class OlderSecrets implements Service {
         if (event.kind === "connected") void this.#fetch();
         else if (event.kind === "disconnected") this.#asked.delete(event.peer);
       }),
-      secrets.observeMissing(() => this.#startRound(FIRST_RETRY_MS)),
+      secrets.observeMissing(() => this.#startRound(1)),
     );
     void this.#fetch();
   }
@@ -70,9 +74,9 @@ export class OlderSecrets implements Service {
     this.#retry.cancel();
   }
 
-  #startRound(retryMs: number): void {
+  #startRound(round: number): void {
     this.#retry.cancel();
-    this.#retryMs = retryMs;
+    this.#round = round;
     this.#asked.clear();
     void this.#fetch();
   }
@@ -90,7 +94,7 @@ export class OlderSecrets implements Service {
       }
     }
     this.#isFetching = false;
-    if (this.#isNeeded() && !this.#retry.isSet) this.#retry.set(this.#retryMs);
+    if (this.#isNeeded() && !this.#retry.isSet) this.#retry.set(backoffMs(this.#round, RETRY));
   }
 
   #isNeeded(): boolean {

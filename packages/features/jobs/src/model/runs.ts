@@ -1,5 +1,7 @@
 // Records of runs: how they are made, how they end, and which of two accounts to believe. Pure.
+
 import { hash } from "node:crypto";
+import { backoffMs } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { JobSpec } from "../contract/spec.ts";
@@ -121,7 +123,7 @@ export function retryOf({ retries, service }: JobSpec, run: RunRecord): Attempt 
 export function retryDelayOf({ retryDelayMs, service }: JobSpec, { failures }: Attempt): number {
   if (failures === 0) return 0;
   const firstMs = service ? Math.max(retryDelayMs, MIN_RESTART_DELAY_MS) : retryDelayMs;
-  return Math.min(firstMs * 2 ** Math.min(failures - 1, 30), Math.max(firstMs, MAX_RETRY_DELAY_MS));
+  return backoffMs(failures, { initialMs: firstMs, maximumMs: Math.max(firstMs, MAX_RETRY_DELAY_MS) });
 }
 
 /** Whether a second-hand record may replace another. Other nodes can only presume a run lost, so any result outranks that. */

@@ -1670,9 +1670,6 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
-      '@pi-controller/runtime':
-        specifier: workspace:*
-        version: link:../../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema

@@ -25,6 +25,7 @@ const ON_DEMAND = [
   "mqtt",
   "rules",
   "sensors",
+  "signatures",
   "topology",
   "workloads",
 ];

@@ -41,6 +41,7 @@ const PAGES = [
     "api-tokens",
     "certificates",
     "client-certificates",
+    "signatures",
     "audit",
   ].map((section) => `security/${section}`),
 ];

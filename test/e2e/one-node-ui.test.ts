@@ -1,4 +1,4 @@
-// Features: nodes, machine, provisioning, jobs, locks, flags, logs
+// Features: nodes, machine, provisioning, jobs, locks, flags, logs, signatures
 import { afterAll, beforeAll, describe } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { launchBrowser } from "../support/browser.ts";
@@ -9,6 +9,7 @@ import { describeJobsPage } from "./web-ui/describe-jobs.ts";
 import { describeLoginPage } from "./web-ui/describe-login.ts";
 import { describeNodePages } from "./web-ui/describe-nodes.ts";
 import { describePhoneLayout } from "./web-ui/describe-phone.ts";
+import { describeSignaturesPage } from "./web-ui/describe-signatures.ts";
 import { describeLocksFlagsAndTerminal } from "./web-ui/describe-tools.ts";
 import type { OneNodeUi } from "./web-ui/shared.ts";
 
@@ -27,4 +28,5 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of one node", () 
   describeInstallDialog(() => ui);
   describeJobsPage(() => ui);
   describeLocksFlagsAndTerminal(() => ui);
+  describeSignaturesPage(() => ui);
 });

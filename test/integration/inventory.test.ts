@@ -37,20 +37,23 @@ const PUBLIC = [
   "POST /api/v1/session",
   "POST /api/v1/terminal-logins",
 ];
-/** What everybody who has logged in may ask for, whatever their roles: what is their own, and what the API is like. */
+/** What everybody who has logged in may ask for, whatever their roles: what is their own, what they may sign, and what the API is like. */
 const OWN = [
   "DELETE /api/v1/session",
   "DELETE /api/v1/sessions/{id}",
+  "DELETE /api/v1/signatures/{id}",
   "GET /api/v1/api-tokens",
   "GET /api/v1/client-certificates",
   "GET /api/v1/openapi.json",
   "GET /api/v1/protos",
   "GET /api/v1/protos/{fileName}",
   "GET /api/v1/sessions",
+  "GET /api/v1/signatures",
   "POST /api/v1/api-tokens",
   "POST /api/v1/api-tokens/{id}/revoke",
   "POST /api/v1/session/jwt",
   "POST /api/v1/session/stop-pass",
+  "POST /api/v1/signatures/renew",
   "POST /api/v1/terminal-logins/approve",
   "POST /api/v1/terminal-logins/find",
   "POST /mcp",

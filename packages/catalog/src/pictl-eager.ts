@@ -29,8 +29,6 @@ import { cli as powerCli } from "@pi-controller/power/cli";
 import * as power from "@pi-controller/power/contract";
 import { cli as provisioningCli } from "@pi-controller/provisioning/cli";
 import * as provisioning from "@pi-controller/provisioning/contract";
-import { cli as signaturesCli } from "@pi-controller/signatures/cli";
-import * as signatures from "@pi-controller/signatures/contract";
 import { cli as upgradesCli } from "@pi-controller/upgrades/cli";
 import * as upgrades from "@pi-controller/upgrades/contract";
 
@@ -50,7 +48,6 @@ export const contracts = {
   pins,
   power,
   provisioning,
-  signatures,
   upgrades,
 } as const;
 
@@ -70,6 +67,5 @@ export const cli = {
   pins: pinsCli,
   power: powerCli,
   provisioning: provisioningCli,
-  signatures: signaturesCli,
   upgrades: upgradesCli,
 } as const;

@@ -19,6 +19,8 @@ import { cli as rulesCli } from "@pi-controller/rules/cli";
 import * as rules from "@pi-controller/rules/contract";
 import { cli as sensorsCli } from "@pi-controller/sensors/cli";
 import * as sensors from "@pi-controller/sensors/contract";
+import { cli as signaturesCli } from "@pi-controller/signatures/cli";
+import * as signatures from "@pi-controller/signatures/contract";
 import { cli as topologyCli } from "@pi-controller/topology/cli";
 import * as topology from "@pi-controller/topology/contract";
 import { cli as workloadsCli } from "@pi-controller/workloads/cli";
@@ -35,6 +37,7 @@ export const contracts = {
   mqtt,
   rules,
   sensors,
+  signatures,
   topology,
   workloads,
 } as const;
@@ -50,6 +53,7 @@ export const cli = {
   mqtt: mqttCli,
   rules: rulesCli,
   sensors: sensorsCli,
+  signatures: signaturesCli,
   topology: topologyCli,
   workloads: workloadsCli,
 } as const;

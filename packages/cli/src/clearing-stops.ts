@@ -1,10 +1,9 @@
-import { plainText, type Terminal } from "@pi-controller/cli-kit";
+import { askYesOrNo, plainText, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { afterStop, unknownNodesText } from "@pi-controller/devices/after-stop";
 import { listDevices } from "@pi-controller/devices/contract";
 import { listStops, type StopList } from "@pi-controller/pins/contract";
 import { MeshError, rulesAllow } from "@pi-controller/schema";
-import { askYesOrNo } from "./terminal.ts";
 
 interface Components {
   readonly client: Pick<Client, "call" | "session">;

@@ -1,4 +1,5 @@
 import {
+  askYesOrNo,
   type Caller,
   type CommandOptions,
   plainText,
@@ -8,7 +9,6 @@ import {
 import { pathFields } from "@pi-controller/procedures/contract";
 import type { CommandLine } from "./command-line.ts";
 import { type Command, nounOf, verbOf } from "./commands.ts";
-import { askYesOrNo } from "./terminal.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 

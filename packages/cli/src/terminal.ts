@@ -50,8 +50,3 @@ async function ask(question: string, output: NodeJS.WritableStream): Promise<str
     lines.close();
   }
 }
-
-/** Asks a yes-or-no question whose default is no. @throws as `Terminal.ask` */
-export async function askYesOrNo(terminal: Pick<Terminal, "ask">, question: string): Promise<boolean> {
-  return /^y(es)?$/i.test((await terminal.ask(`${question} [y/N] `)).trim());
-}

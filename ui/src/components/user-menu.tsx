@@ -64,7 +64,12 @@ function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
   if (done) {
     return (
       <DoneDialog title="Password changed" onClose={onClose}>
-        Use the new password on every node from now on. Your other sessions have ended.
+        Use the new password on every node from now on. Your other sessions have ended. If the old one may
+        have been stolen,{" "}
+        <a href={securityPath("signatures")} onClick={onClose}>
+          review what was signed in your name
+        </a>
+        .
       </DoneDialog>
     );
   }
@@ -77,7 +82,10 @@ function ChangePasswordDialog({ onClose }: { readonly onClose: () => void }) {
       onSubmit={change}
       onClose={onClose}
     >
-      <p>This ends your other sessions on all nodes. Your API tokens keep working.</p>
+      <p>
+        This ends your other sessions on all nodes. Your API tokens keep working, and so does everything that
+        was signed in your name. If the password may have been stolen, review both under Security afterwards.
+      </p>
       <ConfirmPassword value={password} onInput={setPassword} autoFocus />
       <NewPassword label="New password" entry={entry} onChange={setEntry} context={[userName]} />
     </FormDialog>

@@ -3,9 +3,13 @@ import type { UiFeature } from "../features/define-feature.ts";
 import { securitySections } from "./paths.ts";
 
 const SecurityPage = lazyPage(async () => (await import("./security-page.tsx")).SecurityPage);
+const SignaturesAttention = lazyPage(
+  async () => (await import("./signatures/signatures-attention.tsx")).SignaturesAttention,
+  null,
+);
 
 export const feature: UiFeature = {
-  // It needs no permission: every user can see their own sessions there.
+  // It needs no right: every user can see their own sessions there.
   page: {
     title: "Security",
     group: "admin",
@@ -18,4 +22,5 @@ export const feature: UiFeature = {
       })),
     ],
   },
+  attention: [{ order: 45, component: SignaturesAttention }],
 };

@@ -8,6 +8,7 @@ export const securitySections = [
   "api-tokens",
   "certificates",
   "client-certificates",
+  "signatures",
   "audit",
 ] as const;
 export type SecuritySection = (typeof securitySections)[number];

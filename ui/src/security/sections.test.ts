@@ -29,11 +29,12 @@ describe("shownSections", () => {
       "api-tokens",
       "certificates",
       "client-certificates",
+      "signatures",
     ]);
   });
 
   it("names its restricted sections after resources, so that rules can apply to each", () => {
-    const known: readonly string[] = [...resources, "overview"];
+    const known: readonly string[] = [...resources, "overview", "signatures"];
     expect(securitySections.filter((section) => !known.includes(section))).toEqual([]);
   });
 });

@@ -11,6 +11,7 @@ import { type SecuritySection, securityPath } from "./paths.ts";
 import { RolesSection } from "./roles/roles-section.tsx";
 import { shownSections } from "./sections.ts";
 import { SessionsSection } from "./sessions-section.tsx";
+import { SignaturesSection } from "./signatures/signatures-section.tsx";
 import { UsersSection } from "./users/users-section.tsx";
 
 const tabs: Readonly<Record<SecuritySection, Tab>> = {
@@ -22,6 +23,7 @@ const tabs: Readonly<Record<SecuritySection, Tab>> = {
   "api-tokens": { title: "API tokens", content: ApiTokensSection },
   certificates: { title: "Certificates", content: CertificatesSection },
   "client-certificates": { title: "Client certificates", content: ClientCertificatesSection },
+  signatures: { title: "Signatures", content: SignaturesSection },
   audit: { title: "Audit", content: AuditSection },
 };
 

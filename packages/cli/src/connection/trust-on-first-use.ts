@@ -1,9 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { buffer } from "node:stream/consumers";
-import { type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { askYesOrNo, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
-import { askYesOrNo } from "../terminal.ts";
 import { NOT_SET_UP } from "./advice.ts";
 
 const TIMEOUT_MS = 10_000;

@@ -1,6 +1,12 @@
-import { type Caller, type Environment, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
+import {
+  askYesOrNo,
+  type Caller,
+  type Environment,
+  exitCodes,
+  type Mesh,
+  UsageError,
+} from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { askYesOrNo } from "../terminal.ts";
 import { brokenRulesText, suspendedRulesText } from "./broken-rules.ts";
 import { checkPlan } from "./check.ts";
 import { deviceWarningsText } from "./device-warnings.ts";

@@ -55,6 +55,7 @@ export { exitCodeOfSignal, type TerminationSignal, trappingSignals } from "./sig
 export { plainSwitches, yesOrNo } from "./switches.ts";
 export { type Column, type Table, table, tableText } from "./table.ts";
 export {
+  askYesOrNo,
   type Environment,
   type RawListeners,
   type RawTerminal,

@@ -45,3 +45,8 @@ export interface Environment {
   readonly terminal: Terminal;
   readonly env: NodeJS.ProcessEnv;
 }
+
+/** Asks a yes-or-no question whose default is no. @throws as `Terminal.ask` */
+export async function askYesOrNo(terminal: Pick<Terminal, "ask">, question: string): Promise<boolean> {
+  return /^y(es)?$/i.test((await terminal.ask(`${question} [y/N] `)).trim());
+}

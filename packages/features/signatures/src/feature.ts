@@ -1,7 +1,6 @@
 import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { listSignatures, removeSignedRecord, renewSignatures } from "./contract/index.ts";
-import { SignatureList } from "./signature-list.ts";
 
 export interface SignaturesPorts {
   /** The signed records of all features. Called only after the member is assembled. */
@@ -13,13 +12,15 @@ export function signaturesFeature(
   context: Pick<FeatureContext, "nodes" | "signatures" | "trust">,
   { sources }: SignaturesPorts,
 ): Feature {
-  const list = new SignatureList({ ...context, sources });
+  const list = async () => new (await import("./signature-list.ts")).SignatureList({ ...context, sources });
   return {
     procedures: [
-      implement(listSignatures, async (filter, call) => ({ items: await list.views(filter, call) })),
-      implement(renewSignatures, ({ ids }, call) => list.renew(ids, call)),
+      implement(listSignatures, async (filter, call) => ({
+        items: await (await list()).views(filter, call),
+      })),
+      implement(renewSignatures, async ({ ids }, call) => (await list()).renew(ids, call)),
       implement(removeSignedRecord, async ({ id }, call) => {
-        await list.remove(id, call);
+        await (await list()).remove(id, call);
         return null;
       }),
     ],

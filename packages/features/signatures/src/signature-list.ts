@@ -4,7 +4,7 @@ import type { FeatureContext, SignedRecord, SignedRecordSource } from "@pi-contr
 import { refusalOf } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
-import type { SignatureView } from "./contract/index.ts";
+import type { Renewal, SignatureView } from "./contract/index.ts";
 
 const reasons: Readonly<Record<SignatureProblem, string>> = {
   "node-removed": "It was signed on a node that is no longer in the mesh",
@@ -47,13 +47,10 @@ export class SignatureList {
   }
 
   /** A record that cannot be renewed does not stop the others. */
-  async renew(
-    ids: readonly string[],
-    call: CallContext,
-  ): Promise<{ renewed: string[]; failed: { id: string; reason: string }[] }> {
+  async renew(ids: readonly string[], call: CallContext): Promise<Renewal> {
     const visible = await this.#visibleTo(call);
     const renewed: string[] = [];
-    const failed: { id: string; reason: string }[] = [];
+    const failed: Renewal["failed"] = [];
     for (const id of new Set(ids)) {
       try {
         await find(visible, id).renew(call);

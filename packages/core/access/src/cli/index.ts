@@ -2,6 +2,7 @@ import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import {
   approveNode,
   approveTerminalLogin,
+  changePassword,
   createApiToken,
   createJoinToken,
   createUser,
@@ -25,6 +26,9 @@ const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes st
   - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
 `;
 
+const PASSWORD_CHANGED =
+  "Password changed. If the old one may have been stolen, review what was signed in your name: pictl signatures list --user NAME";
+
 export const cli: FeatureCli = {
   catalogs,
   references: {
@@ -39,6 +43,7 @@ export const cli: FeatureCli = {
   },
   commands: [
     ...tables,
+    command(changePassword, { emptyText: PASSWORD_CHANGED }),
     command(createApiToken, { example: "deploy 90d" }),
     command(listAuditRecords, { example: "--node kitchen --actor mona", newestPageOnly: true }),
     command(issueClientCertificate, {

@@ -1,0 +1,126 @@
+import type { SignedRecord } from "@pi-controller/feature";
+import { TestSignatures } from "@pi-controller/feature/testing";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it, vi } from "vitest";
+import { signatureViewSchema } from "./contract/index.ts";
+import { SignatureList, type SignatureListComponents } from "./signature-list.ts";
+
+const ALL = { lapsed: false };
+
+/** Only its claims are read, so it needs no key. */
+function signatureOf(sub: string, iat = 86_400): string {
+  const claims = { sub, iat, node: "n1", via: "session", cred: "s1", digest: "" };
+  return `e30.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.c2ln`;
+}
+
+function note(key: string, changes: Partial<SignedRecord> = {}): SignedRecord {
+  return {
+    key,
+    description: `Note ${key}`,
+    digest: `digest of ${key}`,
+    signature: signatureOf("u-ada"),
+    rights: [{ verb: "update", resource: "notes", name: key }],
+    problem: undefined,
+    isInEffect: true,
+    renew: async () => {},
+    remove: async () => {},
+    ...changes,
+  };
+}
+
+function createList(records: SignedRecord[]) {
+  const users = new TestSignatures();
+  const names = new Map(["ada", "bob"].map((name) => [`u-${name}`, { name }]));
+  const list = new SignatureList({
+    nodes: { nameOf: () => "kitchen" },
+    signatures: { wasAccepted: async (digest: string) => digest !== "forged" },
+    trust: { view: { users: names } },
+    sources: () => [{ kind: "note", list: async () => records }],
+  } as unknown as SignatureListComponents);
+  const ada = users.signer("ada");
+  const ids = async () => (await list.views(ALL, ada)).map(({ id }) => id);
+  return { ada, ids, list, users };
+}
+
+describe("the list of signed records", () => {
+  it("says who signed a record, where, when, and why it has lapsed", async () => {
+    const { ada, list } = createList([note("a", { problem: "node-removed" })]);
+    expect(await list.views(ALL, ada)).toMatchObject([
+      {
+        description: "Note a",
+        signedBy: "ada",
+        signedOn: "kitchen",
+        signedAt: "1970-01-02T00:00:00.000Z",
+        problem: { code: "node-removed" },
+        verified: true,
+      },
+    ]);
+  });
+
+  it("marks a record that this node never accepted as unverified", async () => {
+    const { ada, list } = createList([note("a", { problem: "invalid", digest: "forged" })]);
+    expect(await list.views(ALL, ada)).toMatchObject([{ verified: false }]);
+  });
+
+  it.each([
+    ["that is garbage", "garbage"],
+    ["from the far future", signatureOf("u-ada", 9e15)],
+    ["from the far past", signatureOf("u-ada", -9e15)],
+  ])("lists a record with a signature %s", async (_what, signature) => {
+    const { ada, list } = createList([note("a", { signature, problem: "invalid" })]);
+    const [view] = await list.views(ALL, ada);
+    expect(signatureViewSchema.parse(view).description).toBe("Note a");
+  });
+
+  it.each([
+    [{ lapsed: true }, "Note a"],
+    [{ lapsed: false, user: "bob" }, "Note b"],
+  ])("applies the filter %o", async (filter, description) => {
+    const { ada, list } = createList([
+      note("a", { problem: "right-lost" }),
+      note("b", { signature: signatureOf("u-bob") }),
+    ]);
+    expect(await list.views(filter, ada)).toMatchObject([{ description }]);
+  });
+
+  it("hides a record from a user who may not sign it, even if they know its id", async () => {
+    const { ada, ids, list, users } = createList([note("a")]);
+    const [id = ""] = await ids();
+    users.setRights("ada", () => false);
+    expect(await ids()).toEqual([]);
+    expect((await list.renew([id], ada)).renewed).toEqual([]);
+    await expect(list.remove(id, ada)).rejects.toMatchObject({ code: "NOT_FOUND" });
+  });
+
+  it("renews the other records if one fails", async () => {
+    const refuse = () => Promise.reject(new MeshError("PERMISSION_DENIED", "Not allowed"));
+    const { ada, ids, list } = createList([note("a", { renew: refuse }), note("b")]);
+    const [a = "", b = ""] = await ids();
+    expect(await list.renew([a, b, b], ada)).toEqual({
+      renewed: [b],
+      failed: [{ id: a, reason: "Not allowed" }],
+    });
+  });
+
+  it("does not renew a record whose content was swapped after it was listed", async () => {
+    const records = [note("a")];
+    const { ada, ids, list } = createList(records);
+    const listed = await ids();
+    records[0] = note("a", { digest: "forged" });
+    expect(await list.renew(listed, ada)).toMatchObject({ renewed: [], failed: [{ id: listed[0] }] });
+  });
+
+  it("removes a record as the caller", async () => {
+    const remove = vi.fn(async () => {});
+    const { ada, ids, list } = createList([note("a", { remove })]);
+    const [id = ""] = await ids();
+    await list.remove(id, ada);
+    expect(remove.mock.calls).toEqual([[ada]]);
+  });
+
+  it("refuses to remove a record that is itself a deletion", async () => {
+    const { ada, ids, list } = createList([note("a", { remove: undefined })]);
+    const [id = ""] = await ids();
+    await expect(list.remove(id, ada)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+  });
+});

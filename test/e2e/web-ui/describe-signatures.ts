@@ -1,0 +1,53 @@
+import { createApiToken, revokeApiToken } from "@pi-controller/access/contract";
+import { createClient } from "@pi-controller/client";
+import { getMesh } from "@pi-controller/nodes/contract";
+import { listPower, protectNode } from "@pi-controller/power/contract";
+import { afterEach, describe, expect, it } from "vitest";
+import { expectAccessible } from "../../support/accessibility.ts";
+import { openAsAdmin } from "../../support/browser.ts";
+import { Cleanup, type PeerProcess } from "../../support/peer-process.ts";
+import type { OneNodeUi } from "./shared.ts";
+
+const clientWith = (peer: PeerProcess, bearer: string) =>
+  createClient({ baseUrl: peer.url, credentials: { bearer } });
+
+/** Leaves a protection whose signature has lapsed. */
+async function protectWithRevokedToken(peer: PeerProcess): Promise<void> {
+  const { apiToken, password } = peer.access;
+  const admin = clientWith(peer, apiToken);
+  const { id, token } = await admin.call(createApiToken, { name: "signer", expiresInDays: 1, password });
+  const { node } = await admin.call(getMesh, {});
+  await clientWith(peer, token).call(protectNode, { node, reason: "heating" });
+  await admin.call(revokeApiToken, { id, password });
+}
+
+export function describeSignaturesPage(ui: () => OneNodeUi): void {
+  describe("the signed records under Security", () => {
+    const cleanup = new Cleanup();
+    afterEach(() => cleanup.run());
+
+    it("lets an admin find a lapsed record from the overview, sign it again and remove it", async () => {
+      const { browser, peer } = ui();
+      await protectWithRevokedToken(peer);
+      const { complaints, page } = await openAsAdmin(cleanup, browser, peer);
+      const item = page.getByRole("listitem").filter({ hasText: "to sign again" });
+      await item.getByRole("link", { name: "Review" }).click();
+      const row = page.getByRole("row").filter({ hasText: "Protection of" });
+      await row.getByText("It is still in effect on this node").waitFor();
+      await expectAccessible(page, "the signed records");
+
+      const dialog = page.getByRole("dialog");
+      await page.getByRole("button", { name: "Renew all…" }).click();
+      await dialog.getByText("may be the thief's").waitFor();
+      await dialog.getByRole("button", { name: "Sign", exact: true }).click();
+      await row.getByText("valid", { exact: true }).waitFor();
+
+      await row.getByRole("button", { name: /^Remove/ }).click();
+      await dialog.getByRole("button", { name: "Remove", exact: true }).click();
+      await row.waitFor({ state: "detached" });
+      const { items } = await clientWith(peer, peer.access.apiToken).call(listPower, {});
+      expect(items.flatMap(({ protection }) => protection ?? [])).toEqual([]);
+      expect(complaints).toEqual([]);
+    });
+  });
+}

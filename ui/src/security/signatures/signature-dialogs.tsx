@@ -1,0 +1,59 @@
+import {
+  countRecords,
+  RENEWAL_WARNING,
+  type Renewal,
+  removeSignedRecord,
+  renewInBatches,
+  renewSignatures,
+  type SignatureView,
+} from "@pi-controller/signatures/contract";
+import { List } from "../../components/panel.tsx";
+import { useClient } from "../../context.ts";
+import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
+
+interface RenewProperties {
+  readonly records: readonly SignatureView[];
+  readonly onDone: (renewal: Renewal) => void;
+  readonly onClose: () => void;
+}
+
+export function RenewDialog({ records, ...callbacks }: RenewProperties) {
+  const client = useClient();
+  const ids = records.map(({ id }) => id);
+  return (
+    <FormDialog
+      title={`Sign ${countRecords(records.length)} in your name?`}
+      action="Sign"
+      busyText="Signing…"
+      onSubmit={() => renewInBatches(ids, (input, call) => client.call(renewSignatures, input, call))}
+      {...callbacks}
+    >
+      <p class="warning">{RENEWAL_WARNING}</p>
+      <List
+        look="bullets"
+        items={records.map(({ description, verified }) =>
+          verified ? description : `${description} (unverified: any node could have forged it)`,
+        )}
+      />
+    </FormDialog>
+  );
+}
+
+export function RemoveDialog({ record, ...callbacks }: DialogCallbacks & { readonly record: SignatureView }) {
+  const client = useClient();
+  return (
+    <FormDialog
+      title="Remove this record?"
+      action="Remove"
+      busyText="Removing…"
+      danger
+      onSubmit={() => client.call(removeSignedRecord, { id: record.id })}
+      {...callbacks}
+    >
+      <p>
+        <b>{record.description}</b>
+      </p>
+      <p>This deletes the object itself on all nodes, and not just its signature.</p>
+    </FormDialog>
+  );
+}

@@ -249,7 +249,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     });
     const isRefused = async () => {
       await broker.publish(`${BASE}/devices/pump/set`, "OFF");
-      return (await lastRefusal())?.reason.includes("mqtt:monitor has no permission");
+      return (await lastRefusal())?.reason.includes("mqtt:monitor has no right");
     };
     await waitFor("the command is refused", isRefused);
     expect((await stateOf("pump")).values).toEqual({ on: 1 });

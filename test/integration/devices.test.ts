@@ -89,7 +89,7 @@ it("restores an output after a kill, and drops a device that was deleted meanwhi
   await admin.call(setDevice, { name: "pump", value: "on" });
   await b.kill("SIGKILL");
   await allSee([a], ["pi-b"], "dead");
-  expect(await stateOf("pump")).toMatchObject({ status: "unknown", problem: "pi-b is not responding" });
+  expect(await stateOf("pump")).toMatchObject({ status: "unknown", problem: "pi-b is down" });
   await admin.call(deleteDevice, { name: "air", force: true });
 
   b = cleanup.peer(await b.again(["--join", a.meshAddress]));

@@ -81,7 +81,7 @@ function NotAllowed({ title }: { readonly title: string }) {
         access.
       </p>
       <p>
-        <a href="security">See your permissions</a>
+        <a href="security">See your rights</a>
       </p>
     </section>
   );

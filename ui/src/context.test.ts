@@ -5,7 +5,7 @@ import { canWithAuthority, mayWithPins } from "./context.ts";
 const admin = accessModelOf([]).builtInRoles.admin.rules;
 
 describe("canWithAuthority", () => {
-  it("needs both the permission and a password that unseals the authority", () => {
+  it("needs both the right and a password that unseals the authority", () => {
     const principal: PrincipalView = {
       userId: null,
       userName: "ann",

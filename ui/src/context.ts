@@ -36,7 +36,7 @@ export function useIdentity(): Identity {
   return useProvided(IdentityContext, "the identity's context");
 }
 
-/** Checks whether the user has a permission. */
+/** Checks whether the user has a right. */
 export type May = (verb: Access["verb"], resource: Access["resource"], name?: string) => boolean;
 
 export function useMay(): May {
@@ -71,7 +71,7 @@ function accessOf(verb: Access["verb"], resource: Access["resource"], name: stri
 
 /**
  * Whether the principal may perform an action that also needs the mesh authority. An admin who exists only at an OpenID
- * provider has the permission, but no password to unseal the authority.
+ * provider has the right, but no password to unseal the authority.
  */
 export function canWithAuthority(principal: PrincipalView, access: Access): boolean {
   return principal.canUnseal && rulesAllow(principal.rules, access);
@@ -85,7 +85,7 @@ export function mayWithPins(rules: readonly Rule[], verb: Verb, namespace?: stri
   return rulesAllow(rules, { verb, resource: "gpio", namespace: namespace ?? { any: true } });
 }
 
-/** Returns a function that checks the user's permissions for pins. */
+/** Returns a function that checks the user's rights for pins. */
 export function usePinRights(): (verb: Verb, namespace?: string) => boolean {
   const principal = useIdentity().principal.value;
   return (verb, namespace) => principal !== null && mayWithPins(principal.rules, verb, namespace);

@@ -42,7 +42,7 @@ describe("a device of another node", () => {
     expect(await home.state("pump")).toEqual({
       status: "unknown",
       values: {},
-      problem: "gpio-0001 is not responding",
+      problem: "gpio-0001 is down",
     });
     await expect(home.set("pump", "off")).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });

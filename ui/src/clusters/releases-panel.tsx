@@ -75,7 +75,7 @@ function Releases({ list, onChange }: Properties) {
             {!release.confirmed && mayAdd && (
               <Button
                 text="Confirm"
-                title="The user who added these files no longer has permission to, so nodes will not install them"
+                title="The user who added these files no longer has the right to, so nodes will not install them"
                 onClick={() => void confirm(release)}
               />
             )}

@@ -1,16 +1,7 @@
-import type { MembershipState, NodeView } from "@pi-controller/schema";
+import { type MembershipState, membershipStateLabels, type NodeView } from "@pi-controller/schema";
 import { useNodeStatus } from "../features/parts.tsx";
 import { useSession } from "../session/session-context.ts";
 import { Icon } from "./icon.tsx";
-
-/** How each state is shown. These differ from the API's values. */
-export const stateLabels: Readonly<Record<MembershipState, string>> = {
-  alive: "alive",
-  suspect: "not responding",
-  dead: "down",
-  left: "shut down",
-  unknown: "unknown",
-};
 
 /** What each state means, shown on hover and on the node's page. */
 export const stateMeanings: Readonly<Record<MembershipState, string>> = {
@@ -26,7 +17,10 @@ export function StateBadge({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
   const { state } = node.membership;
   const { label, look, description } = useNodeStatus(node) ?? {
-    label: lost.value && state !== "unknown" ? `was ${stateLabels[state]}` : stateLabels[state],
+    label:
+      lost.value && state !== "unknown"
+        ? `was ${membershipStateLabels[state]}`
+        : membershipStateLabels[state],
     look: state,
     description: stateMeanings[state],
   };

@@ -44,7 +44,7 @@ export interface Page {
   readonly group: keyof typeof pageGroups;
   /** Position within the group; lower comes first. */
   readonly order: number;
-  /** The permission needed to see it. Without one, every user can. */
+  /** The right needed to see it. Without one, every user can. */
   readonly needs?: Access;
   /** The navigation entry links to the first route. */
   readonly routes: readonly [Route, ...Route[]];
@@ -64,11 +64,11 @@ export interface Part<Properties = object> {
   /** Position among the parts of all features; lower comes first. */
   readonly order: number;
   /** Whether to show it. Defaults to always. */
-  readonly when?: (context: Permissions & Properties) => boolean;
+  readonly when?: (context: Rights & Properties) => boolean;
   readonly component: ComponentType<Properties>;
 }
 
-export interface Permissions {
+export interface Rights {
   readonly may: May;
   readonly rules: readonly Rule[];
 }

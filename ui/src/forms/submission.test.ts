@@ -19,9 +19,9 @@ describe("generalText", () => {
     expect(generalText(error, ["rule"])).toBe("Invalid role");
   });
 
-  it("explains that permission was denied", () => {
+  it("explains that the user lacks a right", () => {
     expect(generalText(new MeshError("PERMISSION_DENIED", "Needs revoke nodes"), ["password"])).toBe(
-      "You don’t have permission to do this. Needs revoke nodes",
+      "You don’t have the right to do this. Needs revoke nodes",
     );
   });
 });

@@ -63,7 +63,7 @@ export function generalText(error: MeshError | null, shownFields: readonly strin
     fields.length > 0 && fields.every(({ field }) => shownFields.some((shown) => isUnder(field, shown)));
   if (allShown) return null;
   return error.code === "PERMISSION_DENIED"
-    ? `You don’t have permission to do this. ${error.message}`
+    ? `You don’t have the right to do this. ${error.message}`
     : error.message;
 }
 

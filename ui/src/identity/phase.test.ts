@@ -28,7 +28,7 @@ const status = (principal: Partial<NonNullable<SessionStatus["principal"]>> | nu
 });
 
 describe("principalKey", () => {
-  it("stays the same during a session, and changes with the user or their permissions", () => {
+  it("stays the same during a session, and changes with the user or their rights", () => {
     const key = principalKey(status({}));
     expect(principalKey(status({ idleExpiresAt: "2026-11-21T12:00:00Z" }))).toBe(key);
     expect(principalKey(status({ userId: "u2" }))).not.toBe(key);

@@ -44,7 +44,7 @@ export function endReasonOf(
   return expected ?? "expired";
 }
 
-/** Changes with the user or their permissions, so that the UI can discard the previous user's state. */
+/** Changes with the user or their rights, so that the UI can discard the previous user's state. */
 export function principalKey(status: SessionStatus | null): string {
   const principal = status?.principal ?? null;
   return principal === null

@@ -12,7 +12,7 @@ import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { useRecordRestart, useRestart } from "./restarts.tsx";
 
-/** Controls a node's power-cut protection, and restarts it. */
+/** Makes a node's system partition read-only, and restarts it. */
 export function MachinePanel({ node }: { readonly node: NodeView }) {
   const { id } = node;
   const session = useSession();
@@ -25,7 +25,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
     (peer, call) => peer.call(showProtection, { id }, call),
     [id, node.membership.bootEpoch, restart === null],
   );
-  const [open, setOpen] = useState<"protection" | "restart" | null>(null);
+  const [open, setOpen] = useState<"read-only" | "restart" | null>(null);
   if (value === null || !(value.available || mayChange)) return null;
   const close = () => setOpen(null);
   const isWanted = value.afterRestart;
@@ -36,9 +36,9 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
         <h2>Machine</h2>
         {mayChange && value.available && (
           <Button
-            text={isWanted ? "Turn off protection" : "Protect from power cuts"}
+            text={isWanted ? "Make writable" : "Make read-only"}
             disabled={isDisabled}
-            onClick={() => setOpen("protection")}
+            onClick={() => setOpen("read-only")}
           />
         )}
         {mayChange && <Button text="Restart" disabled={isDisabled} onClick={() => setOpen("restart")} />}
@@ -50,14 +50,14 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
       )}
       {value.available && <ProtectionStatus protection={value} />}
       {mayChange && value.obstacle !== undefined && <p>{value.obstacle}</p>}
-      {open === "protection" && (
+      {open === "read-only" && (
         <PasswordDialog
           title={
             isWanted
-              ? `Turn off power-cut protection for ${node.name}?`
-              : `Protect ${node.name} from power cuts?`
+              ? `Make the system partition of ${node.name} writable?`
+              : `Make the system partition of ${node.name} read-only?`
           }
-          action={isWanted ? "Turn off protection" : "Protect"}
+          action={isWanted ? "Make writable" : "Make read-only"}
           busyText="Working…"
           autoFocus
           onSubmit={(password) =>
@@ -101,7 +101,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
 function ProtectionStatus({ protection }: { readonly protection: NodeProtection }) {
   const { afterRestart, problem } = protection;
   if (problem !== null && afterRestart) {
-    return <p class="warning">The system partition is not protected from power cuts: {problem}.</p>;
+    return <p class="warning">The system partition could not be made read-only: {problem}.</p>;
   }
   return (
     <p>
@@ -109,7 +109,7 @@ function ProtectionStatus({ protection }: { readonly protection: NodeProtection 
         ? "Power cuts cannot damage the system partition: it is read-only."
         : "Power cuts can damage the system partition."}
       {protection.protected !== afterRestart && (
-        <b> {afterRestart ? "It will be protected" : "It will be writable"} after the next restart.</b>
+        <b> {afterRestart ? "It will be read-only" : "It will be writable"} after the next restart.</b>
       )}
     </p>
   );

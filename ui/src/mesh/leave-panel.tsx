@@ -9,7 +9,7 @@ import { Field } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useNodes, usePeerDisplayName, usePeerName, useSession } from "../session/session-context.ts";
 
-/** Removes the serving node from the mesh. Renders nothing for a user without that permission. */
+/** Removes the serving node from the mesh. Renders nothing for a user without that right. */
 export function LeavePanel() {
   const { mesh, lost } = useSession();
   const name = usePeerDisplayName();

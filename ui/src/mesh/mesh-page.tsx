@@ -1,6 +1,5 @@
 import "./mesh.css";
-import { type MeshView, membershipStateSchema } from "@pi-controller/schema";
-import { stateLabels } from "../components/badges.tsx";
+import { type MeshView, membershipStateLabels, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
@@ -61,7 +60,7 @@ function peerFacts(view: MeshView): readonly Fact[] {
 
 function stateFacts(view: MeshView): readonly Fact[] {
   const counts = membershipStateSchema.options
-    .map((state) => `${view.counts[state]} ${stateLabels[state]}`)
+    .map((state) => `${view.counts[state]} ${membershipStateLabels[state]}`)
     .join(", ");
   return [
     ["Nodes", counts],

@@ -1,8 +1,8 @@
-import type { NodeProperties, Permissions, UiFeature } from "../features/define-feature.ts";
+import type { NodeProperties, Rights, UiFeature } from "../features/define-feature.ts";
 import { DiskWearPanel } from "./disk-wear-panel.tsx";
 import { MetricsPanel } from "./metrics-panel.tsx";
 
-const hasMetrics = ({ may, node }: Permissions & NodeProperties) =>
+const hasMetrics = ({ may, node }: Rights & NodeProperties) =>
   node.kind === "peer" && may("get", "metrics", node.id);
 
 export const feature: UiFeature = {

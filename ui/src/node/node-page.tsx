@@ -1,6 +1,6 @@
-import type { NodeView } from "@pi-controller/schema";
+import { membershipStateLabels, type NodeView } from "@pi-controller/schema";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Labels, SimulatedTag, StateBadge, stateLabels, stateMeanings } from "../components/badges.tsx";
+import { Labels, SimulatedTag, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
 import { BackLink } from "../components/pages.tsx";
@@ -112,9 +112,9 @@ function MembershipSummary({ node }: { readonly node: NodeView }) {
   const { state, since } = node.membership;
   const ageMs = useAge(since);
   const summary = lost.value
-    ? `Was ${stateLabels[state]} at the last update`
+    ? `Was ${membershipStateLabels[state]} at the last update`
     : capitalized(node.kind === "manual" ? "Pi-Controller is not running there" : stateMeanings[state]) +
-      (ageMs === null ? "" : `; ${stateLabels[state]} for ${formatDuration(ageMs)}`);
+      (ageMs === null ? "" : `; ${membershipStateLabels[state]} for ${formatDuration(ageMs)}`);
   return (
     <p class="muted">
       {summary}; last seen <Ago timestamp={node.lastSeen} />

@@ -1,5 +1,5 @@
-import { membershipStateSchema, type NodeView } from "@pi-controller/schema";
-import { Labels, SimulatedTag, StateBadge, stateLabels } from "../components/badges.tsx";
+import { membershipStateLabels, membershipStateSchema, type NodeView } from "@pi-controller/schema";
+import { Labels, SimulatedTag, StateBadge } from "../components/badges.tsx";
 import { Icon } from "../components/icon.tsx";
 import { knownFlags, RemoteValue, ThrottlingFlags } from "../components/measurements.tsx";
 import { Ago } from "../components/time.tsx";
@@ -176,7 +176,7 @@ export function NodesToolbar({ nodes, filter, order }: NodesToolbarProperties) {
             disabled={counts[state] === 0 && filter.state !== state}
             onClick={() => replaceQuery({ state: filter.state === state ? null : state })}
           >
-            <Icon name={state} tone={state} /> <b>{counts[state]}</b> {stateLabels[state]}
+            <Icon name={state} tone={state} /> <b>{counts[state]}</b> {membershipStateLabels[state]}
           </button>
         ))}
       </div>

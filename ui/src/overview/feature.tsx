@@ -2,7 +2,7 @@ import type { UiFeature } from "../features/define-feature.ts";
 import { OverviewPage } from "./overview-page.tsx";
 
 export const feature: UiFeature = {
-  // It needs no permission: each of its parts checks its own.
+  // It needs no right: each of its parts checks its own.
   page: {
     title: "Overview",
     group: "home",

@@ -62,7 +62,7 @@ function Reservations({ pin, resource }: { readonly pin: HeaderPin | null; reado
         <ReservationCard key={view.id} view={view} />
       ))}
       {holder === undefined && isTaken && (
-        <p class="muted">Reserved. You don’t have permission to see who holds it.</p>
+        <p class="muted">Reserved. You don’t have the right to see who holds it.</p>
       )}
       {!isTaken && refusal === null && waiting.length === 0 && receivedAt !== null && <p>Not reserved.</p>}
       {refusal !== null && <p class="notice">{refusal}</p>}

@@ -1,4 +1,10 @@
-import { type NodePower, type PowerState, protectNode, unprotectNode } from "@pi-controller/power/contract";
+import {
+  type NodePower,
+  type PowerState,
+  powerStateLabels,
+  protectNode,
+  unprotectNode,
+} from "@pi-controller/power/contract";
 import type { MembershipState } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -82,7 +88,7 @@ function PowerBadge({ state }: { readonly state: PowerState }) {
   return (
     <span class={`badge badge-${badgeLooks[state]}`}>
       <Icon name={badgeLooks[state]} />
-      {state === "offline" ? "down" : state}
+      {powerStateLabels[state]}
     </span>
   );
 }

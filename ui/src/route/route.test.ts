@@ -17,7 +17,7 @@ describe("mayOpen", () => {
     routes: [{ path: "example", render: () => null }],
   };
 
-  it("checks the permission that a page needs, if any", () => {
+  it("checks the right that a page needs, if any", () => {
     const guarded: Page = { ...page, needs: { verb: "list", resource: "nodes" } };
     expect(mayOpen([], page)).toBe(true);
     expect(mayOpen([], guarded)).toBe(false);

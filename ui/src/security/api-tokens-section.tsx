@@ -83,7 +83,7 @@ export function ApiTokensSection() {
           ...(all ? [{ label: "User", cell: ({ userName }: ApiTokenView) => userName }] : []),
           { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
           { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
-          { label: "Permissions", cell: scopeOf },
+          { label: "Rights", cell: scopeOf },
           { label: "Created on", cell: ({ node }) => nameOf(node) },
         ]}
         actions={(token) =>
@@ -164,7 +164,7 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
       />
       <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
       <SelectField
-        label="Permissions"
+        label="Rights"
         value={limited ? "limited" : "all"}
         onChange={(value) => setLimited(value === "limited")}
         choices={[
@@ -172,7 +172,7 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
           ["limited", "Only some of yours"],
         ]}
       />
-      {limited && <RuleEditor legend="Token permissions" drafts={drafts} onChange={setDrafts} name="scope" />}
+      {limited && <RuleEditor legend="Token rights" drafts={drafts} onChange={setDrafts} name="scope" />}
     </PasswordDialog>
   );
 }
@@ -181,7 +181,7 @@ function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readon
   return (
     <ShownOnceDialog
       title={`API token ${token.name}`}
-      warning="Anyone who has this token can use its permissions. Treat it like a password."
+      warning="Anyone who has this token can use its rights. Treat it like a password."
       label="API token"
       secret={token.token}
       onClose={onClose}
@@ -242,7 +242,7 @@ function TerminalLoginDialog({ onDone, onClose }: DialogCallbacks) {
       onClose={onClose}
     >
       <p>
-        <b>{found.name}</b> at <code>{found.address}</code> will have all your permissions for{" "}
+        <b>{found.name}</b> at <code>{found.address}</code> will have all your rights for{" "}
         {found.expiresInDays} days.
       </p>
       {!found.isSameAddress && (

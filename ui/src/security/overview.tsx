@@ -6,7 +6,7 @@ import { securityPath } from "./paths.ts";
 import { ruleText } from "./roles/rules.ts";
 import { shownSections } from "./sections.ts";
 
-/** The user's identity and permissions, with links to common tasks. */
+/** The user's identity and rights, with links to common tasks. */
 export function Overview() {
   return (
     <>
@@ -37,10 +37,7 @@ function You() {
             "Expires at the latest",
             <FromNow key="end" timestamp={principal.expiresAt} />,
           ],
-          [
-            "Permissions",
-            rules.length === 0 ? "log in only" : <List key="rules" look="plain" items={rules} />,
-          ],
+          ["Rights", rules.length === 0 ? "log in only" : <List key="rules" look="plain" items={rules} />],
           [
             "Mesh authority",
             principal.canUnseal

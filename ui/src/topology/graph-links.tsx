@@ -1,8 +1,8 @@
-import { isFaulty, type Link, roundTripOf } from "@pi-controller/topology/contract";
+import { isFaulty, type Link, linkLabels, roundTripOf } from "@pi-controller/topology/contract";
 import { useMemo } from "preact/hooks";
 import { formatMilliseconds } from "../format/quantity.ts";
 import { type Curve, curveBetween, type Layout, pathOf, pointOn } from "./layout.ts";
-import { linkLabels, linkLooks, type ShownNode } from "./model.ts";
+import { linkLooks, type ShownNode } from "./model.ts";
 
 interface Properties {
   readonly layout: Layout;

@@ -1,8 +1,8 @@
-import { failuresOf, isFaulty, type Link, roundTripOf } from "@pi-controller/topology/contract";
+import { failuresOf, isFaulty, type Link, linkLabels, roundTripOf } from "@pi-controller/topology/contract";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { formatMilliseconds } from "../format/quantity.ts";
-import { linkLabels, linkLooks } from "./model.ts";
+import { linkLooks } from "./model.ts";
 
 interface Properties {
   readonly links: readonly Link[];

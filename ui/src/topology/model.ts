@@ -21,14 +21,6 @@ export interface ShownNode {
   readonly needsAttention: boolean;
 }
 
-export const linkLabels: Readonly<Record<Link["state"], string>> = {
-  up: "up",
-  "one-way": "one-way",
-  broken: "broken",
-  connecting: "connecting",
-  offline: "node down",
-};
-
 export const linkLooks: Readonly<Record<Link["state"], MembershipState>> = {
   up: "alive",
   "one-way": "suspect",

@@ -40,7 +40,7 @@ export function PackageTable({ packages, onChange }: Properties) {
             label: "Note",
             cell: ({ isConfirmed }) =>
               !isConfirmed && (
-                <small>Its uploader no longer has permission to upgrade nodes. Upload it again.</small>
+                <small>Its uploader no longer has the right to upgrade nodes. Upload it again.</small>
               ),
           },
         ]}

@@ -14,7 +14,7 @@ import { listClusters } from "@pi-controller/clusters/contract";
 import { getMesh, listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
 import { listStops } from "@pi-controller/pins/contract";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, membershipStateLabels } from "@pi-controller/schema";
 import { withMesh } from "../connection/mesh-session.ts";
 import { VERSION } from "../version.ts";
 
@@ -120,7 +120,7 @@ function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
         `${nodes.length - away.length} of ${nodes.length} alive${simulated === 0 ? "" : ` (${simulated} simulated)`}`,
         ...nodes
           .filter(({ activity, state }) => activity !== undefined || state !== "alive")
-          .map(({ activity, name, state }) => `${name}: ${activity ?? state}`),
+          .map(({ activity, name, state }) => `${name}: ${activity ?? membershipStateLabels[state]}`),
       ].join("; "),
     Clusters:
       clusters &&

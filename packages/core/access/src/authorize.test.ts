@@ -85,12 +85,12 @@ describe("authorize", () => {
   it("names the denied action in its message", () => {
     const access: Access = { verb: "delete", resource: "gpio", namespace: "plant", name: "pin-4" };
     expect(authorize({ userName: "ada", rules: [] }, access)).toBe(
-      "ada has no permission to delete gpio pin-4 in namespace plant",
+      "ada has no right to delete gpio pin-4 in namespace plant",
     );
     const logs: Access = { verb: "get", resource: "logs", name: "12D3KooW" };
     const nameOf = (id: string) => (id === "12D3KooW" ? "kitchen" : undefined);
     expect(authorize({ userName: "ada", rules: [] }, logs, nameOf)).toBe(
-      "ada has no permission to get logs kitchen",
+      "ada has no right to get logs kitchen",
     );
   });
 

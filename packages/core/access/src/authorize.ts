@@ -13,7 +13,7 @@ export function authorize(
 ): string | undefined {
   return rulesAllow(principal.rules, access)
     ? undefined
-    : `${principal.userName} has no permission to ${describeAccess(access, nameOf)}`;
+    : `${principal.userName} has no right to ${describeAccess(access, nameOf)}`;
 }
 
 /** Such as `delete nodes pi-3 in namespace plant`. */

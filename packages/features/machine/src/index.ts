@@ -1,4 +1,4 @@
-// Restarts a node's machine, and protects its system partition from power cuts.
+// Restarts a node's machine, and makes its system partition read-only.
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
@@ -28,7 +28,7 @@ export function machineFeature(
       ...(await root.systemProtection()),
       ...(hasRoot()
         ? {}
-        : { obstacle: `Protecting or restarting this machine from here needs ${NO_HELPER}` }),
+        : { obstacle: `Restarting this machine or making it read-only from here needs ${NO_HELPER}` }),
     })),
     implement(protectNode, async ({ id, protected: isWanted, password }, context) => {
       await confirm(password, context);

@@ -1,4 +1,4 @@
-import { stateLabels } from "../../components/badges.tsx";
+import { membershipStateLabels } from "@pi-controller/schema";
 import { Problem } from "../../components/loaded-content.tsx";
 import { useMay } from "../../context.ts";
 import { compareText, shownName } from "../../format/names.ts";
@@ -23,7 +23,7 @@ export function HardwareFields({ draft }: Properties) {
       (each) =>
         [
           each.id,
-          `${shownName(each)}${each.membership.state === "alive" ? "" : ` (${stateLabels[each.membership.state]})`}`,
+          `${shownName(each)}${each.membership.state === "alive" ? "" : ` (${membershipStateLabels[each.membership.state]})`}`,
         ] as const,
     )
     .sort(([, one], [, other]) => compareText(one, other));

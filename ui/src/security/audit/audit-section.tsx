@@ -1,6 +1,5 @@
 import { listAuditRecords } from "@pi-controller/access/contract";
-import type { AuditPage, AuditRecord } from "@pi-controller/schema";
-import { stateLabels } from "../../components/badges.tsx";
+import { type AuditPage, type AuditRecord, membershipStateLabels } from "@pi-controller/schema";
 import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { ListTable } from "../../components/list-table.tsx";
@@ -51,7 +50,7 @@ function Filters({ filter }: { readonly filter: AuditFilter }) {
     .sort((left, right) => (left.name < right.name ? -1 : 1))
     .map(
       ({ id, name, membership: { state } }) =>
-        [id, state === "alive" ? name : `${name} (${stateLabels[state]})`] as const,
+        [id, state === "alive" ? name : `${name} (${membershipStateLabels[state]})`] as const,
     );
   const field = fieldsOf({ ...filter }, replaceQuery);
   return (

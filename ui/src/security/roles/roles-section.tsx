@@ -36,7 +36,7 @@ export function RolesSection() {
   return (
     <Section
       title="Roles"
-      lead="Users have the permissions of all their roles combined."
+      lead="Users have the rights of all their roles combined."
       actions={
         may("update", "roles") && (
           <Button text="New role" icon="plus" look="primary" onClick={() => setEditing("new")} />
@@ -61,7 +61,7 @@ export function RolesSection() {
             label: "Description",
             cell: ({ description }) => description || <span class="muted">none</span>,
           },
-          { label: "Permissions", cell: ({ rules }) => <Rules rules={rules} /> },
+          { label: "Rights", cell: ({ rules }) => <Rules rules={rules} /> },
         ]}
         actions={(role) =>
           !role.builtIn && (
@@ -148,7 +148,7 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
       )}
       <Field label="Description (optional)" {...field("description")} />
       <DeviceAccessField value={deviceAccess} onChange={changeDeviceAccess} />
-      <RuleEditor legend="Permissions" drafts={drafts} onChange={setDrafts} name="rules" />
+      <RuleEditor legend="Rights" drafts={drafts} onChange={setDrafts} name="rules" />
     </PasswordDialog>
   );
 }

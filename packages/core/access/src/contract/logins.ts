@@ -53,7 +53,7 @@ export const createJwt = procedure({
 export const createStopPass = procedure({
   name: "session.create-stop-pass",
   summary: "Get a token that only allows emergency stops, on all nodes",
-  description: "For pages whose node may become unreachable. Valid for 15 minutes.",
+  description: "For pages whose node may go down. Valid for 15 minutes.",
   input: z.strictObject({}),
   output: jwtSchema,
   returns: "The token",

@@ -139,7 +139,7 @@ export class Sessions implements Service {
     if (!all && via !== "session" && via !== "oidc") {
       throw new MeshError(
         "PERMISSION_DENIED",
-        "Log in to end your sessions: this credential has no permission to delete sessions",
+        "Log in to end your sessions: this credential has no right to delete sessions",
       );
     }
     store.end([id]);

@@ -1,6 +1,6 @@
 // Finds nodes by name, and describes them in few tokens.
 import { listNodes } from "@pi-controller/nodes/contract";
-import { MeshError, type MetricsSample, type NodeView } from "@pi-controller/schema";
+import { MeshError, type MetricsSample, membershipStateLabels, type NodeView } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Mesh } from "../mesh.ts";
 
@@ -71,7 +71,8 @@ export function problemsOf({ activity, kind, machines, membership, metrics }: No
   const sample = metrics.value;
   const readings = sample === null ? undefined : readingsOf(sample);
   const checks = {
-    "down or not responding": kind === "peer" && membership.state !== "alive" && activity === undefined,
+    [membership.state === "unknown" ? "not seen yet" : membershipStateLabels[membership.state]]:
+      kind === "peer" && membership.state !== "alive" && activity === undefined,
     hot: (readings?.celsius ?? 0) >= HOT_CELSIUS,
     throttled: sample?.throttling?.throttled ?? false,
     "under-voltage": sample?.throttling?.underVoltage ?? sample?.underVoltage ?? false,

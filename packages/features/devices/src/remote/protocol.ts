@@ -1,7 +1,7 @@
 import { type DeviceInfo, deviceNameSchema, deviceStateSchema } from "@pi-controller/device-model";
 import { askPeer, type PeerOutput, peerMethod } from "@pi-controller/mesh";
 import { isGone, whileAlive } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, membershipStateLabels, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DevicesContext } from "../ports.ts";
 import { STATES_METHOD } from "../states.ts";
@@ -55,5 +55,7 @@ export async function requestStates(
 
 /** The state of every device of a node that does not answer. */
 export function unreachableState({ membership }: Pick<DevicesContext, "membership">, node: NodeId) {
-  return { status: "unknown", values: {}, problem: `${membership.nameOf(node)} is not responding` } as const;
+  const state = membership.stateOf(node);
+  const label = membershipStateLabels[state === "dead" || state === "left" ? state : "suspect"];
+  return { status: "unknown", values: {}, problem: `${membership.nameOf(node)} is ${label}` } as const;
 }

@@ -133,8 +133,10 @@ export class RemoteStates implements Service {
   }
 
   #lose(followed: Followed): void {
-    if (followed.unreachable !== undefined) return;
-    followed.unreachable = unreachableState(this.#components, followed.node);
+    const state = unreachableState(this.#components, followed.node);
+    // A node that is not responding may be found to be down later.
+    if (followed.unreachable?.problem === state.problem) return;
+    followed.unreachable = state;
     for (const name of followed.states.keys()) {
       this.#components.onState(followed.node, name, followed.unreachable);
     }

@@ -5,9 +5,11 @@ import {
   diagnoseNode,
   hasFailedCheck,
   headerInterfaces,
+  protectNode,
   restartNode,
   setInterface,
   showInterfaces,
+  showProtection,
   testPins,
 } from "../contract/index.ts";
 import { doctorCommand } from "./doctor.ts";
@@ -57,6 +59,8 @@ export const cli: FeatureCli = {
       note: interfacesNote,
     }),
     command(showInterfaces, { verb: "list-interfaces" }),
+    command(showProtection, { verb: "read-only" }),
+    command(protectNode, { verb: "set-read-only", example: "kitchen yes" }),
     command(restartNode, { emptyText: "The node is restarting" }),
   ],
 };

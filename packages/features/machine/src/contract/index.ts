@@ -8,7 +8,7 @@ export * from "./doctor-report.ts";
 export * from "./interfaces.ts";
 
 export const nodeProtectionSchema = systemProtectionSchema.extend({
-  /** Why this node cannot be protected or restarted remotely; omitted if it can. */
+  /** Why this node cannot be made read-only or restarted remotely; omitted if it can. */
   obstacle: z.string().optional(),
 });
 export type NodeProtection = z.infer<typeof nodeProtectionSchema>;
@@ -18,7 +18,7 @@ const right = { verb: "update", resource: "machines", name: "id" } as const;
 
 export const showProtection = procedure({
   name: "nodes.protection",
-  summary: "Show whether power cuts can damage a node's system partition",
+  summary: "Show whether a node's system partition is read-only, so that power cuts cannot damage it",
   description: "`afterRestart` is the configured state, which takes effect at the next boot.",
   input: z.strictObject({ id: nodeIdSchema }),
   output: nodeProtectionSchema,
@@ -30,7 +30,7 @@ export const showProtection = procedure({
 
 export const protectNode = procedure({
   name: "nodes.protect",
-  summary: "Turn the protection of a node's system partition from power cuts on or off",
+  summary: "Make a node's system partition read-only, or writable again",
   description:
     "Writes `read-only-root` into `pi-controller.yaml` on the card's boot partition, which the machine reads at each boot. It " +
     "takes effect at the next boot.",

@@ -46,7 +46,7 @@ export async function protectSystem(access: RootAccess, wanted: boolean): Promis
   if (place === undefined || !(await access.exists(PROTECTION_SCRIPT))) {
     throw new MeshError(
       "FAILED_PRECONDITION",
-      "This machine does not boot from a card with the Raspberry Pi OS layout, so its system partition cannot be protected",
+      "This machine does not boot from a card with the Raspberry Pi OS layout, so its system partition cannot be made read-only",
     );
   }
   const path = await settingsFile(access, place);

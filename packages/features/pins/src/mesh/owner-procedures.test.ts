@@ -103,7 +103,7 @@ describe("a request to another node's pins", () => {
       /^PERMISSION_DENIED .*evidence/,
     );
     expect(await finish(refusalOf(ask("describe", {}, contextOf("nemo"))))).toMatch(
-      /^PERMISSION_DENIED nemo has no permission/,
+      /^PERMISSION_DENIED nemo has no right/,
     );
     expect(owner.asked).toEqual([]);
   });

@@ -49,7 +49,7 @@ describe("quotas", () => {
     const namespaces = (name: string) => gpio.quotas(contextOf(name)).map(({ namespace }) => namespace);
     expect(namespaces("ada")).toEqual(["home", "plant"]);
     expect(namespaces("tom")).toEqual(["plant"]);
-    expect(() => namespaces("nemo")).toThrow("has no permission");
+    expect(() => namespaces("nemo")).toThrow("has no right");
     for (const namespace of ["home", "plant"]) {
       const removal = refusalOf(gpio.removeQuota(namespace, contextOf("tom")));
       expect(await mesh.finish(removal)).toContain("PERMISSION_DENIED");
@@ -98,7 +98,7 @@ describe("the safety policy", () => {
     expect(await mesh.finish(refusalOf(gpio.setPolicy(none, contextOf("mona"))))).toContain(
       "PERMISSION_DENIED",
     );
-    expect(() => gpio.policy(contextOf("nemo"))).toThrow("has no permission");
+    expect(() => gpio.policy(contextOf("nemo"))).toThrow("has no right");
   });
 });
 

@@ -224,7 +224,7 @@ describe("a mesh-wide emergency stop", () => {
     }
     await stopAll();
     expect(await mesh.finish(refusalOf(gpio.clear(null, contextOf("mona"))))).toContain("PERMISSION_DENIED");
-    expect(() => gpio.stops(contextOf("nemo"))).toThrow("has no permission");
+    expect(() => gpio.stops(contextOf("nemo"))).toThrow("has no right");
     expect(levels()).toEqual(["low", "low", "low"]);
   });
 });

@@ -23,7 +23,7 @@ export function requesterOf(userName: string): Requester {
     refusal: (access: Access) =>
       rulesAllow(rulesOf[userName] ?? [], access)
         ? undefined
-        : `${userName} has no permission to ${access.verb} ${access.resource}`,
+        : `${userName} has no right to ${access.verb} ${access.resource}`,
   };
 }
 

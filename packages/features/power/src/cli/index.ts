@@ -5,6 +5,7 @@ import {
   type PowerAction,
   type PowerPlan,
   planPower,
+  powerStateLabels,
   protectNode,
   restartNodes,
   shutDownNodes,
@@ -16,7 +17,7 @@ export const cli: FeatureCli = {
       rows: ({ items }) => items,
       columns: [
         { title: "Name", of: ({ name }) => name },
-        { title: "State", of: ({ state }) => state },
+        { title: "State", of: ({ state }) => powerStateLabels[state] },
         { title: "Cluster", of: ({ cluster }) => cluster },
         {
           title: "Protected",

@@ -1,6 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
+import { membershipStateLabels, nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 /** The subject of all restarts and shutdowns, so only one of them runs at a time. */
@@ -12,6 +12,15 @@ export type PowerAction = z.infer<typeof powerActionSchema>;
 /** `off`: it was shut down from the mesh. `offline`: it does not respond, for any other reason. */
 export const powerStateSchema = z.enum(["on", "restarting", "shutting down", "off", "offline"]);
 export type PowerState = z.infer<typeof powerStateSchema>;
+
+/** The words that people see, which match those of the node list. */
+export const powerStateLabels: Readonly<Record<PowerState, string>> = {
+  on: "on",
+  restarting: "restarting",
+  "shutting down": "shutting down",
+  off: membershipStateLabels.left,
+  offline: membershipStateLabels.dead,
+};
 
 export const protectionReasonSchema = z.string().trim().max(200);
 

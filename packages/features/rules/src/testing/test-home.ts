@@ -299,7 +299,7 @@ export class TestHome {
   #requester(userName: string): Requester {
     const refusal = (access: Access) =>
       this.#denials.get(userName)?.(access) === true
-        ? `${userName} has no permission for ${access.resource}`
+        ? `${userName} has no right for ${access.resource}`
         : undefined;
     return { userName, userId: userName, refusal };
   }

@@ -7,6 +7,7 @@ import {
   isFaulty,
   type Link,
   type LinkMap,
+  linkLabels,
   linksByNode,
   medianRoundTripOf,
   probeLink,
@@ -40,7 +41,7 @@ export const linkCommands: readonly CommandEntry[] = [
       table(listedLinks, [
         { title: "From", of: ({ from }) => from },
         { title: "To", of: ({ to }) => to },
-        { title: "State", of: ({ state }) => state },
+        { title: "State", of: ({ state }) => linkLabels[state] },
         { title: "Round trip", of: (link) => milliseconds(roundTripOf(link)) },
         // pictl replaces the ids with names.
         { title: "Problem", of: (link) => failuresOf(link, (id) => id).join("; "), isOptional: true },

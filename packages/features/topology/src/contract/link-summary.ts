@@ -2,6 +2,14 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { Link, SurveyedNode } from "./links.ts";
 
+export const linkLabels: Readonly<Record<Link["state"], string>> = {
+  up: "up",
+  "one-way": "one-way",
+  broken: "broken",
+  connecting: "connecting",
+  offline: "node down",
+};
+
 export const reportTexts: Readonly<Record<SurveyedNode["report"], string>> = {
   answered: "answered",
   "no-answer": "did not respond",

@@ -42,7 +42,7 @@ say() {
 # Notes why, for the errors beside the card's settings.
 fail() {
   printf '%s\n' "$1" > $problem
-  say "The system partition is not protected: $1"
+  say "The system partition is not read-only: $1"
   return 1
 }
 

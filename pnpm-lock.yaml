@@ -2036,6 +2036,9 @@ importers:
       '@pi-controller/pins':
         specifier: workspace:*
         version: link:../packages/features/pins
+      '@pi-controller/power':
+        specifier: workspace:*
+        version: link:../packages/features/power
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../packages/core/procedures

@@ -60,7 +60,7 @@ export const renewSignatures = procedure({
 });
 
 export const removeSignedRecord = procedure({
-  name: "signatures.remove",
+  name: "signatures.delete",
   summary: "Delete the job, flag or other object that a signed record stands for",
   input: z.strictObject({ id: signatureIdSchema.describe("The id of the record") }),
   output: z.null(),

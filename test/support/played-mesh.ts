@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
 import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
-import type { FeatureContext, SignatureCheck, Signed } from "@pi-controller/feature";
+import type { FeatureContext } from "@pi-controller/feature";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
@@ -179,14 +180,8 @@ export class PlayedMesh {
       },
       operations: this.#operationsAt(node),
       network: this.#networkAt(node),
-      signatures: {
-        problemOf: async ({ digest, signature }: Signed) =>
-          (await isSigned(signature, digest)) ? undefined : "invalid",
-        wasAccepted: async () => false,
-        current: () => isSigned,
-        accepted: () => isSigned,
-        former: () => isSigned,
-      },
+      signatures: users.forNode(),
+      trust: users,
       calls: this,
       caughtUp: Promise.resolve(),
       clock,
@@ -321,10 +316,10 @@ const admin: CallContext = {
   idempotencyKey: undefined,
   timeoutMs: 10_000,
   evidence: () => unused(),
-  signIntent: async (digest) => `signed ${digest}`,
+  signIntent: async (digest) => `ada/${digest}`,
 };
 
-const isSigned: SignatureCheck = async (signature, digest) => signature === `signed ${digest}`;
+const users = new TestSignatures();
 
 async function buildFiles(directory: string, version: string): Promise<K3sFiles> {
   const path = join(directory, `k3s-${version}`);

@@ -1,4 +1,5 @@
 // Devices and rules on real pin owners, documents and dispatchers, with simulated boards and a virtual clock.
+
 import type { DeviceDirectory, DeviceState, Sensors } from "@pi-controller/device-model";
 import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
 import {
@@ -12,6 +13,7 @@ import {
   seeing,
   setDevice,
 } from "@pi-controller/devices/contract";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import {
   contextOf,
   evidence,
@@ -257,8 +259,6 @@ export class Home {
     machine: Machine,
   ): { devices: DevicesFeature; rules: RulesFeature } {
     const { clock, dispatcher, network, nodes, pins } = parts;
-    const isSigned = (signature: string, digest: string) =>
-      evidence.verifyIntent(signature, digest).then(Boolean, () => false);
     const context = {
       calls: dispatcher,
       caughtUp: Promise.resolve(),
@@ -271,8 +271,9 @@ export class Home {
       newId: this.#newId,
       now: () => this.clock.now() + machine.clockErrorMs,
       random: seededRandom(1),
-      signatures: { current: () => isSigned },
+      signatures: new TestSignatures().forNode(),
       trust: {
+        view: {},
         clock: { status: () => ({ basis: "mesh", behindByMs: 0 }) as const },
         observe: (listener: () => void) => this.#trust.on(listener),
       },

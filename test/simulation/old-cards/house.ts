@@ -1,9 +1,11 @@
 // Whole members with pins, devices and rules, of which the first has its card copied and written back.
+
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Sensors } from "@pi-controller/device-model";
 import { devicesFeature } from "@pi-controller/devices";
 import { createDevice, type DeviceSettings, getDevice, setDevice } from "@pi-controller/devices/contract";
 import type { Feature } from "@pi-controller/feature";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import type { PinsFeature } from "@pi-controller/pins";
 import { reservePin } from "@pi-controller/pins/contract";
 import { contextOf } from "@pi-controller/pins/testing";
@@ -181,7 +183,7 @@ interface Reboot {
 function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: PinsFeature): Feature[] {
   const context = parts.meshContext(manifests.rules);
   const devices = devicesFeature(
-    { ...parts.meshContext(manifests.devices), signatures: { current: () => async () => true } },
+    { ...parts.meshContext(manifests.devices), signatures: new TestSignatures().forNode() },
     {
       pins: pins.local,
       sensors,

@@ -1,6 +1,7 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Sensors } from "@pi-controller/device-model";
 import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
+import type { UserSignatures } from "@pi-controller/feature";
 import type { PinsFeature } from "@pi-controller/pins";
 import { type RulesFeature, rulesFeature, type StoredRule } from "@pi-controller/rules";
 import { type Clock, decodePage, encodePage, type Random, sleep } from "@pi-controller/runtime";
@@ -33,10 +34,16 @@ export interface HomeComponents {
 export function homeFeatures(components: HomeComponents): { devices: DevicesFeature; rules: RulesFeature } {
   const { machine, onClockRead, onRulesWritten, parts, pins } = components;
   const context = parts.meshContext(manifests.rules);
-  const isSigned = (signature: string, digest: string) =>
-    context.evidence.verifyIntent(signature, digest).then(Boolean, () => false);
+  const signatures: Pick<UserSignatures, "problemOf" | "wasAccepted"> = {
+    problemOf: ({ digest, signature }) =>
+      context.evidence.verifyIntent(signature, digest).then(
+        () => undefined,
+        () => "invalid" as const,
+      ),
+    wasAccepted: async () => false,
+  };
   const devices = devicesFeature(
-    { ...parts.meshContext(manifests.devices), signatures: { current: () => isSigned } },
+    { ...parts.meshContext(manifests.devices), signatures },
     {
       pins: pins.local,
       sensors: sensorsIn(components),

@@ -1,9 +1,10 @@
 import type { Feature } from "@pi-controller/feature";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import type { Host, HostFacts, RootClientFactory } from "@pi-controller/hosts";
 import type { OperationView } from "@pi-controller/operations";
 import { contextOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
-import { silentLogger } from "@pi-controller/runtime";
+import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { startUpgrade, upgradesFeature } from "@pi-controller/upgrades";
 import type { UpgradeClient } from "@pi-controller/upgrades/root";
 import { beDeterministic, type Determinism } from "../world/determinism.ts";
@@ -32,6 +33,7 @@ export class UpgradeWorld {
     this.world = world;
     this.#determinism = determinism;
     const files = new SharedFiles();
+    const users = new TestSignatures();
     this.roots = new Map(
       world.machines.map((machine) => {
         const defectOf = (version: string) => this.defects.get(`${version} on ${machine.name}`);
@@ -68,7 +70,9 @@ export class UpgradeWorld {
           isReady: async () => defectOf(root, this.defects, machine) === undefined,
           operations,
           calls: procedures,
-          signatures: { current: () => async (signature, digest) => signature === `ada/${digest}` },
+          signatures: users.forNode(),
+          trust: users,
+          random: seededRandom(1),
           confirm: async () => {},
         });
         this.#upgrades.set(machine, upgrades);

@@ -42,14 +42,19 @@ export interface SignedRecord extends Signed {
   /** Whether this node acts on the record. */
   readonly isInEffect: boolean;
   /**
+   * True for history, such as a replaced revision or a deletion that has been carried out. Its signature survives a change
+   * of password like any other, but nobody is asked to renew it.
+   */
+  readonly isObsolete?: boolean;
+  /**
    * Signs the same content again as the caller. Does nothing if the record has changed meanwhile.
    *
    * @throws MeshError PERMISSION_DENIED if the caller lacks a right, or their login cannot sign
    */
   renew(call: CallContext): Promise<void>;
   /**
-   * Deletes what the record stands for, through the feature's own procedure and with the caller's rights. Omitted for a
-   * record that is itself a deletion.
+   * Deletes what the record stands for, through the feature's own procedure and with the caller's rights. A record that has
+   * not taken effect may be discarded instead. Omitted for an earlier revision, and for a deletion that is in effect.
    */
   readonly remove?: ((call: CallContext) => Promise<unknown>) | undefined;
 }

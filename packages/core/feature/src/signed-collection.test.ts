@@ -135,6 +135,16 @@ describe("SignedCollection", () => {
     expect(await texts(await join())).toEqual(["milk"]);
   });
 
+  it("discards a forged record on removal, but only for a user who could sign it", async () => {
+    const { ada, join, records, users } = createMesh("persists");
+    await records.put("shopping", { ...milk, signature: "forged" });
+    const [forged] = await (await join()).list();
+    users.setRights("otto", () => false);
+    await expect(forged?.remove?.(users.signer("otto"))).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+    await forged?.remove?.(ada);
+    expect(records.all()).toEqual([]);
+  });
+
   it("does not bring back a record that was deleted before its renewal", async () => {
     const { ada, join, records } = createMesh("persists");
     const notes = await join();

@@ -1,3 +1,5 @@
+import { setImmediate } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Collection, CollectionDefinition, WritableDocument } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
 import {
@@ -18,7 +20,7 @@ import type {
   SignedRecordSource,
   UserSignatures,
 } from "./signatures.ts";
-import { type Signer, signRecord } from "./signing.ts";
+import { refusalOf, type Signer, signRecord } from "./signing.ts";
 
 export interface SignedCollectionComponents {
   readonly clock: Clock;
@@ -38,6 +40,9 @@ export interface SignedCollectionComponents {
  * - `restricts`: every node acts on it. For records that only forbid something, where ignoring one is the greater danger.
  */
 export type LapsePolicy = "ends" | "persists" | "restricts";
+
+/** About 30 ms on a Pi. Any member can write many records, and they must not block the event loop. */
+const VERIFIED_PER_TURN = 50;
 
 type Unsigned<Stored> = Omit<Stored, "signature">;
 
@@ -59,8 +64,10 @@ export interface SignedCollectionOptions<Stored extends { readonly signature: st
   readonly rightsOf: (value: Value) => RequiredRights;
   /** See `SignedRecord.description`. */
   readonly describe: (value: Value) => string;
-  /** See `SignedRecord.remove`. */
-  readonly removerOf?: (value: Value) => SignedRecord["remove"];
+  /** See `SignedRecord.remove`. Without a remover, a record that this node ignores can still be discarded. */
+  readonly removerOf?: (value: Value, all: SignedValues<Value>) => SignedRecord["remove"];
+  /** See `SignedRecord.isObsolete`. */
+  readonly isObsolete?: (value: Value, all: SignedValues<Value>) => boolean | Promise<boolean>;
 }
 
 export interface SignedValues<Value> {
@@ -70,12 +77,16 @@ export interface SignedValues<Value> {
   readonly ignored: readonly Value[];
 }
 
-interface Entry<Stored, Value> extends Signed {
+interface Entry<Stored, Value> extends Omit<Signed, "rights"> {
   readonly key: string;
   readonly record: Stored;
   readonly value: Value;
-  /** The result of the last verification, which holds for one trust view. */
-  check?: { readonly view: object; readonly problem: Promise<SignatureProblem | undefined> };
+  /** The result of the last verification, which holds for one trust view and one set of rights. */
+  check?: {
+    readonly view: object;
+    readonly rights: RequiredRights;
+    readonly problem: Promise<SignatureProblem | undefined>;
+  };
 }
 
 /**
@@ -91,7 +102,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   readonly #options: SignedCollectionOptions<Stored, Value>;
   /** The document returns the same object until a record changes. */
   readonly #parsed = new WeakMap<Stored, Entry<Stored, Value> | undefined>();
-  readonly #changed: Emitter<void>;
+  readonly #changed: Emitter<SignedValues<Value>>;
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
   #announced: SignedValues<Value> = { inEffect: [], ignored: [] };
@@ -123,16 +134,25 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   }
 
   /** Calls back when the result of `read` has changed. */
-  observe(listener: () => void): Unsubscribe {
+  observe(listener: (values: SignedValues<Value>) => void): Unsubscribe {
     return this.#changed.on(listener);
+  }
+
+  /** Resolves once observers have been told about everything that has arrived so far. */
+  settled(): Promise<void> {
+    return this.#reconciler.settled();
   }
 
   /** @returns the well-formed records, in the order of their keys */
   async read(): Promise<SignedValues<Value>> {
     const inEffect: Value[] = [];
     const ignored: Value[] = [];
-    for (const entry of this.#entries())
+    let verified = 0;
+    for (const entry of this.#entries()) {
+      const { check } = entry;
       ((await this.#isInEffect(entry)) ? inEffect : ignored).push(entry.value);
+      if (entry.check !== check && ++verified % VERIFIED_PER_TURN === 0) await setImmediate();
+    }
     return { inEffect, ignored };
   }
 
@@ -168,21 +188,49 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     return this.#records.delete(key);
   }
 
+  /** Signs a value's record again as the caller, unless it has changed since it was read. @throws MeshError as `put` */
+  async renew(value: Value, signer: Signer): Promise<void> {
+    const entry = this.#currentEntryOf(value);
+    if (entry === undefined) return;
+    const { signature, ...unsigned } = entry.record;
+    const renewed = await this.sign(unsigned, signer);
+    if (this.#records.get(entry.key)?.signature === signature) await this.#records.put(entry.key, renewed);
+  }
+
+  /**
+   * Deletes a value's record and nothing else, unless it has changed since it was read.
+   *
+   * @throws MeshError PERMISSION_DENIED if the caller lacks the rights to sign it
+   */
+  async discard(value: Value, { requester }: Pick<CallContext, "requester">): Promise<void> {
+    const refusal = refusalOf(requester, this.#options.rightsOf(value));
+    if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+    const entry = this.#currentEntryOf(value);
+    if (entry !== undefined) await this.#records.delete(entry.key);
+  }
+
   async list(): Promise<readonly SignedRecord[]> {
-    const { describe, removerOf } = this.#options;
+    const { describe, isObsolete, removerOf, rightsOf } = this.#options;
+    const all = await this.read();
     const listed: SignedRecord[] = [];
     for (const entry of this.#entries()) {
-      const { digest, key, rights, signature, value } = entry;
+      const { digest, key, signature, value } = entry;
+      const problem = await this.#verify(entry);
+      const isInEffect = await this.#isInEffect(entry);
+      const discard = isInEffect ? undefined : (call: CallContext) => this.discard(value, call);
+      // Removing a forgery must not delete the genuine object that it names.
+      const isForged = !isInEffect && problem === "invalid";
       listed.push({
         key,
         signature,
         digest,
-        rights,
+        rights: rightsOf(value),
         description: describe(value),
-        problem: await this.#verify(entry),
-        isInEffect: await this.#isInEffect(entry),
-        renew: (call) => this.#renew(entry, call),
-        remove: removerOf?.(value),
+        problem,
+        isInEffect,
+        isObsolete: (await isObsolete?.(value, all)) ?? false,
+        renew: (call) => this.renew(value, call),
+        remove: isForged ? discard : (removerOf?.(value, all) ?? discard),
       });
     }
     return listed;
@@ -200,6 +248,11 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     });
   }
 
+  #currentEntryOf(value: Value): Entry<Stored, Value> | undefined {
+    const entry = this.#entryOf(this.#records.get(this.#options.keyOf(value)));
+    return entry?.value === value ? entry : undefined;
+  }
+
   #entryOf(record: Stored | undefined): Entry<Stored, Value> | undefined {
     if (record === undefined) return undefined;
     if (!this.#parsed.has(record)) this.#parsed.set(record, this.#parse(record));
@@ -207,24 +260,23 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   }
 
   #parse(record: Stored): Entry<Stored, Value> | undefined {
-    const { digestOf, keyOf, parse, rightsOf } = this.#options;
+    const { digestOf, keyOf, parse } = this.#options;
     const value = parse(record);
     if (value === undefined) return undefined;
     const { signature, ...unsigned } = record;
-    return {
-      key: keyOf(value),
-      record,
-      value,
-      signature,
-      digest: digestOf(unsigned),
-      rights: rightsOf(value),
-    };
+    return { key: keyOf(value), record, value, signature, digest: digestOf(unsigned) };
   }
 
   #verify(entry: Entry<Stored, Value>): Promise<SignatureProblem | undefined> {
     const { signatures, trust } = this.#components;
-    if (entry.check?.view !== trust.view)
-      entry.check = { view: trust.view, problem: signatures.problemOf(entry) };
+    const { digest, signature, value } = entry;
+    const rights = this.#options.rightsOf(value);
+    if (entry.check?.view !== trust.view || !isDeepStrictEqual(entry.check.rights, rights))
+      entry.check = {
+        view: trust.view,
+        rights,
+        problem: signatures.problemOf({ digest, rights, signature }),
+      };
     return entry.check.problem;
   }
 
@@ -240,24 +292,20 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     const entry = this.#parse({ ...unsigned, signature } as Stored);
     if (entry === undefined) throw new MeshError("INVALID_ARGUMENT", `Invalid ${this.name} record`);
     if ((await this.#verify(entry)) === undefined) return entry;
-    const rights = "anyOf" in entry.rights ? entry.rights.anyOf.slice(0, 1) : entry.rights;
+    const required = this.#options.rightsOf(entry.value);
+    const rights = "anyOf" in required ? required.anyOf.slice(0, 1) : required;
     const needed = rights.map(
       ({ name, resource, verb }) => `${verb} ${name === undefined ? `all ${resource}` : name}`,
     );
     throw new MeshError("PERMISSION_DENIED", `You need the right to ${needed.join(" and ")}`);
   }
 
-  async #renew({ key, record }: Entry<Stored, Value>, call: CallContext): Promise<void> {
-    const { signature, ...unsigned } = record;
-    const renewed = await this.sign(unsigned, call);
-    if (this.#records.get(key)?.signature === signature) await this.#records.put(key, renewed);
-  }
-
   async #announce(): Promise<void> {
     const before = this.#announced;
     const now = await this.read();
     this.#announced = now;
-    if (!isSame(before.inEffect, now.inEffect) || !isSame(before.ignored, now.ignored)) this.#changed.emit();
+    if (!isSame(before.inEffect, now.inEffect) || !isSame(before.ignored, now.ignored))
+      this.#changed.emit(now);
   }
 }
 

@@ -15,6 +15,11 @@ export function signRecord(signer: Signer, digest: string): Promise<string> {
   return signer.signIntent(digest, VALID_FOR_MS);
 }
 
+/** Fails before costly work, such as an upload, if the caller will not be able to sign. @throws MeshError as `signRecord` */
+export async function requireSigner(signer: Signer): Promise<void> {
+  await signRecord(signer, "0".repeat(64));
+}
+
 /** @returns why the user lacks the rights; undefined if they have them */
 export function refusalOf(user: Pick<Requester, "refusal">, rights: RequiredRights): string | undefined {
   if (!("anyOf" in rights))

@@ -5,14 +5,13 @@ import {
   type ReadonlyDocument,
   type WritableDocument,
 } from "@pi-controller/document";
+import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { CallContext } from "@pi-controller/procedures";
-import type { Logger } from "@pi-controller/runtime";
 import { type NodeId, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { BackupNodes } from "./ports.ts";
+import { backupsCollection } from "./records.ts";
 
-/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
-const SIGNED_FOR_MS = 1_000;
 /** How long a deletion is remembered. A node that was offline for longer keeps its copies until it needs the space. */
 const KEPT_MS = 366 * 24 * 3_600_000;
 
@@ -45,8 +44,7 @@ const DOMAIN = "pi-controller deletion of a backup v1\0";
  */
 const WITNESSES = 2;
 
-export interface DeletedBackupsComponents {
-  readonly mesh: WritableDocument;
+export interface DeletedBackupsComponents extends SignedCollectionComponents {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
   readonly nodes: Pick<BackupNodes, "all" | "self">;
@@ -54,15 +52,11 @@ export interface DeletedBackupsComponents {
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   readonly verify: (node: NodeId, bytes: Uint8Array, signature: Uint8Array) => boolean;
   readonly now: () => number;
-  readonly logger: Logger;
-  /** Whether the signer has the right to delete backups, or had it when this node first checked. */
-  readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
-  /** Whether the signature was made with a token that is now revoked, and may already have been then. */
-  readonly wasSigned: (signature: string, digest: string) => Promise<boolean>;
 }
 
 /** Tracks the backups that users have deleted. Every node drops its copies; offline nodes do so when they return. */
 export class DeletedBackups {
+  readonly deletions: SignedCollection<Deletion>;
   readonly #components: DeletedBackupsComponents;
   /** The verified deletions. */
   #known: ReadonlyMap<string, Deletion> = new Map();
@@ -71,6 +65,19 @@ export class DeletedBackups {
 
   constructor(components: DeletedBackupsComponents) {
     this.#components = components;
+    this.deletions = new SignedCollection(components, {
+      kind: "backup-deletion",
+      collection: deletionsCollection,
+      whenLapsed: "persists",
+      digestOf,
+      parse: (deletion) => deletion,
+      keyOf: ({ id }) => id,
+      rightsOf: () => [{ verb: "delete", resource: "backups" }],
+      describe: ({ id }) =>
+        `Deletion of the backup ${id}. Once signed, it erases the backup on every node and target`,
+      // Witnesses vouch for a deletion that is known here.
+      isObsolete: ({ id }) => this.has(id) || !this.#isListed(id),
+    });
   }
 
   has(id: string): boolean {
@@ -83,14 +90,14 @@ export class DeletedBackups {
 
   /** Verifies the deletions that other nodes have written, and forgets old ones. */
   async look(): Promise<void> {
-    const { isSigned, logger, mesh, now, own } = this.#components;
-    const deletions = mesh.collection(deletionsCollection);
+    const { documents, logger, now, own } = this.#components;
+    const deletions = documents.mesh.collection(deletionsCollection);
     const known = new Map<string, Deletion>();
-    for (const deletion of deletions.all()) {
-      const { deletedAt, id, signature } = deletion;
+    const { ignored, inEffect } = await this.deletions.read();
+    for (const deletion of [...inEffect, ...ignored]) {
+      const { deletedAt, id } = deletion;
       if (Date.parse(deletedAt) < now() - KEPT_MS) await deletions.delete(id);
-      else if ((await isSigned(signature, digestOf(deletion))) || (await this.#isWitnessed(deletion)))
-        known.set(id, deletion);
+      else if (inEffect.includes(deletion) || (await this.#isWitnessed(deletion))) known.set(id, deletion);
     }
     this.#known = known;
     try {
@@ -103,12 +110,17 @@ export class DeletedBackups {
     }
   }
 
+  #isListed(id: string): boolean {
+    const { documentOf, nodes } = this.#components;
+    return nodes.all().some((node) => documentOf(node).collection(backupsCollection).get(id) !== undefined);
+  }
+
   async #isWitnessed(deletion: Deletion): Promise<boolean> {
-    const { nodes, wasSigned } = this.#components;
+    const { nodes } = this.#components;
     const witnesses = nodes.all().filter((node) => this.#hasWitnessed(node, deletion));
     if (witnesses.length === 0) return false;
     if (witnesses.length >= WITNESSES || witnesses.includes(nodes.self)) return true;
-    return wasSigned(deletion.signature, digestOf(deletion));
+    return (await this.deletions.problemOf(deletion)) === "credential-revoked";
   }
 
   #hasWitnessed(node: NodeId, deletion: Deletion): boolean {
@@ -128,15 +140,11 @@ export class DeletedBackups {
     this.#told.add(deletion.id);
   }
 
-  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as a JWT */
+  /** @throws MeshError as `SignedCollection.put` */
   async delete(backup: Pick<Deletion, "id" | "files">, context: CallContext): Promise<void> {
-    const { mesh, now } = this.#components;
-    const signature = await context.signIntent(digestOf(backup), SIGNED_FOR_MS);
-    const deletedAt = new Date(now()).toISOString();
+    const deletedAt = new Date(this.#components.now()).toISOString();
     const deletedBy = context.requester.userName;
-    await mesh
-      .collection(deletionsCollection)
-      .put(backup.id, { ...backup, files: [...backup.files], deletedAt, deletedBy, signature });
+    await this.deletions.put({ ...backup, files: [...backup.files], deletedAt, deletedBy }, context);
     await this.look();
   }
 }

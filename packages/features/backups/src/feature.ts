@@ -20,7 +20,7 @@ export function backupsFeature(
   options: BackupsOptions,
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
-  const { clusters, directory, finisher, maker, schedule, secrets, maintenance } = modules;
+  const { clusters, deleted, directory, finisher, maker, schedule, secrets, maintenance } = modules;
   const onChange = (): void => {
     maintenance.checkSoon();
     clusters.checkSoon();
@@ -33,7 +33,9 @@ export function backupsFeature(
     ],
     downloads: clusters.downloads,
     uploads: clusters.uploads,
+    signedRecords: [deleted.deletions],
     services: [
+      deleted.deletions,
       schedule,
       finisher,
       { name: "backup targets", start: () => secrets.load(), stop: async () => {} },

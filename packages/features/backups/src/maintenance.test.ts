@@ -2,7 +2,8 @@ import { hash } from "node:crypto";
 import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Documents, levelStore } from "@pi-controller/document";
+import { canonicalJson, Documents, levelStore } from "@pi-controller/document";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import {
   anySize,
   chunksOf,
@@ -11,10 +12,9 @@ import {
   type FilesNode,
   patiently,
 } from "@pi-controller/files/testing";
-import type { CallContext } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { DeletedBackups } from "./deleted-backups.ts";
+import { DeletedBackups, deletionsCollection } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { EmergencyKit } from "./emergency-kit.ts";
 import { BackupMaintenance } from "./maintenance.ts";
@@ -28,8 +28,7 @@ let folder: string;
 let mesh: FilesMesh;
 let members: string[];
 let offline: string[];
-/** Whether the token is revoked that ada signs with. */
-let isAdaGone: boolean;
+let users: TestSignatures;
 let nodes: Started[];
 
 beforeEach(async () => {
@@ -38,7 +37,7 @@ beforeEach(async () => {
   members = [];
   offline = [];
   nodes = [];
-  isAdaGone = false;
+  users = new TestSignatures();
   for (const node of await mesh.startMany(3)) nodes.push(await startNode(node));
 });
 afterEach(async () => {
@@ -76,16 +75,11 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
   const secrets = new TargetSecrets({ vault }, { path: join(folder, `${self}-targets`) });
   let nextId = 900;
   const targets = new Targets({ ...parts, secrets, newId: () => idOf(nextId++) });
-  const accepted = new Set<string>();
-  const isOfAda = (signature: string, digest: string) => signature === `ada signs ${digest}`;
   const deleted = new DeletedBackups({
     ...parts,
-    mesh: documents.mesh,
-    async isSigned(signature, digest) {
-      if (!isAdaGone && isOfAda(signature, digest)) accepted.add(digest);
-      return accepted.has(digest);
-    },
-    wasSigned: async (signature, digest) => isOfAda(signature, digest),
+    documents,
+    signatures: users.forNode(),
+    trust: users,
     sign: (bytes) => Buffer.from(`${self}${hash("sha256", bytes)}`),
     verify: (node, bytes, signature) => `${node}${hash("sha256", bytes)}` === signature.toString(),
   });
@@ -191,9 +185,6 @@ it("reports a target whose credentials are lost", async () => {
   expect(node?.targets.all()).toMatchObject([{ problem: expect.stringContaining("add it again") }]);
 });
 
-const signedBy = (signIntent: (digest: string) => Promise<string>) =>
-  ({ requester: { userName: "ada" }, signIntent }) as unknown as CallContext;
-
 it("deletes a backup everywhere only if a user signed the deletion", async () => {
   const [maker, other, last] = nodes;
   const usb = join(folder, "usb");
@@ -207,15 +198,12 @@ it("deletes a backup everywhere only if a user signed the deletion", async () =>
   await expect.poll(left, SOON).toEqual([2, 2, 2, 2]);
   const [{ bytes, sha256 }] = made as [BackupRecord];
   const backup = { id: idOf(1), files: [{ bytes, sha256 }] };
-  await other?.deleted.delete(
-    { ...backup, id: idOf(2) },
-    signedBy(async () => "forged"),
-  );
+  const claim = { deletedAt: new Date().toISOString(), deletedBy: "ada", signature: "forged" };
+  await other?.documents.mesh
+    .collection(deletionsCollection)
+    .put(idOf(2), { ...backup, ...claim, id: idOf(2) });
   expect(await left()).toEqual([2, 2, 2, 2]);
-  await other?.deleted.delete(
-    backup,
-    signedBy(async (digest) => `ada signs ${digest}`),
-  );
+  await other?.deleted.delete(backup, users.signer("ada"));
   await expect.poll(left, SOON).toEqual([1, 1, 1, 1]);
   expect(maker?.documents.own.collection(backupsCollection).all()).toMatchObject([{ id: idOf(2) }]);
 });
@@ -229,16 +217,19 @@ it("accepts a deletion signed with a revoked token only if a node witnessed it e
   };
   await expect.poll(() => left(maker, other, late), SOON).toEqual([2, 2, 2]);
   const [first, second] = made.map(({ bytes, id, sha256 }) => ({ id, files: [{ bytes, sha256 }] }));
-  const byAda = signedBy(async (digest) => `ada signs ${digest}`);
+  const byAda = users.signer("ada");
   if (first !== undefined) await maker.deleted.delete(first, byAda);
   await expect.poll(() => left(maker), SOON).toEqual([1]);
-  isAdaGone = true;
+  users.setProblem("ada", "credential-revoked");
   // It was off: of what is listed no more it has the file alone.
   const back = { ...late, maintenance: late.startMaintenance() };
   await expect.poll(() => late.directory.all().map(({ id }) => id), SOON).toEqual([idOf(2)]);
   await expect.poll(() => left(back), SOON).toEqual([1]);
   // A thief of it can date it back.
-  if (second !== undefined) await other.deleted.delete(second, byAda);
+  const files = second?.files ?? [];
+  const digest = hash("sha256", canonicalJson({ kind: "deletion of a backup", id: idOf(2), files }));
+  const claim = { deletedAt: new Date().toISOString(), deletedBy: "ada", signature: `ada/${digest}` };
+  await other.documents.mesh.collection(deletionsCollection).put(idOf(2), { id: idOf(2), files, ...claim });
   expect(await left(maker, other, back)).toEqual([1, 1, 1]);
 });
 
@@ -249,10 +240,7 @@ it("keeps using the emergency kit after a member forges or deletes its record", 
   const authority = { sign: async () => "by the mesh", isSigned };
   const source = { describe: () => ({ id: "0".repeat(32), name: "garden" }) };
   const kit = new EmergencyKit({ mesh: shared, own, source, authority, now: () => Date.now() });
-  await kit.create(
-    "password",
-    signedBy(async () => ""),
-  );
+  await kit.create("password", users.signer("ada"));
   const made = await kit.current();
   await kit.keep();
   const forged = { ...KIT, signature: "by a member" };

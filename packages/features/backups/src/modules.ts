@@ -22,7 +22,6 @@ import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { TargetSecrets, Targets } from "./targets/targets.ts";
 
 const MAY_UPDATE: Access = { verb: "update", resource: "backups" };
-const MAY_DELETE: Access = { verb: "delete", resource: "backups" };
 
 /** The dependencies of backups, beyond the context of every feature. */
 export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleComponents, "meshSync"> {
@@ -83,12 +82,7 @@ export function createModules(
     trust.view.revocations.has(node) ||
     (documents.mesh.collection(restorationCollection).get(MESH)?.nodes ?? []).includes(node);
 
-  const deleted = new DeletedBackups({
-    ...shared,
-    verify,
-    isSigned: signatures.accepted(MAY_DELETE),
-    wasSigned: signatures.former(MAY_DELETE),
-  });
+  const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
   const kit = new EmergencyKit({ ...shared, authority: kitAuthority(ports) });
   const schedule = new Schedule(

@@ -11,6 +11,7 @@ import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
 import { clusterProcedures } from "./procedures.ts";
 import type { ClusterKey, ClusterRecord, KubeNodeRecord } from "./records.ts";
+import { createRemovalNotices } from "./removal-notices.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
 import { healthPublisher, publishHealthOnJoining } from "./status/kube-node-watch.ts";
@@ -20,7 +21,7 @@ import { clusterSteps } from "./steps/index.ts";
 import { startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
-  extends Required<Pick<Feature, "procedures" | "actions" | "services" | "backupParts">> {
+  extends Required<Pick<Feature, "procedures" | "actions" | "services" | "signedRecords" | "backupParts">> {
   /** This node's membership in its cluster. */
   readonly ownNode: {
     /** @returns undefined if the node is in no cluster, or has never been ready */
@@ -67,7 +68,8 @@ export function clustersFeature(
   const directory = new ClusterDirectory(peer);
   const access = new ServerAccess({ ...peer, directory });
   const own = ownKubeNode(peer);
-  const parts = { ...peer, ...ports, directory, own };
+  const notices = createRemovalNotices(peer);
+  const parts = { ...peer, ...ports, directory, notices, own };
   let reportedProblem: string | undefined;
   const components = { ...parts, publishHealth: healthPublisher(parts, () => reportedProblem) };
   const isBusy = (cluster: string): boolean => runningOperation(peer.operations, cluster) !== undefined;
@@ -79,8 +81,10 @@ export function clustersFeature(
   return {
     procedures: clusterProcedures({ ...components, access }, options),
     actions: clusterSteps(components),
+    signedRecords: [notices],
     services: [
       access,
+      notices,
       backgroundService("clusters", (subscriptions) =>
         subscriptions.add(
           ...answerQuestions(components),

@@ -1,4 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { TransferOptions } from "@pi-controller/files";
 import type { Host, HostFacts, K3sRestore } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
@@ -16,7 +17,8 @@ export interface ClustersPorts {
 export interface ClustersComponents
   extends ClustersPorts,
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "caughtUp" | "operations">,
-    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "network" | "signatures"> {
+    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "network">,
+    Pick<SignedCollectionComponents, "signatures" | "trust"> {
   readonly host: Host & K3sClient;
   readonly documents: Omit<FeatureContext["documents"], "status">;
 }

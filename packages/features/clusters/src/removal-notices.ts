@@ -1,11 +1,11 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import type { UserSignatures } from "@pi-controller/feature";
-import type { CallContext } from "@pi-controller/procedures";
+import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import { type Signer, signRecord } from "@pi-controller/feature/signing";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ClustersComponents } from "./ports.ts";
-import { clusterKeySchema, type KubeNodeRecord } from "./records.ts";
+import { clusterKeySchema, clustersCollection, type KubeNodeRecord, kubeNodesCollection } from "./records.ts";
 
 /**
  * Tells a node that it was removed from its cluster while it was offline: key `kube-removals/<id>` of the mesh document. Any
@@ -27,16 +27,13 @@ export const removalNoticesCollection = defineCollection({
 
 type Membership = Pick<KubeNodeRecord, "node" | "cluster" | "addedBy">;
 
-/** The signature is verified as of the time when it was made, so it need not last. */
-const SIGNED_FOR_MS = 1_000;
-
 /** @throws MeshError PERMISSION_DENIED when the user's login cannot sign */
 export async function signRemovalNotice(
   { node, cluster, addedBy }: Membership,
-  context: Pick<CallContext, "signIntent">,
+  signer: Signer,
 ): Promise<RemovalNotice> {
   const removed = { node, cluster, addedBy: addedBy ?? null };
-  return { ...removed, signature: await context.signIntent(digestOf(removed), SIGNED_FOR_MS) };
+  return { ...removed, signature: await signRecord(signer, digestOf(removed)) };
 }
 
 /** @returns the notice that ends this membership, whoever has written it; undefined when there is none */
@@ -50,10 +47,30 @@ export function findRemovalNotice(
   return applies ? notice : undefined;
 }
 
-/** Whether a user who may change the cluster has signed the notice. */
-export function isSigned(signatures: UserSignatures, notice: RemovalNotice): Promise<boolean> {
-  const check = signatures.accepted({ verb: "update", resource: "clusters", name: notice.cluster.id });
-  return check(notice.signature, digestOf(notice));
+export type RemovalNotices = SignedCollection<RemovalNotice>;
+
+export function createRemovalNotices(
+  components: SignedCollectionComponents & Pick<ClustersComponents, "documents" | "nodes">,
+): RemovalNotices {
+  const { documents, nodes } = components;
+  return new SignedCollection(components, {
+    kind: "cluster-removal",
+    collection: removalNoticesCollection,
+    whenLapsed: "persists",
+    digestOf,
+    parse: (notice) => notice,
+    keyOf: ({ node }) => node,
+    rightsOf: ({ cluster }) => [{ verb: "update", resource: "clusters", name: cluster.id }],
+    describe: ({ cluster, node }) =>
+      `Removal of ${nodes.nameOf(node)} from the cluster ${cluster.id}. Once signed, it stops K3s on that node`,
+    isObsolete({ cluster, node }) {
+      if (documents.mesh.collection(clustersCollection).get(cluster.id)?.uid !== cluster.uid) return true;
+      // A server that has left the mesh never reads its notice, so the others need it to keep that server out of etcd.
+      if (!nodes.all().includes(node)) return false;
+      const membership = documents.node(node).collection(kubeNodesCollection).get(node);
+      return membership === undefined || findRemovalNotice(documents, membership) === undefined;
+    },
+  });
 }
 
 function digestOf({ node, cluster: { id, uid }, addedBy }: Omit<RemovalNotice, "signature">): string {

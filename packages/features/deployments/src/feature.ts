@@ -9,18 +9,22 @@ import { type ImageUser, imageUsers } from "./registry/image-users.ts";
 import { RecordWatch } from "./registry/record-watch.ts";
 import { SIGNED_COLLECTIONS } from "./registry/records.ts";
 import type { Registry } from "./registry/registry.ts";
+import { createSignedRegistry } from "./registry/signed-registry.ts";
 
 export interface DeploymentsFeature extends Feature {
   /** The images that deployments run, or may go back to. */
   readonly imageUsers: () => Promise<ImageUser[]>;
 }
 
-/** Turns packages into services on clusters. Everything but `RecordWatch` is imported on first use. */
+/** Turns packages into services on clusters. Everything but the signed records and `RecordWatch` is imported on first use. */
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
+  const signed = createSignedRegistry(context);
+  const signedRecords = [signed.packages, signed.revisions, signed.deletions];
   const store = new LazyService("deployments", async () => {
     const { DeploymentStore } = await import("./registry/deployment-store.ts");
     return new DeploymentStore({
       ...context,
+      signed,
       onOverruled: ({ createdBy, kind, name, number }) =>
         context.events.emit("deployments.change.overruled", {
           node: context.nodes.self,
@@ -50,6 +54,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
         ...context,
         ...ports,
         deployments,
+        signed,
         ownFigures: gateway.ownFigures,
       });
       return loadedRegistry;
@@ -74,6 +79,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
     relays: gateway.relays,
     metrics: gateway.metrics,
-    services: [store, gateway.service, cluster, watch],
+    signedRecords,
+    services: [...signedRecords, store, gateway.service, cluster, watch],
   };
 }

@@ -17,7 +17,8 @@ export type Namesakes = readonly [preferred: CatalogEntry, ...duplicates: Catalo
 type Index = ReadonlyMap<string, Namesakes>;
 
 export interface CatalogComponents
-  extends Pick<DevicesContext, "documents" | "logger" | "membership" | "network" | "trust"> {
+  extends Pick<DevicesContext, "documents" | "logger" | "membership" | "network"> {
+  readonly trust: Pick<DevicesContext["trust"], "observe">;
   /** This node's devices, from its own file. */
   readonly ownRecords: () => readonly DeviceRecord[];
 }

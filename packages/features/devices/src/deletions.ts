@@ -1,15 +1,47 @@
 // Deleting a device whose node is down. The user signs the deletion, because any member can write to the mesh document.
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
+import { SignedCollection } from "@pi-controller/feature/signed-collection";
+import { signRecord } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
-import type { CatalogEntry } from "./catalog.ts";
+import type { CatalogComponents, CatalogEntry } from "./catalog.ts";
 import type { DevicesContext } from "./ports.ts";
-import { type Deletion, deletionsCollection } from "./records.ts";
+import { type Deletion, deletionsCollection, devicesCollection } from "./records.ts";
 
-/** Deletions are verified as lasting signatures, so this only has to be valid when it is made. */
-const SIGNATURE_MS = 60_000;
+export type Deletions = SignedCollection<Deletion>;
+
+export function createDeletions(
+  components: DevicesContext & Pick<CatalogComponents, "ownRecords">,
+): Deletions {
+  const { documents, membership, network, ownRecords } = components;
+  /** The right to delete depends on the name, which the device's node takes only from its own file. */
+  function nameOf({ id, node }: Deletion): string | undefined {
+    if (!membership.all().includes(node)) return undefined;
+    const devices =
+      node === network.self ? ownRecords() : documents.node(node).collection(devicesCollection).all();
+    return devices.find((device) => device.id === id)?.name;
+  }
+  const deletions: Deletions = new SignedCollection(components, {
+    kind: "device-deletion",
+    collection: deletionsCollection,
+    whenLapsed: "ends",
+    digestOf,
+    parse: (deletion) => deletion,
+    keyOf: ({ id }) => id,
+    rightsOf(deletion) {
+      const name = nameOf(deletion);
+      return [{ verb: "delete", resource: "devices", ...(name !== undefined && { name }) }];
+    },
+    describe: (deletion) =>
+      `Deletion of the device ${nameOf(deletion) ?? deletion.id}. Once signed, ${membership.nameOf(deletion.node)} deletes the device when it is back`,
+    // The record exists only until it is carried out, so discarding it keeps the device.
+    removerOf: (deletion) => (call) => deletions.discard(deletion, call),
+    isObsolete: (deletion) => nameOf(deletion) === undefined,
+  });
+  return deletions;
+}
 
 function digestOf({ id, node }: Pick<Deletion, "id" | "node">): string {
-  return createHash("sha256").update(`device-deletion\n${node}\n${id}`).digest("hex");
+  return hash("sha256", `device-deletion\n${node}\n${id}`);
 }
 
 /** Hides a device from the mesh now, and tells its node to delete it when it is back. */
@@ -18,7 +50,7 @@ export async function requestDeletion(
   { node, record: { id } }: CatalogEntry,
   call: CallContext,
 ): Promise<void> {
-  const signature = await call.signIntent(digestOf({ id, node }), SIGNATURE_MS);
+  const signature = await signRecord(call, digestOf({ id, node }));
   const members = membership.all();
   await documents.mesh.transact((transaction) => {
     // A node that was removed never comes back to collect its deletions.
@@ -27,14 +59,4 @@ export async function requestDeletion(
     }
     transaction.put(deletionsCollection, id, { id, node, signature });
   });
-}
-
-/** Whether a user who may delete the device has signed this. */
-export function isAuthorized(
-  { signatures }: Pick<DevicesContext, "signatures">,
-  deletion: Deletion,
-  name: string,
-): Promise<boolean> {
-  const check = signatures.current({ verb: "delete", resource: "devices", name });
-  return check(deletion.signature, digestOf(deletion));
 }

@@ -8,6 +8,7 @@ import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
 import { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
+import { createDeletions } from "./deletions.ts";
 import { Demands } from "./demands.ts";
 import { MeshDirectory } from "./directory.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
@@ -28,19 +29,24 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     ...context,
     ownRecords: () => local.loaded?.listed() ?? [],
   });
+  // Unlike `local.loaded`, it is already set during the start, when pending deletions are verified.
+  let ownDevices: LocalDevices | undefined;
+  const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
   const demands = new Demands();
   const started = Promise.withResolvers<void>();
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const local = new LazyService<LocalDevices>("devices", async () => {
     const { LocalDevices } = await import("./local/local-devices.ts");
-    return new LocalDevices({
+    ownDevices = new LocalDevices({
       ...context,
       ...ports,
       catalog,
+      deletions,
       demands,
       copiedCard: () => copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
+    return ownDevices;
   });
   const remote = new LazyService<RemoteStates>("remote device states", async () => {
     const { RemoteStates } = await import("./remote/remote-states.ts");
@@ -83,7 +89,8 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   return {
     directory,
     procedures: [...publicProcedures(api), ...ownerProcedures(local)],
-    services: [local, remote, api, startup],
+    signedRecords: [deletions],
+    services: [deletions, local, remote, api, startup],
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
     oldCardPart: {
       name: "devices",

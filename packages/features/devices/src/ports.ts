@@ -1,5 +1,6 @@
 import type { Sensors } from "@pi-controller/device-model";
-import type { FeatureContext, MeshContext } from "@pi-controller/feature";
+import type { MeshContext } from "@pi-controller/feature";
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type {
   GpioChange,
   GpioValue,
@@ -78,7 +79,6 @@ export interface DevicesContext
   > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
-  readonly signatures: Pick<FeatureContext["signatures"], "current">;
-  /** Calls back when members may have joined or been removed. */
-  readonly trust: { observe(listener: () => void): Unsubscribe };
+  readonly signatures: SignedCollectionComponents["signatures"];
+  readonly trust: SignedCollectionComponents["trust"];
 }

@@ -14,7 +14,7 @@ import {
   undoFlag,
   watchFlags,
 } from "./contract/index.ts";
-import { HISTORY_LENGTH, keyOf, revisionsCollection, signRevision } from "./revision.ts";
+import { digestOf, HISTORY_LENGTH, keyOf, revisionsCollection } from "./revision.ts";
 import { FlagsMesh, type FlagsPeer } from "./testing/flags.fixture.ts";
 
 const name = "watering.minutes";
@@ -163,11 +163,13 @@ describe("flag revisions", () => {
     await a.call(setFlag, { name, value: 1 });
     const [record = { text: "", signature: "" }] = recordsAt(a).all();
     const content = { ...JSON.parse(record.text), number: 2 ** 52, definition: null };
-    const unauthorized = await signRevision(content, mesh.as("nemo"));
+    const text = JSON.stringify(content);
+    mesh.grant("nemo", []);
+    const unauthorized = { text, signature: `nemo/${digestOf({ text })}` };
     await mesh.world.finish(
       Promise.all([
         recordsAt(a).put(keyOf(content), unauthorized),
-        recordsAt(a).put("altered", { ...record, text: JSON.stringify({ ...content, number: 2 }) }),
+        recordsAt(a).put(keyOf({ ...content, number: 2 }), { ...record, text: JSON.stringify({ ...content, number: 2 }) }),
         recordsAt(a).put("malformed", { text: "{", signature: "" }),
       ]),
     );
@@ -199,7 +201,7 @@ describe("flag revisions", () => {
     await mesh.world.run(1_000);
     await b.call(setFlag, { name, value: 4 });
     await mesh.world.run(1_000);
-    expect(await historyAt(a)).toHaveLength(4);
+    expect(await historyAt(a)).toHaveLength(3);
     for (let value = 5; value <= 12; value++) await b.call(setFlag, { name, value });
     expect(recordsAt(b).all()).toHaveLength(HISTORY_LENGTH);
   });
@@ -239,6 +241,27 @@ describe("flag revisions", () => {
     expect(await a.call(signFlags, {})).toEqual({ signed: ["gone", name] });
     await mesh.world.run(1_000);
     expect(await b.call(listFlags, {})).toMatchObject({ items: [{ name, value: 1 }], unverified: [] });
+  });
+});
+
+describe("the signed records of flags", () => {
+  const recordsOf = async (peer: FlagsPeer) => (await peer.feature.signedRecords?.[0]?.list()) ?? [];
+
+  it("ask only for the latest revision to be renewed", async () => {
+    const { a, b } = await withLapsedFlag();
+    for (const peer of [a, b]) {
+      expect((await recordsOf(peer)).filter(({ isObsolete }) => !isObsolete)).toMatchObject([
+        { description: `Flag ${name} = 1 (revision 2)`, problem: "right-lost" },
+      ]);
+    }
+  });
+
+  it("delete the flag only through its current revision", async () => {
+    const { mesh, a } = await withLapsedFlag();
+    const [earlier, current] = await recordsOf(a);
+    expect(earlier?.remove).toBeUndefined();
+    await mesh.world.finish(Promise.resolve(current?.remove?.(mesh.as("ada"))));
+    expect(await valuesAt(a)).toEqual({});
   });
 });
 

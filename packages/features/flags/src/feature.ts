@@ -6,8 +6,9 @@ import { flagsBackupPart } from "./backup-part.ts";
 import type { Flag } from "./contract/index.ts";
 import type { FlagNode } from "./definition.ts";
 import { FlagEditor, type FlagEditorComponents } from "./flag-editor.ts";
-import { FlagStore, type FlagStoreComponents } from "./flag-store.ts";
+import { FlagStore } from "./flag-store.ts";
 import { readProcedures, writeProcedures } from "./procedures.ts";
+import { createSignedRevisions, type SignedRevisionsComponents } from "./signed-revisions.ts";
 import { existingFlags, flagView } from "./views.ts";
 
 export interface FlagsFeature extends Feature {
@@ -19,7 +20,7 @@ export interface FlagsFeature extends Feature {
 
 export interface FlagsContext
   extends Pick<MeshContext, "clock" | "documents" | "logger" | "now" | "random">,
-    Pick<FlagStoreComponents, "signatures" | "trust">,
+    Pick<SignedRevisionsComponents, "calls" | "signatures" | "trust">,
     Pick<FlagEditorComponents, "events"> {
   readonly nodes: Pick<KnownNodes, "all" | "nameOf" | "self">;
   readonly roster: { get(id: NodeId): { readonly value: FlagNode } };
@@ -29,14 +30,16 @@ export interface FlagsContext
 export function flagsFeature(context: FlagsContext): FlagsFeature {
   const { clock, documents, events, nodes, roster } = context;
   const { self } = nodes;
+  const revisions = createSignedRevisions(context);
   const store = new FlagStore({
-    ...context,
+    revisions,
     document: documents.mesh,
     onOverruled: ({ changedBy, name, number }) =>
       events.emit("flags.change.overruled", { node: self, data: { name, revision: number, by: changedBy } }),
   });
   const components = {
     clock,
+    revisions,
     store,
     editor: new FlagEditor({ ...context, self, store }),
     nodeOf: (id: NodeId = self) => roster.get(id).value,
@@ -44,7 +47,8 @@ export function flagsFeature(context: FlagsContext): FlagsFeature {
   };
   return {
     procedures: [...readProcedures(components), ...writeProcedures(components)],
-    services: [store],
+    services: [store, revisions],
+    signedRecords: [revisions],
     backupParts: [flagsBackupPart(store, nodes)],
     list: async () => existingFlags(await store.read()).map(flagView),
     observe: (listener) => store.observe(listener),

@@ -7,7 +7,7 @@ import { type FlagDefinition, MAX_FLAGS } from "./contract/index.ts";
 import type { FlagState, FlagStore } from "./flag-store.ts";
 import type { History } from "./history.ts";
 import type { manifest } from "./manifest.ts";
-import { accessFor, type Revision, signRevision } from "./revision.ts";
+import { accessFor, type Revision } from "./revision.ts";
 import { existingFlags, unverifiedNames } from "./views.ts";
 
 export interface FlagEditorComponents extends Pick<MeshContext<typeof manifest>, "now"> {
@@ -77,11 +77,10 @@ export class FlagEditor {
     const changedAt = new Date(now()).toISOString();
     const number = (latest?.number ?? 0) + 1;
     const parent = latest?.id ?? null;
-    const revision = await signRevision(
+    const revision = await store.add(
       { name, number, parent, definition, changedAt, changedBy, node: self },
       call,
     );
-    await store.add(revision);
     events.emit(definition === null ? "flags.flag.deleted" : "flags.flag.changed", {
       node: self,
       data: { name, revision: number, by: changedBy },
@@ -103,7 +102,7 @@ function latestRevision({ histories, rejected }: FlagState, name: string): Revis
 function unverifiedError(name: string): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
-    `This node cannot verify the last change to the flag ${name}. Run "pictl flags sign" on an older node, ` +
+    `This node cannot verify the last change to the flag ${name}. Review it with "pictl signatures renew", ` +
       'or discard that change with "pictl flags set --force"',
   );
 }

@@ -81,7 +81,7 @@ export function displacedBy(added: Revision, rejected: readonly Revision[]): rea
 }
 
 /** The number comes before the time, so that a change always wins over those that its author saw, whatever the clocks say. */
-function winnerFirst(one: Revision, other: Revision): number {
+export function winnerFirst(one: Revision, other: Revision): number {
   return other.number - one.number || latestFirst(one, other);
 }
 

@@ -1,4 +1,4 @@
-import type { MeshContext } from "@pi-controller/feature";
+import type { MeshContext, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, type Implementation, implement, pollState } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -7,6 +7,8 @@ import { type FlagNode, overrideFor, withOverride, withoutOverride, withUpdate }
 import type { Edit, FlagEditor } from "./flag-editor.ts";
 import type { FlagStore } from "./flag-store.ts";
 import { type History, undoTarget } from "./history.ts";
+import { keyOf } from "./revision.ts";
+import type { SignedRevisions } from "./signed-revisions.ts";
 import {
   existingFlags,
   flagView,
@@ -19,6 +21,7 @@ import {
 } from "./views.ts";
 
 export interface FlagProceduresComponents extends Pick<MeshContext, "clock"> {
+  readonly revisions: SignedRevisions;
   readonly store: FlagStore;
   readonly editor: FlagEditor;
   /** @param id undefined for this node. @throws MeshError NOT_FOUND */
@@ -31,6 +34,7 @@ export function readProcedures({
   clock,
   nodeOf,
   observeLabels,
+  revisions,
   store,
 }: FlagProceduresComponents): Implementation[] {
   const historyOf = async (name: string) => requireHistory(name, (await store.read()).histories.get(name));
@@ -48,7 +52,8 @@ export function readProcedures({
     implement(contract.listFlags, async () => {
       const state = await store.read();
       const items = existingFlags(state).map(flagView);
-      return { items, needSigning: await namesToSign(store), unverified: unverifiedNames(state) };
+      const needSigning = [...(await recordsToRenew({ revisions, store })).keys()];
+      return { items, needSigning, unverified: unverifiedNames(state) };
     }),
     implement(contract.getFlag, async ({ name }, call) => {
       const current = requireFlag(name, (await historyOf(name))[0]);
@@ -73,7 +78,12 @@ export function readProcedures({
   ];
 }
 
-export function writeProcedures({ editor, nodeOf, store }: FlagProceduresComponents): Implementation[] {
+export function writeProcedures({
+  editor,
+  nodeOf,
+  revisions,
+  store,
+}: FlagProceduresComponents): Implementation[] {
   const change = async (name: string, call: CallContext, edit: Edit) =>
     flagView(requireFlag(name, await editor.change(name, edit, call)));
 
@@ -101,11 +111,9 @@ export function writeProcedures({ editor, nodeOf, store }: FlagProceduresCompone
       return historyEntry(await editor.change(name, undo, call), "current");
     }),
     implement(contract.signFlags, async (_input, call) => {
-      const signed = await namesToSign(store);
-      for (const name of signed) {
-        await editor.change(name, (history) => requireHistory(name, history)[0].definition, call);
-      }
-      return { signed };
+      const records = await recordsToRenew({ revisions, store });
+      for (const record of records.values()) await record.renew(call);
+      return { signed: [...records.keys()] };
     }),
   ];
 }
@@ -114,18 +122,20 @@ function definitionIn(name: string, history: History | undefined): contract.Flag
   return requireFlag(name, history?.[0]).definition;
 }
 
-/**
- * The flags that a new node would see differently. That includes a deleted flag whose deletion it would reject, if it would
- * accept an earlier revision. It excludes those with a newer, unverified revision, which signing would overwrite.
- */
-async function namesToSign(store: FlagStore): Promise<string[]> {
+/** The current revisions that a new node would reject, by flag. Flags with a newer, unverified revision are left out. */
+async function recordsToRenew({
+  revisions,
+  store,
+}: Pick<FlagProceduresComponents, "revisions" | "store">): Promise<ReadonlyMap<string, SignedRecord>> {
   const state = await store.read();
   const unverified = unverifiedNames(state);
-  const names: string[] = [];
-  for (const [name, [current, ...earlier]] of state.histories) {
-    if (unverified.includes(name) || (await store.hasCurrentSignature(current))) continue;
-    const fallbacks = await Promise.all(earlier.map((revision) => store.hasCurrentSignature(revision)));
-    if (current.definition !== null || fallbacks.includes(true)) names.push(name);
+  const lapsed = (await revisions.list()).filter(
+    ({ isObsolete, problem }) => problem !== undefined && !isObsolete,
+  );
+  const records = new Map<string, SignedRecord>();
+  for (const [name, [current]] of state.histories) {
+    const record = lapsed.find(({ key }) => key === keyOf(current));
+    if (record !== undefined && !unverified.includes(name)) records.set(name, record);
   }
-  return names;
+  return records;
 }

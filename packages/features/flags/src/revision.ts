@@ -1,15 +1,12 @@
 // How a revision of a flag is stored and signed.
 import { hash } from "node:crypto";
 import { defineCollection } from "@pi-controller/document";
-import type { CallContext } from "@pi-controller/procedures";
 import { type Access, nodeIdSchema, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { definitionSchema, flagNameSchema } from "./contract/index.ts";
 
 /** Revisions kept for each flag, including the current one. */
 export const HISTORY_LENGTH = 10;
-/** Irrelevant for a lasting decision, whose check ignores the expiry. */
-const SIGNED_FOR_MS = 1_000;
 
 const contentSchema = z.object({
   name: flagNameSchema,
@@ -41,24 +38,12 @@ export interface Revision extends RevisionContent, RevisionRecord {
 /** Does not verify the signature. @returns undefined if the record is malformed */
 export function parseRevision(record: RevisionRecord): Revision | undefined {
   const content = contentSchema.safeParse(parseJson(record.text)).data;
-  return content === undefined ? undefined : revisionOf(content, record);
-}
-
-/** Signs a new revision as the calling user. @throws MeshError as `CallContext.signIntent` */
-export async function signRevision(
-  content: RevisionContent,
-  call: Pick<CallContext, "signIntent">,
-): Promise<Revision> {
-  const text = JSON.stringify(content);
-  return revisionOf(content, { text, signature: await call.signIntent(digestOf(text), SIGNED_FOR_MS) });
-}
-
-function revisionOf(content: RevisionContent, record: RevisionRecord): Revision {
-  const digest = digestOf(record.text);
+  if (content === undefined) return undefined;
+  const digest = digestOf(record);
   return { ...content, ...record, id: digest.slice(0, 16), digest };
 }
 
-function digestOf(text: string): string {
+export function digestOf({ text }: Pick<RevisionRecord, "text">): string {
   return hash("sha256", `flag revision\n${text}`);
 }
 

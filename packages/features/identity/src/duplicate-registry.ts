@@ -1,16 +1,11 @@
 import { hash } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
+import type { KnownNodes } from "@pi-controller/feature";
+import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import type { Signer } from "@pi-controller/feature/signing";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import {
-  type Clock,
-  Emitter,
-  type Logger,
-  type Service,
-  Subscriptions,
-  type Unsubscribe,
-  VerificationBackoff,
-} from "@pi-controller/runtime";
+import { Emitter, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import {
   type Dismissal,
   dismissalSchema,
@@ -25,10 +20,8 @@ import {
 import * as z from "zod";
 import { overlapOf } from "./sign-of-life.ts";
 
-/** Records verified per turn of the event loop; about 30 ms on a Pi. */
+/** Proofs verified per turn of the event loop; about 30 ms on a Pi. */
 const CHECKED_IN_ONE_TURN = 50;
-/** The decision is used at once; it counts for as long as its signer has the right to make it. */
-const SIGNED_FOR_MS = 1_000;
 
 /** A node that runs on several machines at once. */
 export interface Duplicate {
@@ -37,18 +30,13 @@ export interface Duplicate {
   readonly signs: readonly SignOfLife[];
 }
 
-export interface DuplicateRegistryComponents {
-  /** Called only after the documents are open. */
-  readonly mesh: () => WritableDocument;
+export interface DuplicateRegistryComponents extends SignedCollectionComponents {
+  readonly nodes: Pick<KnownNodes, "nameOf">;
   readonly signer: Pick<SelfReportSigner, "verify">;
-  /** Whether the signer has the right to revoke the node. */
-  readonly isSigned: (signature: string, digest: string, node: NodeId) => Promise<boolean>;
   /** Called once when this peer learns that a node runs on several machines. */
   readonly onFound: (duplicate: Duplicate) => void;
   /** Time that members agree on, in ms since 1970. */
   readonly now: () => number;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**
@@ -57,37 +45,49 @@ export interface DuplicateRegistryComponents {
  */
 export class DuplicateRegistry implements Service {
   readonly name = "duplicated identities";
+  /** Started and stopped with this service. */
+  readonly decisions: SignedCollection<Dismissal>;
   readonly #components: DuplicateRegistryComponents;
   readonly #changes: Emitter<void>;
   readonly #duplicates = new Map<NodeId, Duplicate>();
-  /** Verified dismissals, by the run that has to give up the identity. */
+  /** The decisions that have been applied, by the run that has to give up the identity. A lapse does not reopen the conflict. */
   readonly #dismissals = new Map<string, Dismissal>();
-  /** Retries dismissals whose signer may not be known here yet. */
-  readonly #checks: VerificationBackoff<Dismissal>;
   /** Records are immutable, so each is verified only once. */
   readonly #seenProofs = new WeakSet<object>();
   readonly #subscriptions = new Subscriptions();
 
   constructor(components: DuplicateRegistryComponents) {
-    const { clock, logger } = components;
+    const { logger, nodes } = components;
     this.#components = components;
     this.#changes = new Emitter((error) =>
       logger.error({ error }, "A listener for duplicate identities failed"),
     );
-    this.#checks = new VerificationBackoff({ clock, onRetryDue: () => this.#refreshInBackground() });
+    this.decisions = new SignedCollection(components, {
+      kind: "machine-decision",
+      collection: dismissedMachinesCollection,
+      whenLapsed: "ends",
+      digestOf: dismissalDigest,
+      parse: (dismissal) => dismissal,
+      keyOf: ({ run }) => run,
+      rightsOf: ({ node }) => [{ verb: "revoke", resource: "nodes", name: node }],
+      describe: ({ keep, node, run }) =>
+        `Choice between two machines that ran as ${nodes.nameOf(node)}. Once signed, run ${keep} keeps the identity and run ${run} leaves the mesh`,
+      isObsolete: (dismissal) => !this.#isInProof(dismissal),
+    });
   }
 
   async start(): Promise<void> {
     this.#subscriptions.add(
       this.#proofs().observe(() => this.#refreshInBackground()),
-      this.#decisions().observe(() => this.#refreshInBackground()),
+      this.decisions.observe(() => this.#refreshInBackground()),
     );
+    await this.decisions.start();
     await this.#refresh();
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
-    this.#checks.stop();
+    await this.decisions.stop();
   }
 
   /** Calls back when a duplicate is detected or resolved. */
@@ -119,23 +119,21 @@ export class DuplicateRegistry implements Service {
 
   /** Records decisions that arrived directly from the other machine instead of through the document. */
   async adopt(others: readonly Dismissal[]): Promise<void> {
+    const stored = this.#components.documents.mesh.collection(dismissedMachinesCollection);
     for (const dismissal of others) {
-      if (this.#dismissals.has(dismissal.run) || !(await this.#isAuthorised(dismissal))) continue;
-      await this.#decisions().put(dismissal.run, dismissal);
+      if (this.#dismissals.has(dismissal.run) || (await this.decisions.problemOf(dismissal)) !== undefined)
+        continue;
+      await stored.put(dismissal.run, dismissal);
     }
     await this.#refresh();
   }
 
   /**
-   * Keeps one machine as the node. @param sign as `CallContext.signIntent`
+   * Keeps one machine as the node.
    *
    * @throws MeshError FAILED_PRECONDITION when the node runs once, INVALID_ARGUMENT for a run that is none of the machines'
    */
-  async keep(
-    node: NodeId,
-    run: string,
-    sign: (digest: string, validForMs: number) => Promise<string>,
-  ): Promise<void> {
+  async keep(node: NodeId, run: string, signer: Signer): Promise<void> {
     const { now } = this.#components;
     const duplicate = this.of(node);
     if (duplicate === undefined) {
@@ -147,9 +145,7 @@ export class DuplicateRegistry implements Service {
     const decidedAt = new Date(now()).toISOString();
     for (const machine of duplicate.machines) {
       if (machine.run === run) continue;
-      const decision = { run: machine.run, node, keep: run, decidedAt };
-      const signature = await sign(dismissalDigest(decision), SIGNED_FOR_MS);
-      await this.#decisions().put(machine.run, { ...decision, signature });
+      await this.decisions.put({ run: machine.run, node, keep: run, decidedAt }, signer);
     }
     await this.#refresh();
   }
@@ -164,18 +160,15 @@ export class DuplicateRegistry implements Service {
   async #refresh(): Promise<void> {
     let isChanged = false;
     let checked = 0;
-    for (const dismissal of this.#decisions().all()) {
-      if (this.#dismissals.has(dismissal.run) || !this.#checks.isDue(dismissal)) continue;
-      // Any member can write many records, genuine or not, and they must not block the event loop.
-      if (++checked % CHECKED_IN_ONE_TURN === 0) await setImmediate();
-      if (await this.#isAuthorised(dismissal)) {
-        this.#dismissals.set(dismissal.run, dismissal);
-        isChanged = true;
-      } else this.#checks.failed(dismissal);
+    for (const dismissal of (await this.decisions.read()).inEffect) {
+      if (this.#dismissals.has(dismissal.run)) continue;
+      this.#dismissals.set(dismissal.run, dismissal);
+      isChanged = true;
     }
     for (const record of this.#proofs().all()) {
       if (this.#seenProofs.has(record)) continue;
       this.#seenProofs.add(record);
+      // Any member can write many records, genuine or not, and they must not block the event loop.
       if (++checked % CHECKED_IN_ONE_TURN === 0) await setImmediate();
       if (this.#addProof(record.id, record.signs)) isChanged = true;
     }
@@ -199,17 +192,15 @@ export class DuplicateRegistry implements Service {
     return true;
   }
 
-  async #isAuthorised({ signature, ...decision }: Dismissal): Promise<boolean> {
-    const { isSigned } = this.#components;
-    return isSigned(signature, dismissalDigest(decision), decision.node);
+  /** Whether a node that ignored the decision would report the conflict again. */
+  #isInProof({ node, run }: Dismissal): boolean {
+    const proof = this.#proofs().get(node);
+    const machines = proof && overlapOf(this.#components.signer, node, proof.signs);
+    return machines?.some((machine) => machine.run === run) ?? false;
   }
 
   #proofs() {
-    return this.#components.mesh().collection(duplicatedIdentitiesCollection);
-  }
-
-  #decisions() {
-    return this.#components.mesh().collection(dismissedMachinesCollection);
+    return this.#components.documents.mesh.collection(duplicatedIdentitiesCollection);
   }
 }
 

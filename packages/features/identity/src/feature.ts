@@ -37,7 +37,7 @@ export function identityFeature(
   ports: IdentityPorts,
   { runId, startedAtMs }: IdentityOptions,
 ): Feature & { readonly identity: IdentityCheck } {
-  const { documents, events, logger, network, signatures } = context;
+  const { events, logger, network } = context;
   const { self } = network;
   const suspendPins = (others: readonly NodeMachine[]) => {
     ports
@@ -55,15 +55,12 @@ export function identityFeature(
       ...context,
       introduction: ports.introduction,
       onSettled: ports.onSettled,
-      mesh: () => documents.mesh,
       describe: () => ({
         hostName: hostname(),
         urls: ports.apiUrls().slice(0, MAX_URLS),
         startedAt: new Date(startedAtMs).toISOString(),
       }),
       ask: (url, question, signal) => askUnverified(url, SIGN_OF_LIFE, { ...question }, signal),
-      isSigned: (signature, digest, name) =>
-        signatures.current({ verb: "revoke", resource: "nodes", name })(signature, digest),
       onContested(others) {
         suspendPins(others);
         report(self, others);
@@ -89,6 +86,7 @@ export function identityFeature(
     procedures: identity.procedures,
     earlyServices: [earlierConflict],
     services: identity.services,
+    signedRecords: identity.signedRecords,
   };
 }
 

@@ -1,3 +1,4 @@
+import type { SignedRecordSource } from "@pi-controller/feature";
 import type { Introduction, Network, SelfReportSigner } from "@pi-controller/mesh";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
@@ -43,6 +44,7 @@ export interface Identity {
   answer(question: SignOfLifeQuestion): SignOfLifeAnswer;
   readonly procedures: readonly Implementation[];
   readonly services: readonly Service[];
+  readonly signedRecords: readonly SignedRecordSource[];
 }
 
 /** Detects when several machines run as one node, and lets an admin decide which of them keeps the identity. */
@@ -77,10 +79,11 @@ export function createIdentity(
     procedures: [
       implement(keepMachine, async ({ id, password, run: kept }, context) => {
         await confirm(password, context);
-        await duplicates.keep(id, kept, (digest, validForMs) => context.signIntent(digest, validForMs));
+        await duplicates.keep(id, kept, context);
       }),
     ],
     services: [duplicates, watch, conflictMonitor],
+    signedRecords: [duplicates.decisions],
   };
 }
 

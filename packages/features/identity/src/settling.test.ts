@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { CallContext } from "@pi-controller/procedures";
@@ -77,22 +78,30 @@ describe("two machines with one identity that only see each other", () => {
       store: new SimulatedStore({ disk }),
       reachablePeers: () => [],
     });
+    const users = new TestSignatures();
+    const signatures = users.forNode();
     const told: string[] = [];
     const url = `https://${name}`;
     const identity = createIdentity(
       {
         signer: simulatedSigner(NODE),
         introduction: { introduce: async () => {}, answer: async () => new Uint8Array() },
-        mesh: () => documents.mesh,
+        documents,
+        nodes: { nameOf: (node) => node },
         describe: () => ({ hostName: "pi", urls: [url], startedAt: new Date(clock.now()).toISOString() }),
         ask: async (asked, question) => {
           const machine = machines.get(asked);
           if (machine === undefined) throw new MeshError("UNAVAILABLE", "Nobody answers there");
           return machine.identity.answer(question);
         },
-        async isSigned(signature, digest) {
-          checked++;
-          return signature === `ada/${digest}`;
+        random,
+        trust: users,
+        signatures: {
+          ...signatures,
+          problemOf(signed) {
+            checked++;
+            return signatures.problemOf(signed);
+          },
         },
         confirm: async (password) => {
           if (password !== "right") throw new MeshError("UNAUTHENTICATED", "Wrong password");

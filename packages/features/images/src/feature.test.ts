@@ -1,15 +1,21 @@
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { Image } from "./contract/index.ts";
+import type { Upload } from "./records.ts";
+import { idOf } from "./signed-images.ts";
 import { admin, ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
 
 const TAG = "docker.io/library/app:1";
-const unsigned = { ...admin, signIntent: async () => "not valid" };
 const pinned = ({ digest }: Image): string => `docker.io/library/app@${digest}`;
 
 let mesh: ImageMesh;
 let first: ImageNode;
 let second: ImageNode;
+
+function forge(digest: string, upload: Upload | null): Promise<void> {
+  const record = { name: TAG, digest, changedAt: new Date(mesh.clock.now()).toISOString(), upload };
+  return mesh.records.put(idOf(record), { ...record, signature: "not valid" });
+}
 
 beforeEach(async () => {
   mesh = new ImageMesh();
@@ -139,11 +145,11 @@ describe("an uploaded image", () => {
     expect(first.files.list()).toEqual([]);
   });
 
-  it("reaches a new node after a password change, once it is renewed", async () => {
+  it("reaches a new node after its uploader was removed, once it is renewed", async () => {
     await upload("one");
     await statesBecome("ready", "ready");
-    mesh.validSignature = "new";
-    const caller = { ...admin, signIntent: async (digest: string) => `new ${digest}` };
+    mesh.users.setProblem("admin", "user-removed");
+    const caller = mesh.users.signer("grace");
     const late = await startInCluster(3);
     await statesBecome("failed", "ready", "ready");
     await expect(late.library.renew(caller)).rejects.toThrow(`never accepted ${TAG}`);
@@ -153,7 +159,9 @@ describe("an uploaded image", () => {
   });
 
   it("is ignored without its uploader's signature", async () => {
-    await first.upload([{ names: ["app:1"] }], unsigned);
+    const file = { sha256: "0".repeat(64), bytes: 1 };
+    const forged = { sequence: 1, file, architectures: ["arm64" as const], by: "admin", keepers: [] };
+    await forge(`sha256:${file.sha256}`, forged);
     await statesBecome("failed", "failed");
     expect(await second.library.find("app:1")).toBeUndefined();
     expect(second.imported.size).toBe(0);
@@ -191,7 +199,7 @@ describe("deleting an image", () => {
   });
 
   it("removes nothing without a user's signature", async () => {
-    await first.library.delete("app:1", false, unsigned);
+    await forge(image.digest, null);
     // Removals come before imports, so this one shows that the deletion has been seen.
     await first.upload([{ names: ["other:1"], layer: "two" }]);
     await statesBecome("ready", "ready");

@@ -8,18 +8,21 @@ import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
 import { imagesCollection, statusCollection } from "./records.ts";
+import { createSignedImages } from "./signed-images.ts";
 
-export interface ImagesFeature extends Required<Pick<Feature, "procedures" | "services" | "uploads">> {
+export interface ImagesFeature
+  extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "uploads">> {
   readonly images: UploadedImages;
 }
 
 /** Container images that users upload once, and that nodes fetch from each other. Its parts are loaded on first use. */
 export function imagesFeature(
-  context: Omit<ImagesComponents, keyof ImagesPorts>,
+  context: Omit<ImagesComponents, keyof ImagesPorts | "signedImages">,
   ports: ImagesPorts,
   options: ImagesOptions,
 ): ImagesFeature {
-  const components = { ...context, ...ports };
+  const signedImages = createSignedImages(context);
+  const components = { ...context, ...ports, signedImages };
   let loaded: Promise<ImageLibrary> | undefined;
   function library(): Promise<ImageLibrary> {
     loaded ??= import("./library.ts").then(({ ImageLibrary }) => new ImageLibrary(components, options));
@@ -36,7 +39,8 @@ export function imagesFeature(
         (await library()).upload(content, name, call),
       ),
     ],
-    services: [nodeImagesService(components)],
+    services: [signedImages, nodeImagesService(components)],
+    signedRecords: [signedImages],
     images: { find: async (reference) => (await library()).find(reference) },
   };
 }

@@ -1,3 +1,4 @@
+import { requireSigner } from "@pi-controller/feature/signing";
 import type { StoredFile } from "@pi-controller/files";
 import {
   type ImageReference,
@@ -74,7 +75,7 @@ export class ImageLibrary implements UploadedImages {
   ): Promise<ImageList> {
     const reference = name === undefined ? undefined : parseName(name);
     if (reference?.digest !== undefined) throw invalidName("must have a tag, not a digest");
-    await this.#catalog.requireSigner(caller);
+    await requireSigner(caller);
     const uploaded = await this.#uploads.run(async () => {
       await using file = await spool(
         decompressed(content),
@@ -96,7 +97,7 @@ export class ImageLibrary implements UploadedImages {
     const { images } = await this.#catalog.read();
     const refused = [...new Set(images.filter(({ isConfirmed }) => !isConfirmed).map(({ name }) => name))];
     if (refused.length === 0) return;
-    const message = `This node has never accepted ${refused.slice(0, 10).join(", ")}. Renew them on a node where they are ready, or delete them`;
+    const message = `This node has never accepted ${refused.slice(0, 10).join(", ")}. Review them with "pictl signatures renew", or delete them`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
 

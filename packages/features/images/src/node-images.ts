@@ -116,9 +116,7 @@ export class NodeImages {
     let maxDelayMs = CHEAP_RETRY_MS;
     try {
       if (!image.isConfirmed)
-        throw new Error(
-          "The uploader's signature is not valid on this node; run `pictl images renew` on a node that has the image",
-        );
+        throw new Error("The uploader's signature is not valid on this node; run `pictl signatures renew`");
       await this.#fetch(image);
       maxDelayMs = RECHECK_MS;
       await this.#report(image, present === undefined ? "stored" : await this.#import(image, present));

@@ -1,6 +1,8 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { SignedImages } from "./signed-images.ts";
 
 /** A deployment, and an image that it runs or can go back to. */
 export interface ImageUser {
@@ -21,17 +23,10 @@ export interface ImagesOptions {
   readonly spoolDirectory: string;
 }
 
-export type ImagesComponents = ImagesPorts &
-  Pick<
-    FeatureContext,
-    | "boardOf"
-    | "clock"
-    | "documents"
-    | "files"
-    | "logger"
-    | "nodes"
-    | "now"
-    | "random"
-    | "rootClient"
-    | "signatures"
-  >;
+export interface ImagesComponents
+  extends ImagesPorts,
+    Pick<FeatureContext, "boardOf" | "calls" | "clock" | "documents" | "files" | "logger">,
+    Pick<FeatureContext, "nodes" | "now" | "random" | "rootClient">,
+    Pick<SignedCollectionComponents, "signatures" | "trust"> {
+  readonly signedImages: SignedImages;
+}

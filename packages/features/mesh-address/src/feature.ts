@@ -1,11 +1,12 @@
 import { networkInterfaces } from "node:os";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { requireSigner } from "@pi-controller/feature/signing";
 import { implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { findAddressOwner } from "./address-check.ts";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork } from "./networks.ts";
-import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
+import { addressNodesCollection, createSignedAddress, MESH } from "./records.ts";
 import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
 
@@ -14,12 +15,9 @@ export interface MeshAddressFeature extends Feature {
   peers(): readonly string[];
 }
 
-/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
-const SIGNED_FOR_MS = 1_000;
-
 /** Gives the mesh one virtual IP address, at which a running node always answers. */
 export function meshAddressFeature(context: FeatureContext): MeshAddressFeature {
-  const { apiUrl, apiUrlsOf, boardOf, clock, documents, isSimulated, nodes, signatures } = context;
+  const { apiUrl, apiUrlsOf, boardOf, clock, documents, isSimulated, nodes } = context;
   const otherAddresses = () =>
     nodes
       .all()
@@ -27,12 +25,13 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       .flatMap((node) => apiUrlsOf(node))
       .map((url) => new URL(url).hostname)
       .filter((address) => !address.startsWith("["));
+  const signedAddress = createSignedAddress(context);
   const reconciler = new VirtualAddressReconciler({
     ...context,
     host: context.rootClient(addressActions),
     self: nodes.self,
     interfaces: networkInterfaces,
-    isSigned: signatures.accepted({ verb: "update", resource: "mesh" }),
+    signedAddress,
     otherAddresses,
     page() {
       const { hostname, port, protocol } = new URL(apiUrl());
@@ -40,7 +39,6 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       return { address: hostname.replace(/^\[|\]$/g, ""), port: Number(port || usual) };
     },
   });
-  const records = documents.mesh.collection(meshAddressesCollection);
 
   const view = (): MeshAddress => {
     const address = reconciler.current();
@@ -64,19 +62,20 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     procedures: [
       implement(getMeshAddress, view),
       implement(setMeshAddress, async ({ address }, call) => {
-        const signature = await call.signIntent(addressDigest(address), SIGNED_FOR_MS);
+        await requireSigner(call);
         if (address !== reconciler.current()) await requireFree(address);
-        await records.put(MESH, { address, signature });
+        await signedAddress.put({ address }, call);
         await reconciler.refresh();
         return view();
       }),
       implement(removeMeshAddress, async () => {
-        await records.delete(MESH);
+        await signedAddress.delete(MESH);
         await reconciler.refresh();
         return null;
       }),
     ],
-    services: [reconciler],
+    services: [signedAddress, reconciler],
+    signedRecords: [signedAddress],
     sharedAddresses() {
       const address = reconciler.current();
       return address === null ? [] : [address];

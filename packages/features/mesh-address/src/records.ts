@@ -1,7 +1,10 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
+import type { MeshContext } from "@pi-controller/feature";
+import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { removeMeshAddress } from "./contract/index.ts";
 
 /** The key of the only record in its collection. */
 export const MESH = "mesh";
@@ -12,11 +15,22 @@ export const meshAddressesCollection = defineCollection({
   schema: z.object({ address: z.ipv4(), signature: z.string().max(8_192) }),
 });
 
-/** @returns the SHA-256 that the user signs, in hexadecimal */
-export function addressDigest(address: string): string {
-  return createHash("sha256")
-    .update(canonicalJson({ kind: "mesh address", address }))
-    .digest("hex");
+export type SignedAddress = SignedCollection<{ address: string; signature: string }>;
+
+export function createSignedAddress(
+  components: SignedCollectionComponents & Pick<MeshContext, "calls">,
+): SignedAddress {
+  return new SignedCollection(components, {
+    kind: "mesh-address",
+    collection: meshAddressesCollection,
+    whenLapsed: "persists",
+    digestOf: ({ address }) => hash("sha256", canonicalJson({ kind: "mesh address", address })),
+    parse: (record) => record,
+    keyOf: () => MESH,
+    rightsOf: () => [{ verb: "update", resource: "mesh" }],
+    describe: ({ address }) => `Virtual address ${address}`,
+    removerOf: () => (call) => components.calls.call(removeMeshAddress, {}, call),
+  });
 }
 
 /** Each node's state regarding the shared address, in its own document. */

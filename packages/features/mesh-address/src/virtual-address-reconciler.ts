@@ -4,7 +4,7 @@ import type { Documents } from "@pi-controller/document";
 import type { Clock, Logger, Service, Timer, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { networkWith, ownNetworks, routerIdOf } from "./networks.ts";
-import { addressDigest, addressNodesCollection, MESH, meshAddressesCollection } from "./records.ts";
+import { addressNodesCollection, MESH, meshAddressesCollection, type SignedAddress } from "./records.ts";
 import type { AddressClient } from "./root/index.ts";
 import type { SharedAddress } from "./root/schemas.ts";
 
@@ -16,8 +16,7 @@ export interface VirtualAddressReconcilerComponents {
   readonly otherAddresses: () => readonly string[];
   /** Where this node's web page answers on the loopback interface. */
   readonly page: () => SharedAddress["page"];
-  /** Whether the signer has the right to choose the address, or had it when this node first checked. */
-  readonly isSigned: (signature: string, digest: string) => Promise<boolean>;
+  readonly signedAddress: Pick<SignedAddress, "get">;
   readonly interfaces: () => NodeJS.Dict<NetworkInterfaceInfo[]>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -114,11 +113,7 @@ export class VirtualAddressReconciler implements Service {
   }
 
   async #read(): Promise<void> {
-    const { documents, isSigned } = this.#components;
-    const record = documents.mesh.collection(meshAddressesCollection).get(MESH);
-    if (record?.address === this.#address) return;
-    const isGood = record !== undefined && (await isSigned(record.signature, addressDigest(record.address)));
-    this.#address = isGood ? record.address : null;
+    this.#address = (await this.#components.signedAddress.get(MESH))?.address ?? null;
   }
 
   #wanted(): SharedAddress | null {

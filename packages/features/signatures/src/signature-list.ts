@@ -75,6 +75,7 @@ export class SignatureList {
     const visible = new Map<string, Listed>();
     for (const source of this.#components.sources()) {
       for (const record of await source.list()) {
+        if (record.isObsolete === true && record.problem !== undefined) continue;
         if (refusalOf(requester, record.rights) === undefined)
           visible.set(idOf(source, record), { kind: source.kind, record });
       }

@@ -1,4 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { HoldWatchComponents } from "./hold-watch.ts";
 import type { OwnPackages } from "./ports.ts";
 
@@ -21,9 +22,9 @@ export interface UpgradesContext
       | "operations"
       | "rootClient"
     >,
+    Pick<SignedCollectionComponents, "random" | "signatures" | "trust">,
     Pick<HoldWatchComponents, "watchPackages"> {
   /** The version of this process. */
   readonly runningVersion: string;
   readonly packages: OwnPackages;
-  readonly signatures: Pick<FeatureContext["signatures"], "current">;
 }

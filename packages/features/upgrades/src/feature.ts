@@ -26,14 +26,13 @@ import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
 /** Upgrades Pi-Controller and the operating system on the nodes of the mesh. */
 export function upgradesFeature(peer: UpgradesContext): Feature {
   const context = { ...peer, host: { ...peer.host, ...peer.rootClient(upgradeActions) } };
-  const { apiUrl, clock, confirm, documents, files, host, isReady, logger, nodes, operations } = context;
-  const isSigned = context.signatures.current({ verb: "create", resource: "upgrades" });
+  const { apiUrl, confirm, documents, host, isReady, logger, nodes, operations } = context;
   const health: PeerHealthPort = {
     apiAnswers: () => isReady(apiUrl()),
     isInSync: () => documents.status().synced,
     isWriting: () => documents.status().refusal === null,
   };
-  const catalogue = new PackageCatalogue({ ...context, isSigned, now: () => clock.now() });
+  const catalogue = new PackageCatalogue(context);
   const add = new PackageImporter({ ...context, catalogue });
   const versions = new NodeVersions(context);
   const publishVersion = () => {
@@ -63,14 +62,11 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
   return {
     procedures: [
       ...systems.procedures,
-      implement(listUpgrades, async () => {
-        const packages = catalogue.all().map(async (record) => {
-          const { signature: _signature, ...file } = record;
-          const confirmed = await catalogue.isConfirmed(record);
-          return { ...file, holders: [...files.holders(file.sha256)], confirmed };
-        });
-        return { items: [...versions.all()], packages: await Promise.all(packages), sharing: add.sharing };
-      }),
+      implement(listUpgrades, async () => ({
+        items: [...versions.all()],
+        packages: await catalogue.views(),
+        sharing: add.sharing,
+      })),
       implement(planUpgrade, async (wanted, context) => operations.preview(await planOf(wanted), context)),
       implement(startUpgrade, async ({ password, ...wanted }, context) => {
         await confirm(password, context);
@@ -84,10 +80,11 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
       implementUpload(uploadPackage, ({ sha256 }, file, context) => add.upload(file, sha256, context)),
     ],
     actions: [...upgradeSteps({ ...context, watch }), ...systems.actions],
+    signedRecords: [catalogue.records],
     services: [
-      backgroundService("Pi-Controller packages", async (subscriptions) => {
+      catalogue,
+      backgroundService("Pi-Controller packages", (subscriptions) => {
         subscriptions.add(() => add.stop());
-        subscriptions.add(await catalogue.watch());
         publishVersion();
       }),
       watch,

@@ -1,7 +1,9 @@
 // Adds K3s files to the mesh through this node: by download, upload or import.
+
 import { createReadStream } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { requireSigner } from "@pi-controller/feature/signing";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -72,7 +74,7 @@ export async function storeUpload(
   author: ReleaseAuthor,
 ): Promise<ReleaseFile> {
   // Fail before the upload if the user cannot sign.
-  await components.catalogue.sign({ version, fileName, sha256: sha256 ?? "" }, author);
+  await requireSigner(author);
   const transfer = { version, fileName, source: "upload", totalBytes: bytes ?? null } as const;
   return components.transfers.run(transfer, (running) =>
     take(components, { version, fileName, content, bytes, sha256 }, author, running),
@@ -85,9 +87,9 @@ export async function beginImport(
   version: string,
   author: ReleaseAuthor,
 ): Promise<void> {
-  const { catalogue, importDirectory, transfers } = components;
+  const { importDirectory, transfers } = components;
   const found = await findImportFiles(importDirectory, version);
-  await catalogue.sign({ version, fileName: "", sha256: "" }, author);
+  await requireSigner(author);
   transfers.begin(
     found.map(({ bytes, fileName, path, sha256 }) => ({
       transfer: { version, fileName, source: "import", totalBytes: bytes },

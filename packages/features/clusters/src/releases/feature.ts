@@ -1,7 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
-import { repeat, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import { repeat, type Service, Subscriptions } from "@pi-controller/runtime";
 import {
   confirmRelease,
   deleteRelease,
@@ -20,9 +20,6 @@ import {
   dropOldFiles,
   ReleaseCatalogue,
   type ReleaseCatalogueComponents,
-  type ReleaseRecord,
-  releaseKey,
-  releasesCollection,
 } from "./release-catalogue.ts";
 import { ReleaseTransfers } from "./release-transfers.ts";
 import { ReleaseWebsite, type ReleaseWebsiteOptions } from "./release-website.ts";
@@ -31,7 +28,8 @@ type ReleasesComponents = Omit<OfficialFileDownloaderComponents, "website"> &
   ReleaseCatalogueComponents &
   Pick<FeatureContext<typeof manifest>, "logger" | "settings">;
 
-export interface Releases extends Required<Pick<Feature, "procedures" | "uploads" | "services">> {
+export interface Releases
+  extends Required<Pick<Feature, "procedures" | "uploads" | "services" | "signedRecords">> {
   readonly provide: ReleaseProvider;
 }
 
@@ -57,16 +55,8 @@ export function releasesFeature(
   const provide = new ReleaseProvider({ clock, files, catalogue, downloader, website });
 
   async function list(): Promise<ReleaseList> {
-    const items = catalogue.all().map(async (record) => {
-      const { signature: _signature, ...file } = record;
-      return {
-        ...file,
-        holders: [...files.holders(file.sha256)],
-        confirmed: await catalogue.isConfirmed(record),
-      };
-    });
     return {
-      items: await Promise.all(items),
+      items: await catalogue.views(),
       available: [...(await provide.available())],
       transfers: [...transfers.list()],
       room: await files.room().catch(() => null),
@@ -79,7 +69,7 @@ export function releasesFeature(
     async start() {
       const tidy = () => dropOldFiles({ ...ports, catalogue, files });
       const onError = (error: unknown) => logger.warn({ error }, "Failed to remove old K3s files");
-      subscriptions.add(downloader.serve(), removeWithRecords(catalogue, components));
+      subscriptions.add(downloader.serve());
       subscriptions.add(repeat(clock, TIDY_INTERVAL_MS, tidy, onError));
     },
     async stop() {
@@ -107,38 +97,7 @@ export function releasesFeature(
     uploads: [
       implementUpload(uploadReleaseFile, (input, file, context) => storeUpload(adding, input, file, context)),
     ],
-    services: [service],
+    services: [catalogue, service],
+    signedRecords: [catalogue.records],
   };
-}
-
-/**
- * Removes a file from this node when the last release that contains it is deleted. Unsigned records are ignored, or any member
- * could have another file removed by listing and unlisting its hash.
- */
-function removeWithRecords(
-  catalogue: ReleaseCatalogue,
-  { documents, files, logger }: Pick<ReleasesComponents, "documents" | "files" | "logger">,
-): Unsubscribe {
-  const collection = documents.mesh.collection(releasesCollection);
-  const confirmed = new Map<string, string>();
-  const learn = async (record: ReleaseRecord) => {
-    try {
-      if (await catalogue.isConfirmed(record)) confirmed.set(releaseKey(record), record.sha256);
-    } catch (error) {
-      logger.warn({ error }, "Failed to verify the signature of a K3s release");
-    }
-  };
-  for (const record of collection.all()) void learn(record);
-  return collection.observe((changes) => {
-    for (const { id, value } of changes) {
-      const before = confirmed.get(id);
-      if (value !== undefined) void learn(value);
-      if (value?.sha256 === before || before === undefined) continue;
-      confirmed.delete(id);
-      if (collection.all().some(({ sha256 }) => sha256 === before)) continue;
-      files.remove(before).catch((error: unknown) => {
-        logger.warn({ error, sha256: before }, "Failed to remove a file of a deleted K3s release");
-      });
-    }
-  });
 }

@@ -1,11 +1,14 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import type { FeatureContext, SignatureCheck, UserSignatures } from "@pi-controller/feature";
+import type { FeatureContext } from "@pi-controller/feature";
+import { SignedFiles, type SignedFilesComponents } from "@pi-controller/feature/signed-files";
+import { signRecord } from "@pi-controller/feature/signing";
 import type { FileStore } from "@pi-controller/files";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import {
+  deleteRelease,
   describeFileName,
   type ReleaseArchitecture,
   type ReleaseFile,
@@ -18,9 +21,9 @@ const releaseRecordSchema = releaseFileSchema.extend({
   /** The user's signature over `releaseDigest`. It is needed because any member can write a record. */
   signature: z.string().max(4_096),
 });
-export type ReleaseRecord = z.infer<typeof releaseRecordSchema>;
+type ReleaseRecord = z.infer<typeof releaseRecordSchema>;
 
-export const releasesCollection = defineCollection({ name: "k3s-releases", schema: releaseRecordSchema });
+const releasesCollection = defineCollection({ name: "k3s-releases", schema: releaseRecordSchema });
 
 export function releaseKey({ version, fileName }: Pick<ReleaseFile, "version" | "fileName">): string {
   return `${version}/${fileName}`;
@@ -39,30 +42,26 @@ export interface ReleaseAuthor extends Pick<CallContext, "signIntent"> {
   readonly requester: Pick<CallContext["requester"], "userName">;
 }
 
-export interface ReleaseCatalogueComponents extends Pick<FeatureContext, "clock" | "documents"> {
-  readonly signatures: Pick<UserSignatures, "current">;
-}
-
-/** Only recorded in the signature. `isSigned` decides how long it stays valid. */
-const SIGNED_FOR_MS = 1_000;
+export type ReleaseCatalogueComponents = SignedFilesComponents & Pick<FeatureContext, "calls">;
 
 /** The files that users have signed as parts of K3s releases. */
-export class ReleaseCatalogue {
+export class ReleaseCatalogue extends SignedFiles<ReleaseRecord> {
   readonly #components: ReleaseCatalogueComponents;
-  /** Whether the signer still has the right to add releases. */
-  readonly #isSigned: SignatureCheck;
 
   constructor(components: ReleaseCatalogueComponents) {
+    super(components, {
+      kind: "k3s-release",
+      collection: releasesCollection,
+      digestOf: releaseDigest,
+      keyOf: releaseKey,
+      rightsOf: () => [{ verb: "create", resource: "k3s-releases" }],
+      describe: ({ fileName, sha256, version }) => `K3s release ${version} (${fileName}, SHA-256 ${sha256})`,
+      removerOf:
+        ({ version }) =>
+        (call) =>
+          components.calls.call(deleteRelease, { version }, call),
+    });
     this.#components = components;
-    this.#isSigned = components.signatures.current({ verb: "create", resource: "k3s-releases" });
-  }
-
-  all(): readonly ReleaseRecord[] {
-    return this.#records.all();
-  }
-
-  isConfirmed(record: ReleaseRecord): Promise<boolean> {
-    return this.#isSigned(record.signature, releaseDigest(record));
   }
 
   /** The validly signed file that nodes should install, if there is one. */
@@ -71,17 +70,16 @@ export class ReleaseCatalogue {
     architecture: ReleaseArchitecture,
     kind: ReleaseFileKind,
   ): Promise<ReleaseRecord | undefined> {
-    const records = this.all()
-      .filter((record) => record.version === version && isOf(record.fileName, architecture, kind))
-      // Prefer the smallest of several archives with the same images.
-      .toSorted((a, b) => a.bytes - b.bytes);
-    for (const record of records) if (await this.isConfirmed(record)) return record;
-    return undefined;
+    const files = (await this.confirmed()).filter(
+      (record) => record.version === version && isOf(record.fileName, architecture, kind),
+    );
+    // Prefer the smallest of several archives with the same images.
+    return files.toSorted((a, b) => a.bytes - b.bytes)[0];
   }
 
-  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, such as a JWT */
+  /** A download is signed before it starts, because it can outlast the login. @throws MeshError as `signRecord` */
   sign(file: HashedFile, author: ReleaseAuthor): Promise<string> {
-    return author.signIntent(releaseDigest(file), SIGNED_FOR_MS);
+    return signRecord(author, releaseDigest(file));
   }
 
   /** @param signature made by `sign` */
@@ -96,34 +94,28 @@ export class ReleaseCatalogue {
       addedBy: requester.userName,
       addedAt: new Date(this.#components.clock.now()).toISOString(),
     };
-    await this.#records.put(releaseKey(file), { ...added, signature });
+    await this.store({ ...added, signature });
     return added;
   }
 
   /** Signs the files of a release again. @param hashes the hashes that the user has seen */
   async confirm(version: string, hashes: readonly string[], author: ReleaseAuthor): Promise<void> {
-    const records = this.#filesOf(version);
+    const records = this.all().filter((record) => record.version === version);
+    if (records.length === 0) throw notFound(version);
     if (records.some(({ sha256 }) => !hashes.includes(sha256))) {
       throw new MeshError("ABORTED", "The files of this release have changed: check their checksums again");
     }
-    for (const record of records) await this.put(record, author, await this.sign(record, author));
+    for (const record of records) await this.records.renew(record, author);
   }
 
   /** @throws MeshError NOT_FOUND */
   async delete(version: string): Promise<void> {
-    for (const record of this.#filesOf(version)) await this.#records.delete(releaseKey(record));
+    if (!(await this.deleteVersion(version))) throw notFound(version);
   }
+}
 
-  /** @throws MeshError NOT_FOUND */
-  #filesOf(version: string): readonly ReleaseRecord[] {
-    const records = this.all().filter((record) => record.version === version);
-    if (records.length > 0) return records;
-    throw new MeshError("NOT_FOUND", `This mesh has no files of K3s ${version}`);
-  }
-
-  get #records() {
-    return this.#components.documents.mesh.collection(releasesCollection);
-  }
+function notFound(version: string): MeshError {
+  return new MeshError("NOT_FOUND", `This mesh has no files of K3s ${version}`);
 }
 
 function isOf(fileName: string, architecture: ReleaseArchitecture, kind: ReleaseFileKind): boolean {

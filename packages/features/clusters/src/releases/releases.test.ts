@@ -196,10 +196,9 @@ describe("K3s releases", () => {
     const { provide } = a.releases;
     expect(await provide.newest(["arm64"])).toBe(VERSION);
     expect(await provide.provide(VERSION, "arm64", { signal: signal() })).toMatchObject({ images: null });
-    mesh.trusted.delete("ada");
+    mesh.users.setProblem("ada", "user-removed");
     expect((await list(a)).items).toMatchObject([{ confirmed: false }]);
     await expect(provide.check(VERSION, ["arm64"])).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
-    mesh.trusted.add("bob");
     const other = call(a, "confirm", { version: VERSION, hashes: ["0".repeat(64)] }, "bob");
     await expect(other).rejects.toMatchObject({ code: "ABORTED" });
     await call(a, "confirm", { version: VERSION, hashes: [hashOf(program)] }, "bob");

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { Documents, levelStore } from "@pi-controller/document";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
 import { seededRandom, silentLogger, startAll, stopAll, systemClock } from "@pi-controller/runtime";
 import { type Releases, releasesFeature } from "../releases/feature.ts";
@@ -98,8 +99,7 @@ export class ReleaseMesh {
   readonly #files = new FilesMesh();
   readonly #closing: (() => Promise<void>)[] = [];
   readonly #nodes: ReleaseNode[] = [];
-  /** The users whose signatures are valid. */
-  readonly trusted = new Set(["ada"]);
+  readonly users = new TestSignatures();
 
   async start(count: number): Promise<readonly ReleaseNode[]> {
     await this.website.start();
@@ -108,7 +108,7 @@ export class ReleaseMesh {
   }
 
   author(userName = "ada"): ReleaseAuthor {
-    return { requester: { userName }, signIntent: async (digest) => `${userName}/${digest}` };
+    return this.users.signer(userName);
   }
 
   async close(): Promise<void> {
@@ -145,12 +145,10 @@ export class ReleaseMesh {
         documents,
         network,
         nodes: { all: () => this.#nodes.map(({ id }) => id), isAlive: () => true },
-        signatures: {
-          current: () => async (signature, digest) => {
-            const [name = "", signed] = signature.split("/");
-            return signed === digest && this.trusted.has(name);
-          },
-        },
+        signatures: this.users.forNode(),
+        trust: this.users,
+        random: seededRandom(1),
+        calls: { call: () => Promise.reject(new Error("No procedures are called")) },
       },
       {},
       {

@@ -1,6 +1,6 @@
 // The work that a member does outside any operation, to stay in its cluster or to stay out of it.
 import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
-import { findRemovalNotice, isSigned, removalNoticesCollection } from "../removal-notices.ts";
+import { findRemovalNotice } from "../removal-notices.ts";
 import { recordAgents, serveAgentTokens } from "./admitted-agents.ts";
 import { certificateRenewal } from "./certificate-renewal.ts";
 import type { UpkeepComponents } from "./components.ts";
@@ -19,7 +19,7 @@ export function startUpkeep(
   components: UpkeepComponents,
   isChanging: (cluster: string) => boolean,
 ): readonly (Timer | Unsubscribe)[] {
-  const { clock, directory, documents, logger, own, random, signatures, publishHealth } = components;
+  const { clock, directory, documents, logger, notices, own, random, publishHealth } = components;
   const renewCertificates = certificateRenewal(components);
   const rejoinIfRefused = agentRejoin(components);
   const stopping = new AbortController();
@@ -32,7 +32,7 @@ export function startUpkeep(
   void run();
   return [
     repeat(clock, () => jitter(random, EVERY_MS, 0.2), check, warn),
-    documents.mesh.collection(removalNoticesCollection).observe(() => void run()),
+    notices.observe(() => void run()),
     serveAgentTokens(components),
     () => stopping.abort(),
   ];
@@ -43,7 +43,7 @@ export function startUpkeep(
     const record = own.get();
     if (record === undefined || stopping.signal.aborted) return;
     const notice = findRemovalNotice(documents, record);
-    if (notice !== undefined && (await isSigned(signatures, notice))) {
+    if (notice !== undefined && (await notices.get(record.node)) === notice) {
       return leaveCluster(components, record, stopping.signal);
     }
     const cluster = directory.clusterOf(record.node);

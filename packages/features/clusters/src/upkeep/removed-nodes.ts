@@ -11,7 +11,7 @@ import {
   listKubeNodes,
 } from "../kube/kube-nodes.ts";
 import { type ClusterKey, type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
-import { isSigned, removalNoticesCollection } from "../removal-notices.ts";
+import { removalNoticesCollection } from "../removal-notices.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
 import type { UpkeepComponents } from "./components.ts";
 
@@ -65,18 +65,18 @@ async function giveUpVote(
 
 /** On a server: takes removed servers that have joined again out of etcd, and in a later pass out of Kubernetes. */
 export async function expelRemovedServers(
-  { directory, documents, host, signatures }: UpkeepComponents,
+  { directory, documents, host, notices }: UpkeepComponents,
   { uid }: ClusterKey,
 ): Promise<void> {
-  const notices = documents.mesh
+  const removed = documents.mesh
     .collection(removalNoticesCollection)
     .all()
     .filter(({ cluster, node }) => cluster.uid === uid && directory.clusterOf(node)?.uid !== uid);
-  if (notices.length === 0) return;
+  if (removed.length === 0) return;
   await withKube(host, async (kube) => {
     for (const node of await listKubeNodes(kube, "node-role.kubernetes.io/etcd=true")) {
-      const notice = notices.find((it) => it.node === node.metadata.labels?.[NODE_LABEL]);
-      if (notice === undefined || !(await isSigned(signatures, notice))) continue;
+      const notice = removed.find((it) => it.node === node.metadata.labels?.[NODE_LABEL]);
+      if (notice === undefined || (await notices.get(notice.node)) !== notice) continue;
       if (await leaveEtcd(kube, node)) await deleteKubeNode(kube, node.metadata.name);
     }
   });

@@ -23,7 +23,10 @@ async function obeys(changes: Partial<RemovalNotice>, caughtUp = Promise.resolve
     documents: { mesh: { collection }, own: { collection } },
     directory: { clusterOf: () => undefined },
     own: { get: () => record, delete: async () => {} },
-    signatures: { accepted: () => async (signature: string) => signature === "by an admin" },
+    notices: {
+      get: async () => (notice.signature === "by an admin" ? notice : undefined),
+      observe: () => () => {},
+    },
     host: { k3s: async () => ({ state: "running", role: "agent" }), disableK3s },
   };
   startUpkeep(components as unknown as UpkeepComponents, () => false);

@@ -154,9 +154,12 @@ export class DeploymentApi {
   ): Promise<DeploymentSummary> {
     const { changes, deployments, events, nodes } = this.#components;
     return changes.run(async () => {
-      const { deletion, name, revisions } = this.#find(id);
+      const name = nameOf(id);
+      const { deletion, revisions = [] } = deployments.get(name) ?? {};
+      // Other nodes may run a revision that this one cannot verify.
+      const exists = revisions.length > 0 || deployments.unverifiedNumber(name) !== undefined;
       const hasObjectsToDelete = deleteObjects && deletion?.deletesObjects === false;
-      if (revisions.length === 0 && !hasObjectsToDelete) throw notFound(id);
+      if (!exists && !hasObjectsToDelete) throw notFound(id);
       await deployments.delete(name, deleteObjects, call);
       const data = { deployment: name, by: call.requester.userName, deletesObjects: deleteObjects };
       events.emit("deployments.deployment.deleted", { node: nodes.self, data });
@@ -225,7 +228,7 @@ export class DeploymentApi {
     if (unverified === undefined) return;
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `This node cannot verify revision ${unverified} of ${request.name}. Apply it on another node, or use --force to replace it`,
+      `This node cannot verify revision ${unverified} of ${request.name}. Review it with "pictl signatures renew", or use --force to replace it`,
     );
   }
 

@@ -12,9 +12,10 @@ import {
   revisionsToKeep,
 } from "./history.ts";
 import { deploymentRequestSchema } from "./model.ts";
-import { type Ancestors, deletionsCollection, revisionsCollection } from "./records.ts";
+import { authorShape, contentReader, type Signer, textOf } from "./record-content.ts";
+import type { Ancestors, SignedRecord } from "./records.ts";
 import type { Deletion, Deployments, Revision, StoredDeployment } from "./revisions.ts";
-import { authorShape, SignedRecords, type SignedRecordsComponents, type Signer } from "./signed-records.ts";
+import { type EntryHeader, type Header, revisionKey, type SignedRegistry } from "./signed-registry.ts";
 
 const entryShape = { name: z.string(), number: z.int().min(1), id: z.string(), ...authorShape };
 const revisionSchema: z.ZodType<Revision> = z.strictObject({
@@ -32,13 +33,9 @@ const deletionSchema: z.ZodType<Deletion> = z.strictObject({
   deletesObjects: z.boolean(),
 });
 
-/** The limit keeps a forged record from using up the numbers. */
-const claimSchema = z.object({ name: z.string(), number: z.int().max(1_000_000) });
-
 export interface DeploymentStoreComponents
-  extends SignedRecordsComponents,
-    Pick<DeploymentsContext, "clock" | "newId" | "now" | "random"> {
-  readonly trust: Pick<DeploymentsContext["trust"], "observe">;
+  extends Pick<DeploymentsContext, "clock" | "logger" | "newId" | "now" | "random"> {
+  readonly signed: Pick<SignedRegistry, "deletions" | "revisions">;
   /** Called when an entry loses to a concurrent change, except for those that had lost before the start. */
   readonly onOverruled: (entry: Entry) => void;
 }
@@ -53,29 +50,23 @@ export interface NewRevision
 export class DeploymentStore implements Deployments, Service {
   readonly name = "deployments";
   readonly #components: DeploymentStoreComponents;
-  readonly #revisions: SignedRecords<Revision>;
-  readonly #deletions: SignedRecords<Deletion>;
+  readonly #revisionOf: (header: Header) => Revision | undefined;
+  readonly #deletionOf: (header: Header) => Deletion | undefined;
   readonly #changes: Emitter<readonly string[]>;
   readonly #passes: Reconciler;
   readonly #subscriptions = new Subscriptions();
   /** Kept by entry, because the latest entries count even after their records are gone. */
-  readonly #ancestors = new WeakMap<Entry, Ancestors | undefined>();
+  readonly #hints = new WeakMap<Entry, Pick<SignedRecord, "ancestors" | "clusters">>();
+  /** The records that this node cannot verify or read. Nothing in them can be trusted. */
+  #unverified: readonly EntryHeader[] = [];
   #deployments: ReadonlyMap<string, StoredDeployment> = new Map();
   #isStarted = false;
 
   constructor(components: DeploymentStoreComponents) {
     const warn = (error: unknown): void => components.logger.warn({ error }, "Could not read deployments");
     this.#components = components;
-    this.#revisions = new SignedRecords(components, {
-      collection: revisionsCollection,
-      schema: revisionSchema,
-      idOf: ({ id, name, number }) => `${name}/${number}/${id}`,
-    });
-    this.#deletions = new SignedRecords(components, {
-      collection: deletionsCollection,
-      schema: deletionSchema,
-      idOf: ({ name }) => name,
-    });
+    this.#revisionOf = contentReader(revisionSchema, components.logger);
+    this.#deletionOf = contentReader(deletionSchema, components.logger);
     this.#changes = new Emitter(warn);
     this.#passes = new Reconciler(components, {
       pass: () => this.#read(),
@@ -85,12 +76,8 @@ export class DeploymentStore implements Deployments, Service {
 
   async start(): Promise<void> {
     const trigger = (): void => this.#passes.trigger();
-    this.#subscriptions.add(
-      this.#revisions.observe(trigger),
-      this.#deletions.observe(trigger),
-      // A record can arrive before its signer's account does.
-      this.#components.trust.observe(trigger),
-    );
+    const { deletions, revisions } = this.#components.signed;
+    this.#subscriptions.add(revisions.observe(trigger), deletions.observe(trigger));
     await this.#refresh();
     this.#isStarted = true;
   }
@@ -120,8 +107,7 @@ export class DeploymentStore implements Deployments, Service {
    * @returns the number of such a record, if it is newer than all verified ones
    */
   unverifiedNumber(name: string): number | undefined {
-    const numbers = [...this.#revisions.refused(), ...this.#deletions.refused()]
-      .flatMap((content) => claimSchema.safeParse(content).data ?? [])
+    const numbers = this.#unverified
       .filter((claim) => claim.name === name && claim.number > latestNumber(this.get(name)))
       .map(({ number }) => number);
     return numbers.length === 0 ? undefined : Math.max(...numbers);
@@ -131,7 +117,7 @@ export class DeploymentStore implements Deployments, Service {
     return (this.unverifiedNumber(name) ?? latestNumber(this.get(name))) + 1;
   }
 
-  /** @throws MeshError as `SignedRecords.put` */
+  /** @throws MeshError as `SignedCollection.put` */
   async addRevision({ inUse, ...content }: NewRevision, call: Signer): Promise<Revision> {
     const { name } = content.request;
     const revision: Revision = { kind: "revision", ...this.#nextEntry(name, call), ...content };
@@ -142,23 +128,27 @@ export class DeploymentStore implements Deployments, Service {
       ...revisionsToKeep(revisions, [...inUse, content.fallback ?? 0]),
       ...overruledToKeep(overruled, revision.number),
     ];
-    await this.#revisions.put(revision, call, { clusters, ancestors: this.#nextAncestors(name) });
+    const { signed } = this.#components;
+    const text = textOf(revisionSchema, revision);
+    await signed.revisions.put({ text, clusters, ancestors: this.#nextAncestors(name) }, call);
     await this.#prune(revision, kept);
     // An overruled deletion would count again once nothing shows that it has lost.
     const expired = overruled.filter((entry) => !kept.includes(entry)).map(({ id }) => id);
-    const deletions = await this.#deletions.read();
-    await this.#deletions.delete(deletions.filter(({ id }) => expired.includes(id)));
+    const deletion = await signed.deletions.get(name);
+    if (deletion !== undefined && expired.includes(deletion.id)) await signed.deletions.delete(name);
     await this.#refresh();
     return revision;
   }
 
-  /** @throws MeshError as `SignedRecords.put` */
+  /** @throws MeshError as `SignedCollection.put` */
   async delete(name: string, deletesObjects: boolean, call: Signer): Promise<void> {
     const deletion: Deletion = { kind: "deletion", ...this.#nextEntry(name, call), deletesObjects };
     const hints = { clusters: this.#clustersOf(name), ancestors: this.#nextAncestors(name) };
-    await this.#deletions.put(deletion, call, hints);
+    const { deletions } = this.#components.signed;
+    await deletions.put({ text: textOf(deletionSchema, deletion), ...hints }, call);
     await this.#prune(deletion, []);
-    await this.#deletions.delete(obsoleteDeletions(await this.#deletions.read()));
+    const all = (await deletions.read()).inEffect.flatMap((header) => this.#deletionOf(header) ?? []);
+    await Promise.all(obsoleteDeletions(all).map((each) => deletions.delete(each.name)));
     await this.#refresh();
   }
 
@@ -171,25 +161,23 @@ export class DeploymentStore implements Deployments, Service {
   }
 
   #nextAncestors(name: string): Ancestors {
-    return nextAncestors(this.get(name), (entry) => this.#ancestors.get(entry));
+    return nextAncestors(this.get(name), (entry) => this.#hints.get(entry)?.ancestors);
   }
 
   /** Every cluster that the deployment has used. */
   #clustersOf(name: string): string[] {
     const { deletion, revisions = [] } = this.get(name) ?? {};
-    const records = [
-      deletion && this.#deletions.recordOf(deletion),
-      ...revisions.map((each) => this.#revisions.recordOf(each)),
-    ];
-    return [...new Set(records.flatMap((record) => record?.clusters ?? []))];
+    const entries = [...(deletion ? [deletion] : []), ...revisions];
+    return [...new Set(entries.flatMap((entry) => this.#hints.get(entry)?.clusters ?? []))];
   }
 
   /** Deletes the records of the revisions before an entry, including overruled ones. */
   async #prune({ name, number }: Entry, kept: readonly Entry[]): Promise<void> {
-    const earlier = (await this.#revisions.read()).filter(
-      (each) => each.name === name && each.number < number,
+    const { revisions } = this.#components.signed;
+    const expired = (await revisions.read()).inEffect.filter(
+      (each) => each.name === name && each.number < number && !kept.some(({ id }) => id === each.id),
     );
-    await this.#revisions.delete(earlier.filter(({ id }) => !kept.some((each) => each.id === id)));
+    await Promise.all(expired.map((each) => revisions.delete(revisionKey(each))));
   }
 
   async #refresh(): Promise<void> {
@@ -199,11 +187,9 @@ export class DeploymentStore implements Deployments, Service {
 
   async #read(): Promise<void> {
     const before = this.#deployments;
-    const entries = [
-      ...(await this.#entriesOf(this.#revisions)),
-      ...(await this.#entriesOf(this.#deletions)),
-    ];
-    this.#deployments = assembleDeployments(entries, before, (entry) => this.#ancestors.get(entry));
+    const { entries, unverified } = await this.#readEntries();
+    this.#unverified = unverified;
+    this.#deployments = assembleDeployments(entries, before, (entry) => this.#hints.get(entry)?.ancestors);
     const changed = this.all().filter((deployment) => deployment !== before.get(deployment.name));
     if (changed.length > 0) this.#changes.emit(changed.map(({ name }) => name));
     if (!this.#isStarted) return;
@@ -213,9 +199,25 @@ export class DeploymentStore implements Deployments, Service {
     }
   }
 
-  async #entriesOf<T extends Entry>(records: SignedRecords<T>): Promise<T[]> {
-    const entries = await records.read();
-    for (const entry of entries) this.#ancestors.set(entry, records.recordOf(entry)?.ancestors);
-    return entries;
+  async #readEntries(): Promise<{ entries: Entry[]; unverified: EntryHeader[] }> {
+    const { deletions, revisions } = this.#components.signed;
+    const entries: Entry[] = [];
+    const unverified: EntryHeader[] = [];
+    for (const [records, contentOf] of [
+      [revisions, this.#revisionOf],
+      [deletions, this.#deletionOf],
+    ] as const) {
+      const { ignored, inEffect } = await records.read();
+      unverified.push(...ignored);
+      for (const header of inEffect) {
+        const entry = contentOf(header);
+        if (entry === undefined) unverified.push(header);
+        else {
+          entries.push(entry);
+          this.#hints.set(entry, header.record);
+        }
+      }
+    }
+    return { entries, unverified };
   }
 }

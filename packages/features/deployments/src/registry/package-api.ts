@@ -1,3 +1,4 @@
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppliedPackage, PackageSummary, PackageView } from "../contract/packages.ts";
@@ -6,11 +7,11 @@ import type { Package } from "./model.ts";
 import { findPackage, requireUnused, usersOf, versionsOf } from "./package-rules.ts";
 import type { PackageStore } from "./package-store.ts";
 import { requireRoom } from "./quota.ts";
+import type { Signer } from "./record-content.ts";
 import type { Deployments } from "./revisions.ts";
-import type { SignedRecordsComponents, Signer } from "./signed-records.ts";
 import { packageSummary, packageView } from "./views.ts";
 
-export interface PackageApiComponents extends Pick<SignedRecordsComponents, "documents"> {
+export interface PackageApiComponents extends Pick<SignedCollectionComponents, "documents"> {
   readonly packageStore: PackageStore;
   readonly deployments: Deployments;
   /** Shared with deployments, so that a package is not deleted while it is being deployed. */

@@ -4,31 +4,30 @@ import type { AppliedPackage } from "../contract/packages.ts";
 import type { DeploymentsContext } from "../ports.ts";
 import { type Package, packageSchema } from "./model.ts";
 import { dependencyText, requireDependencies } from "./package-rules.ts";
-import { packagesCollection } from "./records.ts";
-import { authorShape, SignedRecords, type SignedRecordsComponents, type Signer } from "./signed-records.ts";
+import { authorShape, contentReader, type Signer, textOf } from "./record-content.ts";
+import type { Header, SignedRegistry } from "./signed-registry.ts";
 
 const storedPackageSchema = packageSchema.extend(authorShape);
 export type StoredPackage = z.infer<typeof storedPackageSchema>;
 
-export type PackageStoreComponents = SignedRecordsComponents & Pick<DeploymentsContext, "now">;
+export interface PackageStoreComponents extends Pick<DeploymentsContext, "logger" | "now"> {
+  readonly signed: Pick<SignedRegistry, "packages">;
+}
 
 /** Reads and writes the signed packages in the mesh document. Deployments have their own copies, so nothing here changes what runs. */
 export class PackageStore {
   readonly #components: PackageStoreComponents;
-  readonly #packages: SignedRecords<StoredPackage>;
+  readonly #contentOf: (header: Header) => StoredPackage | undefined;
 
   constructor(components: PackageStoreComponents) {
     this.#components = components;
-    this.#packages = new SignedRecords(components, {
-      collection: packagesCollection,
-      schema: storedPackageSchema,
-      idOf: dependencyText,
-    });
+    this.#contentOf = contentReader(storedPackageSchema, components.logger);
   }
 
   /** Every version of every package. */
-  all(): Promise<StoredPackage[]> {
-    return this.#packages.read();
+  async all(): Promise<StoredPackage[]> {
+    const { inEffect } = await this.#components.signed.packages.read();
+    return inEffect.flatMap((header) => this.#contentOf(header) ?? []);
   }
 
   /** @returns what `put` would change @throws MeshError as `requireDependencies` */
@@ -42,14 +41,16 @@ export class PackageStore {
     return { id, version, change: isSame ? "unchanged" : "updated" };
   }
 
-  /** @throws MeshError as `SignedRecords.put` */
+  /** @throws MeshError as `SignedCollection.put` */
   put(added: Package, call: Signer): Promise<void> {
     const author = { createdBy: call.requester.userName, createdAtMs: Math.round(this.#components.now()) };
-    return this.#packages.put({ ...added, ...author }, call);
+    const text = textOf(storedPackageSchema, { ...added, ...author });
+    return this.#components.signed.packages.put({ text }, call);
   }
 
-  delete(versions: readonly StoredPackage[]): Promise<void> {
-    return this.#packages.delete(versions);
+  async delete(versions: readonly StoredPackage[]): Promise<void> {
+    const { packages } = this.#components.signed;
+    await Promise.all(versions.map((each) => packages.delete(dependencyText(each))));
   }
 }
 

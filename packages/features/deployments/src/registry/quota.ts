@@ -1,6 +1,6 @@
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { MeshError } from "@pi-controller/schema";
 import { SIGNED_COLLECTIONS } from "./records.ts";
-import type { SignedRecordsComponents } from "./signed-records.ts";
 
 /** A record of the mesh document holds 64 Ki characters, including the signature. */
 const MAX_DEFINITION_LENGTH = 56 * 1024;
@@ -14,7 +14,7 @@ const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
  * @throws MeshError INVALID_ARGUMENT if one is too large; RESOURCE_EXHAUSTED if the registry is full
  */
 export function requireRoom(
-  { documents }: Pick<SignedRecordsComponents, "documents">,
+  { documents }: Pick<SignedCollectionComponents, "documents">,
   added: ReadonlyMap<string, object>,
 ): void {
   if (added.size === 0) return;

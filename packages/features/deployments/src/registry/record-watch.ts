@@ -1,25 +1,21 @@
+import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { Reconciler, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { DeploymentsContext, DeploymentsPorts } from "../ports.ts";
-import { isSigned, SIGNED_COLLECTIONS } from "./records.ts";
-import type { SignedRecordsComponents } from "./signed-records.ts";
+import { SIGNED_COLLECTIONS } from "./records.ts";
 
 export interface RecordWatchComponents
-  extends SignedRecordsComponents,
+  extends Pick<SignedCollectionComponents, "documents" | "logger">,
     Pick<DeploymentsContext, "caughtUp" | "clock" | "random">,
     Pick<DeploymentsPorts, "ownNode"> {
   /** Called after each change while a deployment uses, or has used, this node's cluster; but not before `caughtUp`. */
   readonly onClusterUsed: () => Promise<unknown>;
 }
 
-/**
- * The only part of the feature that always runs. It verifies signatures as they arrive, because one that this node has
- * accepted stays valid after its API token is revoked or its user changes their password.
- */
+/** Tells the feature when a deployment uses this node's cluster, so that it loads the cluster's services only then. */
 export class RecordWatch implements Service {
   readonly name = "package and deployment records";
   readonly #components: RecordWatchComponents;
   readonly #subscriptions = new Subscriptions();
-  readonly #verified = new WeakSet<object>();
   readonly #passes: Reconciler;
   #isCaughtUp = false;
 
@@ -53,17 +49,15 @@ export class RecordWatch implements Service {
   }
 
   async #pass(): Promise<void> {
-    const { documents, onClusterUsed, ownNode, signatures } = this.#components;
+    const { documents, onClusterUsed, ownNode } = this.#components;
     const cluster = ownNode.get()?.cluster.id;
-    let isClusterUsed = false;
-    for (const collection of SIGNED_COLLECTIONS) {
-      for (const record of documents.mesh.collection(collection).all()) {
-        if (this.#passes.isStopped) return;
-        isClusterUsed ||= cluster !== undefined && record.clusters?.includes(cluster) === true;
-        if (!this.#verified.has(record) && (await isSigned(signatures, collection, record)))
-          this.#verified.add(record);
-      }
-    }
+    if (cluster === undefined) return;
+    const isClusterUsed = SIGNED_COLLECTIONS.some((collection) =>
+      documents.mesh
+        .collection(collection)
+        .all()
+        .some(({ clusters }) => clusters?.includes(cluster)),
+    );
     // A leader with outdated records would roll out a revision that has been replaced or deleted.
     if (isClusterUsed && this.#isCaughtUp) await onClusterUsed();
   }

@@ -1,7 +1,5 @@
 // How packages and deployments are kept in the mesh document. Every peer loads this file, so it parses no definitions.
-import { hash } from "node:crypto";
 import { type CollectionDefinition, defineCollection } from "@pi-controller/document";
-import type { UserSignatures } from "@pi-controller/feature";
 import type { Access } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -20,40 +18,26 @@ const signedRecordSchema = z.object({
 export type SignedRecord = z.infer<typeof signedRecordSchema>;
 export type Ancestors = NonNullable<SignedRecord["ancestors"]>;
 
-export interface SignedCollection extends CollectionDefinition<SignedRecord> {
+export interface RegistryCollection extends CollectionDefinition<SignedRecord> {
   /** The right that the signer of a record needs. */
   readonly right: Access;
 }
 
-function signedCollection(name: string, right: Access): SignedCollection {
+function registryCollection(name: string, right: Access): RegistryCollection {
   return { ...defineCollection({ name, schema: signedRecordSchema }), right };
 }
 
 /** By `NAME@VERSION`. */
-export const packagesCollection = signedCollection("packages", { verb: "create", resource: "packages" });
+export const packagesCollection = registryCollection("packages", { verb: "create", resource: "packages" });
 /** By `NAME/NUMBER/ID`, so that every node sees both of two concurrent revisions, and picks the same one. */
-export const revisionsCollection = signedCollection("deployment-revisions", {
+export const revisionsCollection = registryCollection("deployment-revisions", {
   verb: "create",
   resource: "deployments",
 });
 /** By name. */
-export const deletionsCollection = signedCollection("deployment-deletions", {
+export const deletionsCollection = registryCollection("deployment-deletions", {
   verb: "delete",
   resource: "deployments",
 });
 
 export const SIGNED_COLLECTIONS = [packagesCollection, revisionsCollection, deletionsCollection];
-
-/** What the user signs. The collection's name keeps a signature from counting for anything else. */
-export function digestOf(collection: SignedCollection, text: string): string {
-  return hash("sha256", `${collection.name}\n${text}`);
-}
-
-/** Whether a user with the collection's right signed the record. Once true, it stays true on this node. */
-export function isSigned(
-  signatures: Pick<UserSignatures, "accepted">,
-  collection: SignedCollection,
-  { signature, text }: SignedRecord,
-): Promise<boolean> {
-  return signatures.accepted(collection.right)(signature, digestOf(collection, text));
-}

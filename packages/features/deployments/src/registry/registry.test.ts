@@ -1,7 +1,9 @@
 // Packages and deployments through their APIs, on a mesh document in memory.
+
 import type { Collection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -27,19 +29,14 @@ import {
   type SignedRecord,
 } from "./records.ts";
 import type { Revision } from "./revisions.ts";
+import { createSignedRegistry } from "./signed-registry.ts";
 
-/** A signature names its user's rights, and what was signed. */
+const users = new TestSignatures();
+
 function userWith(...rights: string[]): CallContext {
-  const refusal = ({ resource, verb }: { resource: string; verb: string }) =>
-    rights.includes(`${verb} ${resource}`) ? undefined : `Cannot ${verb} ${resource}`;
-  return {
-    requester: { userName: "ada", userId: null, refusal },
-    correlationId: "test",
-    idempotencyKey: undefined,
-    timeoutMs: 1_000,
-    evidence: async () => "",
-    signIntent: async (digest) => [...rights, digest].join(),
-  };
+  const name = rights.join();
+  users.setRights(name, ({ resource, verb }) => rights.includes(`${verb} ${resource}`));
+  return users.signer(name);
 }
 
 const admin = userWith("create packages", "create deployments", "delete deployments");
@@ -63,7 +60,7 @@ async function startNode(collections = new Map<string, Collection<object>>(), la
   };
   let ids = lastId;
   const reports: ClusterReport[] = [];
-  const context = {
+  const peer = {
     clock: new VirtualClock(),
     logger: silentLogger,
     random: seededRandom(1),
@@ -71,14 +68,15 @@ async function startNode(collections = new Map<string, Collection<object>>(), la
     newId: () => String(++ids).padStart(4, "0"),
     documents: { mesh: { collection } },
     onOverruled: vi.fn(),
-    trust: { observe: () => () => {} },
-    signatures: {
-      accepted:
-        ({ resource, verb }: { resource: string; verb: string }) =>
-        async (signature: string, digest: string) =>
-          signature.includes(`${verb} ${resource}`) && signature.endsWith(digest),
-    },
+    trust: users,
+    signatures: users.forNode(),
+    calls: { call: vi.fn() },
   };
+  const context = { ...peer, signed: createSignedRegistry(peer) };
+  for (const records of [context.signed.revisions, context.signed.deletions]) {
+    await records.start();
+    onTestFinished(() => records.stop());
+  }
   const store = new DeploymentStore(context);
   await store.start();
   onTestFinished(() => store.stop());
@@ -169,7 +167,7 @@ describe("deployments", () => {
     const impossible = app(1, "availability: 100%");
     expect((await apply(impossible, { dryRun: true })).deployments[0]?.plan.obstacles).toHaveLength(1);
     await expect(apply(impossible)).rejects.toThrow("hello cannot be deployed. No node is always up.");
-    await expect(apply(app(1), {}, userWith("create deployments"))).rejects.toThrow("Cannot create packages");
+    await expect(apply(app(1), {}, userWith("create deployments"))).rejects.toThrow("Not allowed");
     expect([await packages.list(), deployments.list()]).toEqual([[], []]);
   });
 
@@ -274,7 +272,7 @@ describe("records that a member tampers with", () => {
   it("are replaced only when forced, and with a higher revision number", async () => {
     const { apply, records } = await startNode();
     await records(revisionsCollection).put("hello/7/0", {
-      text: '{"name":"hello","number":7}',
+      text: '{"name":"hello","number":7,"id":"0"}',
       signature: "",
     });
     await records(revisionsCollection).put("garbage", { text: "{", signature: "" });
@@ -295,6 +293,40 @@ describe("records that a member tampers with", () => {
     await records(revisionsCollection).put("hello/1/0001", first);
     await apply("name: other\nimage: other:2");
     expect(store.get("hello")?.revisions).toEqual([]);
+  });
+});
+
+describe("the signed records of a deployment", () => {
+  /** Its author has applied three revisions, and has been removed. */
+  async function withRemovedAuthor() {
+    const early = await startNode();
+    for (const version of [1, 2, 3]) await early.apply(app(version), {}, users.signer("otto"));
+    users.setProblem("otto", "user-removed");
+    onTestFinished(() => users.setProblem("otto", undefined));
+    return { early, late: await startNode(early.collections, 100) };
+  }
+
+  it("reach a new node once the latest revision is renewed", async () => {
+    const { late } = await withRemovedAuthor();
+    const needed = (await late.context.signed.revisions.list()).filter(({ isObsolete }) => !isObsolete);
+    expect(needed.at(-1)).toMatchObject({ description: "Deployment hello (revision 3)", isInEffect: false });
+    await needed.at(-1)?.renew(admin);
+    await late.context.clock.advance(1);
+    expect(late.deployments.get("hello").revision?.number).toBe(3);
+  });
+
+  it("offer removal only for the latest revision", async () => {
+    const { early } = await withRemovedAuthor();
+    const records = await early.context.signed.revisions.list();
+    expect(records.map(({ remove }) => remove !== undefined)).toEqual([false, false, true]);
+  });
+
+  it("become obsolete when a node that cannot verify them deletes the deployment", async () => {
+    const { early, late } = await withRemovedAuthor();
+    await late.deployments.delete({ id: "hello", deleteObjects: false }, admin);
+    await early.context.clock.advance(1);
+    expect(early.store.get("hello")?.revisions).toEqual([]);
+    expect((await late.context.signed.revisions.list()).filter(({ isObsolete }) => !isObsolete)).toEqual([]);
   });
 });
 

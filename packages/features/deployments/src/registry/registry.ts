@@ -8,6 +8,7 @@ import { DeploymentApi } from "./deployment-api.ts";
 import type { DeploymentStore } from "./deployment-store.ts";
 import { PackageApi } from "./package-api.ts";
 import { PackageStore } from "./package-store.ts";
+import type { SignedRegistry } from "./signed-registry.ts";
 
 const MAX_WAITING_CHANGES = 256;
 
@@ -19,7 +20,7 @@ export interface Registry {
 }
 
 export function createRegistry(
-  shared: DeploymentsComponents & { readonly deployments: DeploymentStore },
+  shared: DeploymentsComponents & { readonly deployments: DeploymentStore; readonly signed: SignedRegistry },
 ): Registry {
   const components = {
     ...shared,

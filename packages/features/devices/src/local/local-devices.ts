@@ -7,6 +7,7 @@ import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
 import { type DeviceSettings, type DeviceUpdate, MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import type { Deletions } from "../deletions.ts";
 import type { Demands } from "../demands.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
@@ -30,6 +31,7 @@ import { StateLog } from "./state-log.ts";
 
 export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly catalog: Pick<DeviceCatalog, "all" | "refresh">;
+  readonly deletions: Pick<Deletions, "problemOf">;
   readonly demands: Pick<Demands, "follow">;
   readonly onState: StateListener;
   /** Asked at the start. Set if the card has turned out to be a copy. */

@@ -1,11 +1,12 @@
 import { canonicalJson } from "@pi-controller/document";
 import { Reconciler, Subscriptions } from "@pi-controller/runtime";
-import { isAuthorized } from "../deletions.ts";
+import type { Deletions } from "../deletions.ts";
 import type { DevicesContext } from "../ports.ts";
 import { type DeviceRecord, deletionsCollection, devicesCollection } from "../records.ts";
 
 export interface PublisherComponents
-  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random" | "signatures"> {
+  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random"> {
+  readonly deletions: Pick<Deletions, "problemOf">;
   readonly records: () => readonly DeviceRecord[];
   readonly remove: (record: DeviceRecord) => Promise<void>;
 }
@@ -72,7 +73,7 @@ export class Publisher {
     for (const deletion of deletions.all().filter(({ node }) => node === network.self)) {
       const record = records().find(({ id }) => id === deletion.id);
       if (record !== undefined) {
-        if (await isAuthorized(this.#components, deletion, record.name)) await remove(record);
+        if ((await this.#components.deletions.problemOf(deletion)) === undefined) await remove(record);
         else
           logger.warn(
             { device: record.name },

@@ -119,9 +119,9 @@ function signatureNote({
   unverified,
 }: Record<"needSigning" | "unverified", string[]>): string | null {
   const notes = [
-    needSigning.length > 0 && `New nodes would reject ${needSigning.join(", ")}. Run: pictl flags sign`,
+    needSigning.length > 0 && `New nodes would reject ${needSigning.join(", ")}. Run: pictl signatures renew`,
     unverified.length > 0 &&
-      `This node cannot verify the last change to ${unverified.join(", ")}. On an older node, run: pictl flags sign`,
+      `This node cannot verify the last change to ${unverified.join(", ")}. Run: pictl signatures renew`,
   ];
   return notes.filter((note) => note !== false).join(". ") || null;
 }

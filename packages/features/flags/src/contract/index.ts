@@ -194,7 +194,7 @@ export const signFlags = procedure({
   name: "flags.sign",
   summary: "Sign again the flags that new nodes would reject",
   description:
-    "A signature lapses when its user changes their password or loses the right, or when the API token or node that made it " +
+    "A signature lapses when its user is removed or loses the right, or when the API token or node that made it " +
     "is revoked. Nodes that have already accepted the flag keep it.",
   input: z.strictObject({}),
   output: z.object({ signed: z.array(z.string()) }),

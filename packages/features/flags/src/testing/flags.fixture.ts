@@ -1,16 +1,9 @@
 import { Fixture, type Peer } from "@pi-controller/document/testing";
-import type { SignatureCheck } from "@pi-controller/feature";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { nodesCollection } from "@pi-controller/roster";
-import { Emitter, seededRandom, silentLogger, startAll } from "@pi-controller/runtime";
-import {
-  type Access,
-  type Labels,
-  MeshError,
-  parseInput,
-  type Rule,
-  rulesAllow,
-} from "@pi-controller/schema";
+import { seededRandom, silentLogger, startAll } from "@pi-controller/runtime";
+import { type Labels, MeshError, parseInput, type Rule, rulesAllow } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type FlagsContext, type FlagsFeature, flagsFeature } from "../feature.ts";
 
@@ -30,36 +23,23 @@ export interface FlagsPeer extends Peer {
 /** Peers with real documents on a simulated network. They are cut off from each other until `connectAll`. */
 export class FlagsMesh {
   readonly world = new Fixture();
-  readonly #trustChanged = new Emitter<void>((error) => {
-    throw error;
-  });
-  readonly #trust = { view: {}, observe: (listener: () => void) => this.#trustChanged.on(listener) };
-  readonly #users = new Map<string, readonly Rule[]>([["ada", [{ verbs: ["*"], resources: ["*"] }]]]);
+  readonly #users = new TestSignatures();
 
   /** Sets a user's rights, which also decide whether their signatures are valid. */
   grant(user: string, rules: readonly Rule[]): void {
-    this.#users.set(user, rules);
-    this.#trust.view = {};
-    this.#trustChanged.emit();
+    this.#users.setRights(user, (access) => rulesAllow(rules, access));
   }
 
   as(userName: string): CallContext {
-    const refusal = (access: Access) => (this.#allows(userName, access) ? undefined : "No permission");
-    return {
-      requester: { userName, userId: null, refusal },
-      correlationId: "test",
-      idempotencyKey: undefined,
-      timeoutMs: 10_000,
-      evidence: async () => "",
-      signIntent: async (digest) => `${userName}:${digest}`,
-    };
+    return this.#users.signer(userName);
   }
 
   async add(name: string, labels: Labels = {}): Promise<FlagsPeer> {
     const peer = await this.world.add(name);
     await this.label(peer, labels);
     const events: FlagsPeer["events"] = [];
-    const feature = flagsFeature(this.#contextOf(peer, events));
+    const calls: FlagsContext["calls"] = { call: (...args) => begin(...args) };
+    const feature = flagsFeature({ ...this.#contextOf(peer, events), calls });
     await startAll(feature.services ?? [], new AbortController().signal);
     const begin: FlagsPeer["call"] = async (definition, input, context) => {
       const implementation = feature.procedures?.find((each) => each.definition.name === definition.name);
@@ -81,27 +61,16 @@ export class FlagsMesh {
     await this.world.run(5_000);
   }
 
-  #allows(user: string, access: Access): boolean {
-    return rulesAllow(this.#users.get(user) ?? [], access);
-  }
-
-  #contextOf({ documents, id: self }: Peer, events: FlagsPeer["events"]): FlagsContext {
+  #contextOf({ documents, id: self }: Peer, events: FlagsPeer["events"]): Omit<FlagsContext, "calls"> {
     const { clock } = this.world;
     const nodes = documents.mesh.collection(nodesCollection);
-    const accepted = new Set<string>();
-    const current =
-      (access: Access): SignatureCheck =>
-      async (signature, digest) => {
-        const [user = "", signed] = signature.split(":");
-        return signed === digest && this.#allows(user, access);
-      };
     return {
       clock,
       documents,
       logger: silentLogger,
       random: seededRandom(1),
       now: () => clock.now(),
-      trust: this.#trust,
+      trust: this.#users,
       events: { emit: (type, { data }) => void events.push({ type, data }) },
       nodes: { self, all: () => nodes.all().map(({ id }) => id), nameOf: (id) => nodes.get(id)?.name ?? id },
       roster: {
@@ -111,13 +80,7 @@ export class FlagsMesh {
           return { value };
         },
       },
-      signatures: {
-        current,
-        accepted: (access) => async (signature, digest) => {
-          if (await current(access)(signature, digest)) accepted.add(digest);
-          return accepted.has(digest);
-        },
-      },
+      signatures: this.#users.forNode(),
     };
   }
 }

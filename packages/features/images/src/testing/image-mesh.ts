@@ -1,8 +1,10 @@
 // Nodes that run the whole feature on real file stores. Their documents are in memory, and their root helper is a stub.
+
 import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import type { CollectionDefinition } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
 import { FilesMesh } from "@pi-controller/files/testing";
 import { Emitter, type Service, seededRandom, silentLogger } from "@pi-controller/runtime";
@@ -14,12 +16,10 @@ import { type ImageCaller, ImageLibrary } from "../library.ts";
 import type { ImagesComponents, ImageUser } from "../ports.ts";
 import { type ImageRecord, imagesCollection } from "../records.ts";
 import type { ImageClient } from "../root/index.ts";
+import { createSignedImages } from "../signed-images.ts";
 import { dockerFiles, type TestImage, tarOf } from "./archives.ts";
 
-export const admin: ImageCaller = {
-  requester: { userName: "admin" },
-  signIntent: async (digest) => `signed ${digest}`,
-};
+export const admin: ImageCaller = new TestSignatures().signer("admin");
 
 export interface ImageNode {
   readonly files: FileStore;
@@ -39,8 +39,7 @@ export class ImageMesh {
   readonly clock = new VirtualClock();
   readonly records = memoryCollection<ImageRecord>();
   imageUsers: readonly ImageUser[] = [];
-  /** A signature is valid if it is this word and the digest. */
-  validSignature = "signed";
+  readonly users = new TestSignatures();
   readonly #files = new FilesMesh();
   readonly #nodes = new Map<string, ImageNode>();
   readonly #cluster = new Set<string>();
@@ -62,7 +61,10 @@ export class ImageMesh {
     } as unknown as ImagesComponents;
     const options = { spoolDirectory: tmpdir() };
     let services: readonly Service[] = [];
-    const library = new ImageLibrary(components, options);
+    const library = new ImageLibrary(
+      { ...components, signedImages: createSignedImages(components) },
+      options,
+    );
     const node: ImageNode = {
       files,
       library,
@@ -94,7 +96,6 @@ export class ImageMesh {
   }
 
   #shared(self: string): object {
-    const accepted = new Set<string>();
     return {
       clock: this.clock,
       now: () => this.clock.now(),
@@ -107,12 +108,8 @@ export class ImageMesh {
         node: (id: string) => this.#document(id),
       },
       nodes: { self, all: () => [...this.#nodes.keys()], isAlive: () => true, nameOf: (id: string) => id },
-      signatures: {
-        accepted: () => async (signature: string, digest: string) => {
-          if (signature === `${this.validSignature} ${digest}`) accepted.add(digest);
-          return accepted.has(digest);
-        },
-      },
+      signatures: this.users.forNode(),
+      trust: this.users,
       isInCluster: (id: string) => this.#cluster.has(id),
       imageUsers: async () => this.imageUsers,
     };

@@ -1,4 +1,5 @@
 import { createReadStream } from "node:fs";
+import { requireSigner } from "@pi-controller/feature/signing";
 import type { FileStore } from "@pi-controller/files";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
@@ -6,7 +7,7 @@ import { type Clock, type Logger, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { MAX_PACKAGE_BYTES, type PeerPackage, packVersion, type UpgradeList } from "../contract/index.ts";
 import type { OwnPackages } from "../ports.ts";
-import { type PackageCatalogue, SIGNED_FOR_MS } from "./package-catalogue.ts";
+import type { PackageCatalogue } from "./package-catalogue.ts";
 import type { SignedPackage } from "./package-records.ts";
 
 export interface PackageImporterComponents {
@@ -47,8 +48,7 @@ export class PackageImporter {
     sha256: string | undefined,
     author: CallContext,
   ): Promise<PeerPackage> {
-    // Fail before the upload if the user cannot sign.
-    await author.signIntent("0".repeat(64), SIGNED_FOR_MS);
+    await requireSigner(author);
     const expected = {
       maxBytes: MAX_PACKAGE_BYTES,
       ...(bytes === undefined ? {} : { bytes }),

@@ -2,10 +2,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents, levelStore } from "@pi-controller/document";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
 import { readPackage } from "@pi-controller/hosts/package";
 import { writePeerPackage } from "@pi-controller/hosts/testing";
-import type { CallContext } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -13,14 +13,8 @@ import { PackageCatalogue } from "./package-catalogue.ts";
 import { PackageImporter } from "./package-importer.ts";
 import { packageKey, packagesCollection } from "./package-records.ts";
 
-const author: CallContext = {
-  requester: { userName: "ada", userId: "user-ada", refusal: () => undefined },
-  correlationId: "test",
-  idempotencyKey: undefined,
-  timeoutMs: 8_000,
-  evidence: async () => "proof",
-  signIntent: async (digest) => `ada/${digest}`,
-};
+const users = new TestSignatures();
+const author = users.signer("ada");
 
 describe("Pi-Controller packages in a mesh", () => {
   let folder: string;
@@ -46,28 +40,29 @@ describe("Pi-Controller packages in a mesh", () => {
       reachablePeers: () => network.status().connections.map(({ peer }) => peer),
     });
     await documents.start(new AbortController().signal);
+    const calls = { call: () => Promise.reject(new Error("Nobody is asked")) };
     const catalogue = new PackageCatalogue({
       ...common,
       documents,
       files: store,
-      now: () => common.clock.now(),
-      isSigned: async (signature, digest) => signature === `ada/${digest}`,
+      calls,
+      signatures: users.forNode(),
+      trust: users,
     });
-    const unwatch = await catalogue.watch();
+    await catalogue.start();
     const own = {
       read: readPackage,
       installed: async () => {
         throw new MeshError("FAILED_PRECONDITION", "Not installed from a package");
       },
     };
-    const calls = { call: () => Promise.reject(new Error("Nobody is asked")) };
     return {
       documents,
       store,
       catalogue,
       add: new PackageImporter({ ...common, files: store, catalogue, packages: own, calls }),
       async stop() {
-        unwatch();
+        await catalogue.stop();
         await documents.stop();
       },
     };
@@ -96,7 +91,7 @@ describe("Pi-Controller packages in a mesh", () => {
 
   it("reject an upload of any other package, and leave no file behind", async () => {
     const { path } = writePeerPackage(folder, { name: "nginx", version: "1.2", processor: "arm64" });
-    await expect(upload(0, path)).rejects.toThrow("the Debian package nginx");
+    await expect(upload(0, path)).rejects.toThrow("but got nginx");
     expect(nodes[0]?.store.list()).toEqual([]);
     expect(nodes[0]?.catalogue.all()).toEqual([]);
   });

@@ -1,0 +1,120 @@
+// The registry's signed collections. Every peer loads this file, so it reads only the few fields that identify a record.
+import { hash } from "node:crypto";
+import {
+  SignedCollection,
+  type SignedCollectionComponents,
+  type SignedCollectionOptions,
+  type SignedValues,
+} from "@pi-controller/feature/signed-collection";
+import { parseJson } from "@pi-controller/schema";
+import * as z from "zod";
+import { deleteDeployment } from "../contract/deployments.ts";
+import { deletePackage } from "../contract/packages.ts";
+import type { DeploymentsContext } from "../ports.ts";
+import {
+  deletionsCollection,
+  packagesCollection,
+  type RegistryCollection,
+  revisionsCollection,
+  type SignedRecord,
+} from "./records.ts";
+
+/** Clusters are assumed to have carried out a deletion of this age. */
+const DELETION_APPLIED_WITHIN_MS = 30 * 24 * 3_600_000;
+
+const packageHeaderSchema = z.object({ name: z.string().max(256), version: z.string().max(256) });
+const entryHeaderSchema = z.object({
+  name: z.string().max(256),
+  /** The limit keeps a forged record from using up the numbers. */
+  number: z.int().max(1_000_000),
+  id: z.string(),
+  createdAtMs: z.number().optional(),
+  fallback: z.int().optional(),
+  deletesObjects: z.boolean().optional(),
+});
+
+/** The identifying fields of a record, with the record itself. `contentReader` parses the rest. */
+export type Header<Fields = unknown> = Fields & { readonly record: SignedRecord };
+export type EntryHeader = Header<z.infer<typeof entryHeaderSchema>>;
+
+export interface SignedRegistry {
+  readonly packages: SignedCollection<SignedRecord, Header<z.infer<typeof packageHeaderSchema>>>;
+  readonly revisions: SignedCollection<SignedRecord, EntryHeader>;
+  readonly deletions: SignedCollection<SignedRecord, EntryHeader>;
+}
+
+export function createSignedRegistry(
+  components: SignedCollectionComponents & Pick<DeploymentsContext, "calls" | "now">,
+): SignedRegistry {
+  const { calls, now } = components;
+  const packages: SignedRegistry["packages"] = new SignedCollection(components, {
+    ...storageOf(packagesCollection, packageHeaderSchema),
+    kind: "package",
+    keyOf: ({ name, version }) => `${name}@${version}`,
+    describe: ({ name, version }) => `Package ${name}@${version}`,
+    removerOf: (header, { inEffect }) =>
+      inEffect.includes(header)
+        ? (call) => calls.call(deletePackage, { id: header.name, version: header.version }, call)
+        : undefined,
+  });
+  const revisions: SignedRegistry["revisions"] = new SignedCollection(components, {
+    ...storageOf(revisionsCollection, entryHeaderSchema),
+    kind: "deployment",
+    keyOf: revisionKey,
+    describe: ({ name, number }) => `Deployment ${name} (revision ${number})`,
+    removerOf: (header, all) =>
+      latestOf(header, all) === header
+        ? (call) => calls.call(deleteDeployment, { id: header.name, deleteObjects: false }, call)
+        : undefined,
+    async isObsolete(header, all) {
+      const latest = latestOf(header, all);
+      if (((await deletions.get(header.name))?.number ?? 0) > header.number) return true;
+      // Clusters go back to the fallback by themselves.
+      return header !== latest && header.number !== latest.fallback;
+    },
+  });
+  const deletions: SignedRegistry["deletions"] = new SignedCollection(components, {
+    ...storageOf(deletionsCollection, entryHeaderSchema),
+    kind: "deployment-deletion",
+    keyOf: ({ name }) => name,
+    describe: ({ deletesObjects, name }) =>
+      `Deletion of the deployment ${name}. Once signed, it stops the deployment` +
+      (deletesObjects === true ? " and erases its stored objects" : ""),
+    async isObsolete({ createdAtMs = 0, name, number }) {
+      const live = (await revisions.read()).inEffect.filter((revision) => revision.name === name);
+      if (live.length > 0) return live.some((revision) => revision.number > number);
+      return now() - createdAtMs > DELETION_APPLIED_WITHIN_MS;
+    },
+  });
+  return { packages, revisions, deletions };
+}
+
+export function revisionKey({ id, name, number }: Pick<EntryHeader, "id" | "name" | "number">): string {
+  return `${name}/${number}/${id}`;
+}
+
+function storageOf<Fields extends object>(
+  collection: RegistryCollection,
+  headerSchema: z.ZodType<Fields>,
+): Omit<SignedCollectionOptions<SignedRecord, Header<Fields>>, "describe" | "keyOf" | "kind"> {
+  return {
+    collection,
+    whenLapsed: "persists",
+    // The collection's name keeps a signature from counting for anything else.
+    digestOf: ({ text }) => hash("sha256", `${collection.name}\n${text}`),
+    parse(record) {
+      const fields = headerSchema.safeParse(parseJson(record.text)).data;
+      return fields && { ...fields, record };
+    },
+    rightsOf: () => [collection.right],
+  };
+}
+
+/** The latest revision of the same deployment. An ignored one may be forged, so it does not replace one that is in effect. */
+function latestOf(revision: EntryHeader, { ignored, inEffect }: SignedValues<EntryHeader>): EntryHeader {
+  const isLater = (one: EntryHeader, other: EntryHeader) =>
+    one.number > other.number || (one.number === other.number && one.id > other.id);
+  return (ignored.includes(revision) ? [...inEffect, ...ignored] : inEffect)
+    .filter(({ name }) => name === revision.name)
+    .reduce((latest, each) => (isLater(each, latest) ? each : latest), revision);
+}

@@ -55,6 +55,11 @@ describe("a pod without a running container", () => {
     expect(diagnosePod(pod(), warning).kind).toBe("creating");
   });
 
+  it("is in a crash loop if its container fails to start again and again", () => {
+    const terminated = { exitCode: 128, reason: "StartError", startedAt: at(0), finishedAt: at(900) };
+    expect(diagnosePod(podWith({ restartCount: 2, state: { terminated } })).reason).toBe("CrashLoopBackOff");
+  });
+
   it("is blocked from when its container exited, if that happened only once", () => {
     const terminated = { exitCode: 137, reason: "OOMKilled", startedAt: at(10), finishedAt: at(900) };
     expect(diagnosePod(podWith({ state: { terminated } }))).toEqual({
@@ -67,6 +72,15 @@ describe("a pod without a running container", () => {
 });
 
 describe("a pod with a running container", () => {
+  it("is unready while a sidecar fails its readiness probe", () => {
+    const status = {
+      initContainerStatuses: [container({ ...running, name: "proxy", started: true, ready: false })],
+      containerStatuses: [container({ ...running, started: true, ready: true })],
+    };
+    const spec = { initContainers: [{ name: "proxy", restartPolicy: "Always" }] };
+    expect(diagnosePod({ ...pod(status), spec }).kind).toBe("unready");
+  });
+
   it("is unready from the end of its probe's initial delay", () => {
     const spec = { containers: [{ name: "main", readinessProbe: { initialDelaySeconds: 20 } }] };
     expect(diagnosePod({ ...podWith(running), spec })).toMatchObject({ kind: "unready", sinceMs: 30_000 });

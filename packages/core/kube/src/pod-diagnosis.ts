@@ -1,15 +1,20 @@
 // Explains why a pod is not ready. Reading logs needs its own right, so no message contains a container's output.
 import type { ContainerStatus, PodStatus, PodWarning, Termination } from "./pod-status.ts";
 
+interface ContainerSpec {
+  readonly name: string;
+  /** `Always` makes an init container a sidecar, which counts for the pod's readiness. */
+  readonly restartPolicy?: string;
+  readonly readinessProbe?: { readonly initialDelaySeconds?: number };
+}
+
 /** The fields of a pod that its diagnosis depends on. */
 export interface DiagnosedPod {
   readonly metadata: { readonly creationTimestamp: string };
   readonly spec: {
     readonly nodeName?: string;
-    readonly containers?: readonly {
-      readonly name: string;
-      readonly readinessProbe?: { readonly initialDelaySeconds?: number };
-    }[];
+    readonly containers?: readonly ContainerSpec[];
+    readonly initContainers?: readonly ContainerSpec[];
   };
   readonly status?: PodStatus;
 }
@@ -85,12 +90,18 @@ export function diagnosePod(pod: DiagnosedPod, warning?: PodWarning): PodDiagnos
       ? diagnosis("setupFailed", { reason, message })
       : diagnosis("creating", { reason: "ContainerCreating", message });
   }
+  const sidecars = pod.spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === "Always") ?? [];
+  const specs = [...(pod.spec.containers ?? []), ...sidecars];
+  const isSidecar = (container: ContainerStatus) => sidecars.some(({ name }) => name === container.name);
   const probedFromMs = ({ name, state }: ContainerStatus) => {
-    const probe = pod.spec.containers?.find((container) => container.name === name)?.readinessProbe;
+    const probe = specs.find((container) => container.name === name)?.readinessProbe;
     return timeOf(state?.running?.startedAt) + (probe?.initialDelaySeconds ?? 0) * 1_000;
   };
   const probed = running.filter(
-    (container) => containerStatuses.includes(container) && !container.ready && container.started !== false,
+    (container) =>
+      (containerStatuses.includes(container) || isSidecar(container)) &&
+      !container.ready &&
+      container.started !== false,
   );
   const [kind, fromMs] =
     probed.length > 0
@@ -131,7 +142,8 @@ function containerFailure(container: ContainerStatus): Finding | undefined {
 function exitsRepeatedly({ restartCount, state }: ContainerStatus, exit: Termination | undefined): boolean {
   const runMs = Date.parse(exit?.finishedAt ?? "") - Date.parse(exit?.startedAt ?? "");
   const exits = restartCount + (state?.terminated === undefined ? 0 : 1);
-  return exits > 1 && runMs < SHORT_RUN_MS;
+  // A container that could not start has 1970 as its start time.
+  return exits > 1 && (runMs < SHORT_RUN_MS || exit?.reason === "StartError");
 }
 
 /** A warning's message without the output of probes and hooks, which like a log can hold secrets. */

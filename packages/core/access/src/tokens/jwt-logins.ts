@@ -45,7 +45,6 @@ interface SignedToken {
   readonly payload: JWTPayload;
   /** See `UserJwtKind`. */
   readonly offline: boolean;
-  readonly isCarriedOver: boolean;
 }
 
 /** The login behind a token. */
@@ -79,7 +78,7 @@ export async function verifyLogin(
   if (user === undefined || user.disabled) throw invalidToken("its user is unknown or disabled");
   switch (claims.via) {
     case "session":
-      return token.isCarriedOver ? ofCarriedSession(claims) : ofSession(claims, user, view, nowMs);
+      return ofSession(claims, user, view, nowMs);
     case "client-certificate":
       return ofCertificate(claims, token, view, nowMs);
     case "oidc":
@@ -109,16 +108,6 @@ async function ofSession(
       later.members.has(claims.node) &&
       later.users.get(user.id)?.signingKey === user.signingKey &&
       loginHolds(login, later),
-  };
-}
-
-/** The delegation cannot be checked, because a reset has perhaps replaced the key that signed it. */
-function ofCarriedSession({ cred, node, sub }: ClaimsOf<"session">): VerifiedLogin {
-  return {
-    userId: sub,
-    credentialId: `${node}/${cred}`,
-    endsAtMs: Number.POSITIVE_INFINITY,
-    holds: (later) => later.members.has(node) && later.users.get(sub)?.disabled === false,
   };
 }
 
@@ -168,7 +157,7 @@ function ofCertificate(
 
 async function ofOidc(
   claims: ClaimsOf<"oidc">,
-  { isCarriedOver, offline, payload, type }: SignedToken,
+  { offline, payload, type }: SignedToken,
   view: TrustView,
   nowMs: number,
 ): Promise<VerifiedLogin> {
@@ -183,13 +172,12 @@ async function ofOidc(
   const endsAtMs = (idToken.iat + provider.loginSeconds) * 1_000;
   if (nowMs >= endsAtMs) throw invalidToken("its OpenID login has expired");
   const login = { userId, userVersion, credentialVersion, providerId: provider.id };
-  if (!isCarriedOver && !loginHolds(login, view)) throw invalidToken(USER_CHANGED);
+  if (!loginHolds(login, view)) throw invalidToken(USER_CHANGED);
   return {
     userId,
     credentialId: `${node}/${claims.cred}`,
     oidc: { roles: provider.roleClaim === null ? null : rolesInClaim(idToken[provider.roleClaim]) },
     endsAtMs,
-    holds: (later) =>
-      later.members.has(node) && isLinked(later) && (isCarriedOver || loginHolds(login, later)),
+    holds: (later) => later.members.has(node) && isLinked(later) && loginHolds(login, later),
   };
 }

@@ -21,8 +21,6 @@ export interface UserJwtKind {
   readonly lifetimeMs: number;
   /** It is verified from statements alone, so that all nodes agree on it, at any time. */
   readonly offline?: true;
-  /** The user has confirmed this very token with their current password, so its login is not checked against that. */
-  readonly isCarriedOver?: boolean;
 }
 
 /** How far the issuing node's clock may be behind this one's. */
@@ -116,7 +114,7 @@ function signAs(source: JwtSource, typ: string, payload: { readonly node: string
  * @throws MeshError UNAUTHENTICATED with a general reason
  */
 export async function verifyUserJwt(
-  { type, lifetimeMs, offline, isCarriedOver = false }: UserJwtKind,
+  { type, lifetimeMs, offline }: UserJwtKind,
   text: string,
   view: TrustView,
   nowMs: number,
@@ -133,7 +131,7 @@ export async function verifyUserJwt(
     });
     const claims = claimsSchema.parse(payload);
     if (claims.exp - claims.iat > lifetimeMs / 1_000) throw invalidToken("its lifetime is too long");
-    const token = { type, kid: protectedHeader.kid, payload, offline: offline === true, isCarriedOver };
+    const token = { type, kid: protectedHeader.kid, payload, offline: offline === true };
     const login = await verifyLogin(claims, token, view, nowMs);
     const expiresAtMs = Math.min((claims.exp + TOLERANCE_SECONDS) * 1_000, login.endsAtMs);
     return { ...login, payload, expiresAtMs };

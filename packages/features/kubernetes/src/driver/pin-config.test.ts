@@ -49,7 +49,7 @@ describe("a claim's PinConfig", () => {
     ["gpio17", { pin: 4 }, /pin: unknown field/],
     ["i2c-1", {}, /addresses: must list the devices to claim on i2c-1/],
     ["i2c-1", { addresses: ["48"] }, /addresses.*0x48/],
-    ["i2c-1", { addresses: ["0x48", "0x48"] }, /twice/],
+    ["i2c-1", { addresses: ["0x48", "0x48"] }, /duplicate addresses/],
     ["spi-0-0", { mode: "output" }, /mode: is only for pins; spi-0-0 is on an SPI bus/],
   ])("is rejected for %s if invalid: %j", (device, fields, message) => {
     expect(() => deviceTerms(device, config(fields))).toThrow(message);

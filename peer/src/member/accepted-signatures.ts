@@ -1,9 +1,9 @@
-import { appendFile, readFile, rm } from "node:fs/promises";
+import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ifThere, type Logger, SerialQueue, type Service, writePrivateFile } from "@pi-controller/runtime";
 import { ACCEPTED, ACCEPTED_DEPLOYMENTS, ACCEPTED_FLAGS } from "../storage/data-directory.ts";
 
-/** Earlier releases kept these digests apart. */
+/** Earlier releases keep these digests apart. The files are only read, and stay for a node that goes back. */
 const EARLIER_FILES = [ACCEPTED_FLAGS, ACCEPTED_DEPLOYMENTS];
 /** How many digests are appended before those of replaced records are dropped: 64 KB. */
 const COMPACT_AFTER = 1_000;
@@ -68,10 +68,7 @@ export class AcceptedSignatures implements Service {
       return;
     }
     for (const digest of unused) digests.delete(digest);
-    await this.#write(async (path) => {
-      await writePrivateFile(path, [...digests].join("\n"));
-      for (const name of EARLIER_FILES) await rm(join(this.#directory, name), { force: true });
-    });
+    await this.#write((path) => writePrivateFile(path, [...digests].join("\n")));
   }
 
   #write(write: (path: string) => Promise<void>): Promise<void> {

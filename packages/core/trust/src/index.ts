@@ -66,7 +66,7 @@ export { redater } from "./statements/redater.ts";
 export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
-export { type CarriedSignatures, MAX_CARRIED_SIGNATURES } from "./statements/statements.ts";
+export { MAX_CARRIED_SIGNATURES } from "./statements/statements.ts";
 export { Trust } from "./statements/trust.ts";
 export { createTrustNews, type TrustNews } from "./statements/trust-news.ts";
 export { TrustReplicator, trustCollection } from "./statements/trust-replicator.ts";

@@ -178,7 +178,8 @@ export class Sessions implements Service {
     // Rate-limited like a login, so that a stolen session cannot be used to guess the password.
     const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
     const { user, seed } = key;
-    const carry = async () => hashesToCarry(await validSignatures(), user.id);
+    const carry = async () =>
+      hashesToCarry(await validSignatures(), { userId: user.id, isReset: false }, trust.view);
     const envelope = await credentialOf(
       { signer: trust, hasher, hashesToCarry: carry },
       user,

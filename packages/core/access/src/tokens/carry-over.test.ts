@@ -32,6 +32,15 @@ async function setUp() {
     ada,
     sign,
     signature,
+    async signWithToken() {
+      const request = { name: "script", expiresInDays: 1, password: TEST_PASSWORD };
+      const { id, token } = await logins.apiTokens.create(request, ada);
+      const owner = await logins.authenticator.authenticate({ bearer: token }, origin());
+      if (owner === undefined) throw new Error("The API token was refused");
+      const text = await intents.sign(acting(owner), { bearer: token }, digest, 1_000);
+      logins.signatures.push(text);
+      return { id, signature: text };
+    },
     problemOf: async (text = signature) => (await intents.examine(text, digest)).problem,
     changePassword: (password = TEST_PASSWORD, newPassword = NEW_PASSWORD) =>
       logins.sessions.changePassword({ password, newPassword }, ada),
@@ -94,27 +103,38 @@ describe("a signature on a record", () => {
     expect(await problemOf()).toBe("login-ended");
   });
 
-  it("ends with its API token even after a change of password", async () => {
-    const { ada, changePassword, intents, logins, problemOf } = await setUp();
-    const made = await logins.apiTokens.create(
-      { name: "script", expiresInDays: 1, password: TEST_PASSWORD },
-      ada,
-    );
-    const owner = await logins.authenticator.authenticate({ bearer: made.token }, origin());
-    if (owner === undefined) throw new Error("The API token was refused");
-    const signature = await intents.sign(acting(owner), { bearer: made.token }, digest, 1_000);
-    logins.signatures.push(signature);
+  it("stays valid when a second change is made on a node that lacks the record", async () => {
+    const { changePassword, logins, problemOf } = await setUp();
     await changePassword();
-    await logins.apiTokens.revoke(made.id, { password: NEW_PASSWORD }, ada);
+    logins.signatures.length = 0;
+    await changePassword(NEW_PASSWORD, TEST_PASSWORD);
+    expect(await problemOf()).toBeUndefined();
+  });
+
+  it("ends with its API token even after a change of password", async () => {
+    const { ada, changePassword, logins, problemOf, signWithToken } = await setUp();
+    const { id, signature } = await signWithToken();
+    await changePassword();
+    await logins.apiTokens.revoke(id, { password: NEW_PASSWORD }, ada);
     expect(await problemOf(signature)).toBe("credential-revoked");
+  });
+
+  it("outlives an API token that a reset has voided", async () => {
+    const { changeAda, mesh, problemOf, signWithToken } = await setUp();
+    const { id, signature } = await signWithToken();
+    await changeAda({ newPassword: NEW_PASSWORD });
+    expect([mesh.trust.view.apiTokens.has(id), await problemOf(signature)]).toEqual([false, undefined]);
   });
 
   it("does not block a change of password when there are too many to carry over", async () => {
     const { ada, changePassword, logins, mesh, signature } = await setUp();
-    for (let index = 0; index < MAX_CARRIED_SIGNATURES + 10; index++)
-      logins.signatures.push(`${signature}${index}`);
+    for (let index = 0; index <= MAX_CARRIED_SIGNATURES; index++)
+      logins.signatures.push(`${index}${signature}`);
     await changePassword();
     const credential = mesh.trust.view.credentials.get(String(ada.principal.userId));
     expect(credential?.carriedSignatures?.hashes).toHaveLength(MAX_CARRIED_SIGNATURES);
+    expect(JSON.stringify(mesh.trust.envelopes([`credential/${ada.principal.userId}`])).length).toBeLessThan(
+      60_000,
+    );
   });
 });

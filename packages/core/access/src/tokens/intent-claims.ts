@@ -2,6 +2,8 @@ import { decodeJwt } from "jose";
 import * as z from "zod";
 
 const claimsSchema = z.object({
+  /** The mesh's id. */
+  iss: z.string(),
   /** The user's id. */
   sub: z.string(),
   /** Unix time in seconds. */
@@ -11,6 +13,8 @@ const claimsSchema = z.object({
   /** The kind of login, and its id. */
   via: z.string(),
   cred: z.string(),
+  /** The id of the OpenID provider, for such a login. */
+  provider: z.string().optional(),
   digest: z.string(),
 });
 export type IntentClaims = z.infer<typeof claimsSchema>;

@@ -4,7 +4,7 @@ import { principalOfJwt } from "../authentication/bearer.ts";
 import { principalOf } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
-import { dependsOnPassword, isCarriedOver } from "./carry-over.ts";
+import { carriedSigner, dependsOnPassword } from "./carry-over.ts";
 import { type IntentClaims, readClaims } from "./intent-claims.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
 import {
@@ -38,9 +38,8 @@ export async function verifyIntent(
   digest: string,
   view: TrustView,
   nowMs: number,
-  kind: UserJwtKind = intent,
 ): Promise<VerifiedJwt> {
-  const verified = await verifyUserJwt(kind, text, view, nowMs);
+  const verified = await verifyUserJwt(intent, text, view, nowMs);
   const signed = sha256Schema.safeParse(verified.payload["digest"]);
   if (signed.success && signed.data === digest) return verified;
   throw new MeshError("UNAUTHENTICATED", "The signature is not valid: it does not match the content");
@@ -157,12 +156,8 @@ export class Intents {
 }
 
 async function lastingSignerOf(text: string, digest: string, view: TrustView): Promise<Principal> {
-  // Read before verification, which then covers the same text.
-  const { iat, sub } = claimsOf(text);
-  return signerOf(text, digest, view, iat * 1_000, {
-    ...intent,
-    isCarriedOver: isCarriedOver(text, sub, view),
-  });
+  // The time is read before verification, which then covers the same text.
+  return carriedSigner(text, digest, view) ?? signerOf(text, digest, view, claimsOf(text).iat * 1_000);
 }
 
 /** Explains a refused signature by what it says about itself, which a forger can choose freely. */
@@ -179,14 +174,8 @@ function likelyProblem(claims: IntentClaims | undefined, digest: string, view: T
   return hasChanged ? "login-ended" : "invalid";
 }
 
-async function signerOf(
-  text: string,
-  digest: string,
-  view: TrustView,
-  nowMs: number,
-  kind?: UserJwtKind,
-): Promise<Principal> {
-  const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs, kind), view, nowMs);
+async function signerOf(text: string, digest: string, view: TrustView, nowMs: number): Promise<Principal> {
+  const principal = principalOfJwt(await verifyIntent(text, digest, view, nowMs), view, nowMs);
   if (principal !== undefined) return principal;
   throw new MeshError(
     "UNAUTHENTICATED",

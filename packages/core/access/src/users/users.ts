@@ -244,11 +244,14 @@ export class Users {
     authority: AuthorityKey,
     minVersions: MinVersions = {},
   ): Promise<User> {
-    const { hasher, validSignatures } = this.#components;
+    const { hasher, trust, validSignatures } = this.#components;
     const signer = this.#signer(minVersions);
     if (newPassword !== undefined) {
       // Disabling a user ends their signatures for good, even together with a new password.
-      const carry = async () => (user.disabled ? [] : hashesToCarry(await validSignatures(), user.id));
+      const carry = async () =>
+        user.disabled
+          ? []
+          : hashesToCarry(await validSignatures(), { userId: user.id, isReset: true }, trust.view);
       const { envelopes, key } = await resetUser(
         { signer, hasher, hashesToCarry: carry },
         user,

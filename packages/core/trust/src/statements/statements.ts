@@ -147,15 +147,14 @@ export const userSchema = statement("user", {
 });
 
 /** Keeps a credential within the size limit of a statement. */
-export const MAX_CARRIED_SIGNATURES = 2_500;
+export const MAX_CARRIED_SIGNATURES = 2_000;
 
 /** The signatures that were valid when a password was changed, and stay valid. */
 const carriedSignaturesSchema = z.object({
   /** The version of the user's statement at that time; compare `sessionsSince`. */
   userVersion: z.int().min(1),
-  hashes: z.array(bytes(12)).max(MAX_CARRIED_SIGNATURES),
+  hashes: z.array(bytes(16)).max(MAX_CARRIED_SIGNATURES),
 });
-export type CarriedSignatures = z.infer<typeof carriedSignaturesSchema>;
 
 export const credentialSchema = statement("credential", {
   user: userIdSchema,

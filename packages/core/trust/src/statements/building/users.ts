@@ -83,7 +83,7 @@ async function withNewKeys(
 export interface CredentialComponents {
   readonly signer: StatementSigner;
   readonly hasher: Hasher;
-  /** Lists the hashes for `CarriedSignatures`. It is called after the slow hashing of the password, so that it misses little. */
+  /** Lists the hashes of the signatures that stay valid. It is called after the slow hashing of the password, so that it misses little. */
   readonly hashesToCarry?: () => Promise<readonly string[]>;
 }
 

@@ -197,6 +197,23 @@ describe("TestMesh", () => {
     expect(await Promise.all(problems)).toEqual([undefined, "user-removed", "node-removed"]);
   });
 
+  it("rejects only the earlier signatures of a user whose logins were ended", async () => {
+    const { at, mesh } = await startMesh("a");
+    const before = await mesh.caller().signIntent(DIGEST, 1_000);
+    mesh.users.endLogins("ada");
+    const after = await mesh.caller().signIntent(DIGEST, 1_000);
+    const problems = [before, after].map((signature) =>
+      at("a").signatures.problemOf({ signature, digest: DIGEST, rights: [] }),
+    );
+    expect(await Promise.all(problems)).toEqual(["login-ended", undefined]);
+  });
+
+  it("forgets the name of a removed node", async () => {
+    const { at, mesh } = await startMesh("a", "b");
+    await mesh.remove("b");
+    expect(at("a").nodes.nameOf("node-id-b")).toBe("node-id-b");
+  });
+
   it("fails instead of hanging when work never ends", async () => {
     const { mesh } = await startMesh("a");
     await expect(mesh.run(new Promise(() => {}))).rejects.toThrow("Still pending");

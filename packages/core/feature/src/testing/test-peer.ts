@@ -177,7 +177,7 @@ export class TestPeer<Each extends Features> {
     const documents = node.replica.open(this.signal);
     const membership: MeshNodes = {
       all: () => [...trust.view.members.keys()],
-      nameOf: (id) => nodes.get(id)?.name ?? id,
+      nameOf: (id) => (trust.view.revocations.has(id) ? id : (nodes.get(id)?.name ?? id)),
       stateOf: (id) => liveness.stateOf(id, node.id),
       observe: (listener) => this.#stateChanges.on(listener),
     };

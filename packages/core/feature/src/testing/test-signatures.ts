@@ -13,7 +13,7 @@ interface Login {
 
 /**
  * Users and their signatures without cryptography. Every user has all rights at first. A signature is `USER/DIGEST`, followed
- * by `/NODE/EXPIRY` if it was made on a node.
+ * by `/NODE/EXPIRY/SERIAL` if it was made on a node. The serial counts how often the user's logins had been ended.
  */
 export class TestSignatures {
   /** Replaced by each change, like a trust view. */
@@ -21,6 +21,7 @@ export class TestSignatures {
   readonly #listeners = new Set<() => void>();
   readonly #problems = new Map<string, SignatureProblem>();
   readonly #rights = new Map<string, (access: Access) => boolean>();
+  readonly #loginSerials = new Map<string, number>();
   readonly #removedNodes = new Set<NodeId>();
 
   observe(listener: () => void): Unsubscribe {
@@ -37,7 +38,9 @@ export class TestSignatures {
       timeoutMs: 10_000,
       evidence: async () => user,
       signIntent: async (digest, validForMs) =>
-        [user, digest, ...(login === undefined ? [] : [login.node, login.now() + validForMs])].join("/"),
+        login === undefined
+          ? `${user}/${digest}`
+          : [user, digest, login.node, login.now() + validForMs, this.#loginSerialOf(user)].join("/"),
     };
   }
 
@@ -45,6 +48,12 @@ export class TestSignatures {
   setProblem(user: string, problem: SignatureProblem | undefined): void {
     if (problem === undefined) this.#problems.delete(user);
     else this.#problems.set(user, problem);
+    this.notify();
+  }
+
+  /** Makes the signatures that a user has made on any node so far fail with `login-ended`. Later ones are valid. */
+  endLogins(user: string): void {
+    this.#loginSerials.set(user, this.#loginSerialOf(user) + 1);
     this.notify();
   }
 
@@ -106,7 +115,13 @@ export class TestSignatures {
   #problemOf(signature: string, digest: string): SignatureProblem | undefined {
     const signed = parse(signature);
     if (signed.digest !== digest) return "invalid";
-    return this.#removedNodes.has(signed.node) ? "node-removed" : this.#problems.get(signed.user);
+    if (this.#removedNodes.has(signed.node)) return "node-removed";
+    const hasLoginEnded = signed.loginSerial < this.#loginSerialOf(signed.user);
+    return this.#problems.get(signed.user) ?? (hasLoginEnded ? "login-ended" : undefined);
+  }
+
+  #loginSerialOf(user: string): number {
+    return this.#loginSerials.get(user) ?? 0;
   }
 
   #requester(user: string): Requester {
@@ -116,7 +131,7 @@ export class TestSignatures {
   }
 }
 
-function parse(signature: string): { user: string; digest: string; node: NodeId; expiresAtMs: number } {
-  const [user = "", digest = "", node = "", expiry = "Infinity"] = signature.split("/");
-  return { user, digest, node, expiresAtMs: Number(expiry) };
+function parse(signature: string) {
+  const [user = "", digest = "", node = "", expiry = "Infinity", serial = "Infinity"] = signature.split("/");
+  return { user, digest, node, expiresAtMs: Number(expiry), loginSerial: Number(serial) };
 }

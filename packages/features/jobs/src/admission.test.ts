@@ -3,12 +3,11 @@ import { describe, expect, it, vi } from "vitest";
 import { cancelJob, deleteJob, followJob, getJob, listJobs, resumeJob, submitJob } from "./contract/index.ts";
 import { digestOf, parseJob, type SignedJob, summaryOf } from "./model/definition.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
-import { testCall } from "./testing/test-users.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
 
 function storedJob(mesh: TestMesh, node: string, id: string): SignedJob {
-  const row = mesh.node(node).database?.prepare("SELECT text, signature FROM jobs WHERE id = ?").get(id);
+  const row = mesh.machine(node).database?.prepare("SELECT text, signature FROM jobs WHERE id = ?").get(id);
   return { text: String(row?.["text"]), signature: String(row?.["signature"]) };
 }
 
@@ -29,10 +28,10 @@ describe("a one-off job from another node", () => {
   it("runs once, however often it is delivered", async () => {
     const { mesh, signed } = await undelivered();
     await mesh.send("pi-c", "pi-b", "jobs.deliver", signed);
-    await mesh.powerOff("pi-b");
+    mesh.powerOff("pi-b");
     await mesh.clock.advance(100);
     await mesh.boot("pi-b");
-    await mesh.send("pi-c", "pi-b", "jobs.deliver", signed);
+    await mesh.send("pi-d", "pi-b", "jobs.deliver", signed);
     await mesh.clock.advance(1_000);
     expect(mesh.started).toHaveLength(1);
   });
@@ -46,13 +45,13 @@ describe("a one-off job from another node", () => {
     );
     expect(await codeOf("pi-d", signed)).toBe("PERMISSION_DENIED");
     await mesh.send("pi-c", "pi-d", "jobs.offer", signed);
-    const text = signed.text.replace('"admin"', '"operator"');
-    const signature = await testCall("operator", () => mesh.clock.now()).signIntent(digestOf(text), 1_000);
+    const text = signed.text.replace('"ada"', '"operator"');
+    const signature = await mesh.caller({ user: "operator" }).signIntent(digestOf(text), 1_000);
     expect(await codeOf("pi-b", { text, signature })).toBe("PERMISSION_DENIED");
     await mesh.clock.advance(31_000);
     expect(await codeOf("pi-b", signed)).toBe("FAILED_PRECONDITION");
     expect(mesh.started).toEqual([]);
-    expect(mesh.node("pi-b").database).toBeUndefined();
+    expect(mesh.machine("pi-b").database).toBeUndefined();
   });
 
   it.each(["alive", "suspect"] as const)(
@@ -62,7 +61,7 @@ describe("a one-off job from another node", () => {
       const { id } = await mesh.submit({ command: ["true"] });
       await mesh.clock.advance(10_000);
       mesh.locks.notes.clear();
-      for (const node of mesh.nodes) node.seenAs = state;
+      for (const { name } of mesh.nodes) mesh.setSeenAs(name, state);
       for (const { name } of mesh.nodes.slice(1))
         await mesh.send("pi-a", name, "jobs.offer", storedJob(mesh, "pi-a", id));
       await mesh.clock.advance(10_000);
@@ -87,7 +86,7 @@ describe("a service in the mesh document", () => {
     await mesh.call(deleteJob, { id: "web" });
     await mesh.records.put("web", old);
     await mesh.clock.advance(60_000);
-    expect(mesh.node("pi-a").runner.running).toEqual([]);
+    expect(mesh.machine("pi-a").runner.running).toEqual([]);
     expect(mesh.records.get("web")?.text).toContain('"state":"deleted"');
   });
 
@@ -103,11 +102,12 @@ describe("a service in the mesh document", () => {
     await mesh.clock.advance(120_000);
     if (isDown) await mesh.kill("pi-a");
     mesh
-      .node("stolen")
+      .machine("stolen")
       .database?.prepare("UPDATE jobs SET text = ?, signature = ?")
       .run(old.text, old.signature);
     await mesh.kill("stolen");
     await mesh.records.put("web", old);
+    mesh.mergeDocuments();
     await mesh.boot("stolen");
     await mesh.boot("new");
     await mesh.clock.advance(60_000);
@@ -130,14 +130,14 @@ describe("a service in the mesh document", () => {
 it("shows an operator the state of jobs, but not their commands, environment or output", async () => {
   const mesh = await TestMesh.start(ABC);
   const { id } = await mesh.submit({ command: ["echo", "private"], env: { NOTE: "private" } });
-  const context = testCall("operator", () => mesh.clock.now());
-  const seen = [await mesh.call(listJobs, {}, { context }), await mesh.call(getJob, { id }, { context })];
+  const operator = { user: "operator" };
+  const seen = [await mesh.call(listJobs, {}, operator), await mesh.call(getJob, { id }, operator)];
   expect(seen[1]).toMatchObject({ id, spec: null });
   expect(JSON.stringify([seen, mesh.events])).not.toContain("private");
   const denied = { code: "PERMISSION_DENIED" };
-  await expect(mesh.call(followJob, { id }, { context })).rejects.toMatchObject(denied);
-  await expect(mesh.call(cancelJob, { id }, { context })).rejects.toMatchObject(denied);
-  await expect(mesh.call(submitJob, { command: ["true"] }, { context })).rejects.toMatchObject(denied);
+  await expect(mesh.call(followJob, { id }, operator)).rejects.toMatchObject(denied);
+  await expect(mesh.call(cancelJob, { id }, operator)).rejects.toMatchObject(denied);
+  await expect(mesh.call(submitJob, { command: ["true"] }, operator)).rejects.toMatchObject(denied);
   expect((await mesh.job(id)).spec?.env).toEqual({ NOTE: "private" });
 });
 
@@ -150,7 +150,7 @@ describe("a job fetched from another node for cancellation", () => {
     const signed = forge(genuine);
     const { id } = parseJob(signed);
     const mesh = await TestMesh.start(["pi-a", "pi-b"]);
-    const { history } = mesh.node("pi-b").peer?.scheduler.api ?? expect.unreachable();
+    const { history } = mesh.scheduler("pi-b").api;
     const summary = { ...summaryOf(parseJob(genuine)), id, custodians: [mesh.node("pi-b").id] };
     vi.spyOn(history, "find").mockReturnValue([{ summary, signed, waitingReason: null, runs: [] }]);
     return { id, mesh };
@@ -165,7 +165,7 @@ describe("a job fetched from another node for cancellation", () => {
       expiresAtMs: null,
       spec: { ...job.spec, service: true },
     });
-    return { text: changed, signature: `admin ${digestOf(changed)} 0` };
+    return { text: changed, signature: `ada/${digestOf(changed)}` };
   }
 
   it.each([
@@ -177,7 +177,7 @@ describe("a job fetched from another node for cancellation", () => {
     await expect(mesh.call(cancelJob, { id })).rejects.toMatchObject({ code });
     await expect(mesh.call(deleteJob, { id })).rejects.toMatchObject({ code });
     expect(mesh.records.all()).toEqual([]);
-    expect(mesh.node("pi-a").database).toBeUndefined();
+    expect(mesh.machine("pi-a").database).toBeUndefined();
   });
 
   it("cannot be resumed as a service", async () => {

@@ -1,129 +1,119 @@
-import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import type { Vault } from "@pi-controller/feature/sealed-map";
+import { TestMesh } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
 import { contentOf } from "@pi-controller/files/testing";
-import { ifThere, startAll, stopAll } from "@pi-controller/runtime";
+import { ifThere } from "@pi-controller/runtime";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { deriveKey, seal, unseal } from "@pi-controller/trust";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { jobAttachments } from "./attachments.ts";
 import { secretValuesSchema } from "./contract/attachments.ts";
 import { SWEEP_INTERVAL_MS } from "./files/sweeper.ts";
+import { manifest } from "./manifest.ts";
 import type { OutputFile } from "./runner/runner.ts";
 import { DepositStore } from "./secrets/deposit-store.ts";
+import type { JobSecrets } from "./secrets/job-secrets.ts";
 import { type Audience, depositSchema, depositSecrets } from "./secrets/messages.ts";
 import { combine } from "./secrets/shares.ts";
-import { callBy, WiredNodes } from "./testing/wired-nodes.ts";
 
 const values = { API_KEY: "hunter2-hunter2", CERTIFICATE: "line one\nline two ü" };
-const ada = callBy("ada");
 const DAY_MS = 86_400_000;
 const anywhere: Audience = { kind: "lock", name: "jobs/backup" };
 
-function vaultOf(node: NodeId) {
-  const key = deriveKey(Buffer.from(node), "test");
-  return {
-    seal: (text: string) => seal(key, Buffer.from(text), "test"),
-    open: (sealed: string) => Buffer.from(unseal(key, sealed, "test")).toString(),
-  };
-}
-
 /** Nodes are referred to by their index. Node 0 takes the submissions. */
 async function startMesh(count: number) {
-  const root = await mkdtemp(join(tmpdir(), "attachments-"));
-  const wires = new WiredNodes(count);
+  const ids = Array.from({ length: count }, (_, index) => sampleNodeId(index));
   const facts = {
     holders: new Map<string, NodeId>(),
     matching: new Set<NodeId>(),
     needed: new Set<string>(),
     outputs: [] as OutputFile[],
   };
-  const start = async (id: NodeId) => {
-    const node = wires.start(id);
-    const files = { keep: () => () => {} } as unknown as FileStore;
-    const attachments = jobAttachments(
-      { ...node, files },
-      {
-        vault: vaultOf(id),
-        isNeeded: (digest) => facts.needed.has(digest),
-        matches: (_selector, asker) => facts.matching.has(asker),
-        lockHolder: async (name) => facts.holders.get(name),
-        outputFiles: async () => (id === wires.ids[1] ? facts.outputs : []),
-      },
-      join(root, id),
-    );
-    node.calls.add(attachments.procedures);
-    await startAll(attachments.services, new AbortController().signal);
-    return { ...node, ...attachments };
-  };
-  const nodes = await Promise.all(wires.ids.map(start));
-  const at = (index: number) => nodes[index] ?? expect.unreachable();
-  onTestFinished(async () => {
-    await stopAll(nodes.flatMap(({ services }) => services));
-    await rm(root, { recursive: true });
+  /** Kept for the nodes that are down, too. */
+  const disks = new Map<NodeId, { readonly directory: string; readonly vault: Vault }>();
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features(context, { node }) {
+      const { paths, vault } = context;
+      disks.set(node.id, { directory: join(paths.directory, "secrets"), vault });
+      const attachments = jobAttachments(
+        { ...context, files: { keep: () => () => {} } as unknown as FileStore },
+        {
+          vault,
+          isNeeded: (digest) => facts.needed.has(digest),
+          matches: (_selector, asker) => facts.matching.has(asker),
+          lockHolder: async (name) => facts.holders.get(name),
+          outputFiles: async () => (node.id === ids[1] ? facts.outputs : []),
+        },
+        paths.directory,
+      );
+      return { attachments };
+    },
   });
+  await mesh.add(...ids.map((id) => ({ id, name: id.toLowerCase() })));
+  const at = (index: number) => mesh.peer(sampleNodeId(index)).features.attachments;
+  const diskOf = (id: NodeId) => disks.get(id) ?? expect.unreachable();
   /** The sealed files on a node's disk. */
   const filesOf = async (id: NodeId) => {
-    const directory = join(root, id, "secrets");
+    const { directory } = diskOf(id);
     const names = (await ifThere(readdir(directory))) ?? [];
     return Promise.all(names.map((name) => readFile(join(directory, name), "utf8")));
   };
-  return {
-    ...facts,
-    wires,
-    root,
+  return Object.assign(mesh, facts, {
+    ids,
     at,
     filesOf,
     distribute: (audience: Audience, secrets = values) =>
-      at(0).secrets.distribute(
-        { jobId: "backup", values: secrets, audience, keepUntilMs: wires.clock.now() + DAY_MS },
-        ada,
+      mesh.run(
+        at(0).secrets.distribute(
+          { jobId: "backup", values: secrets, audience, keepUntilMs: mesh.clock.now() + DAY_MS },
+          mesh.caller(),
+        ),
       ),
-    /** Also waits for a sweep that is under way. */
-    async restart(index: number) {
-      await stopAll(at(index).services);
-      nodes[index] = await start(at(index).id);
+    obtain: (index: number, ...args: Parameters<JobSecrets["obtain"]>) =>
+      mesh.run(at(index).secrets.obtain(...args)),
+    /** Crashes a node without the others noticing. */
+    makeUnreachable(id: NodeId) {
+      mesh.setSeenAs(id, "alive");
+      mesh.crash(id);
     },
     /** The nodes whose disk and key are enough to read the secrets. */
     async readers(digest: string) {
       const found: NodeId[] = [];
-      for (const id of wires.ids) {
-        const deposits = (await filesOf(id)).map((text) =>
-          depositSchema.parse(JSON.parse(vaultOf(id).open(text))),
+      for (const id of ids) {
+        const { vault } = diskOf(id);
+        const shares = (await filesOf(id)).map(
+          (text) => depositSchema.parse(JSON.parse(vault.open(text))).share,
         );
-        if (
-          combine(
-            deposits.map(({ share }) => share),
-            digest,
-          )
-        )
-          found.push(id);
+        if (combine(shares, digest)) found.push(id);
       }
       return found;
     },
-  };
+  });
 }
 
 describe("the secrets of a job for named nodes", () => {
   it("are stored encrypted on those nodes only, and survive a restart", async () => {
     const mesh = await startMesh(4);
-    const target = mesh.at(2).id;
+    const target = sampleNodeId(2);
+    const requests = mesh.peers.map(({ network }) => vi.spyOn(network, "request"));
     const binding = await mesh.distribute({ kind: "nodes", nodes: [target] });
     expect(binding).toEqual({
       names: ["API_KEY", "CERTIFICATE"],
       digest: expect.any(String),
       keepers: [target],
     });
-    expect(mesh.wires.requests.map(({ to }) => to)).toEqual([target]);
+    expect(requests.flatMap(({ mock }) => mock.calls.map(([to]) => to))).toEqual([target]);
     expect(await mesh.readers(binding.digest)).toEqual([target]);
     expect((await mesh.filesOf(target)).join()).not.toMatch(/hunter2|audience/);
-    await expect(mesh.at(1).secrets.obtain("backup", binding)).rejects.toThrow(/may run the job/);
+    await expect(mesh.obtain(1, "backup", binding)).rejects.toThrow(/may run the job/);
 
-    await mesh.restart(2);
-    for (const id of mesh.wires.ids) mesh.wires.unreachable.add(id);
-    expect(await mesh.at(2).secrets.obtain("backup", binding)).toEqual(values);
+    await mesh.restart(target);
+    mesh.partition([target]);
+    expect(await mesh.obtain(2, "backup", binding)).toEqual(values);
   });
 
   it.each([
@@ -131,29 +121,29 @@ describe("the secrets of a job for named nodes", () => {
     { from: "keepers", targets: [2], readers: 0 },
   ])("are fetched from $from by a target that was down", async ({ readers, targets }) => {
     const mesh = await startMesh(4);
-    mesh.wires.unreachable.add(mesh.at(2).id);
+    mesh.makeUnreachable(sampleNodeId(2));
     const binding = await mesh.distribute({
       kind: "nodes",
-      nodes: targets.map((index) => mesh.at(index).id),
+      nodes: targets.map((index) => sampleNodeId(index)),
     });
     expect(await mesh.readers(binding.digest)).toHaveLength(readers);
-    mesh.wires.unreachable.clear();
-    expect(await mesh.at(2).secrets.obtain("backup", binding)).toEqual(values);
+    await mesh.start(sampleNodeId(2));
+    expect(await mesh.obtain(2, "backup", binding)).toEqual(values);
   });
 
   it("are bound to one job by a unique digest", async () => {
     const mesh = await startMesh(1);
-    const audience: Audience = { kind: "nodes", nodes: mesh.wires.ids };
+    const audience: Audience = { kind: "nodes", nodes: mesh.ids };
     const [one, other] = [await mesh.distribute(audience), await mesh.distribute(audience)];
     expect(one.digest).not.toBe(other.digest);
-    await expect(mesh.at(0).secrets.obtain("thief", one)).rejects.toThrow("belong to another job");
+    await expect(mesh.obtain(0, "thief", one)).rejects.toThrow("belong to another job");
   });
 
   it("are accepted up to the size limit", async () => {
     const mesh = await startMesh(2);
     const largest = { ...values, API_KEY: "x".repeat(32_700) };
-    const binding = await mesh.distribute({ kind: "nodes", nodes: [mesh.at(1).id] }, largest);
-    expect(await mesh.at(1).secrets.obtain("backup", binding)).toEqual(largest);
+    const binding = await mesh.distribute({ kind: "nodes", nodes: [sampleNodeId(1)] }, largest);
+    expect(await mesh.obtain(1, "backup", binding)).toEqual(largest);
     expect(secretValuesSchema.safeParse({ KEY: "ü".repeat(17_000) }).error?.message).toContain("32 KiB");
   });
 });
@@ -164,11 +154,9 @@ describe("the secrets of a job whose node is not known yet", () => {
     const binding = await mesh.distribute(anywhere);
     expect(new Set(binding.keepers).size).toBe(3);
     for (const holder of [0, 1, 2, 3, 4]) {
-      mesh.holders.set("jobs/backup", mesh.at(holder).id);
-      expect(await mesh.at(holder).secrets.obtain("backup", binding)).toEqual(values);
-      await expect(mesh.at((holder + 1) % 5).secrets.obtain("backup", binding)).rejects.toThrow(
-        /may run the job/,
-      );
+      mesh.holders.set("jobs/backup", sampleNodeId(holder));
+      expect(await mesh.obtain(holder, "backup", binding)).toEqual(values);
+      await expect(mesh.obtain((holder + 1) % 5, "backup", binding)).rejects.toThrow(/may run the job/);
     }
     expect(await mesh.readers(binding.digest)).toEqual([]);
   });
@@ -176,43 +164,43 @@ describe("the secrets of a job whose node is not known yet", () => {
   it("survive the loss of one keeper, but not of two", async () => {
     const mesh = await startMesh(4);
     const binding = await mesh.distribute(anywhere);
-    const runner = mesh.at(mesh.wires.ids.findIndex((id) => !binding.keepers.includes(id)));
-    mesh.holders.set("jobs/backup", runner.id);
-    mesh.wires.unreachable.add(binding.keepers[0] ?? "");
-    expect(await runner.secrets.obtain("backup", binding)).toEqual(values);
-    mesh.wires.unreachable.add(binding.keepers[1] ?? "");
-    await expect(runner.secrets.obtain("backup", binding)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    const runner = mesh.ids.findIndex((id) => !binding.keepers.includes(id));
+    mesh.holders.set("jobs/backup", sampleNodeId(runner));
+    mesh.makeUnreachable(binding.keepers[0] ?? "");
+    expect(await mesh.obtain(runner, "backup", binding)).toEqual(values);
+    mesh.makeUnreachable(binding.keepers[1] ?? "");
+    await expect(mesh.obtain(runner, "backup", binding)).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
   it("are released to the holder of another lock only after a user allows it", async () => {
     const mesh = await startMesh(3);
     const binding = await mesh.distribute(anywhere);
-    mesh.holders.set("jobs/backup/extra", mesh.at(1).id);
-    const obtain = () => mesh.at(1).secrets.obtain("backup", binding, "jobs/backup/extra");
+    mesh.holders.set("jobs/backup/extra", sampleNodeId(1));
+    const obtain = () => mesh.obtain(1, "backup", binding, "jobs/backup/extra");
     await expect(obtain()).rejects.toThrow(/may run the job/);
-    await mesh.at(0).secrets.admit(binding, "jobs/backup/extra", ada);
+    await mesh.run(mesh.at(0).secrets.admit(binding, "jobs/backup/extra", mesh.caller()));
     expect(await obtain()).toEqual(values);
   });
 
   it("are released to a node once it matches the selector, and cached there", async () => {
     const mesh = await startMesh(4);
     const binding = await mesh.distribute({ kind: "selector", selector: "room=garden" });
-    await expect(mesh.at(3).secrets.obtain("backup", binding)).rejects.toThrow(/may run the job/);
-    mesh.matching.add(mesh.at(3).id);
-    await mesh.at(3).secrets.obtain("backup", binding);
-    for (const id of mesh.wires.ids) mesh.wires.unreachable.add(id);
-    expect(await mesh.at(3).secrets.obtain("backup", binding)).toEqual(values);
+    await expect(mesh.obtain(3, "backup", binding)).rejects.toThrow(/may run the job/);
+    mesh.matching.add(sampleNodeId(3));
+    await mesh.obtain(3, "backup", binding);
+    mesh.partition([sampleNodeId(3)]);
+    expect(await mesh.obtain(3, "backup", binding)).toEqual(values);
   });
 
   it("keep their audience when another deposit reuses the digest", async () => {
     const mesh = await startMesh(3);
     const binding = await mesh.distribute(anywhere);
-    const audience: Audience = { kind: "nodes", nodes: mesh.wires.ids };
+    const audience: Audience = { kind: "nodes", nodes: mesh.ids };
     const deposit = { digest: binding.digest, share: [null, null, null], audience, keepUntilMs: 0 };
-    for (const node of binding.keepers) await mesh.at(0).calls.call(depositSecrets, { node, deposit }, ada);
-    await expect(mesh.at(1).secrets.obtain("backup", binding)).rejects.toThrow(/may run the job/);
-    mesh.holders.set("jobs/backup", mesh.at(1).id);
-    expect(await mesh.at(1).secrets.obtain("backup", binding)).toEqual(values);
+    for (const node of binding.keepers) await mesh.call(depositSecrets, { node, deposit });
+    await expect(mesh.obtain(1, "backup", binding)).rejects.toThrow(/may run the job/);
+    mesh.holders.set("jobs/backup", sampleNodeId(1));
+    expect(await mesh.obtain(1, "backup", binding)).toEqual(values);
   });
 
   it.each([
@@ -221,23 +209,23 @@ describe("the secrets of a job whose node is not known yet", () => {
     { nodes: 5, away: [1, 2], keepers: 3, readers: 0 },
   ])("have $keepers keepers among $nodes nodes", async ({ away, keepers, nodes, readers }) => {
     const mesh = await startMesh(nodes);
-    for (const index of away) mesh.wires.unreachable.add(mesh.at(index).id);
+    for (const index of away) mesh.makeUnreachable(sampleNodeId(index));
     const binding = await mesh.distribute(anywhere);
     expect(binding.keepers).toHaveLength(keepers);
     expect(await mesh.readers(binding.digest)).toHaveLength(readers);
-    mesh.holders.set("jobs/backup", mesh.at(0).id);
-    expect(await mesh.at(0).secrets.obtain("backup", binding)).toEqual(values);
+    mesh.holders.set("jobs/backup", sampleNodeId(0));
+    expect(await mesh.obtain(0, "backup", binding)).toEqual(values);
   });
 
   it("use a node that is not responding as a keeper if there is no other", async () => {
     const mesh = await startMesh(2);
-    mesh.wires.suspects.add(mesh.at(1).id);
+    mesh.setSeenAs(sampleNodeId(1), "suspect");
     expect((await mesh.distribute(anywhere)).keepers).toHaveLength(2);
   });
 
   it("are rejected if only one keeper is available", async () => {
     const mesh = await startMesh(2);
-    mesh.wires.unreachable.add(mesh.at(1).id);
+    mesh.makeUnreachable(sampleNodeId(1));
     await expect(mesh.distribute(anywhere)).rejects.toThrow("two available nodes");
   });
 });
@@ -245,7 +233,7 @@ describe("the secrets of a job whose node is not known yet", () => {
 describe("stored secrets", () => {
   it("create no file or timer until first used", async () => {
     const mesh = await startMesh(1);
-    expect([await readdir(mesh.root), mesh.wires.clock.pendingTimers]).toEqual([[], 0]);
+    expect([await readdir(mesh.node(sampleNodeId(0)).directory), mesh.clock.pendingTimers]).toEqual([[], 0]);
   });
 
   it("are rejected with an error that states the limit when a node is full", async () => {
@@ -258,15 +246,15 @@ describe("stored secrets", () => {
 
   it("are deleted once they have expired and no job needs them", async () => {
     const mesh = await startMesh(1);
-    const { clock } = mesh.wires;
+    const { clock } = mesh;
     const countAfterSweep = async () => {
       await clock.advance(SWEEP_INTERVAL_MS);
-      await mesh.restart(0);
-      return (await mesh.filesOf(mesh.at(0).id)).length;
+      await mesh.restart(sampleNodeId(0));
+      return (await mesh.filesOf(sampleNodeId(0))).length;
     };
     const { digest } = await mesh.distribute(anywhere);
     expect(await countAfterSweep()).toBe(1);
-    clock.jumpTo(clock.now() + DAY_MS);
+    mesh.setTime(clock.now() + DAY_MS);
     mesh.needed.add(digest);
     expect(await countAfterSweep()).toBe(1);
     mesh.needed.clear();
@@ -277,13 +265,14 @@ describe("stored secrets", () => {
 describe("an output file", () => {
   async function startDownloads() {
     const mesh = await startMesh(2);
-    const path = join(mesh.root, "output");
+    const path = join(mesh.node(sampleNodeId(1)).directory, "output");
     const download = async (name: string) => {
-      const call = { ...ada, signal: new AbortController().signal };
-      const file = await mesh.at(0).downloads[0]?.run({ node: mesh.at(1).id, run: "run-1", name }, call);
-      return buffer(file?.content ?? expect.unreachable());
+      const call = { ...mesh.caller(), signal: new AbortController().signal };
+      const output = mesh.at(0).downloads[0] ?? expect.unreachable();
+      const file = await mesh.run(output.run({ node: sampleNodeId(1), run: "run-1", name }, call));
+      return mesh.run(buffer(file.content));
     };
-    return { ...mesh, path, download };
+    return { outputs: mesh.outputs, problems: mesh.problems, path, download };
   }
 
   it.each([0, 1, 384 * 1024, 900_000])("of %i bytes is downloaded through another node", async (bytes) => {
@@ -295,11 +284,12 @@ describe("an output file", () => {
   });
 
   it("fails to download if it is a symbolic link or is truncated", async () => {
-    const { download, outputs, path } = await startDownloads();
+    const { download, outputs, path, problems } = await startDownloads();
     await writeFile(path, "key");
     await symlink(path, `${path}.link`);
     outputs.push({ name: "link", path: `${path}.link`, bytes: 3 }, { name: "short", path, bytes: 4 });
-    await expect(download("link")).rejects.toThrow("ELOOP");
+    await expect(download("link")).rejects.toMatchObject({ code: "INTERNAL" });
+    expect(problems).toMatchObject([{ fields: { error: { code: "ELOOP" } } }]);
     await expect(download("short")).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 });

@@ -3,11 +3,10 @@ import { expect, it } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
 import { pauseJob } from "./contract/index.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
-import { testCall } from "./testing/test-users.ts";
 
 function partOf(mesh: TestMesh) {
   const nodes = { all: () => mesh.nodes.map(({ id }) => id), nameOf: (id: string) => mesh.node(id).name };
-  return jobsBackupPart(() => mesh.nodes[0]?.peer?.scheduler.standingJobs() ?? [], nodes);
+  return jobsBackupPart(() => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [], nodes);
 }
 
 it("restores services into another mesh by node name, and keeps paused ones paused", async () => {
@@ -30,7 +29,7 @@ it("restores services into another mesh by node name, and keeps paused ones paus
   const after = await TestMesh.start(["pi-b"]);
   const request: PartRestoreRequest = {
     calls: { call: (definition, input) => after.call(definition, input) },
-    context: testCall("admin", () => after.clock.now()),
+    context: after.caller(),
     origin: { meshId: "mesh", node: before.node("pi-a").id },
     successorOf: successorsAmong({ all: () => [after.node("pi-b").id], nameOf: () => "pi-b" }),
   };

@@ -6,9 +6,9 @@ import { TestMesh } from "./testing/test-mesh.ts";
 it("runs and follows a short job within its budget of requests and disk syncs", async () => {
   const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"]);
   // With this seed, pi-e is not a custodian.
-  mesh.node("pi-e").labels = { chosen: "" };
+  await mesh.describe("pi-e", { labels: { chosen: "" } });
   mesh.behaviourOf = () => ({ durationMs: 200, exitCode: 0 });
-  const senders = mesh.nodes.map(({ peer }) => vi.spyOn(peer?.network ?? expect.unreachable(), "request"));
+  const senders = mesh.peers.map(({ network }) => vi.spyOn(network, "request"));
   const transaction = vi.spyOn(Sql.prototype, "transaction");
   onTestFinished(() => transaction.mockRestore());
 

@@ -1,9 +1,9 @@
+import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { describe, expect, it } from "vitest";
 import { cancelJob } from "./contract/index.ts";
 import { signDelegated } from "./delegation.ts";
 import type { JobDefinition } from "./model/definition.ts";
-import { TestMesh, testSigner } from "./testing/test-mesh.ts";
-import { testCall } from "./testing/test-users.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
 
 const OTHER_ID = "01JBQ6ZK3V8X2M4N5P7R9S0T1W";
 
@@ -18,19 +18,11 @@ async function granted() {
     paused: true,
   });
   await mesh.clock.advance(1_000);
-  const at = (name: string) => {
-    const { peer } = mesh.node(name);
-    if (peer === undefined) throw new Error(`${name} is not running`);
-    return peer.scheduler.api.submissions;
-  };
-  const grantAs = (role: "admin" | "operator", job = "water") =>
-    at("pi-c").grant(
-      job,
-      mesh.node("pi-a").id,
-      testCall(role, () => mesh.clock.now()),
-    );
-  const grant = await grantAs("admin");
-  const trigger = (node = "pi-a") => mesh.settle(at(node).triggerGranted("water", grant));
+  const at = (name: string) => mesh.scheduler(name).api.submissions;
+  const grantAs = (user: string, job = "water") =>
+    at("pi-c").grant(job, mesh.node("pi-a").id, mesh.caller({ at: "pi-c", user }));
+  const grant = await grantAs("ada");
+  const trigger = (node = "pi-a") => mesh.run(at(node).triggerGranted("water", grant));
   return { mesh, grant, grantAs, trigger };
 }
 
@@ -40,7 +32,7 @@ describe("a grant to trigger a schedule", () => {
     await mesh.clock.advance(3_600_000);
     const { id, submittedBy } = await trigger();
     await mesh.clock.advance(1_000);
-    expect([submittedBy, mesh.started.map(({ node }) => node)]).toEqual(["admin", ["pi-b"]]);
+    expect([submittedBy, mesh.started.map(({ node }) => node)]).toEqual(["ada", ["pi-b"]]);
     await mesh.call(cancelJob, { id });
     await mesh.clock.advance(15_000);
     expect(await mesh.runs(id)).toMatchObject([{ state: "cancelled" }]);
@@ -49,13 +41,13 @@ describe("a grant to trigger a schedule", () => {
   it("requires an existing schedule and the right to run jobs", async () => {
     const { grantAs } = await granted();
     await expect(grantAs("operator")).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
-    await expect(grantAs("admin", "nothing")).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await expect(grantAs("ada", "nothing")).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
   it("is rejected on another node, or after its user is removed", async () => {
     const { mesh, trigger } = await granted();
     await expect(trigger("pi-c")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
-    mesh.signers.userRemovedAtMs = mesh.clock.now();
+    mesh.removeUser("ada");
     await expect(trigger()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
   });
 
@@ -64,7 +56,7 @@ describe("a grant to trigger a schedule", () => {
     const { signed: _signed, ...copy } = await trigger();
     const deliver = (from: string, to: string, changes: Partial<JobDefinition>) => {
       const signed = signDelegated(
-        testSigner(mesh.node(from).id),
+        simulatedSigner(mesh.node(from).id),
         { ...copy, id: OTHER_ID, ...changes },
         grant,
       );

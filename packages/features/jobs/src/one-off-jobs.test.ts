@@ -1,3 +1,5 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import {
   cancelJob,
@@ -9,7 +11,6 @@ import {
   submitJob,
 } from "./contract/index.ts";
 import { MIB, TestMesh } from "./testing/test-mesh.ts";
-import { testCall } from "./testing/test-users.ts";
 
 const ALL = { kind: "all" } as const;
 const ABC = ["pi-a", "pi-b", "pi-c"];
@@ -23,26 +24,27 @@ const statesOf = async (mesh: TestMesh, id: string, at?: string) =>
 describe("a job for named nodes", () => {
   it("starts on all of them without delay, and any node can report the result", async () => {
     const mesh = await TestMesh.start(ABC);
-    const { id } = await mesh.submit({ command: ["/bin/echo", "a b"], placement: ALL });
+    const spec = { command: ["/bin/echo", "a b"], placement: ALL };
+    const { id } = await mesh.call(submitJob, spec, { context: { correlationId: "request" } });
     await mesh.clock.advance(50);
     expect(mesh.started.map(({ node }) => node).sort()).toEqual(ABC);
     expect(mesh.started[0]?.request.program).toEqual({ kind: "command", argv: ["/bin/echo", "a b"] });
     expect(await mesh.job(id, "pi-c")).toMatchObject({ name: "echo", state: "succeeded", unreachable: [] });
     const events = mesh.events.filter(({ type }) => type === "jobs.run.succeeded");
-    expect(events.map(({ correlationId, node }) => `${node} ${correlationId}`).sort()).toEqual(
-      ABC.map((node) => `${node} request-of-admin`),
-    );
+    expect(
+      events.map(({ correlationId, node }) => `${mesh.node(node).name} ${correlationId}`).sort(),
+    ).toEqual(ABC.map((node) => `${node} request`));
     expect(mesh.problems).toEqual([]);
   });
 
   it("is not stored on other nodes, even when they are queried about it", async () => {
     const mesh = await TestMesh.start(ABC);
-    mesh.node("pi-b").labels = { room: "garden" };
+    await mesh.describe("pi-b", { labels: { room: "garden" } });
     await mesh.submit({ command: ["true"], placement: { kind: "selector", selector: "room=garden" } });
     await mesh.clock.advance(120_000);
     expect((await mesh.call(listJobs, {}, { at: "pi-c" })).items).toMatchObject([{ state: "succeeded" }]);
     expect(mesh.started).toMatchObject([{ node: "pi-b" }]);
-    expect(mesh.node("pi-c").database).toBeUndefined();
+    expect(mesh.machine("pi-c").database).toBeUndefined();
     expect(mesh.records.all()).toEqual([]);
   });
 
@@ -59,7 +61,7 @@ describe("a job for named nodes", () => {
 
   it.each(["suspect", "unknown"] as const)("keeps retrying a node whose state is %s", async (state) => {
     const mesh = await TestMesh.start(ABC);
-    mesh.node("pi-c").seenAs = state;
+    mesh.setSeenAs("pi-c", state);
     await mesh.kill("pi-c");
     const { id } = await mesh.submit({ command: ["true"], placement: on(mesh, "pi-c") });
     await mesh.clock.advance(5_000);
@@ -70,7 +72,7 @@ describe("a job for named nodes", () => {
 
   it("respects maxParallel when a node's state is still unknown", async () => {
     const mesh = await TestMesh.start(["pi-a", "pi-b"]);
-    mesh.node("pi-a").seenAs = "unknown";
+    mesh.setSeenAs("pi-a", "unknown");
     await mesh.submit({ command: ["sleep", "10"], placement: ALL, maxParallel: 1 });
     await mesh.clock.advance(30_000);
     expect(mesh.started).toMatchObject([{ overlaps: 0 }, { overlaps: 0 }]);
@@ -98,7 +100,7 @@ describe("a job for named nodes", () => {
     const mesh = await TestMesh.start(ABC);
     await mesh.kill("pi-b");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 120_000 });
-    await mesh.boot("pi-b", 30_000);
+    await mesh.boot("pi-b", { startupMs: 30_000 });
     await mesh.clock.advance(30_000);
     expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
   });
@@ -119,7 +121,7 @@ describe("a job for named nodes", () => {
     const mesh = await TestMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "600"], placement: on(mesh, "pi-b"), retries: 3 });
     await mesh.clock.advance(1_000);
-    await mesh.powerOff("pi-b");
+    mesh.powerOff("pi-b");
     await mesh.clock.advance(70_000);
     expect(await mesh.job(id)).toMatchObject({
       state: "failed",
@@ -217,7 +219,7 @@ describe("a job for named nodes", () => {
     await mesh.call(deleteJob, { id }, { at: "pi-d" });
     await mesh.clock.advance(1_000);
     await expect(mesh.job(id)).rejects.toMatchObject({ code: "NOT_FOUND" });
-    expect(await mesh.node("pi-b").runner.list()).toHaveLength(1);
+    expect(await mesh.machine("pi-b").runner.list()).toHaveLength(1);
     expect(mesh.problems).toEqual([]);
   });
 });
@@ -246,12 +248,12 @@ describe("a job that runs anywhere", () => {
     expect(mesh.problems).toEqual([]);
   });
 
-  it.each(["powerOff", "kill", "cut"] as const)(
+  it.each(["powerOff", "crash", "cut"] as const)(
     "moves to another node after %s, with a higher token and no overlap",
     async (fault) => {
       const { id, mesh, node } = await startLong();
       if (fault === "cut") mesh.setCutOff(node, true);
-      else await mesh[fault](node);
+      else mesh[fault](node);
       await mesh.clock.advance(20_000);
       expect(mesh.started).toMatchObject([{ node }, { overlaps: 0 }]);
       expect(tokensOf(mesh)[1]).toBeGreaterThan(tokensOf(mesh)[0] ?? Number.NaN);
@@ -275,7 +277,7 @@ describe("a job that runs anywhere", () => {
 
   it("is not moved if rescheduling is off", async () => {
     const { id, mesh, node } = await startLong({ reschedule: false });
-    await mesh.powerOff(node);
+    mesh.powerOff(node);
     await mesh.clock.advance(60_000);
     expect(await mesh.job(id)).toMatchObject({ state: "failed", latestRuns: [{ state: "lost" }] });
     expect(mesh.started).toHaveLength(1);
@@ -286,7 +288,7 @@ describe("a job that runs anywhere", () => {
     const others = ABC.filter((each) => each !== node);
     for (const other of others) await mesh.kill(other);
     await mesh.clock.advance(110_000);
-    await mesh.powerOff(node);
+    mesh.powerOff(node);
     for (const other of others) await mesh.boot(other);
     await mesh.clock.advance(120_000);
     expect(mesh.started).toHaveLength(1);
@@ -325,8 +327,8 @@ describe("a job that runs anywhere", () => {
 
   it("waits until a node meets its requirements, even if its submitter goes down", async () => {
     const mesh = await TestMesh.start(ABC);
-    mesh.node("pi-b").labels = { gpu: "" };
-    mesh.node("pi-c").labels = { gpu: "" };
+    await mesh.describe("pi-b", { labels: { gpu: "" } });
+    await mesh.describe("pi-c", { labels: { gpu: "" } });
     const spec = { command: ["true"], needs: { memoryBytes: 2_000 * MIB, labels: "gpu" } };
     const { id } = await mesh.submit(spec);
     await mesh.clock.advance(1_000);
@@ -335,8 +337,8 @@ describe("a job that runs anywhere", () => {
     expect(reason).toMatch(
       /^pi-a: does not have the labels gpu, .*; pi-c: not enough memory \(needs 2000 MiB, has 768\)$/,
     );
-    await mesh.powerOff("pi-a");
-    mesh.node("pi-c").memoryBytes = 4_096 * MIB;
+    mesh.powerOff("pi-a");
+    await mesh.describe("pi-c", { board: { memoryBytes: 4_096 * MIB } });
     expect((await mesh.call(planJob, spec)).nodes).toMatchObject([
       { name: "pi-c", isChosen: true, reasons: [] },
       { isChosen: false },
@@ -378,7 +380,12 @@ describe("a job that runs anywhere", () => {
 
   it("cannot have a start deadline after its submitter's login expires", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
-    const context = testCall("admin", () => mesh.clock.now(), 600_000);
+    const context: Partial<CallContext> = {
+      async signIntent(digest, validForMs) {
+        if (validForMs > 600_000) throw new MeshError("FAILED_PRECONDITION", "Your login expires earlier");
+        return mesh.caller().signIntent(digest, validForMs);
+      },
+    };
     await mesh.call(submitJob, { command: ["true"] }, { context });
     await expect(
       mesh.call(submitJob, { command: ["true"], startWithinMs: 700_000 }, { context }),
@@ -414,7 +421,7 @@ it.each([undefined, { cron: "1 * * * *" }])(
       schedule,
     });
     await mesh.clock.advance(90_000);
-    await mesh.powerOff(mesh.started[0]?.node ?? "");
+    mesh.powerOff(mesh.started[0]?.node ?? "");
     await mesh.clock.advance(60_000);
     expect(mesh.started).toMatchObject([{ overlaps: 0 }, { overlaps: 0 }]);
     expect(await mesh.job(id)).toMatchObject({ state: "running" });
@@ -423,14 +430,14 @@ it.each([undefined, { cron: "1 * * * *" }])(
 
 it("redelivers a job to custodians that missed it, so that it survives its submitter", async () => {
   const mesh = await TestMesh.start(ABC);
-  const { network } = mesh.node("pi-a").peer ?? expect.unreachable();
+  const { network } = mesh.peer("pi-a");
   const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
   await mesh.submit({ command: ["sleep", "600"] }, "pi-a");
   await mesh.clock.advance(1_000);
   outage.mockRestore();
   await mesh.clock.advance(15_000);
   expect(mesh.started).toMatchObject([{ node: "pi-a" }]);
-  await mesh.powerOff("pi-a");
+  mesh.powerOff("pi-a");
   await mesh.clock.advance(60_000);
   expect(mesh.started).toHaveLength(2);
 });

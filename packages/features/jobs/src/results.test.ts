@@ -7,7 +7,7 @@ const placement = { kind: "all" } as const;
 
 /** What `get` and `list` say once the job has expired and pi-b is off. */
 async function viewsWithoutB(mesh: TestMesh, id: string): Promise<unknown[]> {
-  await mesh.powerOff("pi-b");
+  mesh.powerOff("pi-b");
   await mesh.clock.advance(120_000);
   return [await mesh.job(id), ...(await mesh.call(listJobs, {})).items];
 }
@@ -28,7 +28,7 @@ describe("the result of a job on all nodes", () => {
 
   it("reaches targets that get the job only after the submitter has finished", async () => {
     const mesh = await TestMesh.start(ABC);
-    const { network } = mesh.node("pi-b").peer ?? expect.unreachable();
+    const { network } = mesh.peer("pi-b");
     const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
     const { id } = await mesh.submit({ command: ["true"], placement }, "pi-b");
     await mesh.clock.advance(500);

@@ -1,16 +1,28 @@
 import { describe, expect, it } from "vitest";
-import { listJobs, resumeJob } from "./contract/index.ts";
+import { type JobSpecInput, listJobs, resumeJob, submitJob } from "./contract/index.ts";
 import { REVOKED } from "./revocation.ts";
 import { TestMesh } from "./testing/test-mesh.ts";
 
 const id = "task";
+/** A node that runs no jobs, so that its removal affects only the signatures that were made on it. */
+const STOLEN = "node-id-stolen";
+
+function submitOnStolenNode(mesh: TestMesh, spec: JobSpecInput): Promise<unknown> {
+  const context = mesh.users.signer("ada", { node: STOLEN, now: () => mesh.clock.now() });
+  return mesh.call(submitJob, spec, { context });
+}
 
 describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing node is revoked,", (kind) => {
   async function revokedAfterStart(spec: object): Promise<TestMesh> {
     const mesh = await TestMesh.start(["pi-a"]);
-    await mesh.submit({ name: id, command: ["sleep", "infinity"], placement: { kind }, ...spec });
+    await submitOnStolenNode(mesh, {
+      name: id,
+      command: ["sleep", "infinity"],
+      placement: { kind },
+      ...spec,
+    });
     await mesh.clock.advance(1_000);
-    mesh.signers.nodeRevokedAtMs = mesh.clock.now();
+    mesh.users.removeNode(STOLEN);
     await mesh.clock.advance(70_000);
     return mesh;
   }
@@ -38,7 +50,7 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
 
   it("is not restarted as a service until a user resumes it", async () => {
     const mesh = await revokedAfterStart({ service: true });
-    const { runner } = mesh.node("pi-a");
+    const { runner } = mesh.machine("pi-a");
     expect([mesh.started.length, runner.running.length]).toEqual([1, 0]);
     expect(await mesh.job(id)).toMatchObject({ state: "waiting", reason: REVOKED });
     expect((await mesh.runs(id)).length).toBeLessThan(10);
@@ -50,9 +62,9 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
 
 it("reports immediately, and only once, that a revocation suspended a nightly job", async () => {
   const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
-  await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
+  await submitOnStolenNode(mesh, { name: id, command: ["true"], schedule: { cron: "@daily" } });
   await mesh.clock.advance(60_000);
-  mesh.signers.nodeRevokedAtMs = mesh.clock.now();
+  mesh.users.removeNode(STOLEN);
   expect(await mesh.job(id)).toMatchObject({ state: "waiting", reason: REVOKED });
   await mesh.clock.advance(30_000);
   expect(mesh.events.filter(({ type }) => type === "jobs.job.suspended")).toHaveLength(1);
@@ -67,7 +79,7 @@ it("re-signs an active job on resume only if its signature is no longer valid", 
   const first = mesh.records.get(id);
   await mesh.call(resumeJob, { id });
   expect(mesh.records.get(id)).toBe(first);
-  mesh.signers.passwordChangedAtMs = mesh.clock.now();
+  mesh.users.endLogins("ada");
   await mesh.clock.advance(1_000);
   await mesh.call(resumeJob, { id });
   expect(mesh.records.get(id)?.signature).not.toBe(first?.signature);

@@ -58,7 +58,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
 
   it("runs once, and records the gap, when the clock jumps from 1970", async () => {
     const mesh = await start({ cron: "*/5 * * * *" }, { at: "1970-01-01T00:00:01Z" });
-    mesh.clock.jumpTo(Date.parse("2026-06-01T12:01:00Z"));
+    mesh.setTime(Date.parse("2026-06-01T12:01:00Z"));
     await mesh.clock.advance(45_000);
     expect(mesh.started).toMatchObject([
       { request: { env: { PI_CONTROLLER_SCHEDULED_FOR: "2026-06-01T12:00:00.000Z" } } },
@@ -71,11 +71,11 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
   it("does not repeat a run after the clock temporarily resets to 1970", async () => {
     const mesh = await start({ cron: "*/5 * * * *" });
     await mesh.clock.advance(6 * MINUTE_MS);
-    mesh.timeBasis = "unknown";
-    mesh.clock.jumpTo(0);
+    mesh.node("pi-a").timeBasis = "unknown";
+    mesh.setTime(0);
     await mesh.clock.advance(20 * MINUTE_MS);
-    mesh.timeBasis = "mesh";
-    mesh.clock.jumpTo(Date.parse("2026-01-01T00:04:00Z"));
+    mesh.node("pi-a").timeBasis = "mesh";
+    mesh.setTime(Date.parse("2026-01-01T00:04:00Z"));
     await mesh.clock.advance(7 * MINUTE_MS);
     expect(await history(mesh)).toEqual(["00:05 succeeded", "00:10 succeeded"]);
   });
@@ -83,7 +83,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
   it("resumes after a clock that was years ahead is corrected", async () => {
     const mesh = await start({ cron: "*/5 * * * *" }, { at: "2036-01-01T00:00:00Z" });
     await mesh.clock.advance(6 * MINUTE_MS);
-    mesh.clock.jumpTo(Date.parse("2026-06-01T12:01:00Z"));
+    mesh.setTime(Date.parse("2026-06-01T12:01:00Z"));
     await mesh.clock.advance(10 * MINUTE_MS);
     expect(startTimes(mesh)).toEqual(["01-01T00:05", "06-01T12:05", "06-01T12:10"]);
     expect(mesh.events.filter(({ type }) => type === "jobs.job.clock-corrected")).toHaveLength(1);
@@ -94,7 +94,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     ["skip", "00:20 skipped"],
   ] as const)("records every missed run, with the policy %s (dkron#798)", async (missed, last) => {
     const mesh = await start({ cron: "*/10 * * * *", missed });
-    await mesh.powerOff("pi-a");
+    mesh.powerOff("pi-a");
     await mesh.clock.advance(25 * MINUTE_MS);
     await mesh.boot("pi-a");
     await mesh.clock.advance(6 * MINUTE_MS);
@@ -119,7 +119,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
   it("is not blocked by a run that was lost in a power cut (dkron#349)", async () => {
     const mesh = await start({ cron: "*/10 * * * *" }, { seconds: 120 });
     await mesh.clock.advance(11 * MINUTE_MS);
-    await mesh.powerOff("pi-a");
+    mesh.powerOff("pi-a");
     await mesh.clock.advance(9.5 * MINUTE_MS);
     await mesh.boot("pi-a");
     await mesh.clock.advance(13 * MINUTE_MS);
@@ -152,7 +152,7 @@ describe("a schedule in a mesh", () => {
     });
     for (let hour = 0; hour < 3; hour++) {
       await mesh.clock.advance(HOUR_MS);
-      await mesh.powerOff(mesh.started.at(-1)?.node ?? "");
+      mesh.powerOff(mesh.started.at(-1)?.node ?? "");
     }
     expect(startTimes(mesh)).toEqual(["01-01T00:30", "01-01T01:30", "01-01T02:30"]);
   });
@@ -184,8 +184,10 @@ describe("a schedule in a mesh", () => {
 
 describe("a service", () => {
   const SERVICE = { name: id, command: ["sleep", "infinity"], service: true };
-  const running = ({ nodes }: TestMesh) =>
-    nodes.flatMap(({ name, runner }) => runner.running.map(({ env }) => `${name}${env?.["V"] ?? ""}`));
+  const running = (mesh: TestMesh) =>
+    mesh.nodes.flatMap(({ name }) =>
+      mesh.machine(name).runner.running.map(({ env }) => `${name}${env?.["V"] ?? ""}`),
+    );
 
   it("restarts with exponential backoff", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
@@ -202,16 +204,16 @@ describe("a service", () => {
       await mesh.clock.advance(35_000);
       return running(mesh);
     };
-    mesh.node("pi-a").labels = { pump: "" };
+    await mesh.describe("pi-a", { labels: { pump: "" } });
     expect(await after(mesh.submit(spec))).toEqual(["pi-a"]);
-    mesh.node("pi-a").labels = {};
-    mesh.node("pi-b").labels = { pump: "" };
+    await mesh.describe("pi-a", { labels: {} });
+    await mesh.describe("pi-b", { labels: { pump: "" } });
     expect(await after(undefined)).toEqual(["pi-b"]);
     expect(await after(mesh.submit({ ...spec, env: { V: "2" } }))).toEqual(["pi-b2"]);
     expect(await after(mesh.call(pauseJob, { id }))).toEqual([]);
     expect(await after(mesh.call(resumeJob, { id }))).toEqual(["pi-b2"]);
     expect(await after(mesh.call(cancelJob, { id }))).toEqual(["pi-b2"]);
-    await mesh.powerOff("pi-b");
+    mesh.powerOff("pi-b");
     expect(await after(mesh.boot("pi-b"))).toEqual(["pi-b2"]);
     expect(await after(mesh.submit({ ...SERVICE, needs: { labels: "pump" } }))).toEqual(["pi-b"]);
     expect(await after(mesh.submit({ ...SERVICE, placement: { kind: "all" } }))).toEqual(ABC);
@@ -234,9 +236,8 @@ describe("a service", () => {
 });
 
 it("catches up on missed runs on a node that was down, but not on one that just joined", async () => {
-  const mesh = await TestMesh.start(["pi-a", "away", "new"]);
+  const mesh = await TestMesh.start(["pi-a", "away"]);
   await mesh.kill("away");
-  await mesh.kill("new");
   await mesh.submit({
     name: id,
     command: ["true"],
@@ -244,9 +245,8 @@ it("catches up on missed runs on a node that was down, but not on one that just 
     schedule: { cron: "1,2 * * * *" },
   });
   await mesh.clock.advance(3 * MINUTE_MS);
-  mesh.node("new").joinedAtMs = mesh.clock.now();
   await mesh.boot("away");
-  await mesh.boot("new");
+  await mesh.add("new");
   await mesh.clock.advance(15_000);
   expect(mesh.started.map(({ node }) => node)).toEqual(["pi-a", "pi-a", "away"]);
   expect((await mesh.runs(id)).map(({ nodeName }) => nodeName)).toEqual(["pi-a", "away", "pi-a", "away"]);

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { cancelJob, deleteJob, type JobSpecInput, pauseJob } from "./contract/index.ts";
 import { MIB, TestMesh } from "./testing/test-mesh.ts";
-import { testCall } from "./testing/test-users.ts";
 
 const MINUTE_MS = 60_000;
 const CATCH_UP_MS = 10_000;
@@ -19,12 +18,11 @@ const scheduledTimes = ({ started }: TestMesh) =>
 /** Powers pi-b off while `change` is made, and starts it a quarter of an hour later with its outdated document. */
 async function missChange(mesh: TestMesh, change: () => Promise<unknown>): Promise<void> {
   await mesh.clock.advance(1_000);
-  await mesh.powerOff("pi-b");
-  mesh.node("pi-b").stale = { records: mesh.records.all(), catchUpMs: CATCH_UP_MS };
+  mesh.powerOff("pi-b");
   await change();
   await mesh.clock.advance(15 * MINUTE_MS);
   mesh.started.length = 0;
-  await mesh.boot("pi-b");
+  await mesh.boot("pi-b", { catchUpMs: CATCH_UP_MS });
 }
 
 describe.each([
@@ -72,13 +70,12 @@ describe.each([
 describe("a node that is catching up", () => {
   async function restart(mesh: TestMesh): Promise<void> {
     await mesh.kill("pi-b");
-    mesh.node("pi-b").stale = { records: mesh.records.all(), catchUpMs: 15_000 };
-    await mesh.boot("pi-b");
+    await mesh.boot("pi-b", { catchUpMs: 15_000 });
   }
 
   it("keeps a running job and its lock", async () => {
     const mesh = await TestMesh.start(ABC);
-    mesh.node("pi-b").labels = { chosen: "" };
+    await mesh.describe("pi-b", { labels: { chosen: "" } });
     await mesh.submit({ ...SERVICE, needs: { labels: "chosen" }, leaseMs: 5_000 });
     await mesh.clock.advance(MINUTE_MS);
     await restart(mesh);
@@ -96,13 +93,12 @@ describe("a node that is catching up", () => {
 
   it("does not let a rule trigger a schedule that was deleted while it was down", async () => {
     const mesh = await TestMesh.start(ABC);
-    const submissions = () => mesh.node("pi-b").peer?.scheduler.api.submissions ?? expect.unreachable();
+    const submissions = () => mesh.scheduler("pi-b").api.submissions;
     await mesh.submit({ ...SCHEDULE, ...on(mesh, "pi-b"), paused: true });
     await mesh.clock.advance(1_000);
-    const admin = testCall("admin", () => mesh.clock.now());
-    const grant = await submissions().grant(id, mesh.node("pi-b").id, admin);
+    const grant = await submissions().grant(id, mesh.node("pi-b").id, mesh.caller());
     await missChange(mesh, () => mesh.call(deleteJob, { id }));
-    await expect(mesh.settle(submissions().triggerGranted(id, grant))).rejects.toMatchObject({
+    await expect(mesh.run(submissions().triggerGranted(id, grant))).rejects.toMatchObject({
       code: "NOT_FOUND",
     });
   });
@@ -124,7 +120,7 @@ describe("a run that was waiting when its node went down", () => {
     await missChange(mesh, async () => {
       await mesh.call(cancelJob, { id: job.id });
       // So pi-a does not deliver the cancellation.
-      mesh.node("pi-b").seenAs = "dead";
+      mesh.setSeenAs("pi-b", "dead");
     });
     await mesh.clock.advance(MINUTE_MS);
     expect(mesh.started).toEqual([]);
@@ -143,7 +139,7 @@ describe("a run that was waiting when its node went down", () => {
   it("is marked as lost if the SD card is known to be a copy", async () => {
     const { large, mesh } = await busyMesh();
     const job = await mesh.submit({ command: ["true"], ...large });
-    mesh.node("pi-b").ports = { oldCopy: { forgottenUntilMs: () => mesh.clock.now() } };
+    mesh.machine("pi-b").ports = { oldCopy: { forgottenUntilMs: () => mesh.clock.now() } };
     await missChange(mesh, async () => {});
     await mesh.clock.advance(MINUTE_MS);
     expect(mesh.started).toEqual([]);
@@ -158,7 +154,7 @@ describe("a run that was waiting when its node went down", () => {
     await mesh.clock.advance(1_000);
     const restore = mesh.copyCard("pi-b");
     for (const afterPowerCut of [() => {}, restore]) {
-      await mesh.powerOff("pi-b");
+      mesh.powerOff("pi-b");
       afterPowerCut();
       await mesh.boot("pi-b");
       await mesh.clock.advance(MINUTE_MS);
@@ -176,7 +172,7 @@ describe("a node on an old copy of its SD card", () => {
     await mesh.clock.advance(MINUTE_MS);
     const restore = isCopiedFirst ? empty : mesh.copyCard("pi-b");
     await mesh.clock.advance(21 * MINUTE_MS);
-    await mesh.powerOff("pi-b");
+    mesh.powerOff("pi-b");
     restore();
     await mesh.clock.advance((minutes - 22) * MINUTE_MS);
     return mesh;
@@ -202,27 +198,26 @@ describe("a node on an old copy of its SD card", () => {
 
   it("does not repeat a run on a known copy while all other nodes are down, across restarts", async () => {
     const mesh = await restoredAt(23);
-    const node = mesh.node("pi-b");
     const startedAtMs = mesh.clock.now();
-    await mesh.powerOff("pi-a");
-    await mesh.powerOff("pi-c");
+    mesh.powerOff("pi-a");
+    mesh.powerOff("pi-c");
     for (const ports of [{ oldCopy: { forgottenUntilMs: () => startedAtMs } }, {}]) {
-      node.ports = ports;
+      mesh.machine("pi-b").ports = ports;
       await mesh.boot("pi-b");
       await mesh.clock.advance(4 * MINUTE_MS);
-      await mesh.powerOff("pi-b");
+      mesh.powerOff("pi-b");
     }
     expect(scheduledTimes(mesh)).toEqual(["00:10", "00:20", "00:30"]);
   });
 
   it("waits for a starting node that can confirm its latest run", async () => {
     const mesh = await restoredAt(23);
-    await mesh.powerOff("pi-a");
-    await mesh.powerOff("pi-c");
-    mesh.node("pi-a").seenAs = "alive";
+    mesh.powerOff("pi-a");
+    mesh.powerOff("pi-c");
+    mesh.setSeenAs("pi-a", "alive");
     await mesh.boot("pi-b");
-    await mesh.boot("pi-a", 1_500);
+    await mesh.boot("pi-a", { startupMs: 1_500 });
     await mesh.clock.advance(MINUTE_MS);
-    expect(mesh.node("pi-b").database?.prepare("SELECT * FROM runs").all()).toEqual([]);
+    expect(mesh.machine("pi-b").database?.prepare("SELECT * FROM runs").all()).toEqual([]);
   });
 });

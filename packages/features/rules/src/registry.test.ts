@@ -114,10 +114,10 @@ describe("saving a rule", () => {
     const move = () =>
       home.callsAt(HOUSE).call(updateRule, { name, when, actions: [set("lamp")] }, home.as("ada"));
     const list = async () => (await home.callsAt(HOUSE).call(listRules, {}, home.as("ada"))).items;
-    home.down.add(SHED);
+    await home.stop(SHED);
     await expect(move()).rejects.toMatchObject({ code: "UNAVAILABLE" });
     expect(await list()).toMatchObject([{ runsOn: SHED, status: "unknown" }]);
-    home.down.clear();
+    await home.start(SHED);
     await move();
     await home.feed("door", 1);
     expect([await list(), home.isOn("lamp"), home.isOn("pump")]).toMatchObject([
@@ -180,7 +180,7 @@ describe("a rule that has stopped working", () => {
     await home.create({ thermostat });
     const addAgain = home.deleteDevice("air");
     await home.clock.advance(MINUTE);
-    await home.boot(HOUSE);
+    await home.restart(HOUSE);
     await home.clock.advance(MINUTE);
     expect(home.emitted).toEqual([failed]);
     addAgain();
@@ -228,7 +228,7 @@ it("neither runs nor signs a rule that is only in the document", async () => {
   const home = await TestHome.start();
   await home.create({ when, actions: [set("lamp")] });
   home.disks.clear();
-  await home.boot(HOUSE);
+  await home.restart(HOUSE);
   await home.feed("door", 1);
   expect([home.isOn("lamp"), (await home.rule()).status]).toEqual([false, "suspended"]);
   await expect(home.callsAt(HOUSE).call(enableRule, { name }, home.as("ada"))).rejects.toMatchObject({

@@ -39,7 +39,7 @@ describe("following a job", () => {
 
   it("follows an “anywhere” job to its node and through its retries", async () => {
     const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
-    mesh.node("pi-e").labels = { gpu: "" };
+    await mesh.describe("pi-e", { labels: { gpu: "" } });
     mesh.behaviourOf = ({ env }) => ({
       stderr: `try ${env?.["PI_CONTROLLER_ATTEMPT"]}`,
       exitCode: 3,
@@ -63,7 +63,7 @@ describe("following a job", () => {
     };
     const { id } = await mesh.submit(spec);
     await mesh.kill("pi-a");
-    mesh.node("pi-b").labels = { gpu: "" };
+    await mesh.describe("pi-b", { labels: { gpu: "" } });
     await mesh.clock.advance(120_000);
     mesh.locks.notes.clear();
     await mesh.boot("pi-a");
@@ -83,7 +83,8 @@ describe("following a job", () => {
     let { cursor } = await mesh.call(followJob, { id, waitMs: 5_000 });
     ({ cursor } = await mesh.call(followJob, { id, cursor, waitMs: 100 }));
     mesh.clock.setTimer(
-      () => mesh.node("pi-b").runner.print(mesh.started[0]?.request.id ?? "", "stdout", Buffer.from("now")),
+      () =>
+        mesh.machine("pi-b").runner.print(mesh.started[0]?.request.id ?? "", "stdout", Buffer.from("now")),
       500,
     );
     const progress = await mesh.call(followJob, { id, cursor, waitMs: 5_000 });
@@ -100,7 +101,7 @@ describe("following a job", () => {
     const mesh = await TestMesh.start(ABC);
     mesh.behaviourOf = () => ({ stdout: "begun", durationMs: 30_000 });
     const { id } = await mesh.submit({ command: ["x"], placement: { kind: "all" } });
-    mesh.clock.setTimer(() => void mesh.powerOff("pi-c"), 1_000);
+    mesh.clock.setTimer(() => mesh.powerOff("pi-c"), 1_000);
     mesh.clock.setTimer(() => void mesh.kill("pi-b"), 2_000);
     mesh.clock.setTimer(() => void mesh.boot("pi-b"), 40_000);
     expect(await transcript(mesh, id, "pi-a")).toMatchObject({
@@ -126,7 +127,7 @@ describe("job retention", () => {
     expect([textOf(page.chunks), page.isDone]).toEqual(["kept\n", true]);
     await mesh.clock.advance(3 * DAY_MS);
     await expect(mesh.job(id)).rejects.toMatchObject({ code: "NOT_FOUND" });
-    expect(await mesh.node("pi-a").runner.list()).toEqual([]);
+    expect(await mesh.machine("pi-a").runner.list()).toEqual([]);
     expect(mesh.clock.pendingTimers).toBe(0);
   });
 
@@ -139,13 +140,13 @@ describe("job retention", () => {
       schedule: { cron: "* * * * *" },
     });
     await mesh.clock.advance(210 * 60_000);
-    expect((await mesh.node("pi-a").runner.list()).length).toBeLessThanOrEqual(202);
+    expect((await mesh.machine("pi-a").runner.list()).length).toBeLessThanOrEqual(202);
     expect((await mesh.runs("often")).at(-1)?.scheduledFor).toBe("2026-01-01T03:30:00.000Z");
   });
 
   it("deletes the oldest output first when over the size limit", async () => {
     const mesh = await TestMesh.start(["pi-a"]);
-    const { runner } = mesh.node("pi-a");
+    const { runner } = mesh.machine("pi-a");
     runner.storedBytes = async () => 100 * 2 ** 20;
     for (let count = 0; count < 4; count++)
       await mesh.submit({ command: ["true"], placement: { kind: "all" } });

@@ -1,9 +1,8 @@
+import { TestMesh } from "@pi-controller/feature/testing";
 import type { ClusterAccess, KubeApi } from "@pi-controller/kube";
 import { type CallContext, implement } from "@pi-controller/procedures";
-import { seededRandom, ulidFactory } from "@pi-controller/runtime";
-import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   deleteJob,
   getJob,
@@ -13,13 +12,14 @@ import {
   submitJob,
   triggerJob,
 } from "../contract/index.ts";
+import { manifest } from "../manifest.ts";
 import { sampleJob } from "../testing/sample-views.ts";
-import { testCall, testEvidence } from "../testing/test-users.ts";
-import { WiredNodes } from "../testing/wired-nodes.ts";
+// Imported on first use, which takes real time, during which the virtual clock would run away.
+import "./implementations.ts";
 import { withClusterJobs } from "./index.ts";
 import { challengeOnServer, changeOnServer, type SignedRequest, submitOnServer } from "./procedures.ts";
 
-const [AGENT, SERVER] = [sampleNodeId(0), sampleNodeId(1)];
+const SERVER = "node-id-server";
 const id = "nightly";
 const inMesh = { name: id, image: "alpine", schedule: { cron: "@daily" } } satisfies JobSpecInput;
 const inCluster = { ...inMesh, placement: { kind: "cluster", cluster: "home" } } satisfies JobSpecInput;
@@ -40,9 +40,7 @@ function memoryKube(objects: Map<string, object>): KubeApi {
 }
 
 /** An agent and the server of the cluster `home`. */
-function setUp() {
-  const wired = new WiredNodes(2);
-  const now = () => wired.clock.now();
+async function setUp() {
   const objects = new Map<string, object>();
   const meshJobs = new Map<string, JobDetails>();
   const clusters: ClusterAccess = {
@@ -55,7 +53,7 @@ function setUp() {
     if (job === undefined) throw new MeshError("NOT_FOUND", `Job ${id} not found`);
     return job;
   };
-  const mesh = [
+  const meshProcedures = [
     implement(submitJob, () => {
       meshJobs.set(id, { ...sampleJob([], { id }), spec: null, secretNames: [], unreachable: [] });
       return meshJob({ id });
@@ -64,78 +62,77 @@ function setUp() {
     ...[pauseJob, triggerJob].map((definition) => implement(definition, meshJob)),
     implement(deleteJob, () => ({ unreachable: [] })),
   ];
-  const newId = ulidFactory({ clock: wired.clock, random: seededRandom(1) });
-  const start = (nodeId: string) => {
-    const node = wired.start(nodeId);
-    node.calls.add(withClusterJobs(mesh, { ...node, clusters, newId, evidence: testEvidence(now, {}) }));
-    return node;
-  };
-  const [{ calls }, server] = [start(AGENT), start(SERVER)];
-  const admin = testCall("admin", now);
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features: (context) => ({
+      jobs: { procedures: withClusterJobs(meshProcedures, { ...context, clusters }) },
+    }),
+  });
+  await mesh.add("agent", { name: "server", id: SERVER });
+  const requests = vi.spyOn(mesh.peer("agent").network, "request");
   return {
-    admin,
-    calls,
+    mesh,
     meshJobs,
-    now,
     objects,
-    server,
-    wired,
-    restartServer: () => start(SERVER),
-    submit: (spec: JobSpecInput, call: CallContext = admin) => calls.call(submitJob, spec, call),
+    audited: () => mesh.node(SERVER).audited.map(({ outcome, procedure }) => `${procedure} ${outcome}`),
+    submit: (spec: JobSpecInput, context: Partial<CallContext> = {}) =>
+      mesh.call(submitJob, spec, { context }),
     /** The input of the agent's latest request to submit a job. */
     sentRequest: (): SignedRequest =>
-      wired.requests
-        .map(({ text }) => JSON.parse(text))
+      requests.mock.calls
+        .map(([, , payload]) => JSON.parse(Buffer.from(payload).toString()))
         .findLast(({ procedure }) => procedure === submitOnServer.name).input,
   };
 }
 
 describe("a change to a job in a cluster", () => {
   it("is audited on the server", async () => {
-    const { admin, calls, server, submit } = setUp();
+    const { audited, mesh, submit } = await setUp();
     await submit(inCluster);
-    await calls.call(pauseJob, { id }, admin);
-    await calls.call(triggerJob, { id }, admin);
-    await calls.call(deleteJob, { id }, admin);
-    expect(server.audited).toEqual(
+    await mesh.call(pauseJob, { id });
+    await mesh.call(triggerJob, { id });
+    await mesh.call(deleteJob, { id });
+    expect(audited()).toEqual(
       ["submit", "pause", "trigger", "delete"].map((verb) => `cluster-jobs.${verb} allowed`),
     );
   });
 
   it("requires a valid signature from an admin", async () => {
-    const { admin, now, objects, server, submit } = setUp();
+    const { audited, mesh, objects, submit } = await setUp();
     const signers: CallContext["signIntent"][] = [
       async () => "unsigned",
-      (...args) => testCall("operator", now).signIntent(...args),
-      (...args) => testCall("admin", () => now() - 60_000).signIntent(...args),
+      (...args) => mesh.caller({ user: "operator" }).signIntent(...args),
+      (...args) =>
+        mesh.users.signer("ada", { node: SERVER, now: () => mesh.clock.now() - 60_000 }).signIntent(...args),
     ];
     for (const signIntent of signers) {
-      await expect(submit(inCluster, { ...admin, signIntent })).rejects.toThrow(/not valid|may not/);
+      await expect(submit(inCluster, { signIntent })).rejects.toThrow(/not valid|Not allowed/);
     }
     expect(objects.size).toBe(0);
-    expect(server.audited).toEqual(signers.map(() => "cluster-jobs.submit denied"));
+    expect(audited()).toEqual(signers.map(() => "cluster-jobs.submit denied"));
   });
 
   it("cannot be replayed, even after the server has restarted", async () => {
-    const { admin, calls, objects, restartServer, sentRequest, submit } = setUp();
+    const { mesh, objects, sentRequest, submit } = await setUp();
     await submit(inCluster);
-    await calls.call(deleteJob, { id }, admin);
-    await expect(calls.call(submitOnServer, sentRequest(), admin)).rejects.toThrow("already been used");
-    restartServer();
-    await expect(calls.call(submitOnServer, sentRequest(), admin)).rejects.toThrow("already been used");
+    await mesh.call(deleteJob, { id });
+    await expect(mesh.call(submitOnServer, sentRequest())).rejects.toThrow("already been used");
+    await mesh.restart(SERVER);
+    await mesh.clock.advance(1_000);
+    await expect(mesh.call(submitOnServer, sentRequest())).rejects.toThrow("already been used");
     expect(objects.size).toBe(0);
   });
 
   it("cannot be altered", async () => {
-    const { admin, calls, sentRequest, submit } = setUp();
+    const { mesh, sentRequest, submit } = await setUp();
     await submit(inCluster);
     const request = sentRequest();
-    const challenge = await calls.call(challengeOnServer, { node: SERVER, cluster: "home" }, admin);
+    const challenge = await mesh.call(challengeOnServer, { node: SERVER, cluster: "home" });
     const body = request.body.replace("alpine", "other");
     for (const change of [{ challenge }, { body }, { id: "other" }, { cluster: "other" }]) {
-      await expect(calls.call(submitOnServer, { ...request, ...change }, admin)).rejects.toThrow("not valid");
+      await expect(mesh.call(submitOnServer, { ...request, ...change })).rejects.toThrow("not valid");
     }
-    await expect(calls.call(changeOnServer.delete, request, admin)).rejects.toThrow("not valid");
+    await expect(mesh.call(changeOnServer.delete, request)).rejects.toThrow("not valid");
   });
 });
 
@@ -144,16 +141,16 @@ describe("a named schedule", () => {
     ["into", inMesh, inCluster],
     ["out of", inCluster, inMesh],
   ])("cannot move %s a cluster", async (_direction, first, second) => {
-    const { submit } = setUp();
+    const { submit } = await setUp();
     await submit(first);
     await expect(submit(second)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     await submit(first);
   });
 
   it("cannot be created while a cluster that may have the same name is unreachable", async () => {
-    const { meshJobs, submit, wired } = setUp();
+    const { mesh, meshJobs, submit } = await setUp();
     await submit(inCluster);
-    wired.unreachable.add(SERVER);
+    mesh.network.kill(SERVER);
     await expect(submit(inMesh)).rejects.toThrow(
       "Cluster home did not respond, and may already have a schedule named nightly",
     );
@@ -161,9 +158,9 @@ describe("a named schedule", () => {
   });
 
   it("can be replaced in the mesh while a cluster is unreachable", async () => {
-    const { submit, wired } = setUp();
+    const { mesh, submit } = await setUp();
     await submit(inMesh);
-    wired.unreachable.add(SERVER);
+    mesh.network.kill(SERVER);
     expect(await submit(inMesh)).toMatchObject({ id });
   });
 });

@@ -7,7 +7,7 @@ import { TestMesh } from "../testing/test-mesh.ts";
 async function meshWith(ports: Partial<SchedulerPorts>): Promise<TestMesh> {
   const mesh = await TestMesh.start(["pi-a"]);
   await mesh.kill("pi-a");
-  mesh.node("pi-a").ports = ports;
+  mesh.machine("pi-a").ports = ports;
   await mesh.boot("pi-a");
   return mesh;
 }
@@ -48,7 +48,7 @@ it("waits for a run's secrets without exposing them in the job, document or even
   expect(JSON.stringify([await mesh.job(id), mesh.records.all(), mesh.events, mesh.problems])).not.toContain(
     "hunter2",
   );
-  expect(mesh.node("pi-a").peer?.scheduler.needs(binding.digest)).toBe(true);
+  expect(mesh.scheduler("pi-a").needs(binding.digest)).toBe(true);
 });
 
 it("holds a run's pin across a restart, and releases it when the run ends", async () => {
@@ -85,7 +85,7 @@ it("holds a run's pin across a restart, and releases it when the run ends", asyn
   expect(resumed).toEqual([mesh.started[0]?.request.id]);
   await mesh.clock.advance(60_000);
   expect(held.size).toBe(0);
-  const [counter] = mesh.node("pi-a").peer?.scheduler.metrics() ?? [];
+  const [counter] = mesh.scheduler("pi-a").metrics();
   expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
 });
 
@@ -102,7 +102,7 @@ it("releases a run's pin once its process has exited, before the result is store
       release: async (id) => void held.delete(id),
     },
   });
-  const { runner } = mesh.node("pi-a");
+  const { runner } = mesh.machine("pi-a");
   const death = Promise.withResolvers<void>();
   vi.spyOn(runner, "waitUntilDead").mockReturnValue(death.promise);
   await mesh.submit({ command: ["sleep", "600"], needs: { pins: ["GPIO17"] } });
@@ -113,7 +113,7 @@ it("releases a run's pin once its process has exited, before the result is store
   expect(held.size).toBe(0);
 });
 
-it("keeps running a schedule with pins after a password change, until its author is removed", async () => {
+it("keeps running a schedule with pins after its author's logins end, until the author is removed", async () => {
   const none = async () => ({});
   const mesh = await meshWith({
     pins: { taken: async () => [], hold: none, resume: none, release: async () => undefined },
@@ -124,12 +124,12 @@ it("keeps running a schedule with pins after a password change, until its author
     schedule: { cron: "* * * * *" },
     needs: { pins: ["GPIO17"] },
   });
-  mesh.signers.passwordChangedAtMs = mesh.clock.now();
+  mesh.users.endLogins("ada");
   await mesh.clock.advance(70_000);
-  mesh.signers.userRemovedAtMs = mesh.clock.now();
+  mesh.removeUser("ada");
   await mesh.clock.advance(60_000);
   expect(await mesh.runs(id)).toMatchObject([
     { state: "succeeded" },
-    { state: "failed", reason: expect.stringContaining("admin, who has been disabled or removed") },
+    { state: "failed", reason: expect.stringContaining("ada, who has been disabled or removed") },
   ]);
 });

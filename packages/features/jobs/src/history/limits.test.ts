@@ -9,8 +9,8 @@ const DAILY = { command: ["true"], schedule: { cron: "@daily" } };
 it("caps the number of unfinished runs that it stores from another node's reports", async () => {
   const mesh = await TestMesh.start(["pi-a", "pi-b"]);
   await mesh.submit({ ...DAILY, name: "task" });
-  const { database, peer } = mesh.node("pi-a");
-  const job = peer?.scheduler.standingJobs()[0] ?? expect.unreachable();
+  const { database } = mesh.machine("pi-a");
+  const job = mesh.scheduler("pi-a").standingJobs()[0] ?? expect.unreachable();
   for (const slot of [1, 2]) {
     const runs = Array.from({ length: 20 }, (_, index) =>
       newRun(job, { slot, attempt: index + 1, failures: 0 }, mesh.node("pi-b"), mesh.clock.now()),
@@ -29,18 +29,18 @@ it("does not let deleted jobs push the others out of the cache", async () => {
   await mesh.submit({ ...DAILY, name: "kept" });
   await mesh.submit({ ...DAILY, name: "old" });
   await mesh.call(deleteJob, { id: "old" });
-  const { database, peer } = mesh.node("pi-a");
+  const { database } = mesh.machine("pi-a");
   const copy = database?.prepare(
     "INSERT INTO jobs (id, name, state, signature, text) SELECT ?, name, state, signature, text FROM jobs WHERE id = 'old'",
   );
   for (let index = 0; index < 600; index++) copy?.run(`old-${index}`);
-  const first = peer?.scheduler.standingJobs()[0] ?? expect.unreachable();
-  expect(peer?.scheduler.standingJobs()[0]).toBe(first);
+  const first = mesh.scheduler("pi-a").standingJobs()[0] ?? expect.unreachable();
+  expect(mesh.scheduler("pi-a").standingJobs()[0]).toBe(first);
 });
 
 it("keeps the output of the newest run, even if that alone exceeds the limit", async () => {
   const mesh = await TestMesh.start(["pi-a"]);
-  const { runner } = mesh.node("pi-a");
+  const { runner } = mesh.machine("pi-a");
   vi.spyOn(runner, "storedBytes").mockResolvedValue(RETENTION.outputBytes);
   const remove = vi.spyOn(runner, "remove");
   for (const name of ["older", "newer"]) {

@@ -54,10 +54,10 @@ describe("a node that has lost its history", () => {
   const placement = { kind: "all" } as const;
 
   async function loseHistory(mesh: TestMesh, name: string): Promise<void> {
-    const node = mesh.node(name);
+    const machine = mesh.machine(name);
     await mesh.kill(name);
-    delete node.database;
-    node.ports = { historyLostAtMs: mesh.clock.now() };
+    delete machine.database;
+    machine.ports = { historyLostAtMs: mesh.clock.now() };
     await mesh.boot(name);
     await mesh.clock.advance(1_000);
   }
@@ -67,7 +67,7 @@ describe("a node that has lost its history", () => {
     await mesh.submit({ command: ["true"], placement });
     await mesh.clock.advance(1_000);
     await loseHistory(mesh, "pi-b");
-    const signed = { ...mesh.node("pi-a").database?.prepare("SELECT text, signature FROM jobs").get() };
+    const signed = { ...mesh.machine("pi-a").database?.prepare("SELECT text, signature FROM jobs").get() };
     await expect(mesh.send("pi-a", "pi-b", "jobs.deliver", signed)).rejects.toThrow("lost its job history");
     await mesh.submit({ command: ["true"], placement });
     await mesh.clock.advance(1_000);
@@ -97,7 +97,7 @@ describe("a node that has lost its history", () => {
     await mesh.submit({ name: "web", command: ["sleep", "infinity"], placement, service: true });
     await mesh.clock.advance(1_000);
     await loseHistory(mesh, "pi-a");
-    const names = mesh.node("pi-a").runner.running.map(({ env }) => env?.["PI_CONTROLLER_JOB_NAME"]);
+    const names = mesh.machine("pi-a").runner.running.map(({ env }) => env?.["PI_CONTROLLER_JOB_NAME"]);
     expect(names).toEqual(["web"]);
     expect(mesh.started).toHaveLength(3);
   });

@@ -12,7 +12,7 @@ async function meshWithHistory(): Promise<{ mesh: TestMesh; id: string }> {
 
 it("keeps a finished job when the clock jumps a year ahead", async () => {
   const { id, mesh } = await meshWithHistory();
-  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  mesh.setTime(mesh.clock.now() + 365 * DAY_MS);
   await mesh.clock.advance(DAY_MS);
   expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded" }]);
 });
@@ -20,7 +20,7 @@ it("keeps a finished job when the clock jumps a year ahead", async () => {
 it("keeps a finished job when the node starts with a clock that is a year ahead", async () => {
   const { id, mesh } = await meshWithHistory();
   await mesh.kill("pi-a");
-  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  mesh.setTime(mesh.clock.now() + 365 * DAY_MS);
   await mesh.boot("pi-a");
   await mesh.clock.advance(DAY_MS);
   expect(await mesh.runs(id)).toMatchObject([{ state: "succeeded" }]);
@@ -31,7 +31,7 @@ it("keeps the runs of a schedule when the clock jumps a year ahead", async () =>
   await mesh.submit({ name: "daily", command: ["true"], schedule: { cron: "@daily" } });
   await mesh.clock.advance(1.5 * DAY_MS);
   const [first] = await mesh.runs("daily");
-  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  mesh.setTime(mesh.clock.now() + 365 * DAY_MS);
   await mesh.clock.advance(DAY_MS / 2);
   expect(await mesh.runs("daily")).toContainEqual(first);
 });
@@ -42,7 +42,7 @@ it("does not let a new job inherit the age of a removed one", async () => {
   await expect(mesh.job(old)).rejects.toMatchObject({ code: "NOT_FOUND" });
   const { id } = await mesh.submit({ command: ["true"] });
   await mesh.clock.advance(10_000);
-  mesh.clock.jumpTo(mesh.clock.now() + 365 * DAY_MS);
+  mesh.setTime(mesh.clock.now() + 365 * DAY_MS);
   await mesh.clock.advance(DAY_MS);
   expect(await mesh.job(id)).toMatchObject({ state: "succeeded" });
 });

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { seededRandom, sleep, stopAll, ulidFactory } from "@pi-controller/runtime";
+import { TestMesh } from "@pi-controller/feature/testing";
+import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { toBase64Url, userKeysOf } from "@pi-controller/trust";
 import { describe, expect, it, vi } from "vitest";
@@ -10,53 +11,50 @@ import {
   sendToTerminal,
   type TerminalSession,
 } from "../contract/terminal.ts";
+import { manifest } from "../manifest.ts";
 import { SimulatedRunner } from "../testing/simulated-runner.ts";
-import { callBy, WiredNodes } from "../testing/wired-nodes.ts";
 import { TerminalConnection, type TerminalConnectionComponents } from "./connection.ts";
-import { startTerminal, type TerminalContext, terminalFeature } from "./feature.ts";
+import { startTerminal, type TerminalContext, type TerminalPorts, terminalFeature } from "./feature.ts";
 import { MAX_TERMINALS } from "./terminals.ts";
 import { type Ticket, ticketBytes } from "./ticket.ts";
 
 const PASSWORD = "a long enough password";
 const MINUTE_MS = 60_000;
 const SIZE = { columns: 80, rows: 24 };
-const ada = callBy("ada");
 const keysOf = (user: string) => userKeysOf(user, hash("sha256", user, "buffer"));
 const users = new Map(
   ["ada", "bob"].map((user) => [user, { signingKey: toBase64Url(keysOf(user).publicKey) }]),
 );
 
+const signAsUser: TerminalPorts["signAsUser"] = async (bytes, password, { requester }) => {
+  if (password !== PASSWORD) throw new MeshError("UNAUTHENTICATED", "Wrong password");
+  return keysOf(requester.userName).signing.sign(bytes);
+};
+
 /** Two nodes: users are connected to `entry`, and shells run on `target`. Simulated shells echo their input. */
-function startMesh() {
-  const wires = new WiredNodes(2);
-  const { clock } = wires;
-  const newId = ulidFactory({ clock, random: seededRandom(1) });
-  const runner = new SimulatedRunner(clock, { behaviourOf: () => ({ durationMs: Infinity }) });
-  const events: unknown[] = [];
-  const start = (index: number) => {
-    const node = wires.start(wires.ids[index] ?? "");
-    const emit = (type: string, { data }: { data: object }) => events.push({ type, ...data });
-    const others = {
-      newId,
-      events: { emit },
-      settings: { terminalIdleMinutes: 5 },
-      trust: { view: { users } },
-    };
-    const feature = terminalFeature({ ...node, ...others } as unknown as TerminalContext, {
-      runner,
-      async signAsUser(bytes, password, { requester }) {
-        if (password !== PASSWORD) throw new MeshError("UNAUTHENTICATED", "Wrong password");
-        return keysOf(requester.userName).signing.sign(bytes);
-      },
-    });
-    node.calls.add(feature.procedures);
-    return { ...node, ...feature };
-  };
-  const [entry, target] = [start(0), start(1)];
+async function startMesh() {
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features: (context) => ({
+      terminals: terminalFeature(
+        {
+          ...context,
+          settings: { terminalIdleMinutes: 5 },
+          trust: { view: { users } } as unknown as TerminalContext["trust"],
+        },
+        { runner, signAsUser },
+      ),
+    }),
+  });
+  const { clock } = mesh;
+  const runner: SimulatedRunner = new SimulatedRunner(clock, {
+    behaviourOf: () => ({ durationMs: Infinity }),
+  });
+  await mesh.add("entry", "target");
+  const target = mesh.node("target");
   const open = (more = {}) =>
-    entry.calls.call(openTerminal, { node: target.id, password: PASSWORD, ...SIZE, ...more }, ada);
-  const call: TerminalConnectionComponents["call"] = (definition, input) =>
-    entry.calls.call(definition, input, ada);
+    mesh.call(openTerminal, { node: target.id, password: PASSWORD, ...SIZE, ...more });
+  const call: TerminalConnectionComponents["call"] = (definition, input) => mesh.begin(definition, input);
   const connect = (session: TerminalSession, overrides: Partial<TerminalConnectionComponents> = {}) => {
     const screen = { text: "", interruptions: [] as boolean[] };
     const connection = new TerminalConnection(
@@ -77,31 +75,36 @@ function startMesh() {
       type: (text: string) => connection.type(Buffer.from(text, "latin1")),
     };
   };
-  return { wires, clock, newId, runner, events, entry, target, start, open, call, connect };
+  return { mesh, clock, runner, target, open, call, connect };
 }
 
 describe("opening a terminal", () => {
   it("requires the user's password, which is never sent to the target node", async () => {
-    const { events, open, runner, target, wires } = startMesh();
+    const { mesh, open, runner, target } = await startMesh();
+    const requests = vi.spyOn(mesh.peer("entry").network, "request");
     await expect(open({ password: "a wrong password" })).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
     expect(runner.running).toEqual([]);
     const { id } = await open();
     expect(runner.running).toMatchObject([{ terminal: SIZE, asRoot: false }]);
-    expect(JSON.stringify(wires.requests)).not.toContain(PASSWORD);
-    expect(target.audited).toEqual(["terminals.start allowed"]);
-    expect(events).toEqual([{ type: "jobs.terminal.opened", terminal: id, by: "ada", asRoot: false }]);
+    const sent = requests.mock.calls.map(([, , payload]) => Buffer.from(payload).toString());
+    expect(sent).toEqual([expect.not.stringContaining(PASSWORD)]);
+    expect(target.audited).toMatchObject([{ procedure: "terminals.start", outcome: "allowed" }]);
+    expect(mesh.events.map(({ data, type }) => [type, data])).toEqual([
+      ["jobs.terminal.opened", { terminal: id, by: "ada", asRoot: false }],
+    ]);
   });
 
   it("accepts only an unexpired, unused ticket that the caller signed for this node", async () => {
-    const { clock, entry, newId, runner, target } = startMesh();
-    const ticket: Ticket = { id: newId(), node: target.id, asRoot: false, expiresAtMs: clock.now() + 1 };
+    const { clock, mesh, runner, target } = await startMesh();
+    const id = mesh.peer("entry").contextOf(manifest).newId();
+    const ticket: Ticket = { id, node: target.id, asRoot: false, expiresAtMs: clock.now() + 1_000 };
     const start = (signer: string, signed: Ticket, sent = ticket) => {
       const signature = toBase64Url(keysOf(signer).signing.sign(ticketBytes(signed)));
-      return entry.calls.call(startTerminal, { ...sent, signature, size: SIZE }, ada);
+      return mesh.call(startTerminal, { ...sent, signature, size: SIZE });
     };
     const expired = { ...ticket, expiresAtMs: clock.now() };
     await expect(start("bob", ticket)).rejects.toThrow("password");
-    await expect(start("ada", { ...ticket, node: entry.id })).rejects.toThrow("password");
+    await expect(start("ada", { ...ticket, node: mesh.node("entry").id })).rejects.toThrow("password");
     await expect(start("ada", ticket, { ...ticket, asRoot: true })).rejects.toThrow("password");
     await expect(start("ada", expired, expired)).rejects.toThrow("expired");
     await start("ada", ticket);
@@ -110,38 +113,42 @@ describe("opening a terminal", () => {
   });
 
   it("is limited per node, not counting rejected or closed terminals", async () => {
-    const { entry, open } = startMesh();
+    const { mesh, open, target } = await startMesh();
     await expect(open({ asRoot: true })).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
     const first = await open();
-    const others = await Promise.allSettled(Array.from({ length: MAX_TERMINALS }, () => open()));
+    const input = { node: target.id, password: PASSWORD, ...SIZE };
+    const opening = Array.from({ length: MAX_TERMINALS }, () => mesh.begin(openTerminal, input));
+    const others = await mesh.run(Promise.allSettled(opening));
     expect(others.filter(({ status }) => status === "rejected")).toMatchObject([
       { reason: { code: "RESOURCE_EXHAUSTED" } },
     ]);
-    await entry.calls.call(closeTerminal, first, ada);
+    await mesh.call(closeTerminal, first);
     await open();
   });
 });
 
 describe("an open terminal", () => {
   it("is accessible only to its user, and only with its key", async () => {
-    const { entry, open } = startMesh();
+    const { mesh, open } = await startMesh();
     const session = await open();
     for (const [user, key] of [
       ["bob", session.key],
       ["ada", "x".repeat(43)],
     ] as const) {
-      const [input, call] = [{ ...session, key }, callBy(user)];
-      const results = await Promise.allSettled([
-        entry.calls.call(readTerminal, { ...input, offset: 0, waitMs: 0 }, call),
-        entry.calls.call(sendToTerminal, { ...input, offset: 0, data: "" }, call),
-        entry.calls.call(closeTerminal, input, call),
-      ]);
+      const input = { ...session, key };
+      const results = await mesh.run(
+        Promise.allSettled([
+          mesh.begin(readTerminal, { ...input, offset: 0, waitMs: 0 }, { user }),
+          mesh.begin(sendToTerminal, { ...input, offset: 0, data: "" }, { user }),
+          mesh.begin(closeTerminal, input, { user }),
+        ]),
+      );
       expect(results).toMatchObject(Array.from({ length: 3 }, () => ({ reason: { code: "NOT_FOUND" } })));
     }
   });
 
   it("delivers every byte once and in order, despite lost responses and a busy shell", async () => {
-    const { call, clock, connect, open, runner, target } = startMesh();
+    const { call, clock, connect, open, runner, target } = await startMesh();
     vi.spyOn(runner, "write").mockRejectedValueOnce(new MeshError("RESOURCE_EXHAUSTED", "Busy"));
     let calls = 0;
     const { screen, type } = connect(await open(), {
@@ -156,17 +163,17 @@ describe("an open terminal", () => {
     await clock.advance(30_000);
     expect(screen.text).toBe(`ls${paste}\r`);
     expect(screen.interruptions).toContain(true);
-    expect(target.audited).toEqual(["terminals.start allowed"]);
+    expect(target.audited).toMatchObject([{ procedure: "terminals.start", outcome: "allowed" }]);
   });
 
   it("rejects input that would leave a gap", async () => {
-    const { entry, open } = startMesh();
-    const written = entry.calls.call(sendToTerminal, { ...(await open()), offset: 1, data: btoa("x") }, ada);
+    const { mesh, open } = await startMesh();
+    const written = mesh.call(sendToTerminal, { ...(await open()), offset: 1, data: btoa("x") });
     await expect(written).rejects.toThrow("offset: must be at most 0");
   });
 
   it("applies the latest window size", async () => {
-    const { clock, connect, open, runner } = startMesh();
+    const { clock, connect, open, runner } = await startMesh();
     const resize = vi.spyOn(runner, "resize");
     const { connection } = connect(await open());
     for (const columns of [100, 110, 5_000]) connection.resize({ columns, rows: 40 });
@@ -175,7 +182,7 @@ describe("an open terminal", () => {
   });
 
   it("does not request more output until the screen has shown the previous page", async () => {
-    const { clock, connect, open, runner } = startMesh();
+    const { clock, connect, open, runner } = await startMesh();
     const page = { chunks: [], cursor: 0, skippedBytes: 7, isEnd: false };
     const readOutput = vi.spyOn(runner, "readOutput").mockResolvedValueOnce(page);
     const show = vi.fn((_bytes: Uint8Array) => new Promise<void>(() => {}));
@@ -188,7 +195,7 @@ describe("an open terminal", () => {
 
 describe("a terminal ends", () => {
   it("with the shell's exit code after its final output, and is cleaned up", async () => {
-    const { clock, connect, open, runner } = startMesh();
+    const { clock, connect, open, runner } = await startMesh();
     const { ended, screen } = connect(await open());
     const [run = ""] = await runner.list();
     runner.print(run, "stdout", Buffer.from("logout"));
@@ -199,7 +206,7 @@ describe("a terminal ends", () => {
   });
 
   it("after the idle timeout without input, even if it is still printing", async () => {
-    const { clock, connect, open, runner } = startMesh();
+    const { clock, connect, open, runner } = await startMesh();
     const { ended, type } = connect(await open());
     await clock.advance(4 * MINUTE_MS);
     type("top\r");
@@ -212,30 +219,35 @@ describe("a terminal ends", () => {
   });
 
   it("on both sides after a minute without a connection", async () => {
-    const { clock, connect, events, open, target, wires } = startMesh();
+    const { clock, connect, mesh, open } = await startMesh();
     const { ended } = connect(await open());
-    wires.unreachable.add(target.id);
+    mesh.partition(["target"]);
     await clock.advance(1.5 * MINUTE_MS);
     expect(await ended).toMatchObject({ code: "UNAVAILABLE" });
-    expect(events.at(-1)).toMatchObject({ type: "jobs.terminal.closed", reason: "disconnected" });
+    expect(mesh.events.at(-1)).toMatchObject({
+      type: "jobs.terminal.closed",
+      data: { reason: "disconnected" },
+    });
   });
 
   it("when its client disconnects, or the peer shuts down", async () => {
-    const { clock, connect, open, runner, target } = startMesh();
+    const { clock, connect, mesh, open, runner } = await startMesh();
     const { connection, ended } = connect(await open());
-    await connection.close();
+    await mesh.run(connection.close());
     await clock.advance(1_000);
     expect([await ended, runner.running]).toEqual([{ reason: "closed", exitCode: null }, []]);
     await open();
-    await stopAll(target.services);
+    await mesh.stop("target");
     expect(await runner.list()).toEqual([]);
   });
 
   it("when a crashed peer opens a new terminal, without affecting other runs", async () => {
-    const { open, runner, start } = startMesh();
+    const { mesh, open, runner } = await startMesh();
     await runner.start({ id: "job-1", program: { kind: "command", argv: ["true"] } });
     await open();
-    start(1);
+    mesh.crash("target");
+    await mesh.clock.advance(1_000);
+    await mesh.start("target");
     const { id } = await open();
     expect(await runner.list()).toEqual(["job-1", `terminal-${id}`]);
   });

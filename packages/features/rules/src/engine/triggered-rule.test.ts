@@ -14,7 +14,8 @@ async function alerting(when: When, at?: string): Promise<TestHome> {
 }
 
 function emit(home: TestHome, type: string, node: string, data = {}): Promise<void> {
-  home.events.emit({ id: "", type, timestamp: "", source: node, node, correlationId: "", data });
+  const event = { id: "", type, timestamp: "", source: node, node, correlationId: "", data };
+  for (const { eventLog } of home.peers) eventLog.append(event);
   return home.clock.advance(1_000);
 }
 
@@ -135,7 +136,7 @@ describe("a time trigger", () => {
   it("fires only on its days, in its time zone", async () => {
     const home = await alerting({ type: "time", at: "00:30", timeZone: "Europe/Berlin", days: ["sun"] });
     for (const day of ["09", "10", "11"]) {
-      home.clock.jumpTo(Date.parse(`2026-01-${day}T23:20:00Z`));
+      home.setTime(Date.parse(`2026-01-${day}T23:20:00Z`));
       await home.clock.advance(20 * MINUTE);
     }
     expect(times(home)).toEqual(["2026-01-10T23:30"]);
@@ -153,10 +154,10 @@ describe("a time trigger", () => {
   it("neither repeats after a restart or clock rollback, nor catches up hours later", async () => {
     const home = await alerting(at("01:05"));
     await home.clock.advance(6 * MINUTE);
-    await home.boot(HOUSE);
+    await home.restart(HOUSE);
     await home.clock.advance(MINUTE);
     for (const time of ["2026-01-05T00:01:00Z", "2026-01-09T12:00:00Z", "2026-01-10T00:08:00Z"]) {
-      home.clock.jumpTo(Date.parse(time));
+      home.setTime(Date.parse(time));
       await home.clock.advance(10 * MINUTE);
     }
     expect(times(home)).toEqual(["2026-01-05T00:05", "2026-01-10T00:08"]);
@@ -164,11 +165,11 @@ describe("a time trigger", () => {
 
   it("waits until the clock is set, and recovers from one that was years ahead", async () => {
     const home = await alerting(at("01:05"), "2040-01-01T00:00:00Z");
-    home.timeBasis = "unknown";
+    home.node(HOUSE).timeBasis = "unknown";
     await home.clock.advance(10 * MINUTE);
     expect([times(home), (await home.rule()).status]).toEqual([[], "failing"]);
-    home.timeBasis = "mesh";
-    home.clock.jumpTo(Date.parse("2026-01-05T00:00:00Z"));
+    home.node(HOUSE).timeBasis = "mesh";
+    home.setTime(Date.parse("2026-01-05T00:00:00Z"));
     await home.clock.advance(10 * MINUTE);
     expect(times(home)).toEqual(["2026-01-05T00:05"]);
   });
@@ -177,7 +178,7 @@ describe("a time trigger", () => {
 describe("a loop", () => {
   it("that was created during a partition ends within ten rounds", async () => {
     const home = await TestHome.start();
-    home.isSplit = true;
+    home.partition([SHED]);
     await home.create(
       { name: "there", when: { type: "change", device: "lamp" }, actions: [set("pump", "toggle")] },
       "ada",
@@ -188,7 +189,7 @@ describe("a loop", () => {
       when: { type: "change", device: "pump" },
       actions: [set("lamp", "toggle")],
     });
-    home.isSplit = false;
+    home.heal();
     let changes = 0;
     home.devices.watchLocal((name) => void (name === "pump" && changes++));
     await home.feed("lamp", 1);
@@ -204,7 +205,7 @@ describe("a loop", () => {
     );
     await home.feed("lamp", 1);
     unplug();
-    await home.boot(HOUSE);
+    await home.restart(HOUSE);
     expect([home.isOn("lamp"), home.emitted, (await home.rule()).status]).toEqual([
       false,
       ["rules.rule.suspended"],

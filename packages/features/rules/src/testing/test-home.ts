@@ -1,4 +1,4 @@
-// Two nodes' rules on a virtual clock, with devices in memory. test/simulation/devices runs them with real outputs.
+// Two nodes' rules, with devices in memory. test/simulation/devices runs them with real outputs.
 import type {
   Actor,
   Demand,
@@ -7,23 +7,19 @@ import type {
   DeviceKind,
   DeviceState,
 } from "@pi-controller/device-model";
-import { memoryCollection } from "@pi-controller/document/simulated";
-import {
-  type CallContext,
-  demandRight,
-  type Implementation,
-  type Requester,
-} from "@pi-controller/procedures";
-import { Emitter, seededRandom, silentLogger, type TimeBasis } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
-import { type Access, MeshError, type MeshEvent, parseInput } from "@pi-controller/schema";
+import type { FeatureContext } from "@pi-controller/feature";
+import { type PeerParts, TestMesh } from "@pi-controller/feature/testing";
+import type { CallContext } from "@pi-controller/procedures";
+import { Emitter } from "@pi-controller/runtime";
+import { type Access, MeshError } from "@pi-controller/schema";
 import { createRule, getRule, type Rule, type RuleInput } from "../contract/index.ts";
-import { LocalRules } from "../node/local-rules.ts";
+import { type RuleStore, type RulesFeature, rulesFeature } from "../feature.ts";
+import { manifest } from "../manifest.ts";
 import type { StoredRule } from "../node/rule-file.ts";
-import type { RulesComponents } from "../ports.ts";
-import { ruleProcedures } from "../procedures.ts";
-import type { PublishedRule } from "../published.ts";
-import { Registry } from "../registry.ts";
+import type { RulesComponents, RulesPorts } from "../ports.ts";
+// The feature imports these on first use, which takes real time, during which the virtual clock would run away.
+import "../node/local-rules.ts";
+import "../registry.ts";
 
 export const HOUSE = "node-house";
 export const SHED = "node-shed";
@@ -53,8 +49,7 @@ function infoOf(name: string, kind: DeviceKind, node: string): DeviceInfo {
   };
 }
 
-export class TestHome {
-  readonly clock: VirtualClock;
+export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesFeature }> {
   readonly infos = [
     infoOf("air", "sensor", HOUSE),
     infoOf("door", "contact", HOUSE),
@@ -66,24 +61,13 @@ export class TestHome {
   /** By output, whichever rule has made them. */
   readonly demands = new Map<string, Demand | undefined>();
   readonly jobRuns: string[] = [];
-  readonly emitted: string[] = [];
-  readonly events = new Emitter<MeshEvent>(rethrow);
-  readonly documents = new Map([HOUSE, SHED].map((node) => [node, memoryCollection<PublishedRule>()]));
+  /** Each node's stored rules, as JSON. */
   readonly disks = new Map<string, string>();
-  /** Nodes that no request reaches, and whose documents nobody else sees while `isSplit`. */
-  readonly down = new Set<string>();
-  isSplit = false;
   isDiskFull = false;
   jobError: MeshError | undefined;
-  timeBasis: TimeBasis = "mesh";
-  /** By user. Everybody else may do anything. */
-  readonly #denials = new Map<string, (access: Access) => boolean>();
-  readonly #trust = new Emitter<void>(rethrow);
   readonly #definitions = new Emitter<void>(rethrow);
   readonly #states = new Map<string, DeviceState>();
   readonly #changes = new Emitter<[string, DeviceState]>(rethrow);
-  readonly #peers = new Map<string, { rules: LocalRules; procedures: Implementation[] }>();
-  #ids = 0;
 
   readonly devices: DeviceDirectory = {
     list: () => this.infos,
@@ -110,86 +94,57 @@ export class TestHome {
   };
 
   private constructor(at: string) {
-    this.clock = new VirtualClock(Date.parse(at));
+    super({
+      manifests: [manifest],
+      startMs: Date.parse(at),
+      links: { latencyMs: 0 },
+      features: (context, peer) => ({
+        rules: rulesFeature(context, this.#portsOf(peer), this.#storeOf(peer.node.id)),
+      }),
+    });
     for (const { kind, name } of this.infos) if (kind !== "sensor") this.report(name, 0);
   }
 
   static async start(at = "2026-01-05T00:00:00Z"): Promise<TestHome> {
     const home = new TestHome(at);
-    for (const node of [HOUSE, SHED]) await home.boot(node);
+    await home.add({ name: "house", id: HOUSE }, { name: "shed", id: SHED });
     return home;
   }
 
-  /** Starts a node's rules from its disk, after stopping the running ones. */
-  async boot(node: string): Promise<void> {
-    await this.#peers.get(node)?.rules.stop();
-    const components = this.componentsOf(node);
-    const rules = new LocalRules(
-      { ...components, newerCopy: () => undefined },
-      {
-        read: async () => JSON.parse(this.disks.get(node) ?? "[]") as StoredRule[],
-        write: async (stored) => {
-          if (this.isDiskFull) throw new MeshError("UNAVAILABLE", "The disk is full");
-          this.disks.set(node, JSON.stringify(stored));
-        },
-      },
-    );
-    const procedures = ruleProcedures(
-      async () => new Registry(components),
-      async () => rules,
-    );
-    this.#peers.set(node, { rules, procedures });
-    await rules.start();
+  /** The types of the events that rules have emitted. */
+  get emitted(): string[] {
+    return this.events.map(({ type }) => type).filter((type) => type.startsWith("rules."));
   }
 
-  /** Calls procedures as a user who is connected to a node. */
-  callsAt(from: string): RulesComponents["calls"] {
-    return {
-      call: async (definition, input, context) => {
-        demandRight(definition, input, context);
-        const parsed = parseInput(definition.input, input, "request");
-        const node = definition.at?.(parsed) ?? from;
-        if (node !== from && this.down.has(node)) throw new MeshError("UNAVAILABLE", "It is down");
-        const handler = this.#peers
-          .get(node)
-          ?.procedures.find((each) => each.definition.name === definition.name);
-        return definition.output.parse(await handler?.run(parsed, context));
-      },
-    };
+  /** Calls procedures on a node, for code that brings its own context. */
+  callsAt(at: string): RulesComponents["calls"] {
+    return { call: (definition, input, context) => this.call(definition, input, { at, context }) };
   }
 
-  as(userName: string): CallContext {
-    return {
-      requester: this.#requester(userName),
-      correlationId: "request",
-      idempotencyKey: undefined,
-      timeoutMs: 10_000,
-      evidence: async () => userName,
-      signIntent: async (digest) => `${userName} ${digest}`,
-    };
+  as(user: string): CallContext {
+    return this.caller({ user });
   }
 
   async create(rule: Omit<RuleInput, "name"> & { name?: string }, user = "ada", at = HOUSE): Promise<Rule> {
-    const created = await this.callsAt(at).call(createRule, { name: "rule", ...rule }, this.as(user));
+    const created = await this.call(createRule, { name: "rule", ...rule }, { at, user });
     await this.clock.advance(0);
     return created;
   }
 
   rule(name = "rule"): Promise<Rule> {
-    return this.callsAt(HOUSE).call(getRule, { name }, this.as("ada"));
+    return this.call(getRule, { name }, { at: HOUSE });
   }
 
   deny(user: string, isDenied: (access: Access) => boolean): void {
-    this.#denials.set(user, isDenied);
-    this.#trust.emit();
+    this.users.setRights(user, (access) => !isDenied(access));
   }
 
-  /** @returns a function that adds the device again */
   addDevice(info: DeviceInfo): void {
     this.infos.push(info);
     this.#definitions.emit();
   }
 
+  /** @returns a function that adds the device again */
   deleteDevice(name: string): () => void {
     const deleted = this.infos.splice(
       this.infos.findIndex((info) => info.name === name),
@@ -241,41 +196,27 @@ export class TestHome {
     await this.clock.advance(0);
   }
 
-  componentsOf(self: string): RulesComponents {
-    const documentOf = (node: string) => ({
-      collection: () =>
-        (this.isSplit && node !== self
-          ? memoryCollection<PublishedRule>()
-          : this.documents.get(node)) as never,
-    });
-    const signerOf = (signature: string): Requester => this.#requester(signature.split(" ")[0] ?? "");
+  /** What a running node's rules are built from. */
+  componentsOf(node: string): FeatureContext<typeof manifest> & RulesPorts {
+    const peer = this.peer(node);
+    return { ...peer.contextOf(manifest), ...this.#portsOf(peer) };
+  }
+
+  #storeOf(node: string): RuleStore {
     return {
-      clock: this.clock,
-      logger: silentLogger,
-      random: seededRandom(1),
-      now: () => this.clock.now(),
-      newId: () => String(this.#ids++),
-      caughtUp: Promise.resolve(),
-      calls: this.callsAt(self),
-      nodes: {
-        self,
-        all: () => [...this.documents.keys()],
-        nameOf: (node) => node.slice(5),
-        isAlive: (node) => !this.down.has(node),
-      },
-      documents: { own: documentOf(self), node: documentOf },
-      events: { emit: (type) => void this.emitted.push(type) },
-      evidence: {
-        verifyIntent: async (signature, digest) =>
-          signature.endsWith(` ${digest}`)
-            ? signerOf(signature)
-            : rethrow(new MeshError("UNAUTHENTICATED", "Wrong signature")),
-        recallIntent: (signature) => ({ signer: signerOf(signature), isNodeMember: true }),
-      },
-      trust: {
-        clock: { status: () => ({ basis: this.timeBasis, behindByMs: 0 }) },
-        observe: (listener) => this.#trust.on(listener),
-      },
+      exists: () => this.disks.has(node),
+      open: async () => ({
+        read: async () => JSON.parse(this.disks.get(node) ?? "[]") as StoredRule[],
+        write: async (stored) => {
+          if (this.isDiskFull) throw new MeshError("UNAVAILABLE", "The disk is full");
+          this.disks.set(node, JSON.stringify(stored));
+        },
+      }),
+    };
+  }
+
+  #portsOf({ eventLog }: PeerParts): RulesPorts {
+    return {
       devices: this.devices,
       alerts: {
         send: async (alert) =>
@@ -286,7 +227,10 @@ export class TestHome {
         run: async (_job, grant) =>
           this.jobError === undefined ? this.jobRuns.push(grant) : rethrow(this.jobError),
       },
-      eventLog: { types: () => EVENT_TYPES, observe: (listener) => this.events.on(listener) },
+      eventLog: {
+        types: () => EVENT_TYPES,
+        observe: (listener) => eventLog.observe(({ event }) => listener(event)),
+      },
       rights: {
         seeing: (name) => ({ verb: "get", resource: "devices", name }),
         operating: (name) => ({ verb: "update", resource: "device-controls", name }),
@@ -294,13 +238,5 @@ export class TestHome {
         sendingAlerts: { verb: "create", resource: "alert-messages" },
       },
     };
-  }
-
-  #requester(userName: string): Requester {
-    const refusal = (access: Access) =>
-      this.#denials.get(userName)?.(access) === true
-        ? `${userName} has no right for ${access.resource}`
-        : undefined;
-    return { userName, userId: userName, refusal };
   }
 }

@@ -28,19 +28,27 @@ async function historyAt(peer: FlagsPeer): Promise<unknown[]> {
   return items.map(({ definition, revision, state }) => [revision, definition?.value ?? null, state]);
 }
 
+/** They are partitioned until `connect`. */
 async function twoPeers(): Promise<{ mesh: FlagsMesh; a: FlagsPeer; b: FlagsPeer }> {
   const mesh = new FlagsMesh();
-  return { mesh, a: await mesh.add("a"), b: await mesh.add("b", { room: "garden" }) };
+  await mesh.add("a", { name: "b", labels: { room: "garden" } });
+  mesh.partition(["b"]);
+  return { mesh, a: mesh.at("a"), b: mesh.at("b") };
+}
+
+function connect(mesh: FlagsMesh): Promise<void> {
+  mesh.heal();
+  return mesh.clock.advance(5_000);
 }
 
 /** Only `a` has accepted the flag's two revisions. The second one adds an override for `b`. */
 async function withLapsedFlag(): ReturnType<typeof twoPeers> {
   const { mesh, a, b } = await twoPeers();
   mesh.grant("otto", mayWriteFlags);
-  await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
-  await a.call(overrideFlag, { name, labels: "room=garden", value: 2 }, mesh.as("otto"));
+  await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
+  await a.call(overrideFlag, { name, labels: "room=garden", value: 2 }, mesh.caller({ user: "otto" }));
   mesh.grant("otto", []);
-  await mesh.connectAll();
+  await connect(mesh);
   return { mesh, a, b };
 }
 
@@ -49,11 +57,14 @@ describe("flag changes", () => {
     const { mesh, a, b } = await twoPeers();
     await a.call(setFlag, { name, value: 10 });
     await a.call(overrideFlag, { name, labels: "room=garden", value: 25 });
-    await mesh.connectAll();
+    await connect(mesh);
     expect([await valuesAt(a), await valuesAt(b)]).toEqual([{ [name]: 10 }, { [name]: 25 }]);
     expect(await a.call(getFlagValues, { node: b.id })).toEqual(await b.call(getFlagValues, {}));
     expect((await b.call(getFlagValue, { name })).override).toEqual({ labels: "room=garden", value: 25 });
-    expect(a.events.at(-1)).toEqual({ type: "flags.flag.changed", data: { name, revision: 2, by: "ada" } });
+    expect(a.events.at(-1)).toMatchObject({
+      type: "flags.flag.changed",
+      data: { name, revision: 2, by: "ada" },
+    });
     await expect(a.call(overrideFlag, { name, node: "node-unknown", value: 1 })).rejects.toThrow("not found");
   });
 
@@ -68,7 +79,7 @@ describe("flag changes", () => {
     const { mesh, a } = await twoPeers();
     const { revisionId } = await a.call(setFlag, { name, value: 0 });
     const writes = [1, 2].map((value) => a.begin(setFlag, { name, value }, { ifMatch: [revisionId] }));
-    expect(await mesh.world.finish(Promise.allSettled(writes))).toMatchObject([
+    expect(await mesh.run(Promise.allSettled(writes))).toMatchObject([
       { value: { value: 1 } },
       { reason: { code: "FAILED_PRECONDITION" } },
     ]);
@@ -77,7 +88,7 @@ describe("flag changes", () => {
   it("cannot exceed the maximum number of flags", async () => {
     const { mesh, a } = await twoPeers();
     const names = Array.from({ length: MAX_FLAGS }, (_, index) => `flag${index}`);
-    await mesh.world.finish(Promise.all(names.map((each) => a.begin(setFlag, { name: each, value: 0 }))));
+    await mesh.run(Promise.all(names.map((each) => a.begin(setFlag, { name: each, value: 0 }))));
     await expect(a.call(setFlag, { name, value: 0 })).rejects.toThrow("at most 200 flags");
     await a.call(setFlag, { name: "flag0", value: 1 });
   });
@@ -86,10 +97,10 @@ describe("flag changes", () => {
 describe("flag history", () => {
   it("stays bounded when several nodes write", async () => {
     const { mesh, a, b } = await twoPeers();
-    await mesh.connectAll();
+    await connect(mesh);
     for (let value = 1; value <= 25; value++) {
       await (value % 3 === 0 ? a : b).call(setFlag, { name, value });
-      await mesh.world.run(1_000);
+      await mesh.clock.advance(1_000);
     }
     expect(recordsAt(a).all()).toHaveLength(HISTORY_LENGTH);
     expect((await historyAt(a)).at(-1)).toEqual([16, 16, "replaced"]);
@@ -113,7 +124,7 @@ describe("flag history", () => {
     const { mesh, a } = await twoPeers();
     mesh.grant("otto", [{ verbs: ["update"], resources: ["flags"] }]);
     await a.call(setFlag, { name, value: 1 });
-    await expect(a.call(undoFlag, { name }, mesh.as("otto"))).rejects.toMatchObject({
+    await expect(a.call(undoFlag, { name }, mesh.caller({ user: "otto" }))).rejects.toMatchObject({
       code: "PERMISSION_DENIED",
     });
   });
@@ -123,9 +134,10 @@ describe("after a partition", () => {
   it("the later of two changes wins everywhere, and the other can be restored", async () => {
     const { mesh, a, b } = await twoPeers();
     const lost = await a.call(setFlag, { name, value: 1 });
+    await mesh.clock.advance(1_000);
     await b.call(setFlag, { name, value: 2 });
     await a.call(setFlag, { name: "other", value: true });
-    await mesh.connectAll();
+    await connect(mesh);
     for (const peer of [a, b]) {
       expect(await valuesAt(peer)).toEqual({ [name]: 2, other: true });
       expect(await historyAt(peer)).toEqual([
@@ -145,8 +157,9 @@ describe("after a partition", () => {
     const { mesh, a, b } = await twoPeers();
     await a.call(setFlag, { name, value: 1 });
     await a.call(setFlag, { name, value: 2 });
+    await mesh.clock.advance(1_000);
     await b.call(setFlag, { name, value: 3 });
-    await mesh.connectAll();
+    await connect(mesh);
     await b.call(undoFlag, { name, to: "1" });
     expect(await historyAt(b)).toEqual([
       [3, 1, "current"],
@@ -166,10 +179,13 @@ describe("flag revisions", () => {
     const text = JSON.stringify(content);
     mesh.grant("nemo", []);
     const unauthorized = { text, signature: `nemo/${digestOf({ text })}` };
-    await mesh.world.finish(
+    await mesh.run(
       Promise.all([
         recordsAt(a).put(keyOf(content), unauthorized),
-        recordsAt(a).put(keyOf({ ...content, number: 2 }), { ...record, text: JSON.stringify({ ...content, number: 2 }) }),
+        recordsAt(a).put(keyOf({ ...content, number: 2 }), {
+          ...record,
+          text: JSON.stringify({ ...content, number: 2 }),
+        }),
         recordsAt(a).put("malformed", { text: "{", signature: "" }),
       ]),
     );
@@ -184,23 +200,23 @@ describe("flag revisions", () => {
       await expect(change()).rejects.toThrow("cannot verify the last change");
     }
     await b.call(setFlag, { name, value: 3, force: true });
-    await mesh.world.run(1_000);
+    await mesh.clock.advance(1_000);
     expect(await historyAt(a)).toEqual([
       [3, 3, "current"],
       [2, 1, "replaced"],
       [1, 1, "replaced"],
     ]);
     await a.call(undoFlag, { name });
-    await mesh.world.run(1_000);
+    await mesh.clock.advance(1_000);
     expect(await valuesAt(b)).toEqual({ [name]: 2 });
   });
 
   it("stay in other nodes' history until they age out, even if a new node rejects them", async () => {
     const { mesh, a, b } = await withLapsedFlag();
     await a.call(signFlags, {});
-    await mesh.world.run(1_000);
+    await mesh.clock.advance(1_000);
     await b.call(setFlag, { name, value: 4 });
-    await mesh.world.run(1_000);
+    await mesh.clock.advance(1_000);
     expect(await historyAt(a)).toHaveLength(3);
     for (let value = 5; value <= 12; value++) await b.call(setFlag, { name, value });
     expect(recordsAt(b).all()).toHaveLength(HISTORY_LENGTH);
@@ -210,19 +226,19 @@ describe("flag revisions", () => {
     const { mesh, b } = await withLapsedFlag();
     const onChange = vi.fn();
     b.feature.observe(onChange);
-    await mesh.world.run(30_000);
+    await mesh.clock.advance(30_000);
     expect(onChange).not.toHaveBeenCalled();
     mesh.grant("otto", mayWriteFlags);
-    await mesh.world.run(1_000);
+    await mesh.clock.advance(1_000);
     expect(onChange).toHaveBeenCalled();
   });
 
   it("are accepted once the node learns that their author has the right", async () => {
     const { mesh, a, b } = await twoPeers();
     mesh.grant("otto", mayWriteFlags);
-    await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
+    await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
     mesh.grant("otto", []);
-    await mesh.connectAll();
+    await connect(mesh);
     expect(await valuesAt(b)).toEqual({});
     mesh.grant("otto", mayWriteFlags);
     expect(await valuesAt(b)).toEqual({ [name]: 1 });
@@ -231,15 +247,15 @@ describe("flag revisions", () => {
   it("with lapsed signatures stay valid on old nodes, and can be re-signed for new ones", async () => {
     const { mesh, a, b } = await twoPeers();
     mesh.grant("otto", mayWriteFlags);
-    await a.call(setFlag, { name, value: 1 }, mesh.as("otto"));
+    await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
     await a.call(setFlag, { name: "gone", value: 1 });
-    await a.call(deleteFlag, { name: "gone" }, mesh.as("otto"));
+    await a.call(deleteFlag, { name: "gone" }, mesh.caller({ user: "otto" }));
     mesh.grant("otto", []);
-    await mesh.connectAll();
+    await connect(mesh);
     expect(await a.call(listFlags, {})).toMatchObject({ items: [{ name }], needSigning: ["gone", name] });
     expect(await b.call(listFlags, {})).toMatchObject({ needSigning: [], unverified: ["gone", name] });
     expect(await a.call(signFlags, {})).toEqual({ signed: ["gone", name] });
-    await mesh.world.run(1_000);
+    await mesh.clock.advance(1_000);
     expect(await b.call(listFlags, {})).toMatchObject({ items: [{ name, value: 1 }], unverified: [] });
   });
 });
@@ -260,17 +276,17 @@ describe("the signed records of flags", () => {
     const { mesh, a } = await withLapsedFlag();
     const [earlier, current] = await recordsOf(a);
     expect(earlier?.remove).toBeUndefined();
-    await mesh.world.finish(Promise.resolve(current?.remove?.(mesh.as("ada"))));
+    await mesh.run(Promise.resolve(current?.remove?.(mesh.caller())));
     expect(await valuesAt(a)).toEqual({});
   });
 });
 
 it("notifies a watcher on another node only when its own values change", async () => {
   const { mesh, a, b } = await twoPeers();
-  await mesh.connectAll();
+  await connect(mesh);
   await a.call(setFlag, { name, value: 10 });
   await a.call(overrideFlag, { name, labels: "room=attic", value: 0 });
-  await mesh.world.run(1_000);
+  await mesh.clock.advance(1_000);
   const query = { prefix: "watering." };
   const first = await b.call(watchFlags, query);
   expect(first.changes).toMatchObject([{ node: b.id, values: { [name]: 10 } }]);
@@ -278,13 +294,13 @@ it("notifies a watcher on another node only when its own values change", async (
   const next = b.begin(watchFlags, { ...query, cursor: first.cursor });
   await a.call(setFlag, { name: "other", value: 1 });
   await a.call(overrideFlag, { name, node: a.id, value: 5 });
-  await mesh.label(b, { room: "attic" });
-  const { changes, cursor } = await mesh.world.finish(next);
+  await mesh.describe("b", { labels: { room: "attic" } });
+  const { changes, cursor } = await mesh.run(next);
   expect(changes.map(({ values }) => values)).toEqual([{ [name]: 0 }]);
 
   const last = b.begin(watchFlags, { ...query, cursor });
   await a.call(deleteFlag, { name });
-  expect((await mesh.world.finish(last)).changes.map(({ values }) => values)).toEqual([{}]);
+  expect((await mesh.run(last)).changes.map(({ values }) => values)).toEqual([{}]);
 });
 
 it("restores flags from a backup, and maps overrides to the new node ids", async () => {
@@ -300,7 +316,7 @@ it("restores flags from a backup, and maps overrides to the new node ids", async
   const saved = { flags: [{ name, definition }], nodeNames: { "old-node-id": a.id } };
   const request = {
     calls: a,
-    context: mesh.as("ada"),
+    context: mesh.caller(),
     origin: { meshId: "", node: a.id },
     successorOf: successorsAmong({ all: () => [a.id], nameOf: (id) => id }),
   };

@@ -1,9 +1,8 @@
-import { sampleNodeId } from "@pi-controller/runtime/testing";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { Image } from "./contract/index.ts";
-import type { Upload } from "./records.ts";
+import { imagesCollection, type Upload } from "./records.ts";
 import { idOf } from "./signed-images.ts";
-import { admin, ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
+import { ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
 
 const TAG = "docker.io/library/app:1";
 const pinned = ({ digest }: Image): string => `docker.io/library/app@${digest}`;
@@ -12,20 +11,21 @@ let mesh: ImageMesh;
 let first: ImageNode;
 let second: ImageNode;
 
+const records = () => mesh.node("first").documents.mesh.collection(imagesCollection);
+
 function forge(digest: string, upload: Upload | null): Promise<void> {
   const record = { name: TAG, digest, changedAt: new Date(mesh.clock.now()).toISOString(), upload };
-  return mesh.records.put(idOf(record), { ...record, signature: "not valid" });
+  return records().put(idOf(record), { ...record, signature: "not valid" });
 }
 
 beforeEach(async () => {
   mesh = new ImageMesh();
-  first = await startInCluster(1);
-  second = await startInCluster(2);
+  first = await startInCluster("first");
+  second = await startInCluster("second");
 });
-afterEach(() => mesh.close());
 
-async function startInCluster(number: number): Promise<ImageNode> {
-  const node = await mesh.start(sampleNodeId(number));
+async function startInCluster(name: string): Promise<ImageNode> {
+  const node = await mesh.addNode(name);
   node.joinCluster();
   return node;
 }
@@ -60,7 +60,7 @@ describe("an uploaded image", () => {
     const image = await upload("one");
     await statesBecome("ready", "ready");
     expect(second.files.list()).toHaveLength(1);
-    expect(Object.fromEntries(second.imported)).toEqual({
+    expect(Object.fromEntries(second.k3s.imported)).toEqual({
       [TAG]: image.digest,
       [pinned(image)]: image.digest,
     });
@@ -74,39 +74,39 @@ describe("an uploaded image", () => {
 
   it("is copied to a node only once it joins a cluster", async () => {
     const image = await upload("one");
-    const late = await mesh.start(sampleNodeId(3));
+    const late = await mesh.addNode("late");
     await statesBecome("ready", "ready");
     expect(late.files.list()).toEqual([]);
     late.joinCluster();
     await statesBecome("ready", "ready", "ready");
-    expect(late.imported.get(TAG)).toBe(image.digest);
+    expect(late.k3s.imported.get(TAG)).toBe(image.digest);
   });
 
   it("gets a third copy on a node outside a two-node cluster", async () => {
-    const outsider = await mesh.start(sampleNodeId(3));
+    const outsider = await mesh.addNode("outsider");
     await upload("one");
     await statesBecome("ready", "ready", "stored");
-    expect([outsider.files.list().length, outsider.imported.size]).toEqual([1, 0]);
+    expect([outsider.files.list().length, outsider.k3s.imported.size]).toEqual([1, 0]);
   });
 
   it("is imported once K3s is running again, and reimported after manual removal", async () => {
-    second.isK3sRunning = false;
+    second.k3s.isRunning = false;
     const image = await upload("one");
     await statesBecome("failed", "ready");
-    second.isK3sRunning = true;
+    second.k3s.isRunning = true;
     await statesBecome("ready", "ready");
-    second.imported.clear();
+    second.k3s.imported.clear();
     await eventually(async () => {
       await mesh.clock.advance(600_000);
-      expect(second.imported.get(TAG)).toBe(image.digest);
+      expect(second.k3s.imported.get(TAG)).toBe(image.digest);
     });
   });
 
   it("takes over its tag, while the earlier upload stays available by digest", async () => {
     const earlier = await upload("one");
     const later = await upload("two");
-    await eventually(() => expect(second.imported.size).toBe(3));
-    expect(second.imported.get(TAG)).toBe(later.digest);
+    await eventually(() => expect(second.k3s.imported.size).toBe(3));
+    expect(second.k3s.imported.get(TAG)).toBe(later.digest);
     expect(await second.library.find(pinned(earlier))).toMatchObject({ digest: earlier.digest });
   });
 
@@ -115,7 +115,7 @@ describe("an uploaded image", () => {
     await statesBecome("ready", "ready");
     await upload("two", "amd64");
     await statesBecome("unsupported", "unsupported");
-    expect([...second.imported.keys()]).toEqual([pinned(earlier)]);
+    expect([...second.k3s.imported.keys()]).toEqual([pinned(earlier)]);
   });
 
   it("evicts the oldest of three uploads, unless a deployment uses it", async () => {
@@ -129,7 +129,7 @@ describe("an uploaded image", () => {
   it("is rejected with its whole archive if it would replace a K3s system image", async () => {
     const system = { names: ["rancher/mirrored-pause:3.6"], layer: "other" };
     await expect(first.upload([{ names: ["app:1"] }, system])).rejects.toThrow("is part of K3s");
-    expect([mesh.records.all(), first.files.list()]).toEqual([[], []]);
+    expect([records().all(), first.files.list()]).toEqual([[], []]);
   });
 
   it("is found without the prefix that Podman adds", async () => {
@@ -140,7 +140,7 @@ describe("an uploaded image", () => {
   });
 
   it("is not stored for a login that cannot sign", async () => {
-    const caller = { ...admin, signIntent: () => Promise.reject(new Error("cannot sign")) };
+    const caller = { ...mesh.caller(), signIntent: () => Promise.reject(new Error("cannot sign")) };
     await expect(first.upload([{ names: ["app:1"] }], caller)).rejects.toThrow("cannot sign");
     expect(first.files.list()).toEqual([]);
   });
@@ -148,9 +148,9 @@ describe("an uploaded image", () => {
   it("reaches a new node after its uploader was removed, once it is renewed", async () => {
     await upload("one");
     await statesBecome("ready", "ready");
-    mesh.users.setProblem("admin", "user-removed");
+    mesh.removeUser("ada");
     const caller = mesh.users.signer("grace");
-    const late = await startInCluster(3);
+    const late = await startInCluster("late");
     await statesBecome("failed", "ready", "ready");
     await expect(late.library.renew(caller)).rejects.toThrow(`never accepted ${TAG}`);
     expect(await late.library.find("app:1")).toBeUndefined();
@@ -160,11 +160,11 @@ describe("an uploaded image", () => {
 
   it("is ignored without its uploader's signature", async () => {
     const file = { sha256: "0".repeat(64), bytes: 1 };
-    const forged = { sequence: 1, file, architectures: ["arm64" as const], by: "admin", keepers: [] };
+    const forged = { sequence: 1, file, architectures: ["arm64" as const], by: "ada", keepers: [] };
     await forge(`sha256:${file.sha256}`, forged);
     await statesBecome("failed", "failed");
     expect(await second.library.find("app:1")).toBeUndefined();
-    expect(second.imported.size).toBe(0);
+    expect(second.k3s.imported.size).toBe(0);
   });
 });
 
@@ -176,25 +176,29 @@ describe("deleting an image", () => {
   });
 
   it("removes it from K3s and from the disks", async () => {
-    await second.library.delete("app:1", false, admin);
+    await second.library.delete("app:1", false, mesh.caller());
     await eventually(() => {
-      for (const node of [first, second]) expect([node.imported.size, node.files.list()]).toEqual([0, []]);
+      for (const node of [first, second])
+        expect([node.k3s.imported.size, node.files.list()]).toEqual([0, []]);
     });
-    await expect(first.library.delete("app:1", false, admin)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await expect(first.library.delete("app:1", false, mesh.caller())).rejects.toMatchObject({
+      code: "NOT_FOUND",
+    });
   });
 
   it("takes effect on a node that was down", async () => {
-    await second.stop();
-    await first.library.delete("app:1", false, admin);
-    expect([second.imported.size, second.files.list().length]).toEqual([2, 1]);
-    await second.restart();
-    await eventually(() => expect([second.imported.size, second.files.list()]).toEqual([0, []]));
+    const { files } = second;
+    await mesh.stop("second");
+    await first.library.delete("app:1", false, mesh.caller());
+    expect([second.k3s.imported.size, files.list().length]).toEqual([2, 1]);
+    await mesh.start("second");
+    await eventually(() => expect([second.k3s.imported.size, second.files.list()]).toEqual([0, []]));
   });
 
   it("requires force while a deployment uses it", async () => {
     mesh.imageUsers = [{ deployment: "shop", image: pinned(image) }];
-    await expect(first.library.delete("app:1", false, admin)).rejects.toThrow(/shop.*--force/);
-    await first.library.delete("app:1", true, admin);
+    await expect(first.library.delete("app:1", false, mesh.caller())).rejects.toThrow(/shop.*--force/);
+    await first.library.delete("app:1", true, mesh.caller());
     expect((await first.library.list()).items).toEqual([]);
   });
 
@@ -203,6 +207,6 @@ describe("deleting an image", () => {
     // Removals come before imports, so this one shows that the deletion has been seen.
     await first.upload([{ names: ["other:1"], layer: "two" }]);
     await statesBecome("ready", "ready");
-    expect(second.imported.get(TAG)).toBe(image.digest);
+    expect(second.k3s.imported.get(TAG)).toBe(image.digest);
   });
 });

@@ -1,140 +1,112 @@
-// Nodes that run the whole feature on real file stores. Their documents are in memory, and their root helper is a stub.
-
-import { tmpdir } from "node:os";
+// Nodes that run the whole feature on real file stores. Their K3s is a stub.
 import { Readable } from "node:stream";
-import type { CollectionDefinition } from "@pi-controller/document";
-import { memoryCollection } from "@pi-controller/document/simulated";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import type { FeatureContext } from "@pi-controller/feature";
+import { TestMesh, type TestNode } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
-import { FilesMesh } from "@pi-controller/files/testing";
-import { Emitter, type Service, seededRandom, silentLogger } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MeshError } from "@pi-controller/schema";
+import { Emitter } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ImageList } from "../contract/index.ts";
-import { imagesFeature } from "../feature.ts";
+import { type ImagesFeature, imagesFeature } from "../feature.ts";
 import { type ImageCaller, ImageLibrary } from "../library.ts";
+import { manifest } from "../manifest.ts";
 import type { ImagesComponents, ImageUser } from "../ports.ts";
-import { type ImageRecord, imagesCollection } from "../records.ts";
 import type { ImageClient } from "../root/index.ts";
 import { createSignedImages } from "../signed-images.ts";
 import { dockerFiles, type TestImage, tarOf } from "./archives.ts";
+// The feature imports this on first use, which takes real time, during which the virtual clock would run away.
+import "../node-images.ts";
 
-export const admin: ImageCaller = new TestSignatures().signer("admin");
+/** A node's K3s, which outlives its peer. */
+interface K3s {
+  /** The digest of each image name that the root helper was asked to import or tag. */
+  readonly imported: Map<string, string>;
+  isRunning: boolean;
+}
+
+type Images = ImagesFeature & { readonly files: FileStore; readonly library: ImageLibrary };
 
 export interface ImageNode {
   readonly files: FileStore;
   readonly library: ImageLibrary;
-  /** The digest of each image name that the root helper was asked to import or tag. */
-  readonly imported: Map<string, string>;
-  isK3sRunning: boolean;
+  readonly k3s: K3s;
   upload(images: readonly TestImage[], caller?: ImageCaller): Promise<ImageList>;
   joinCluster(): void;
-  stop(): Promise<void>;
-  /** Starts the feature anew, on the same disk and K3s. */
-  restart(): Promise<void>;
 }
 
 /** All nodes are arm64. */
-export class ImageMesh {
-  readonly clock = new VirtualClock();
-  readonly records = memoryCollection<ImageRecord>();
+export class ImageMesh extends TestMesh<typeof manifest, { readonly images: Images }> {
   imageUsers: readonly ImageUser[] = [];
-  readonly users = new TestSignatures();
-  readonly #files = new FilesMesh();
-  readonly #nodes = new Map<string, ImageNode>();
-  readonly #cluster = new Set<string>();
-  readonly #collections = new Map<string, unknown>([[`mesh/${imagesCollection.name}`, this.records]]);
+  readonly #k3s = new Map<string, K3s>();
+  readonly #cluster = new Set<NodeId>();
+  readonly #joins = new Emitter<void>((error) => {
+    throw error;
+  });
 
-  async start(id: string): Promise<ImageNode> {
-    const { store: files } = await this.#files.start(id);
-    const joined = new Emitter<void>((error) => {
-      throw error;
+  constructor() {
+    super({
+      manifests: [manifest],
+      hasFiles: true,
+      features: (context, { node }) => ({ images: this.#createImages(context, node) }),
     });
-    const components = {
-      ...this.#shared(id),
-      files,
-      rootClient: () => rootStub(node),
+  }
+
+  async addNode(name: string): Promise<ImageNode> {
+    await this.add(name);
+    const images = () => this.peer(name).features.images;
+    return {
+      get files() {
+        return images().files;
+      },
+      get library() {
+        return images().library;
+      },
+      k3s: this.#k3sOf(name),
+      upload: async (contents, caller = this.caller({ at: name })) => {
+        const archive = Readable.from([await tarOf(dockerFiles(...contents))]);
+        return images().library.upload(archive, undefined, caller);
+      },
+      joinCluster: () => {
+        this.#cluster.add(this.node(name).id);
+        this.#joins.emit();
+      },
+    };
+  }
+
+  #k3sOf(name: string): K3s {
+    const k3s = this.#k3s.get(name) ?? { imported: new Map(), isRunning: true };
+    this.#k3s.set(name, k3s);
+    return k3s;
+  }
+
+  #createImages(context: FeatureContext<typeof manifest>, { directory, id, name }: TestNode): Images {
+    const components: Omit<ImagesComponents, "signedImages"> = {
+      ...context,
+      rootClient: () => rootStub(this.#k3sOf(name)) as never,
       ownNode: {
         get: () => (this.#cluster.has(id) ? {} : undefined),
-        observe: (listener: () => void) => joined.on(listener),
+        observe: (listener) => this.#joins.on(listener),
       },
-    } as unknown as ImagesComponents;
-    const options = { spoolDirectory: tmpdir() };
-    let services: readonly Service[] = [];
+      isInCluster: (node) => this.#cluster.has(node),
+      imageUsers: async () => this.imageUsers,
+    };
+    const options = { spoolDirectory: directory };
     const library = new ImageLibrary(
       { ...components, signedImages: createSignedImages(components) },
       options,
     );
-    const node: ImageNode = {
-      files,
-      library,
-      imported: new Map(),
-      isK3sRunning: true,
-      upload: async (images, caller = admin) =>
-        library.upload(Readable.from([await tarOf(dockerFiles(...images))]), undefined, caller),
-      joinCluster: () => {
-        this.#cluster.add(id);
-        joined.emit();
-      },
-      stop: async () => {
-        this.#nodes.delete(id);
-        for (const service of services) await service.stop();
-      },
-      restart: async () => {
-        this.#nodes.set(id, node);
-        ({ services } = imagesFeature(components, components, options));
-        for (const service of services) await service.start(new AbortController().signal);
-      },
-    };
-    await node.restart();
-    return node;
-  }
-
-  async close(): Promise<void> {
-    for (const node of this.#nodes.values()) await node.stop();
-    await this.#files.close();
-  }
-
-  #shared(self: string): object {
-    return {
-      clock: this.clock,
-      now: () => this.clock.now(),
-      logger: silentLogger,
-      random: seededRandom(1),
-      boardOf: () => ({ architecture: "arm64" }),
-      documents: {
-        mesh: this.#document("mesh"),
-        own: this.#document(self),
-        node: (id: string) => this.#document(id),
-      },
-      nodes: { self, all: () => [...this.#nodes.keys()], isAlive: () => true, nameOf: (id: string) => id },
-      signatures: this.users.forNode(),
-      trust: this.users,
-      isInCluster: (id: string) => this.#cluster.has(id),
-      imageUsers: async () => this.imageUsers,
-    };
-  }
-
-  #document(owner: string): object {
-    return {
-      collection: ({ name }: CollectionDefinition<object>) => {
-        const key = `${owner}/${name}`;
-        if (!this.#collections.has(key)) this.#collections.set(key, memoryCollection());
-        return this.#collections.get(key);
-      },
-    };
+    return { ...imagesFeature(components, components, options), files: context.files, library };
   }
 }
 
-function rootStub(node: ImageNode): ImageClient {
+function rootStub(k3s: K3s): ImageClient {
   const digestOf = (pinned: string): string => pinned.slice(pinned.indexOf("@") + 1);
   return {
     async listImages() {
-      if (!node.isK3sRunning) throw new MeshError("UNAVAILABLE", "K3s is not running");
-      return [...node.imported].map(([name, digest]) => ({ name, digest }));
+      if (!k3s.isRunning) throw new MeshError("UNAVAILABLE", "K3s is not running");
+      return [...k3s.imported].map(([name, digest]) => ({ name, digest }));
     },
-    importImage: async ({ name }) => void node.imported.set(name, digestOf(name)),
-    tagImage: async ({ name, source }) => void node.imported.set(name, digestOf(source)),
-    removeImage: async (name) => void node.imported.delete(name),
+    importImage: async ({ name }) => void k3s.imported.set(name, digestOf(name)),
+    tagImage: async ({ name, source }) => void k3s.imported.set(name, digestOf(source)),
+    removeImage: async (name) => void k3s.imported.delete(name),
   };
 }

@@ -10,7 +10,7 @@ import {
   type SelfReportSigner,
 } from "@pi-controller/mesh";
 import { type PinMachine, type PinsFeature, pinsFeature } from "@pi-controller/pins";
-import { evidence } from "@pi-controller/pins/testing";
+import { evidence, signatures } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
 import {
   type Clock,
@@ -112,11 +112,14 @@ export function composePeer<Machine extends MemberMachine>(
       card: simulatedCard(machine),
       security: (parts) => composeSecurity(machine, context, { ...common, ...identity, ...parts, network }),
       features(parts) {
-        const pins = pinsFeature(parts.meshContext(manifests.pins), {
-          board: board.detect,
-          machine: board.pinMachine,
-          seal: sealOf(node.privateKey),
-        });
+        const pins = pinsFeature(
+          { ...parts.meshContext(manifests.pins), signatures },
+          {
+            board: board.detect,
+            machine: board.pinMachine,
+            seal: sealOf(node.privateKey),
+          },
+        );
         return [pins, { actions: [machine.things.action()] }, ...machine.moreFeatures(parts, clock, pins)];
       },
       isPending: async () => false,

@@ -38,4 +38,3 @@ export { trustedAuthorities } from "./trusted-authorities.ts";
 export { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
 export { ulidFactory } from "./ulid.ts";
 export { decodePage, encodePage, type UnsyncedPage, unsyncedPageFile } from "./unsynced-page.ts";
-export { VerificationBackoff } from "./verification-backoff.ts";

@@ -3,7 +3,7 @@ import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import { ChannelEditor } from "./channels/channel-editor.ts";
 import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
 import { holderProof } from "./channels/destination.ts";
-import { SecretHolders } from "./channels/holders.ts";
+import { channelHolders } from "./channels/holders.ts";
 import type { Alert, CustomAlert, TestResult } from "./contract/index.ts";
 import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
 import { AlertSender, type Deliver } from "./queue/alert-sender.ts";
@@ -60,7 +60,7 @@ export class Alerting implements Service {
     const base = { ...components, ask: asker(components, signal), deliver: components.delivery(signal) };
     const store = new ChannelStore({ ...base, file: components.channelsFile });
     const state = new AlertState({ ...base, file: components.stateFile });
-    const holders = new SecretHolders({ ...base, store });
+    const holders = channelHolders({ ...base, store });
     this.#parts = { ...base, store, state, holders, departures: new DepartureTracker({ ...base, state }) };
     this.#occurrences = new OccurrenceTracker(components.newId);
     this.#upkeep = new Reconciler(components, {
@@ -77,7 +77,7 @@ export class Alerting implements Service {
   async start(): Promise<void> {
     const { caughtUp, clock, documents, logger, observeEvents, state, store } = this.#parts;
     const onError = (error: unknown) => logger.warn({ error }, "Could not check for alerts");
-    await Promise.all([store.load(), state.load()]);
+    await Promise.all([store.settings.load(), state.load()]);
     this.#subscriptions.add(
       observeEvents((event) => this.#onEvent(event)),
       documents.mesh.collection(channelsCollection).observe(() => this.#upkeep.trigger()),
@@ -103,12 +103,8 @@ export class Alerting implements Service {
 
   /** Resolves once this node knows every channel that its copy of the mesh document has. */
   async caughtUp(): Promise<void> {
-    const { documents, store } = this.#parts;
-    const published = documents.mesh.collection(channelsCollection).all();
-    const isBehind = published.some(
-      ({ name, version }) => version > (store.latest(name)?.record.version ?? 0),
-    );
-    if (isBehind) await store.reconcile();
+    const { records } = this.store.settings;
+    if (records.unverified().length > 0) await records.reconcile();
   }
 
   /** @returns the channels that will deliver the alert, and whether it is on this node's disk */
@@ -156,25 +152,18 @@ export class Alerting implements Service {
 
   readonly #handlers: Handlers = {
     "alerts.vouch": ({ name }) => {
-      const channel = this.store.latest(name);
+      const channel = this.store.settings.get(name);
       return {
         digest: channel === undefined ? null : recordDigest(channel.record),
         proof: channel?.secret === undefined ? null : holderProof(channel.secret, this.#parts.nodes.self),
       };
     },
     "alerts.hand-over": async ({ record, secret }, from) => {
-      const { holders, store } = this.#parts;
-      await store.accept(record, secret);
-      const stored = store.latest(record.name);
-      if (stored?.secret === undefined || stored.record.secretDigest !== record.secretDigest) {
-        throw new MeshError(
-          "FAILED_PRECONDITION",
-          "This node cannot verify the channel, or has a newer version of it",
-        );
-      }
-      holders.noteHolder(from, record);
-      await store.publish();
-      return {};
+      if (await this.#parts.holders.receive(from, record, secret)) return {};
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        "This node cannot verify the channel, or has a newer version of it",
+      );
     },
     "alerts.sync": ({ channel: id, journal }, from) => {
       const { holders, nodes, state } = this.#parts;
@@ -247,14 +236,15 @@ export class Alerting implements Service {
 
   async #keepUp(): Promise<void> {
     const { holders, state, store } = this.#parts;
-    const isComplete = await store.reconcile();
+    const { records } = store.settings;
+    await records.reconcile();
+    await holders.announce();
+    const isComplete = records.unverified().length === 0;
     const channels = store.all();
     const isGone = (id: string) => !channels.some(({ record }) => record.id === id);
     for (const id of [...this.#workers.keys()].filter(isGone)) this.#workers.delete(id);
     // A channel that could not be verified yet may be the one that a queue belongs to.
     if (isComplete) for (const id of state.channels().filter(isGone)) state.forgetChannel(id);
-    for (const channel of channels.filter(({ secret }) => secret !== undefined)) {
-      await (holders.isFirst(channel) ? holders.spread(channel) : holders.withdrawIfSurplus(channel));
-    }
+    await holders.rebalance();
   }
 }

@@ -5,7 +5,7 @@ import { alertsBackupPart } from "./backup-part.ts";
 import type { AlertStorage } from "./open-alerting.ts";
 import type { Alarms, AlertSender, AlertsContext, AlertsPorts } from "./ports.ts";
 import { alertProcedures, type LazyAlerting } from "./procedures.ts";
-import { channelsCollection, holdingsCollection, METHODS } from "./records.ts";
+import { CHANNEL_KIND, channelsCollection, holdingsCollection, METHODS } from "./records.ts";
 
 const REMEMBERED_DIPS = 8;
 
@@ -50,6 +50,12 @@ export function alertsFeature(context: AlertsContext & AlertStorage, ports: Aler
   return {
     procedures: alertProcedures(alerting, context),
     services: [service, loader],
+    signedRecords: [
+      {
+        kind: CHANNEL_KIND,
+        list: async () => (await alerting.loadIfUsed())?.store.settings.records.list() ?? [],
+      },
+    ],
     backupParts: [alertsBackupPart(alerting)],
     onHardwareEvent(type) {
       if (type.startsWith("hardware.temperature.")) alarms.isHot = type === "hardware.temperature.high";

@@ -30,14 +30,14 @@ export interface NodeFacts {
 export interface AlertsContext
   extends Pick<
     MeshContext,
-    "calls" | "caughtUp" | "clock" | "logger" | "network" | "newId" | "now" | "random"
+    "calls" | "caughtUp" | "clock" | "logger" | "network" | "newId" | "now" | "random" | "trust"
   > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly nodes: KnownNodes;
   readonly membership: Pick<MeshContext["membership"], "stateOf">;
   /** `get` throws NOT_FOUND for a member that is not in the roster yet. */
   readonly roster: { get(id: NodeId): { readonly value: NodeFacts } };
-  readonly signatures: Pick<UserSignatures, "current">;
+  readonly signatures: Pick<UserSignatures, "problemOf">;
 }
 
 /** An encrypted file of this node. */

@@ -20,6 +20,9 @@ export const channelRecordSchema = z.object({
 });
 export type ChannelRecord = z.infer<typeof channelRecordSchema>;
 
+/** See `SignedRecordSource.kind`. */
+export const CHANNEL_KIND = "alert-channel";
+
 /** In the mesh document, by name. */
 export const channelsCollection = defineCollection({ name: "alert-channels", schema: channelRecordSchema });
 

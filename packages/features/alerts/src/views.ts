@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
-import type { SecretHolders } from "./channels/holders.ts";
+import type { ChannelHolders } from "./channels/holders.ts";
 import type { AlertView, ChannelView } from "./contract/index.ts";
 import type { AlertsContext } from "./ports.ts";
 import type { AlertState } from "./queue/alert-state.ts";
@@ -9,7 +9,7 @@ import type { Ask } from "./requests.ts";
 
 export interface AlertViewsComponents extends Pick<AlertsContext, "nodes"> {
   readonly store: Pick<ChannelStore, "all" | "get">;
-  readonly holders: Pick<SecretHolders, "of">;
+  readonly holders: Pick<ChannelHolders, "of">;
   readonly state: Pick<AlertState, "journal">;
   readonly ask: Ask;
 }

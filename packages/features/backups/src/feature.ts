@@ -33,7 +33,7 @@ export function backupsFeature(
     ],
     downloads: clusters.downloads,
     uploads: clusters.uploads,
-    signedRecords: [deleted.deletions],
+    signedRecords: [deleted.deletions, schedule.records],
     services: [
       deleted.deletions,
       schedule,

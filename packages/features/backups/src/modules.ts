@@ -1,7 +1,7 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
-import type { Access, NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import { BackupMaker } from "./backup-maker.ts";
 import { clusterSource } from "./clusters/cluster-source.ts";
 import { type ClusterBackups, createClusterBackups } from "./clusters/create-cluster-backups.ts";
@@ -20,8 +20,6 @@ import { MESH, restorationCollection } from "./records.ts";
 import { adoptRestoreSource } from "./restore-source.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { TargetSecrets, Targets } from "./targets/targets.ts";
-
-const MAY_UPDATE: Access = { verb: "update", resource: "backups" };
 
 /** The dependencies of backups, beyond the context of every feature. */
 export interface BackupsPorts extends KitAuthorityComponents, Pick<ScheduleComponents, "meshSync"> {
@@ -63,7 +61,7 @@ export function createModules(
   ports: BackupsPorts,
   options: BackupsOptions,
 ): BackupModules {
-  const { boardOf, documents, nodes, paths, signatures } = context;
+  const { boardOf, documents, nodes, paths } = context;
   const { signer, trust } = ports;
   const shared = {
     ...context,
@@ -85,10 +83,7 @@ export function createModules(
   const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
   const kit = new EmergencyKit({ ...shared, authority: kitAuthority(ports) });
-  const schedule = new Schedule(
-    { ...shared, isSigned: signatures.current(MAY_UPDATE) },
-    { path: paths.schedule },
-  );
+  const schedule = new Schedule({ ...shared, trust: context.trust }, { path: paths.schedule });
   const lostNodes = new LostNodes(shared);
   const finisher = new RestoreFinisher(
     { ...shared, lostNodes, schedule, adopt: (source, signal) => adoptRestoreSource(shared, source, signal) },

@@ -35,13 +35,15 @@ export function kitDigest({ recipient }: { readonly recipient: string }): string
 /** Unsigned: earlier releases read and write only this one. */
 export const scheduleCollection = defineCollection({ name: "backup-schedule", schema: backupScheduleSchema });
 
-export const versionedScheduleSchema = z.object({
+const versionedScheduleSchema = z.object({
   schedule: backupScheduleSchema,
   /** The higher one wins, so that nobody can bring back an earlier schedule. */
   version: z.int().nonnegative(),
 });
 export type VersionedSchedule = z.infer<typeof versionedScheduleSchema>;
 const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });
+/** A node's own copy. Earlier releases stored no signature. */
+export const keptScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().default("") });
 export type SignedSchedule = z.infer<typeof signedScheduleSchema>;
 export const signedScheduleCollection = defineCollection({
   name: "signed-backup-schedule",

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import { FilesMesh } from "@pi-controller/files/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -38,6 +39,7 @@ async function startMesh(members: readonly string[] = ["a", "b"]) {
   });
   await documents.start(new AbortController().signal);
   const folder = mkdtempSync(join(tmpdir(), "schedule-"));
+  const users = new TestSignatures();
   const running: Schedule[] = [];
   onTestFinished(async () => {
     for (const schedule of running) await schedule.stop();
@@ -52,7 +54,9 @@ async function startMesh(members: readonly string[] = ["a", "b"]) {
         documents,
         meshSync: { wasLost: true, synced },
         nodes: { all: () => members },
-        isSigned: async (signature, digest) => signature === `ada/${digest}`,
+        signatures: users.forNode(),
+        trust: users,
+        calls: { call: () => Promise.reject(new Error("There are no procedures")) },
         vault: { seal: (text) => text, open: (text) => text },
         now: () => clock.now(),
       },
@@ -96,6 +100,16 @@ describe("the backup schedule", () => {
     expect((await start("a")).current()).toEqual(HOURLY);
     await signed.delete(MESH);
     expect((await start("a")).current()).toEqual(HOURLY);
+  });
+
+  it("is written back to the document if a member deletes it", async () => {
+    const { signed, start } = await startMesh();
+    const before = await start("a");
+    await before.set(HOURLY, admin);
+    await before.stop();
+    await signed.delete(MESH);
+    await start("a");
+    expect((await start("b")).current()).toEqual(HOURLY);
   });
 
   it("keeps an unsigned schedule stored by an earlier release", async () => {

@@ -1,42 +1,33 @@
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, type Documents } from "@pi-controller/document";
-import type { SignatureCheck } from "@pi-controller/feature";
+import type { MeshContext } from "@pi-controller/feature";
 import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
-import type { CallContext } from "@pi-controller/procedures";
+import type { Signer } from "@pi-controller/feature/signing";
 import {
-  type Clock,
-  type Logger,
-  SerialQueue,
-  type Service,
-  Subscriptions,
-  VerificationBackoff,
-} from "@pi-controller/runtime";
+  VersionedCollection,
+  type VersionedCollectionComponents,
+} from "@pi-controller/feature/versioned-collection";
+import { SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { BackupSchedule } from "./contract/index.ts";
+import { type BackupSchedule, scheduleBackups } from "./contract/index.ts";
 import type { BackupNodes } from "./ports.ts";
 import {
+  keptScheduleSchema,
   MESH,
   type SignedSchedule,
   scheduleCollection,
   signedScheduleCollection,
   type VersionedSchedule,
-  versionedScheduleSchema,
 } from "./records.ts";
 
 const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
-/** A signature is verified as of the time when it was made, so it need not last. */
-const SIGNED_FOR_MS = 1_000;
 
-export interface ScheduleComponents {
+export interface ScheduleComponents extends VersionedCollectionComponents, Pick<MeshContext, "calls"> {
   readonly documents: Pick<Documents, "mesh">;
   readonly meshSync: Pick<Documents, "synced" | "wasLost">;
   readonly nodes: Pick<BackupNodes, "all">;
-  /** Whether a user who may change the schedule has signed a digest. */
-  readonly isSigned: SignatureCheck;
   readonly vault: Vault;
-  readonly now: () => number;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**
@@ -45,22 +36,36 @@ export interface ScheduleComponents {
  */
 export class Schedule implements Service {
   readonly name = "backup schedule";
+  readonly records: VersionedCollection<SignedSchedule>;
   readonly #components: ScheduleComponents;
-  readonly #file: SealedMap<VersionedSchedule>;
-  readonly #checks: VerificationBackoff<SignedSchedule>;
+  readonly #file: SealedMap<SignedSchedule>;
   readonly #queue = new SerialQueue();
-  readonly #subscriptions = new Subscriptions();
   /** Version 0 is unsigned: it is the schedule that this node found at its first start. */
-  #accepted: VersionedSchedule = { schedule: defaultSchedule, version: 0 };
+  #accepted: SignedSchedule = { schedule: defaultSchedule, version: 0, signature: "" };
 
   constructor(components: ScheduleComponents, { path }: { readonly path: string }) {
     this.#components = components;
-    this.#file = new SealedMap(components, { path, schema: versionedScheduleSchema });
-    this.#checks = new VerificationBackoff({ clock: components.clock, onRetryDue: () => void this.#check() });
+    this.#file = new SealedMap(components, { path, schema: keptScheduleSchema });
+    this.records = new VersionedCollection(components, {
+      kind: "backup-schedule",
+      collection: signedScheduleCollection,
+      copy: {
+        all: () => [this.#accepted],
+        get: () => this.#accepted,
+        put: (_key, next) => this.#accept(next),
+      },
+      digestOf: scheduleDigest,
+      keyOf: () => MESH,
+      rightsOf: () => [{ verb: "update", resource: "backups" }],
+      isDeletion: ({ schedule }) => isDeepStrictEqual(schedule, defaultSchedule),
+      describe: ({ schedule: { everyHours, keep } }) =>
+        `Backup schedule (${everyHours === null ? "off" : `every ${everyHours} h`}, keep ${keep})`,
+      removerOf: () => (call) => components.calls.call(scheduleBackups, defaultSchedule, call),
+    });
   }
 
   async start(): Promise<void> {
-    const { documents, meshSync } = this.#components;
+    const { meshSync } = this.#components;
     await this.#file.load();
     const stored = this.#file.get(MESH);
     if (stored === undefined) {
@@ -68,16 +73,13 @@ export class Schedule implements Service {
       // A node that has just joined has an empty document until its first sync.
       if (meshSync.wasLost) void meshSync.synced.then(() => this.#adoptUnsigned());
     } else this.#accepted = stored;
-    this.#subscriptions.add(
-      documents.mesh.collection(signedScheduleCollection).observe(() => void this.#check()),
-    );
-    await this.#check();
+    await this.records.start();
+    await this.records.settled();
   }
 
   async stop(): Promise<void> {
-    this.#subscriptions.end();
-    this.#checks.stop();
-    await this.#queue.run(async () => {});
+    await this.records.stop();
+    await this.#queue.drained();
   }
 
   current(): BackupSchedule {
@@ -86,20 +88,20 @@ export class Schedule implements Service {
   }
 
   /** @throws MeshError PERMISSION_DENIED if a login that cannot sign asks for fewer backups, and there are other members */
-  async set(schedule: BackupSchedule, author: Pick<CallContext, "signIntent">): Promise<BackupSchedule> {
+  async set(schedule: BackupSchedule, author: Signer): Promise<BackupSchedule> {
     const { documents, nodes, now } = this.#components;
-    const next = { schedule, version: Math.max(this.#accepted.version + 1, Math.floor(now())) };
+    const next = { schedule, version: Math.max(this.records.nextVersion(MESH), Math.floor(now())) };
     const isAlone = nodes.all().length === 1;
     const onlyAdds = canonicalJson(safestOf(this.#accepted.schedule, schedule)) === canonicalJson(schedule);
-    const signature = await author.signIntent(scheduleDigest(next), SIGNED_FOR_MS).catch((error: unknown) => {
+    const signed = await this.records.sign(next, author).catch((error: unknown) => {
       if (error instanceof MeshError && (isAlone || onlyAdds)) return undefined;
       throw error;
     });
     await documents.mesh.transact((transaction) => {
       transaction.put(scheduleCollection, MESH, schedule);
-      if (signature !== undefined) transaction.put(signedScheduleCollection, MESH, { ...next, signature });
+      if (signed !== undefined) transaction.put(signedScheduleCollection, MESH, signed);
     });
-    if (signature !== undefined || isAlone) await this.#accept(next);
+    if (signed !== undefined || isAlone) await this.records.keep(signed ?? { ...next, signature: "" });
     return schedule;
   }
 
@@ -115,21 +117,11 @@ export class Schedule implements Service {
   }
 
   #adoptUnsigned(): Promise<void> {
-    return this.#accept({ schedule: this.#unsigned() ?? defaultSchedule, version: 0 });
-  }
-
-  async #check(): Promise<void> {
-    const { documents, isSigned } = this.#components;
-    const record = documents.mesh.collection(signedScheduleCollection).get(MESH);
-    if (record === undefined || record.version <= this.#accepted.version || !this.#checks.isDue(record))
-      return;
-    const { signature, ...signed } = record;
-    if (await isSigned(signature, scheduleDigest(signed))) await this.#accept(signed);
-    else this.#checks.failed(record);
+    return this.#accept({ schedule: this.#unsigned() ?? defaultSchedule, version: 0, signature: "" });
   }
 
   /** Ignores an older version. Never rejects. */
-  async #accept(next: VersionedSchedule): Promise<void> {
+  async #accept(next: SignedSchedule): Promise<void> {
     if (next.version < this.#accepted.version) return;
     this.#accepted = next;
     if (canonicalJson(this.#file.get(MESH) ?? null) === canonicalJson(next)) return;

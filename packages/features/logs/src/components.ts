@@ -4,7 +4,6 @@ import { isLoopback } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { checkpointFile } from "./forwarding/checkpoint-file.ts";
 import { Forwarding } from "./forwarding/forwarding.ts";
-import { decisionsCollection } from "./forwarding/records.ts";
 import { type ConnectSyslog, connectSyslog } from "./forwarding/syslog-connection.ts";
 import { JournalReader } from "./journal/journal-reader.ts";
 import { journalctl } from "./journal/journalctl.ts";
@@ -12,6 +11,7 @@ import { sampleJournal } from "./journal/sample-journal.ts";
 
 export type JournalContext = Pick<
   FeatureContext,
+  | "calls"
   | "caughtUp"
   | "clock"
   | "documents"
@@ -30,7 +30,7 @@ export interface JournalComponents {
 }
 
 export function createComponents(context: JournalContext, checkpointPath: string): JournalComponents {
-  const { clock, documents, isSimulated, logger, nodes, random, signatures } = context;
+  const { clock, isSimulated, logger, nodes, random } = context;
   const journal = isSimulated ? sampleJournal(clock, random) : journalctl();
   return {
     reader: new JournalReader(clock, journal),
@@ -39,8 +39,6 @@ export function createComponents(context: JournalContext, checkpointPath: string
       journal,
       connect: isSimulated ? connectOnLoopback : connectSyslog,
       hostName: () => nodes.nameOf(nodes.self),
-      records: documents.mesh.collection(decisionsCollection),
-      isSigned: signatures.accepted({ verb: "update", resource: "log-forwarding" }),
       checkpoints: checkpointFile(checkpointPath, logger),
     }),
   };

@@ -14,13 +14,11 @@ import {
 } from "./contract/index.ts";
 import { forwardingBackupPart } from "./forwarding/backup-part.ts";
 import { nodeStatuses } from "./forwarding/node-statuses.ts";
-import { decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
+import { DECISION_KIND, decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
 import type { manifest } from "./manifest.ts";
 import { type LogComponents, readLog } from "./read-log.ts";
 
-export type LogsContext = JournalContext &
-  LogComponents &
-  Pick<FeatureContext<typeof manifest>, "calls" | "paths">;
+export type LogsContext = JournalContext & LogComponents & Pick<FeatureContext<typeof manifest>, "paths">;
 
 /** Reads the logs of nodes, and forwards them to a syslog server. */
 export function logsFeature(context: LogsContext): Feature {
@@ -77,6 +75,12 @@ export function logsFeature(context: LogsContext): Feature {
       ),
     ],
     services: [service],
+    signedRecords: [
+      {
+        kind: DECISION_KIND,
+        list: async () => (records.all().length === 0 ? [] : (await load()).forwarding.signedRecords()),
+      },
+    ],
     backupParts: [forwardingBackupPart(currentSettings)],
   };
 }

@@ -78,8 +78,8 @@ export class MemoryBroker {
   }
 }
 
-/** A mesh of the nodes `a` and `b`, with its devices and one broker. */
-export class TestMesh {
+/** The ports of the bridges on the nodes `a` and `b`: their devices and one broker. Bridges never talk to each other. */
+export class BridgeFixture {
   readonly clock = new VirtualClock();
   readonly broker = new MemoryBroker();
   readonly standings = new Map<string, "member" | "removed">([

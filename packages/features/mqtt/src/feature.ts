@@ -6,7 +6,14 @@ import { backgroundService } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { mqttBackupPart } from "./backup-part.ts";
 import { deleteMqtt, getMqtt, setMqtt } from "./contract/index.ts";
-import { CONNECTION, connectionCollection, getBridgeStatus, idleStatus, secretMethod } from "./messages.ts";
+import {
+  CONNECTION,
+  CONNECTION_KIND,
+  connectionCollection,
+  getBridgeStatus,
+  idleStatus,
+  secretMethod,
+} from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
 
 /** Publishes this node and its devices to an MQTT broker. Nothing is imported until a connection has been set. */
@@ -15,7 +22,7 @@ export function mqttFeature(components: MqttComponents): Feature {
   const records = documents.mesh.collection(connectionCollection);
   const service = new LazyService("mqtt", async () => {
     const { MqttService } = await import("./mqtt-service.ts");
-    return new MqttService({ ...components, records }, { path: components.paths.connection });
+    return new MqttService(components, { path: components.paths.connection });
   });
   const ifUsed = async () => (records.get(CONNECTION) === undefined ? service.loaded : service.load());
   const loader = backgroundService("mqtt loader", (subscriptions) => {
@@ -45,6 +52,7 @@ export function mqttFeature(components: MqttComponents): Feature {
       implement(getBridgeStatus, async () => (await ifUsed())?.status() ?? idleStatus("off")),
     ],
     services: [service, loader],
+    signedRecords: [{ kind: CONNECTION_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
     backupParts: [mqttBackupPart(async () => (await ifUsed())?.connection())],
   };
 }

@@ -21,6 +21,8 @@ export type ConnectionRecord = z.infer<typeof connectionRecordSchema>;
 /** Holds one record, under `CONNECTION`. Any member can write there, so it counts only with a user's signature. */
 export const connectionCollection = defineCollection({ name: "mqtt", schema: connectionRecordSchema });
 export const CONNECTION = "connection";
+/** See `SignedRecordSource.kind`. */
+export const CONNECTION_KIND = "mqtt-connection";
 
 export const secretSchema = z.object({ salt: z.string().max(64), password: z.string().max(1_024) });
 export type Secret = z.infer<typeof secretSchema>;

@@ -1,4 +1,4 @@
-import type { Collection } from "@pi-controller/document";
+import type { SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -16,7 +16,7 @@ import type {
   MqttSettings,
 } from "./contract/index.ts";
 import type { MeshFacts } from "./discovery/publisher.ts";
-import { type ConnectionRecord, getBridgeStatus, idleStatus, type Secret } from "./messages.ts";
+import { getBridgeStatus, idleStatus, type Secret } from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
 
 /** Both leave time to answer within a request's deadline. */
@@ -27,10 +27,6 @@ const NO_PASSWORD = "Waiting for the password from another node. If none has it 
 const UNVERIFIED =
   "The latest settings are ignored, because they are not signed by a user who still has the right to change them. Save them again on a node that has them";
 
-interface MqttServiceComponents extends MqttComponents {
-  readonly records: Collection<ConnectionRecord>;
-}
-
 /** The library is not loaded on a node whose connection has been removed. */
 const connect: ConnectBroker = async (options) =>
   (await import("./broker/mqtt-client.ts")).connectBroker(options);
@@ -38,13 +34,13 @@ const connect: ConnectBroker = async (options) =>
 /** Runs a bridge for the connection that this node has accepted, and implements the procedures. */
 export class MqttService implements Service {
   readonly name = "mqtt";
-  readonly #components: MqttServiceComponents;
+  readonly #components: MqttComponents;
   readonly #store: ConnectionStore;
   readonly #reconciler: Reconciler;
   #isCaughtUp = false;
   #active: { readonly bridge: Bridge; readonly version: number; readonly settings: MqttSettings } | undefined;
 
-  constructor(components: MqttServiceComponents, options: { readonly path: string }) {
+  constructor(components: MqttComponents, options: { readonly path: string }) {
     this.#components = components;
     this.#reconciler = new Reconciler(components, {
       pass: () => this.#switchBridge(),
@@ -53,11 +49,11 @@ export class MqttService implements Service {
     this.#store = new ConnectionStore({ ...components, onChange: () => this.#reconciler.trigger() }, options);
   }
 
-  async start(): Promise<void> {
+  async start(signal: AbortSignal): Promise<void> {
     void this.#components.caughtUp.then(() => {
       this.#isCaughtUp = true;
     });
-    await this.#store.start();
+    await this.#store.start(signal);
     this.#reconciler.trigger();
   }
 
@@ -77,7 +73,7 @@ export class MqttService implements Service {
   async overview(call: CallContext): Promise<MqttOverview> {
     const { nodes } = this.#components;
     const connection = this.connection() ?? null;
-    if (connection === null && !this.#store.hasRejected()) return { connection, nodes: [] };
+    if (connection === null && !(await this.#store.hasRejected())) return { connection, nodes: [] };
     const statuses = await Promise.all(
       nodes
         .all()
@@ -86,9 +82,9 @@ export class MqttService implements Service {
     return { connection, nodes: statuses.toSorted((one, other) => one.name.localeCompare(other.name)) };
   }
 
-  status(): BridgeStatus {
+  async status(): Promise<BridgeStatus> {
+    const rejection = (await this.#store.hasRejected()) ? UNVERIFIED : null;
     const current = this.#store.current();
-    const rejection = this.#store.hasRejected() ? UNVERIFIED : null;
     if (current === undefined) return idleStatus("off", rejection);
     if (current.lacksPassword) return idleStatus("connecting", NO_PASSWORD);
     const status =
@@ -115,10 +111,14 @@ export class MqttService implements Service {
 
   /** @throws MeshError NOT_FOUND */
   async delete(call: CallContext): Promise<void> {
-    if (this.#store.current() === undefined && !this.#store.hasRejected()) {
+    if (this.#store.current() === undefined && !(await this.#store.hasRejected())) {
       throw new MeshError("NOT_FOUND", "There is no MQTT connection");
     }
     await this.#store.set(undefined, call);
+  }
+
+  signedRecords(): Promise<readonly SignedRecord[]> {
+    return this.#store.signedRecords();
   }
 
   secretFor(digest: string): Secret {

@@ -1,4 +1,5 @@
 import { catchUpWithMesh, type Documents, type MeshCatchUpComponents } from "@pi-controller/document";
+import type { SignedRecordSource } from "@pi-controller/feature";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import type { NewerCopy, OldCardPart } from "@pi-controller/feature/old-card";
 import {
@@ -39,8 +40,8 @@ export interface PinMachine {
 }
 
 export interface PinsComponents
-  extends Pick<PinOwnerComponents, "knowsUser" | "events" | "seal" | "random">,
-    Pick<AgreedSettingsComponents, "evidence" | "signer" | "isMember">,
+  extends Pick<PinOwnerComponents, "evidence" | "knowsUser" | "events" | "seal" | "random">,
+    Pick<AgreedSettingsComponents, "calls" | "signatures" | "signer" | "isMember" | "trust">,
     Pick<GpioUseCaseComponents, "procedures" | "network" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;
   /** See `MeshContext.isCardChanged`. */
@@ -60,6 +61,7 @@ export interface MemberPins
   readonly procedures: readonly Implementation[];
   readonly metrics: MetricsCollector;
   readonly oldCardPart: OldCardPart;
+  readonly signedRecords: readonly SignedRecordSource[];
   /** Reads the stored reservations and settings, before the network can change the documents. */
   readonly storageServices: readonly Service[];
   /** Drives the valid reservations again, and makes the expired ones safe. */
@@ -126,6 +128,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     useCases,
     own: pins,
     metrics: pinMetrics,
+    signedRecords: [settings.records],
     oldCardPart: {
       name: "pins",
       collections: [reservationsCollection, stopsCollection],

@@ -13,7 +13,10 @@ export interface PinsFeature extends MemberPins, Pick<Feature, "earlierMethods">
 }
 
 /** This node's pins, and access to those of all other nodes. */
-export function pinsFeature(context: MeshContext<typeof manifest>, ports: PinsPorts): PinsFeature {
+export function pinsFeature(
+  context: MeshContext<typeof manifest> & Pick<PinsComponents, "signatures">,
+  ports: PinsPorts,
+): PinsFeature {
   const { bootEpoch, calls, events, membership, network, trust } = context;
   const pins = createPins(
     {

@@ -1,4 +1,4 @@
-import type { CallContext } from "@pi-controller/procedures";
+import type { Signer } from "@pi-controller/feature/signing";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -10,21 +10,18 @@ import {
   TOPICS,
 } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
-import { type ChannelRecord, channelsCollection } from "../records.ts";
-import { type ChannelStore, recordDigest } from "./channel-store.ts";
+import type { ChannelRecord } from "../records.ts";
+import type { ChannelStore } from "./channel-store.ts";
 import { newSecret, type Secret, secretDigest, toDestination } from "./destination.ts";
-import type { SecretHolders } from "./holders.ts";
+import type { ChannelHolders } from "./holders.ts";
 
-/** Irrelevant for a lasting decision, whose check ignores the expiry. */
-const SIGNED_FOR_MS = 1_000;
 const DEFAULTS: ChannelOptions = { topics: [...TOPICS], delaySeconds: DEFAULT_DELAY_SECONDS, paused: false };
 
-type Signer = Pick<CallContext, "signIntent">;
 type GivenOptions = Pick<ChannelUpdate, keyof ChannelOptions>;
 
-export interface ChannelEditorComponents extends Pick<AlertsContext, "documents" | "newId"> {
+export interface ChannelEditorComponents extends Pick<AlertsContext, "newId"> {
   readonly store: ChannelStore;
-  readonly holders: Pick<SecretHolders, "spread">;
+  readonly holders: Pick<ChannelHolders, "announce" | "spread">;
 }
 
 /** Makes users' changes. Each resolves once it is on this node's disk, and a new secret on the other holders' too. */
@@ -82,7 +79,7 @@ export class ChannelEditor {
   /** Catches up first, so that a change builds on one that was just made at another node. */
   #change(change: () => Promise<void>): Promise<void> {
     return this.#changes.run(async () => {
-      await this.#components.store.reconcile();
+      await this.#components.store.settings.records.reconcile();
       await change();
     });
   }
@@ -92,16 +89,14 @@ export class ChannelEditor {
     call: Signer,
     secret?: Secret,
   ): Promise<void> {
-    const { documents, holders, store } = this.#components;
-    const { name } = fields;
-    const unsigned = { ...fields, version: (store.latest(name)?.record.version ?? 0) + 1 };
-    const record = { ...unsigned, signature: await call.signIntent(recordDigest(unsigned), SIGNED_FOR_MS) };
-    await store.store(record, secret);
+    const { holders, store } = this.#components;
+    const { records } = store.settings;
+    const record = await records.sign({ ...fields, version: records.nextVersion(fields.name) }, call);
+    await store.settings.keep(record, secret);
     // Before the record is published, because that makes the holders of the old secret delete it.
     if (secret !== undefined) await holders.spread({ record, secret });
-    // Also replaces a forged record with a higher version, which `publish` leaves alone.
-    await documents.mesh.collection(channelsCollection).put(name, record);
-    await store.publish();
+    await records.publish(record.name);
+    await holders.announce();
   }
 }
 

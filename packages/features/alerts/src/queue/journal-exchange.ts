@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { StoredChannel } from "../channels/channel-store.ts";
-import type { SecretHolders } from "../channels/holders.ts";
+import type { ChannelHolders } from "../channels/holders.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { Ask, Output } from "../requests.ts";
 import type { AlertState } from "./alert-state.ts";
@@ -11,7 +11,7 @@ const RETRY_MS = 15_000;
 
 export interface JournalExchangeComponents extends Pick<AlertsContext, "clock" | "nodes"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
-  readonly holders: Pick<SecretHolders, "of">;
+  readonly holders: Pick<ChannelHolders, "of">;
   readonly ask: Ask;
 }
 

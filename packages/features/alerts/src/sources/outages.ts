@@ -1,6 +1,6 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { StoredChannel } from "../channels/channel-store.ts";
-import type { SecretHolders } from "../channels/holders.ts";
+import type { ChannelHolders } from "../channels/holders.ts";
 import type { AlertsContext, NodeFacts } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue, type QueuedAlert, withOutage } from "../queue/journal.ts";
@@ -19,7 +19,7 @@ const TOGETHER_MS = 20_000;
 export interface OutagesComponents
   extends Pick<AlertsContext, "clock" | "membership" | "nodes" | "now" | "roster"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
-  readonly holders: Pick<SecretHolders, "isFirst">;
+  readonly holders: Pick<ChannelHolders, "isFirst">;
   readonly departures: Pick<DepartureTracker, "of">;
 }
 

@@ -1,41 +1,55 @@
 import { hash, X509Certificate } from "node:crypto";
-import { type Collection, canonicalJson } from "@pi-controller/document";
-import type { SignatureCheck } from "@pi-controller/feature";
-import type { CallContext } from "@pi-controller/procedures";
+import { canonicalJson } from "@pi-controller/document";
+import {
+  SignedCollection,
+  type SignedCollectionComponents,
+  type SignedCollectionOptions,
+} from "@pi-controller/feature/signed-collection";
+import type { Signer } from "@pi-controller/feature/signing";
+import { MAX_VERSION_LEAD } from "@pi-controller/feature/versioned-collection";
 import { MeshError } from "@pi-controller/schema";
-import type { ForwardingSettings } from "../contract/index.ts";
-import type { Decision } from "./records.ts";
+import { type ForwardingSettings, syslogPort } from "../contract/index.ts";
+import { DECISION_KIND, type Decision, decisionsCollection } from "./records.ts";
 
-export interface DecisionsComponents {
-  /** The `decisionsCollection` of the mesh document. */
-  readonly records: Collection<Decision>;
-  readonly isSigned: SignatureCheck;
+interface DecisionsComponents {
+  readonly decisions: SignedCollection<Decision>;
   /** The mesh's time, as Unix time in ms. */
   readonly now: () => number;
 }
 
-/** Irrelevant for a lasting decision: `isSigned` ignores the expiry. */
-const SIGNED_FOR_MS = 1_000;
-/**
- * How far a revision may be ahead of the clock. Without a limit, a stolen login could sign the highest number that there
- * is, and no user could ever replace those settings. A century allows for any clock that is merely wrong.
- */
-const MAX_AHEAD_MS = 100 * 365 * 86_400_000;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+/** Each revision has its own key, and a node keeps only the number of the latest, so this is no `VersionedCollection`. */
+export function createDecisions(
+  components: SignedCollectionComponents,
+  options: Pick<SignedCollectionOptions<Decision, Decision>, "isObsolete" | "removerOf">,
+): SignedCollection<Decision> {
+  return new SignedCollection(components, {
+    ...options,
+    kind: DECISION_KIND,
+    collection: decisionsCollection,
+    whenLapsed: "persists",
+    digestOf,
+    parse: (record) => record,
+    keyOf: ({ revision }) => String(revision),
+    rightsOf: () => [{ verb: "update", resource: "log-forwarding" }],
+    describe: ({ settings }) =>
+      settings === null
+        ? "End of log forwarding"
+        : `Log forwarding to ${settings.host}, port ${syslogPort(settings)}`,
+  });
+}
 
 /** @param minRevision the latest that this node has obeyed, so that a member cannot bring back an older decision */
 export async function currentDecision(
-  { isSigned, now, records }: DecisionsComponents,
+  { decisions, now }: DecisionsComponents,
   minRevision: number,
 ): Promise<Decision | undefined> {
-  const maxRevision = Math.max(now() + MAX_AHEAD_MS, minRevision + 1);
-  const candidates = records
-    .all()
-    .filter(({ revision }) => revision >= minRevision && revision <= maxRevision);
-  for (const decision of candidates.toSorted((one, other) => other.revision - one.revision)) {
-    if (await isSigned(decision.signature, digestOf(decision))) return decision;
-  }
-  return undefined;
+  // Without a limit, a stolen login could sign the highest number that there is, and no user could ever replace those settings.
+  const maxRevision = Math.max(now() + MAX_VERSION_LEAD, minRevision + 1);
+  return (await decisions.read()).inEffect
+    .filter(({ revision }) => revision >= minRevision && revision <= maxRevision)
+    .toSorted((one, other) => other.revision - one.revision)[0];
 }
 
 /**
@@ -44,17 +58,17 @@ export async function currentDecision(
  * @throws MeshError INVALID_ARGUMENT if `ca` holds anything but certificates
  */
 export async function decide(
-  { now, records }: DecisionsComponents,
+  { decisions, now }: DecisionsComponents,
   { minRevision, settings }: { readonly minRevision: number; readonly settings: ForwardingSettings | null },
-  call: Pick<CallContext, "signIntent">,
+  call: Signer,
 ): Promise<void> {
   if (settings !== null) checkAuthority(settings);
   // By time, so that of two decisions made during a partition the later one wins.
   const decision = { revision: Math.max(Math.floor(now()), minRevision + 1), settings };
-  const signature = await call.signIntent(digestOf(decision), SIGNED_FOR_MS);
-  const earlier = records.all().filter(({ revision }) => revision !== decision.revision);
-  await records.put(String(decision.revision), { ...decision, signature });
-  for (const { revision } of earlier) await records.delete(String(revision));
+  const { ignored, inEffect } = await decisions.read();
+  await decisions.put(decision, call);
+  for (const { revision } of [...inEffect, ...ignored])
+    if (revision !== decision.revision) await decisions.delete(String(revision));
 }
 
 function digestOf({ revision, settings }: Omit<Decision, "signature">): string {

@@ -1,7 +1,8 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Collection } from "@pi-controller/document";
+import { MemoryDocuments } from "@pi-controller/document/simulated";
+import { TestSignatures } from "@pi-controller/feature/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -9,51 +10,39 @@ import { type LogsContext, logsFeature } from "../feature.ts";
 import { SimulatedJournal } from "../journal/simulated-journal.ts";
 import { SimulatedSyslog } from "../testing/simulated-syslog.ts";
 import type { Checkpoint } from "./checkpoint-file.ts";
-import { decide } from "./decisions.ts";
 import { Forwarding } from "./forwarding.ts";
-import type { Decision } from "./records.ts";
+import { decisionsCollection } from "./records.ts";
 
-const admin = { signIntent: async (digest: string) => `admin:${digest}` };
+const admin = { signIntent: async (digest: string) => `admin/${digest}` };
 const to = (host: string) => ({ host, transport: "tcp" }) as const;
-
-function memoryRecords(): Collection<Decision> {
-  const records = new Map<string, Decision>();
-  const listeners = new Set<(changes: []) => void>();
-  const change = async (_result: unknown) => {
-    for (const listener of listeners) listener([]);
-  };
-  return {
-    get: (id) => records.get(id),
-    all: () => [...records.values()],
-    put: (id, value) => change(records.set(id, value)),
-    delete: (id) => change(records.delete(id)),
-    observe(listener) {
-      listeners.add(listener);
-      return () => void listeners.delete(listener);
-    },
-  };
-}
 
 function setUp() {
   const clock = new VirtualClock();
   const journal = new SimulatedJournal(clock);
   const server = new SimulatedSyslog();
-  const records = memoryRecords();
+  const documents = new MemoryDocuments(
+    { onWrite() {}, onListenerError: (error) => expect.unreachable(String(error)) },
+    "a",
+  ).open();
+  const records = documents.mesh.collection(decisionsCollection);
+  const users = new TestSignatures();
+  const signatures = users.forNode();
   const saved: Checkpoint[] = [];
   journal.write({ message: "history" });
-  async function start(caughtUp = Promise.resolve()): Promise<Forwarding> {
+  async function start(caughtUp = Promise.resolve(), now = () => clock.now()): Promise<Forwarding> {
     const forwarding = new Forwarding({
       caughtUp,
       clock,
       journal,
-      records,
+      documents,
       logger: silentLogger,
       random: seededRandom(1),
-      now: () => clock.now(),
+      now,
       connect: server.connect,
       hostName: () => "pi-a",
-      isSigned: async (signature, digest) => signature === `admin:${digest}`,
-      trust: { observe: () => () => undefined },
+      signatures,
+      trust: users,
+      calls: { call: () => Promise.reject(new Error("There are no procedures")) },
       checkpoints: {
         load: async () => saved.at(-1),
         save: async (checkpoint) => void saved.push(checkpoint),
@@ -67,7 +56,7 @@ function setUp() {
     journal.write({ message });
     await clock.advance(5_000);
   }
-  return { clock, log, records, saved, server, start };
+  return { clock, log, records, saved, server, start, users };
 }
 
 describe("log forwarding", () => {
@@ -122,6 +111,20 @@ describe("log forwarding", () => {
     expect(server.received).toEqual(received);
   });
 
+  it("keeps forwarding while its signature lapses and is renewed", async () => {
+    const { log, server, start, users } = setUp();
+    const forwarding = await start();
+    await forwarding.change(to("a"), admin);
+    users.setProblem("admin", "user-removed");
+    await log("one");
+    const [lapsed] = await forwarding.signedRecords();
+    expect(lapsed).toMatchObject({ problem: "user-removed", isInEffect: true, isObsolete: false });
+    await lapsed?.renew(users.signer("bea"));
+    await log("two");
+    expect(await forwarding.signedRecords()).toMatchObject([{ problem: undefined }]);
+    expect(server.received).toEqual(["a: one", "a: two"]);
+  });
+
   it("ignores settings that a member has altered", async () => {
     const { log, records, server, start } = setUp();
     const forwarding = await start();
@@ -160,7 +163,7 @@ describe("log forwarding", () => {
       logger: silentLogger,
       now: () => clock.now(),
       documents: { mesh: { collection: () => records } },
-      signatures: { accepted: () => async () => true },
+      signatures: { wasAccepted: async () => true },
       trust: { observe: () => () => undefined },
       paths: { checkpoint: checkpointPath },
     } as unknown as LogsContext;
@@ -171,10 +174,12 @@ describe("log forwarding", () => {
   });
 
   it("ignores a revision so high that no later one could replace it", async () => {
-    const { log, records, server, start } = setUp();
+    const { log, saved, server, start } = setUp();
+    const thief = await start(new Promise(() => {}), () => Number.MAX_SAFE_INTEGER);
+    await thief.change(to("thief"), admin);
+    await thief.stop();
+    saved.length = 0;
     const forwarding = await start();
-    const thief = { records, now: () => Number.MAX_SAFE_INTEGER, isSigned: async () => true };
-    await decide(thief, { minRevision: 0, settings: to("thief") }, admin);
     await log("secret");
     await forwarding.change(to("a"), admin);
     await log("one");

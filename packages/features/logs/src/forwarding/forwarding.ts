@@ -1,22 +1,22 @@
-import type { CallContext } from "@pi-controller/procedures";
-import {
-  Reconciler,
-  SerialQueue,
-  SingleTimer,
-  Subscriptions,
-  type Unsubscribe,
-} from "@pi-controller/runtime";
-import type { ForwarderStatus, ForwardingSettings } from "../contract/index.ts";
+import { isDeepStrictEqual } from "node:util";
+import type { Collection } from "@pi-controller/document";
+import type { MeshContext, SignedRecord } from "@pi-controller/feature";
+import type { SignedCollection, SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import type { Signer } from "@pi-controller/feature/signing";
+import { Reconciler, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { disableForwarding, type ForwarderStatus, type ForwardingSettings } from "../contract/index.ts";
 import type { CheckpointStore } from "./checkpoint-file.ts";
-import { currentDecision, type DecisionsComponents, decide } from "./decisions.ts";
+import { createDecisions, currentDecision, decide } from "./decisions.ts";
 import { Forwarder, type ForwarderComponents } from "./forwarder.ts";
-import { type Decision, idleStatus } from "./records.ts";
+import { type Decision, decisionsCollection, idleStatus } from "./records.ts";
 
-export interface ForwardingComponents extends ForwarderComponents, DecisionsComponents {
+export interface ForwardingComponents
+  extends ForwarderComponents,
+    SignedCollectionComponents,
+    Pick<MeshContext, "calls" | "now"> {
   /** Nothing is sent until then, because forwarding may have been turned off while this node was off. */
   readonly caughtUp: Promise<void>;
   readonly checkpoints: CheckpointStore;
-  readonly trust: { observe(listener: () => void): Unsubscribe };
 }
 
 /** Spares the card. After a power cut, the lines of up to this long are sent again. */
@@ -24,7 +24,7 @@ const CHECKPOINT_MS = 300_000;
 
 /** Runs a `Forwarder` for whatever users have last decided. */
 export class Forwarding {
-  readonly #components: ForwardingComponents;
+  readonly #components: ForwardingComponents & { readonly decisions: SignedCollection<Decision> };
   readonly #reconciler: Reconciler;
   readonly #checkpointTimer: SingleTimer;
   readonly #subscriptions = new Subscriptions();
@@ -38,8 +38,17 @@ export class Forwarding {
   #isCaughtUp = false;
 
   constructor(components: ForwardingComponents) {
-    const { clock } = components;
-    this.#components = components;
+    const { calls, clock } = components;
+    const isOff = () => !this.#decision?.settings;
+    const decisions = createDecisions(components, {
+      isObsolete: ({ revision, settings }) => revision < this.#revision || (settings === null && isOff()),
+      // Removing a revision that this node ignores must not turn off the one that it follows.
+      removerOf: ({ revision, settings }) =>
+        settings !== null && (revision === this.#revision || isOff())
+          ? (call) => calls.call(disableForwarding, {}, call)
+          : undefined,
+    });
+    this.#components = { ...components, decisions };
     this.#reconciler = new Reconciler(components, {
       pass: () => this.#reconcile(),
       failureMessage: "Could not apply the log forwarding settings",
@@ -51,13 +60,13 @@ export class Forwarding {
   }
 
   async start(): Promise<void> {
-    const { caughtUp, checkpoints, records, trust } = this.#components;
+    const { caughtUp, checkpoints, trust } = this.#components;
     const checkpoint = await checkpoints.load();
     this.#revision = checkpoint?.revision ?? 0;
     this.#cursor = checkpoint?.cursor;
     const reconcile = () => this.#reconciler.trigger();
     // The statement that introduces a signer may arrive after their decision.
-    this.#subscriptions.add(records.observe(reconcile), trust.observe(reconcile));
+    this.#subscriptions.add(this.#records.observe(reconcile), trust.observe(reconcile));
     reconcile();
     void caughtUp.then(() => {
       this.#isCaughtUp = true;
@@ -85,24 +94,34 @@ export class Forwarding {
     await this.#reconciler.settled();
     if (this.#forwarder !== undefined) return this.#forwarder.status;
     if (this.#decision?.settings) return idleStatus("connecting");
-    const isIgnoring =
-      this.#decision === undefined && this.#components.records.all().some(({ settings }) => settings);
+    const isIgnoring = this.#decision === undefined && this.#records.all().some(({ settings }) => settings);
     return isIgnoring
       ? idleStatus("unverified", "This node cannot verify who saved the settings. Save them again")
       : idleStatus("off");
   }
 
   /** Changes the settings of the whole mesh; null turns forwarding off. @throws MeshError INVALID_ARGUMENT */
-  change(settings: ForwardingSettings | null, call: Pick<CallContext, "signIntent">): Promise<void> {
+  change(settings: ForwardingSettings | null, call: Signer): Promise<void> {
     return this.#changes.run(async () => {
       await this.#reconciler.settled();
       await decide(this.#components, { minRevision: this.#revision, settings }, call);
     });
   }
 
+  async signedRecords(): Promise<readonly SignedRecord[]> {
+    await this.#reconciler.settled();
+    return this.#components.decisions.list();
+  }
+
+  get #records(): Collection<Decision> {
+    return this.#components.documents.mesh.collection(decisionsCollection);
+  }
+
   async #reconcile(): Promise<void> {
     const decision = await currentDecision(this.#components, this.#revision);
-    if (decision?.signature !== this.#decision?.signature) await this.#apply(decision);
+    // A renewed signature changes nothing.
+    const contentOf = (each: Decision | undefined) => [each?.revision, each?.settings];
+    if (!isDeepStrictEqual(contentOf(decision), contentOf(this.#decision))) await this.#apply(decision);
     if (decision?.settings && this.#forwarder === undefined && this.#isCaughtUp) {
       this.#forwarder = new Forwarder(this.#components, decision.settings, this.#cursor);
       this.#isCheckpointDue = true;

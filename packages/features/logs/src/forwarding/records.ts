@@ -13,6 +13,9 @@ const decisionSchema = z.object({
 });
 export type Decision = z.infer<typeof decisionSchema>;
 
+/** See `SignedRecordSource.kind`. */
+export const DECISION_KIND = "log-forwarding";
+
 /** In the mesh document, by revision. Any member can write there, so a record counts only with a user's signature. */
 export const decisionsCollection = defineCollection({ name: "log-forwarding", schema: decisionSchema });
 

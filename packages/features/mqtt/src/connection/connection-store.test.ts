@@ -1,135 +1,126 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { memoryCollection } from "@pi-controller/document/simulated";
-import { answerRequest, encodeJson } from "@pi-controller/mesh";
-import { seededRandom, silentLogger } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { TestMesh } from "@pi-controller/feature/testing";
+import { serveMethod } from "@pi-controller/mesh";
+import { backgroundService } from "@pi-controller/runtime";
+import { describe, expect, it } from "vitest";
 import { settings } from "../bridge.fixture.ts";
-import { CONNECTION, type ConnectionRecord, secretMethod } from "../messages.ts";
-import { ConnectionStore } from "./connection-store.ts";
+import { manifest } from "../manifest.ts";
+import { CONNECTION, type ConnectionRecord, connectionCollection, secretMethod } from "../messages.ts";
+import { type BrokerAccess, ConnectionStore } from "./connection-store.ts";
 
-const admin = { signIntent: async (digest: string) => `signed ${digest}` };
 const access = { settings: { ...settings, userName: "pis" }, password: "hunter2" };
 
-function answerFrom(store: ConnectionStore) {
-  return (payload: Uint8Array) =>
-    answerRequest(secretMethod, payload, ({ digest }) => store.secretFor(digest));
-}
-
-function createMesh() {
-  const directory = mkdtempSync(join(tmpdir(), "mqtt-store-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
-  const clock = new VirtualClock();
-  const records = memoryCollection<ConnectionRecord>();
-  const answers = new Map<string, (payload: Uint8Array) => Uint8Array | Promise<Uint8Array>>();
-  /** The resources on which the signer has no rights. */
-  const denied = new Set<string>();
-  async function start(self: string): Promise<ConnectionStore> {
-    const store = new ConnectionStore(
-      {
-        ...{
-          clock,
-          records,
-          logger: silentLogger,
-          random: seededRandom(1),
-          now: () => clock.now(),
+/** Starts the node `a`, and sets the connection there. */
+async function meshWithConnection() {
+  /** The nodes that answer with a wrong password. */
+  const liars = new Set<string>();
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features(context, { node }) {
+      const store = new ConnectionStore(
+        {
+          ...context,
+          seeing: (name) => ({ verb: "get", resource: "devices", name }),
+          operating: (name) => ({ verb: "update", resource: "device-controls", name }),
           onChange() {},
         },
-        nodes: { self, all: () => [...answers.keys()], isAlive: () => true, nameOf: String },
-        network: {
-          request: async (node, _method, payload) => answers.get(node)?.(payload) ?? new Uint8Array(),
-        },
-        signatures: {
-          current: (right) => async (signature, digest) =>
-            signature === `signed ${digest}` && !denied.has(right.resource),
-        },
-        seeing: (name) => ({ verb: "get", resource: "devices", name }),
-        operating: (name) => ({ verb: "update", resource: "device-controls", name }),
-        vault: { seal: String, open: String },
-      },
-      { path: join(directory, self) },
-    );
-    answers.set(self, answerFrom(store));
-    onTestFinished(() => store.stop());
-    await store.start();
-    return store;
-  }
+        { path: context.paths.connection },
+      );
+      const answer = ({ digest }: { digest: string }) =>
+        liars.has(node.name) ? { salt: "", password: "wrong" } : store.secretFor(digest);
+      const server = backgroundService("passwords", (subscriptions) => {
+        subscriptions.add(serveMethod(context.network, secretMethod, answer));
+      });
+      const service = {
+        name: "mqtt",
+        start: (signal: AbortSignal) => store.start(signal),
+        stop: () => store.stop(),
+      };
+      return { mqtt: { store, services: [service, server] } };
+    },
+  });
+  const store = (name: string) => mesh.peer(name).features.mqtt.store;
+  const set = (next: BrokerAccess | undefined) => mesh.run(store("a").set(next, mesh.caller()));
+  await mesh.add("a");
+  await set(access);
+  const records = mesh.node("a").documents.mesh.collection(connectionCollection);
   const record = () => records.get(CONNECTION) as ConnectionRecord;
-  return { answers, clock, denied, record, records, start };
+  async function join(name: string): Promise<ConnectionStore> {
+    await mesh.add(name);
+    await mesh.clock.advance(5_000);
+    return store(name);
+  }
+  return { join, liars, mesh, record, records, set, store };
 }
 
 describe("the MQTT connection", () => {
   it("reaches a node that joins later, without putting the password in the document", async () => {
-    const { record, start } = createMesh();
-    await (await start("a")).set(access, admin);
-    const b = await start("b");
-    await expect.poll(() => b.current()).toMatchObject({ ...access, lacksPassword: false });
+    const { join, record } = await meshWithConnection();
+    expect((await join("b")).current()).toMatchObject({ ...access, lacksPassword: false });
     expect(JSON.stringify(record())).not.toContain(access.password);
   });
 
   it("retries fetching the password after receiving a wrong one", async () => {
-    const { answers, clock, start } = createMesh();
-    const a = await start("a");
-    await a.set(access, admin);
-    answers.set("a", () => encodeJson({ salt: "", password: "wrong" }));
-    const b = await start("b");
-    await expect.poll(() => clock.pendingTimers).toBe(1);
+    const { join, liars, mesh } = await meshWithConnection();
+    liars.add("a");
+    const b = await join("b");
     expect(b.current()).toMatchObject({ password: undefined, lacksPassword: true });
-    answers.set("a", answerFrom(a));
-    await clock.advance(10_000);
-    await expect.poll(() => b.current()?.password).toBe(access.password);
+    liars.clear();
+    await mesh.clock.advance(10_000);
+    expect(b.current()?.password).toBe(access.password);
   });
 
   it("survives a restart without any other node", async () => {
-    const { start } = createMesh();
-    const before = await start("a");
-    await before.set(access, admin);
-    await before.stop();
-    expect((await start("a")).current()).toMatchObject(access);
+    const { mesh, store } = await meshWithConnection();
+    await mesh.restart("a");
+    expect(store("a").current()).toMatchObject(access);
   });
 
   it("ignores and reports a record that no user has signed", async () => {
-    const { record, records, start } = createMesh();
-    const a = await start("a");
-    await a.set(access, admin);
+    const { mesh, record, records, store } = await meshWithConnection();
     const forged = { ...access.settings, url: "mqtt://thief" };
     await records.put(CONNECTION, { ...record(), version: record().version + 1, settings: forged });
-    await expect.poll(() => a.hasRejected()).toBe(true);
-    expect(a.current()).toMatchObject(access);
+    await mesh.clock.advance(1_000);
+    expect(await store("a").hasRejected()).toBe(true);
+    expect(store("a").current()).toMatchObject(access);
   });
 
   it.each(["mqtt", "devices", "device-controls"])(
     "ignores a record whose signer has no rights on %s",
-    async (resource) => {
-      const { denied, start } = createMesh();
-      denied.add(resource);
-      await (await start("hostile")).set(access, admin);
-      const b = await start("b");
-      await expect.poll(() => b.hasRejected()).toBe(true);
+    async (denied) => {
+      const { join, mesh } = await meshWithConnection();
+      mesh.users.setRights("ada", ({ resource }) => resource !== denied);
+      const b = await join("b");
+      expect(await b.hasRejected()).toBe(true);
       expect(b.current()).toBeUndefined();
     },
   );
 
+  it("reaches a new node with its password once a lapsed signature is renewed", async () => {
+    const { join, mesh } = await meshWithConnection();
+    mesh.removeUser("ada");
+    const b = await join("b");
+    const [listed] = await b.signedRecords();
+    expect(listed?.description).toBe("MQTT connection to broker with the role family");
+    await listed?.renew(mesh.caller({ user: "bea" }));
+    await mesh.clock.advance(5_000);
+    expect(b.current()).toMatchObject(access);
+  });
+
   it("stays removed when a member writes the old record back", async () => {
-    const { record, records, start } = createMesh();
-    const a = await start("a");
-    await a.set(access, admin);
+    const { mesh, record, records, set, store } = await meshWithConnection();
     const old = record();
-    await a.set(undefined, admin);
+    await set(undefined);
     await records.put(CONNECTION, old);
-    await expect.poll(() => record().settings).toBeNull();
-    expect(a.current()).toBeUndefined();
-    expect(() => a.secretFor(String(old.secretDigest))).toThrow("does not have");
+    await mesh.clock.advance(1_000);
+    expect(record().settings).toBeNull();
+    expect(store("a").current()).toBeUndefined();
+    expect(() => store("a").secretFor(String(old.secretDigest))).toThrow("does not have");
   });
 
   it("can be changed while the clock is in 1970", async () => {
-    const { clock, start } = createMesh();
-    const a = await start("a");
-    await a.set(access, admin);
-    clock.jumpTo(0);
-    await a.set({ ...access, password: "new" }, admin);
-    expect(a.current()?.password).toBe("new");
+    const { mesh, set, store } = await meshWithConnection();
+    mesh.setTime(0);
+    await set({ ...access, password: "new" });
+    expect(store("a").current()?.password).toBe("new");
   });
 });

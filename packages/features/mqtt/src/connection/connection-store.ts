@@ -1,15 +1,20 @@
 import { hash, randomBytes } from "node:crypto";
-import { type Collection, canonicalJson } from "@pi-controller/document";
+import { canonicalJson } from "@pi-controller/document";
+import type { SignedRecord } from "@pi-controller/feature";
 import { SealedMap } from "@pi-controller/feature/sealed-map";
+import { secretFetcher } from "@pi-controller/feature/secret-placement";
+import { SecretSettings } from "@pi-controller/feature/secret-settings";
+import type { Signer } from "@pi-controller/feature/signing";
 import { askPeer } from "@pi-controller/mesh";
-import type { CallContext } from "@pi-controller/procedures";
-import { Reconciler, SerialQueue, Subscriptions, shuffle, VerificationBackoff } from "@pi-controller/runtime";
-import { type Access, MeshError } from "@pi-controller/schema";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
-import type { MqttSettings } from "../contract/index.ts";
+import { deleteMqtt, type MqttSettings } from "../contract/index.ts";
 import {
   CONNECTION,
+  CONNECTION_KIND,
   type ConnectionRecord,
+  connectionCollection,
   connectionRecordSchema,
   type Secret,
   secretMethod,
@@ -18,14 +23,9 @@ import {
 import type { MqttComponents } from "../ports.ts";
 import { rightsOnAllDevices } from "./role-requester.ts";
 
-/** A signature is verified as of the time when it was made, so it need not last. */
-const SIGNED_FOR_MS = 1_000;
 const SECRET_TIMEOUT_MS = 3_000;
-/** While the password is missing, each retry asks every other node. */
-const RETRY = { initialMs: 1_000, maximumMs: 8_000, jitterFraction: 0.2 } as const;
 
 const storedSchema = z.object({ record: connectionRecordSchema, secret: secretSchema.optional() });
-type Stored = z.infer<typeof storedSchema>;
 
 /** The settings and password for connecting to the broker. */
 export interface BrokerAccess {
@@ -39,14 +39,7 @@ export interface AcceptedConnection extends BrokerAccess {
   readonly lacksPassword: boolean;
 }
 
-export interface ConnectionStoreComponents
-  extends Pick<
-    MqttComponents,
-    "clock" | "logger" | "nodes" | "now" | "operating" | "random" | "seeing" | "vault"
-  > {
-  readonly network: Pick<MqttComponents["network"], "request">;
-  readonly signatures: Pick<MqttComponents["signatures"], "current">;
-  readonly records: Collection<ConnectionRecord>;
+export interface ConnectionStoreComponents extends Omit<MqttComponents, "devices" | "runCommand"> {
   readonly onChange: () => void;
 }
 
@@ -56,41 +49,56 @@ export interface ConnectionStoreComponents
  */
 export class ConnectionStore {
   readonly #components: ConnectionStoreComponents;
-  readonly #file: SealedMap<Stored>;
-  readonly #writes = new SerialQueue();
-  readonly #reconciler: Reconciler;
-  readonly #checks: VerificationBackoff<ConnectionRecord>;
+  readonly #settings: SecretSettings<ConnectionRecord, Secret>;
+  readonly #fetcher: Service;
   readonly #subscriptions = new Subscriptions();
-  #rejected: ConnectionRecord | undefined;
 
   constructor(components: ConnectionStoreComponents, { path }: { readonly path: string }) {
-    const { clock } = components;
+    const { calls, network } = components;
     this.#components = components;
-    this.#file = new SealedMap(components, { path, schema: storedSchema });
-    this.#reconciler = new Reconciler(components, {
-      pass: () => this.#reconcile(),
-      failureMessage: "Could not store the MQTT connection",
-      retry: RETRY,
+    this.#settings = new SecretSettings(components, {
+      kind: CONNECTION_KIND,
+      collection: connectionCollection,
+      file: new SealedMap(components, { path, schema: storedSchema }),
+      digestOf,
+      digestOfSecret,
+      keyOf: () => CONNECTION,
+      // The same rights as the procedures, because the signer's node may have skipped that check.
+      rightsOf: ({ settings }) =>
+        settings === null
+          ? [{ verb: "delete", resource: "mqtt" }]
+          : [{ verb: "update", resource: "mqtt" }, ...rightsOnAllDevices(components)],
+      isDeletion: ({ settings }) => settings === null,
+      describe: ({ settings }) =>
+        settings === null
+          ? "Removal of the MQTT connection"
+          : `MQTT connection to ${URL.parse(settings.url)?.host ?? "an invalid address"} with the role ${settings.role}`,
+      removerOf: () => (call) => calls.call(deleteMqtt, {}, call),
     });
-    this.#checks = new VerificationBackoff({ clock, onRetryDue: () => this.#reconciler.trigger() });
+    this.#fetcher = secretFetcher(components, this.#settings, (node, digest) =>
+      askPeer(network, node, secretMethod, { digest }, { timeoutMs: SECRET_TIMEOUT_MS }),
+    );
   }
 
-  async start(): Promise<void> {
-    await this.#file.load();
-    this.#subscriptions.add(this.#components.records.observe(() => this.#reconciler.trigger()));
-    this.#reconciler.trigger();
+  async start(signal: AbortSignal): Promise<void> {
+    await this.#settings.load();
+    this.#subscriptions.add(this.#settings.observe(this.#components.onChange));
+    await this.#settings.records.start();
+    await this.#fetcher.start(signal);
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
-    this.#checks.stop();
-    this.#reconciler.stop();
-    await this.#reconciler.settled();
-    await this.#writes.drained();
+    await Promise.all([this.#fetcher.stop(), this.#settings.records.stop()]);
+  }
+
+  async signedRecords(): Promise<readonly SignedRecord[]> {
+    await this.#settings.records.settled();
+    return this.#settings.records.list();
   }
 
   current(): AcceptedConnection | undefined {
-    const stored = this.#stored();
+    const stored = this.#settings.get(CONNECTION);
     if (stored === undefined || stored.record.settings === null) return undefined;
     const { secretDigest, settings, version } = stored.record;
     const password = stored.secret?.password;
@@ -98,108 +106,40 @@ export class ConnectionStore {
   }
 
   /** Whether the document has a newer record whose signature did not verify. */
-  hasRejected(): boolean {
-    return this.#rejected !== undefined && isNewer(this.#rejected, this.#stored()?.record);
+  async hasRejected(): Promise<boolean> {
+    const { records } = this.#settings;
+    const newer = records.unverifiedAt(CONNECTION);
+    return newer !== undefined && (await records.problemOf(newer)) !== undefined;
   }
 
   /**
    * @param access undefined removes the connection
    * @throws MeshError PERMISSION_DENIED for a login that cannot sign; storage errors
    */
-  async set(access: BrokerAccess | undefined, author: Pick<CallContext, "signIntent">): Promise<void> {
-    const { now, records } = this.#components;
+  async set(access: BrokerAccess | undefined, author: Signer): Promise<void> {
+    const { records } = this.#settings;
     const password = access?.password;
     const secret =
       password === undefined ? undefined : { salt: randomBytes(32).toString("base64"), password };
     const unsigned = {
-      version: Math.max((this.#stored()?.record.version ?? 0) + 1, Math.floor(now())),
+      version: Math.max(records.nextVersion(CONNECTION), Math.floor(this.#components.now())),
       settings: access?.settings ?? null,
       secretDigest: secret === undefined ? null : digestOfSecret(secret),
     };
-    const record = { ...unsigned, signature: await author.signIntent(digestOf(unsigned), SIGNED_FOR_MS) };
+    const record = await records.sign(unsigned, author);
     // The password has to be here before other nodes ask for it.
-    await this.#accept({ record, secret });
-    await records.put(CONNECTION, record);
+    await this.#settings.keep(record, secret);
+    await records.publish(CONNECTION);
   }
 
   /** Answers another member's request for the password. @throws MeshError NOT_FOUND */
   secretFor(digest: string): Secret {
-    const stored = this.#stored();
+    const stored = this.#settings.get(CONNECTION);
     if (stored?.secret === undefined || stored.record.secretDigest !== digest) {
       throw new MeshError("NOT_FOUND", "This node does not have that password");
     }
     return stored.secret;
   }
-
-  #stored(): Stored | undefined {
-    return this.#file.get(CONNECTION);
-  }
-
-  async #reconcile(): Promise<void> {
-    await this.#syncRecord();
-    await this.#fetchSecret();
-  }
-
-  async #syncRecord(): Promise<void> {
-    const { records } = this.#components;
-    const shared = records.get(CONNECTION);
-    const accepted = this.#stored()?.record;
-    // The document may have kept the older of two simultaneous changes, or a member may have put an old record back.
-    if (accepted !== undefined && isNewer(accepted, shared)) return records.put(CONNECTION, accepted);
-    if (shared === undefined || !isNewer(shared, accepted) || !this.#checks.isDue(shared)) return;
-    if (await this.#isSigned(shared)) return this.#accept({ record: shared });
-    this.#rejected = shared;
-    this.#checks.failed(shared);
-  }
-
-  /** Checks the same rights as the procedures, because the signer's node may have skipped that. */
-  async #isSigned(record: ConnectionRecord): Promise<boolean> {
-    const { signatures } = this.#components;
-    const rights: readonly Access[] =
-      record.settings === null
-        ? [{ verb: "delete", resource: "mqtt" }]
-        : [{ verb: "update", resource: "mqtt" }, ...rightsOnAllDevices(this.#components)];
-    const checks = rights.map((right) => signatures.current(right)(record.signature, digestOf(record)));
-    return (await Promise.all(checks)).every(Boolean);
-  }
-
-  async #fetchSecret(): Promise<void> {
-    const { network, nodes, random } = this.#components;
-    const stored = this.#stored();
-    if (stored === undefined || stored.record.secretDigest === null || stored.secret !== undefined) return;
-    const digest = stored.record.secretDigest;
-    const others = nodes.all().filter((node) => node !== nodes.self && nodes.isAlive(node));
-    for (const node of shuffle(random, others)) {
-      if (this.#reconciler.isStopped) return;
-      // It may not have the password yet, or run an older version.
-      const secret = await askPeer(
-        network,
-        node,
-        secretMethod,
-        { digest },
-        { timeoutMs: SECRET_TIMEOUT_MS },
-      ).catch(() => undefined);
-      if (secret !== undefined && digestOfSecret(secret) === digest)
-        return this.#accept({ ...stored, secret });
-    }
-    this.#reconciler.retryLater();
-  }
-
-  /** Ignores a record that has been overtaken meanwhile. */
-  async #accept(next: Stored): Promise<void> {
-    await this.#writes.run(async () => {
-      const stored = this.#stored();
-      if (stored === undefined || !isNewer(stored.record, next.record))
-        await this.#file.set(CONNECTION, next);
-    });
-    this.#components.onChange();
-  }
-}
-
-/** The digest breaks ties, so that all nodes choose the same record. */
-function isNewer(one: ConnectionRecord, other: ConnectionRecord | undefined): boolean {
-  if (other === undefined) return true;
-  return one.version === other.version ? digestOf(one) > digestOf(other) : one.version > other.version;
 }
 
 function digestOf({ secretDigest, settings, version }: Omit<ConnectionRecord, "signature">): string {

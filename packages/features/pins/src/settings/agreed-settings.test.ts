@@ -150,6 +150,61 @@ describe("mesh-wide settings", () => {
   });
 });
 
+describe("a setting whose signer was removed", () => {
+  let mesh: GpioMesh;
+  beforeEach(async () => {
+    mesh = await startGpioMesh({ nodes: 2 });
+  });
+  afterEach(() => mesh.dispose());
+
+  const settings = () => mesh.peer(1).settings;
+  async function publish(id: string, version: number, value: Setting["value"]): Promise<void> {
+    const signature = `gone/${settingDigest({ id, version, value })}`;
+    const records = mesh.peer(0).documents.mesh.collection(settingsCollection);
+    await mesh.finish(records.put(id, { id, version, value, signature, witness: null }));
+    await mesh.run(3_000);
+  }
+
+  it("applies the limits of a quota that are stricter", async () => {
+    await mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pwm: 4 }, contextOf()));
+    await publish("quota/default", 5, { namespace: "default", pins: 9, pwm: 2, i2cDevices: 0 });
+    expect(settings().quotas()).toEqual([{ namespace: "default", pins: 1, pwm: 2, i2cDevices: 0 }]);
+  });
+
+  it("does not remove a quota", async () => {
+    await mesh.finish(mesh.peer(0).gpio.setQuota(quota, contextOf()));
+    await publish("quota/default", 5, null);
+    expect(settings().quotas()).toEqual([quota]);
+  });
+
+  it("applies the parts of a policy that are stricter", async () => {
+    await publish("policy", 1, { onUnderVoltage: "stop", clear: "with-the-alarm", boardMilliwatts: 500 });
+    expect(settings().policy()).toMatchObject({ onUnderVoltage: "stop", clear: "by-hand" });
+    expect([165, 900, null].map((limit) => settings().powerBudget(limit))).toEqual([165, 500, 500]);
+  });
+
+  it.each([5, 2 ** 48])("can be replaced again and again if its version is %i", async (version) => {
+    await publish("quota/default", version, { ...quota, pins: 0 });
+    for (const pins of [2, 3]) {
+      await mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pins }, contextOf()));
+      await mesh.until(() => settings().quotaOf("default")?.pins === pins);
+    }
+  });
+
+  it.each([
+    ["renew", [quota]],
+    ["remove", []],
+  ] as const)("is no longer listed as lapsed once a user chooses to %s it", async (action, quotas) => {
+    await publish("quota/default", 5, { ...quota });
+    const [listed] = await settings().records.list();
+    expect(listed).toMatchObject({ description: "Pin quota of default (pins: 1)", isInEffect: true });
+    await mesh.finish(listed?.[action]?.(contextOf()) ?? Promise.resolve());
+    await mesh.run(3_000);
+    expect(mesh.peer(0).settings.quotas()).toEqual(quotas);
+    expect(await mesh.peer(0).settings.records.list()).toMatchObject([{ problem: undefined }]);
+  });
+});
+
 describe("settings in a single-node mesh", () => {
   it("need no signature, and are signed along with the next signed change", async () => {
     const mesh = await startGpioMesh({ nodes: 1 });

@@ -1,7 +1,10 @@
+import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import { signRecord } from "@pi-controller/feature/signing";
+import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
+import type { CallContext, Requester } from "@pi-controller/procedures";
 import {
   type Clock,
   Emitter,
@@ -11,13 +14,13 @@ import {
   type Service,
   Subscriptions,
   type Unsubscribe,
-  VerificationBackoff,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { EnforcedSettings } from "./enforced-settings.ts";
 import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";
+import { lowerLimit, stricterPolicy, stricterQuota } from "./restrictions.ts";
 import {
   accessTo,
   POLICY,
@@ -32,22 +35,19 @@ import {
   settingsCollection,
   stopKey,
 } from "./setting.ts";
+import { type SignedSettingsComponents, signedSettings } from "./signed-settings.ts";
 import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
 
-/**
- * A signature is verified as of its signing time. A longer validity would exclude users whose login is about to expire.
- */
-const SIGNED_FOR_MS = 1_000;
 /** Domain separation prefix. Like all others, it starts with `pi-controller`. */
 const WITNESS_DOMAIN = "pi-controller gpio stop v1\0";
 
-export interface AgreedSettingsComponents {
+export interface AgreedSettingsComponents
+  extends Pick<SignedSettingsComponents, "calls" | "signatures" | "trust"> {
   /** Carries settings from node to node. */
   readonly mesh: WritableDocument;
   /** Stores the settings that this node enforces. */
   readonly own: WritableDocument;
   readonly seal: Seal;
-  readonly evidence: Pick<UserEvidence, "verifyIntent">;
   readonly signer: SelfReportSigner;
   readonly isMember: (node: NodeId) => boolean;
   /** The other members' documents, which show the settings that each enforces. */
@@ -63,21 +63,22 @@ export type Author = Pick<CallContext, "requester" | "signIntent">;
 /**
  * The mesh-wide emergency stops, quotas and policy that this node enforces. Any member can write to the mesh document,
  * so a user signs each setting, and this node keeps the latest version that it has verified. A setting that is deleted
- * or rolled back there is written again.
+ * or rolled back there is written again. A quota or policy that it cannot verify applies where it is stricter.
  */
 export class AgreedSettings implements Service {
   readonly name = "gpio settings";
+  readonly records: VersionedCollection<Setting>;
   readonly #components: AgreedSettingsComponents;
   readonly #self: NodeId;
   readonly #enforced: EnforcedSettings;
   readonly #retirement: StopRetirement;
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
-  /** Retries settings whose signer may not be known here yet. */
-  readonly #checks: VerificationBackoff<Setting>;
   readonly #reconciler: Reconciler;
   #lastReportedStopMs: number | undefined;
   #areOutputsSettled = false;
+  /** The unverified quotas and policy that observers know about. */
+  #restrictions: readonly ReadSetting[] = [];
 
   constructor(components: AgreedSettingsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
@@ -87,7 +88,17 @@ export class AgreedSettings implements Service {
       pass: () => this.#check(),
       failureMessage: "Failed to check the mesh-wide settings",
     });
-    this.#checks = new VerificationBackoff({ ...components, onRetryDue: () => this.#reconciler.trigger() });
+    this.records = signedSettings({
+      ...components,
+      documents: { mesh: components.mesh },
+      now: () => components.clock.now(),
+      activeStopIds: () => this.stops().map(({ id }) => id),
+      copy: {
+        all: () => this.#enforced.all(),
+        get: (id) => this.#enforced.get(id),
+        put: (_id, setting) => this.#keepRenewed(setting),
+      },
+    });
     this.#retirement = stopRetirement(components, this.#enforced);
     this.#changes = new Emitter((error) => components.logger.error({ error }, "A settings listener failed"));
   }
@@ -95,8 +106,10 @@ export class AgreedSettings implements Service {
   /** To be called when the documents are open, and before the network starts. */
   async start(): Promise<void> {
     this.read();
-    const { mesh } = this.#components;
+    const { mesh, trust } = this.#components;
     this.#subscriptions.add(
+      // The statement that introduces a signer may arrive after their setting.
+      trust.observe(() => this.#reconciler.trigger()),
       mesh.collection(settingsCollection).observe(() => this.#reconciler.trigger()),
       ...observeFirstRelease(mesh, () => this.#reconciler.trigger()),
     );
@@ -106,7 +119,6 @@ export class AgreedSettings implements Service {
 
   async stop(): Promise<void> {
     this.#reconciler.stop();
-    this.#checks.stop();
     this.#subscriptions.end();
     await this.#retirement.stop();
     await this.#reconciler.settled();
@@ -157,20 +169,32 @@ export class AgreedSettings implements Service {
   }
 
   quotas(): readonly GpioQuota[] {
-    return this.#all().flatMap((setting) =>
-      setting.kind === "quota" && setting.quota !== null ? [setting.quota] : [],
+    const namespaces = [...this.#all(), ...this.#unverifiedRestrictions()].flatMap((setting) =>
+      setting.kind === "quota" ? [setting.namespace] : [],
     );
+    return [...new Set(namespaces)].flatMap((namespace) => this.quotaOf(namespace) ?? []);
   }
 
   quotaOf(namespace: string): GpioQuota | undefined {
     const setting = this.#read(quotaKey(namespace));
-    return setting?.kind === "quota" ? (setting.quota ?? undefined) : undefined;
+    const verified = setting?.kind === "quota" ? (setting.quota ?? undefined) : undefined;
+    const newer = this.#readUnverified(quotaKey(namespace));
+    return newer?.kind === "quota" && newer.quota !== null ? stricterQuota(verified, newer.quota) : verified;
   }
 
   /** Returns the defaults if no policy was set. */
   policy(): GpioPolicy {
     const setting = this.#read(POLICY);
-    return setting?.kind === "policy" ? setting.policy : gpioPolicySchema.parse({});
+    const verified = setting?.kind === "policy" ? setting.policy : gpioPolicySchema.parse({});
+    const newer = this.#readUnverified(POLICY);
+    return newer?.kind === "policy" ? stricterPolicy(verified, newer.policy) : verified;
+  }
+
+  /** The power budget in milliwatts for a board with this limit of its own. Null means no limit. */
+  powerBudget(boardLimit: number | null): number | null {
+    const newer = this.#readUnverified(POLICY);
+    const unverified = newer?.kind === "policy" ? (newer.policy.boardMilliwatts ?? boardLimit) : null;
+    return lowerLimit(this.policy().boardMilliwatts ?? boardLimit, unverified);
   }
 
   /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, if there are other members; as `WritableDocument.transact` */
@@ -219,14 +243,15 @@ export class AgreedSettings implements Service {
     const version = Math.max((known?.version ?? 0) + 2, versionOfStop(stop));
     const setting = { id, version, value: plainValue(stop) };
     const digest = settingDigest(setting);
-    const signature = await author?.signIntent(digest, SIGNED_FOR_MS).catch(() => null);
+    const signature = author && (await signRecord(author, digest).catch(() => null));
     const witness = { node: this.#self, signature: this.#witness(digest) };
     await this.#publish([{ ...setting, signature: signature ?? null, witness }]);
   }
 
   async #set(changes: readonly Change[], author: Author): Promise<void> {
     const settings: Setting[] = [];
-    for (const change of changes) settings.push(await this.#signed(change, author));
+    for (const change of changes)
+      settings.push(await this.#signed(change, this.records.nextVersion(change.id), author));
     if (settings.every(({ signature }) => signature !== null)) {
       // Also sign the unsigned settings that the author has rights to, so that nodes that join later accept them.
       const unsigned = this.#enforced
@@ -235,18 +260,18 @@ export class AgreedSettings implements Service {
           return signature === null && witness === null && !changes.some((change) => change.id === id);
         })
         .filter((setting) => this.#refusal(setting, author.requester) === undefined);
-      for (const setting of unsigned) settings.push(await this.#signed(setting, author));
+      for (const setting of unsigned) settings.push(await this.#signed(setting, setting.version + 1, author));
     }
     await this.#publish(settings);
   }
 
-  async #signed({ id, value }: Change, author: Author): Promise<Setting> {
+  async #signed({ id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
     const known = this.#enforced.get(id)?.version ?? 0;
     // Must exceed the stop's own version, even if the local copy predates versioned stops.
-    const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : known + 1;
+    const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : nextVersion;
     const setting = { id, value: plainValue(value), version };
     try {
-      const signature = await author.signIntent(settingDigest(setting), SIGNED_FOR_MS);
+      const signature = await signRecord(author, settingDigest(setting));
       return { ...setting, signature, witness: null };
     } catch (error) {
       // Only other nodes need the signature.
@@ -272,19 +297,27 @@ export class AgreedSettings implements Service {
   async #check(): Promise<void> {
     // Mark first, so that a restart does not import these unsigned records, which anybody could have written.
     if (firstReleaseSettings(this.#components.mesh).length > 0) await this.#enforced.mark();
-    const stored = this.#components.mesh.collection(settingsCollection);
     let isChanged = false;
-    for (const setting of stored.all()) {
-      if (stored.get(setting.id) !== setting || !this.#enforced.isNews(setting)) continue;
-      if (!this.#checks.isDue(setting)) continue;
+    for (const setting of this.records.unverified()) {
+      if (this.records.unverifiedAt(setting.id) !== setting) continue;
       if (await this.#isGood(setting)) isChanged = this.#take(setting) || isChanged;
-      else this.#checks.failed(setting);
     }
+    const before = this.#restrictions;
+    this.#restrictions = this.#unverifiedRestrictions();
+    if (!isChanged && !isDeepStrictEqual(before, this.#restrictions)) this.#changes.emit();
     if (isChanged) {
       this.#changes.emit();
       await this.#enforced.save();
     }
     await this.#restore();
+    await this.records.reconcileSignatures();
+  }
+
+  /** Stores a setting that a user has signed again. It is new here if this node could not verify the earlier signature. */
+  async #keepRenewed(setting: Setting): Promise<void> {
+    if (!this.#enforced.isNews(setting)) this.#enforced.renew(setting);
+    else if (this.#take(setting)) this.#changes.emit();
+    await this.#enforced.save();
   }
 
   /** @returns whether the setting is new to this node */
@@ -326,16 +359,7 @@ export class AgreedSettings implements Service {
     const digest = settingDigest(setting);
     if (read.kind === "stop" && read.stop.clearedBy === undefined && this.#isWitnessed(setting, digest))
       return true;
-    if (setting.signature === null) return false;
-    try {
-      const requester = await this.#components.evidence.verifyIntent(setting.signature, digest, {
-        isLasting: true,
-      });
-      return this.#refusal(setting, requester) === undefined;
-    } catch (error) {
-      if (error instanceof MeshError) return false;
-      throw error;
-    }
+    return (await this.records.problemOf(setting)) === undefined;
   }
 
   #refusal(setting: Setting, requester: Requester): string | undefined {
@@ -358,6 +382,17 @@ export class AgreedSettings implements Service {
   #read(id: string): ReadSetting | undefined {
     const setting = this.#enforced.get(id);
     return setting && readSetting(setting);
+  }
+
+  /** A setting without any signature was never meant for other nodes. */
+  #readUnverified(id: string): ReadSetting | undefined {
+    const setting = this.records.unverifiedAt(id);
+    return setting?.signature ? readSetting(setting) : undefined;
+  }
+
+  #unverifiedRestrictions(): readonly ReadSetting[] {
+    const settings = this.records.unverified().flatMap(({ id }) => this.#readUnverified(id) ?? []);
+    return settings.filter(({ kind }) => kind !== "stop");
   }
 
   #all(): readonly ReadSetting[] {

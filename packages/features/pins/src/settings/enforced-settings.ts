@@ -1,6 +1,6 @@
 import type { WritableDocument } from "@pi-controller/document";
 import { type Seal, SealedCollection } from "../owner/records/sealing.ts";
-import { readSetting, type Setting, settingsCollection } from "./setting.ts";
+import { readSetting, type Setting, settingsCollection, winsTie } from "./setting.ts";
 
 /** How many cleared stops are remembered after leaving the mesh document, since an old card image may revive one. */
 const MAX_CLEARED = 64;
@@ -49,11 +49,11 @@ export class EnforcedSettings {
     return [...this.#settings.values()];
   }
 
-  /** Whether a setting supersedes the current one. Version ties are broken the same way on every node. */
-  isNews({ id, value, version }: Setting): boolean {
-    const known = this.#settings.get(id);
-    if (known === undefined || version > known.version) return true;
-    return version === known.version && JSON.stringify(value) > JSON.stringify(known.value);
+  /** Whether a setting supersedes the current one. */
+  isNews(setting: Setting): boolean {
+    const known = this.#settings.get(setting.id);
+    if (known === undefined || setting.version > known.version) return true;
+    return setting.version === known.version && winsTie(setting, known);
   }
 
   /**
@@ -66,6 +66,15 @@ export class EnforcedSettings {
     if (isDeferred) this.#deferred.add(setting.id);
     else this.#unsaved.set(setting.id, setting);
     return true;
+  }
+
+  /** Replaces only the signature. A deferred setting stays off the disk. */
+  renew({ id, signature }: Setting): void {
+    const known = this.#settings.get(id);
+    if (known === undefined) return;
+    const renewed = { ...known, signature };
+    this.#settings.set(id, renewed);
+    if (!this.#deferred.has(id)) this.#unsaved.set(id, renewed);
   }
 
   /** Lets the next `save` write the deferred settings. @returns whether there were any */

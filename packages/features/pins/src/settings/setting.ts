@@ -77,6 +77,11 @@ export function settingDigest({ id, version, value }: Pick<Setting, "id" | "vers
   return createHash("sha256").update(signed).digest("hex");
 }
 
+/** Decides between two values of the same version, in the same way on every node. */
+export function winsTie(setting: Setting, other: Setting): boolean {
+  return JSON.stringify(setting.value) > JSON.stringify(other.value);
+}
+
 /** Strips the fields that only a setting has. */
 export function plainStop(stop: StopSetting): EmergencyStop {
   return emergencyStopSchema.parse(stop);

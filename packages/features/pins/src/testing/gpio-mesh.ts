@@ -27,7 +27,7 @@ import { type Seal, StoredAtStart } from "../owner/records/sealing.ts";
 import { pinProcedures } from "../procedures.ts";
 import { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { GpioUseCases } from "../use-cases.ts";
-import { evidence, requesterOf } from "./test-users.ts";
+import { evidence, requesterOf, signatures, unchangingTrust } from "./test-users.ts";
 
 /** One process of a peer. */
 export interface GpioPeer {
@@ -214,7 +214,9 @@ export class GpioMesh {
         mesh: documents.mesh,
         own: documents.own,
         seal,
-        evidence,
+        signatures,
+        trust: unchangingTrust,
+        calls: { call: (...call) => procedures.call(...call) },
         signer: simulatedSigner(id),
         isMember: (node) => this.#machines.has(node),
         otherDocuments: () => others().map((node) => documents.node(node)),
@@ -253,7 +255,7 @@ export class GpioMesh {
       observe: (listener) => network.observe((event) => "peer" in event && listener(event.peer)),
     };
     const audit = { record() {} };
-    const procedures = new Dispatcher({
+    const procedures: Dispatcher = new Dispatcher({
       ...common,
       network,
       nodes,

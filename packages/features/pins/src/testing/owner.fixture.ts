@@ -18,6 +18,7 @@ import type { OwnerService } from "../owner/owner-service.ts";
 import type { OwnedReservation } from "../owner/pin-owner.ts";
 import { type Seal, StoredAtStart } from "../owner/records/sealing.ts";
 import { AgreedSettings, type Author } from "../settings/agreed-settings.ts";
+import { unchangingTrust } from "./test-users.ts";
 import { Wire } from "./wire.fixture.ts";
 
 export const NODE = "node-owner-0000";
@@ -185,14 +186,14 @@ export class OwnerFixture {
         own,
         seal: testSeal,
         // The user named before the digest has signed it.
-        evidence: {
-          verifyIntent: async (signature, digest) => {
-            const [name = "", signed] = signature.split("/");
+        signatures: {
+          problemOf: async ({ digest, signature }) => {
             if (this.settingCheckMs > 0) await sleep(this.clock, this.settingCheckMs);
-            if (signed !== digest) throw new MeshError("UNAUTHENTICATED", "Nobody has signed it");
-            return user(name);
+            return signature.split("/")[1] === digest ? undefined : "invalid";
           },
         },
+        trust: unchangingTrust,
+        calls: { call: () => Promise.reject(new Error("This fixture has no procedures")) },
         signer: simulatedSigner(NODE),
         isMember: (node) => node === NODE,
         otherDocuments: () => Array.from(this.otherNodes(), ({ document }) => document),

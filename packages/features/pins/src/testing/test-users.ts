@@ -1,3 +1,5 @@
+import type { UserSignatures } from "@pi-controller/feature";
+import { refusalOf } from "@pi-controller/feature/signing";
 import type { CallContext, Requester, UserEvidence } from "@pi-controller/procedures";
 import { type Access, MeshError, rulesAllow } from "@pi-controller/schema";
 
@@ -43,6 +45,18 @@ export const evidence: UserEvidence = {
   },
   recallIntent: (signature) => ({ signer: requesterOf(signature.split("/")[0] ?? ""), isNodeMember: true }),
 };
+
+/** Verifies the same intents. Any other name is that of a user who was removed. */
+export const signatures: Pick<UserSignatures, "problemOf"> = {
+  async problemOf({ digest, rights, signature }) {
+    const [name = "", signed] = signature.split("/");
+    if (signed !== digest) return "invalid";
+    if (rulesOf[name] === undefined) return "user-removed";
+    return refusalOf(requesterOf(name), rights) === undefined ? undefined : "right-lost";
+  },
+};
+
+export const unchangingTrust = { view: {}, observe: () => () => {} };
 
 /** @param given overrides of the defaults */
 export function contextOf(userName = "ada", given: Partial<CallContext> = {}): CallContext {

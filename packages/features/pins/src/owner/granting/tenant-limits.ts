@@ -22,7 +22,7 @@ export function tenantLimits(
       return used;
     },
     get boardMilliwatts() {
-      return settings.policy().boardMilliwatts ?? hardware.header.limits.boardMilliwatts;
+      return settings.powerBudget(hardware.header.limits.boardMilliwatts);
     },
   };
 }

@@ -1,0 +1,116 @@
+import { Emitter, SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
+import type { SealedMap } from "./sealed-map.ts";
+import {
+  type Versioned,
+  VersionedCollection,
+  type VersionedCollectionComponents,
+  type VersionedCollectionOptions,
+} from "./versioned-collection.ts";
+
+/** A record that this node has accepted, with its secret if this node has that. */
+export interface SecretEntry<Stored, Secret> {
+  readonly record: Stored;
+  readonly secret?: Secret | undefined;
+}
+
+export interface WithSecret extends Versioned {
+  /** Null if the record has no secret. */
+  readonly secretDigest: string | null;
+}
+
+export interface SecretSettingsOptions<Stored extends WithSecret, Secret>
+  extends Omit<VersionedCollectionOptions<Stored>, "copy"> {
+  readonly file: Pick<SealedMap<SecretEntry<Stored, Secret>>, "all" | "load" | "set">;
+  /** Must cover a salt that is part of the secret. Otherwise members could test guesses against the record. */
+  readonly digestOfSecret: (secret: Secret) => string;
+}
+
+/**
+ * Signed settings that have a secret. The mesh document carries only its digest. This node stores a secret in an encrypted
+ * file for as long as the newest record has that digest. A placement from `secret-placement.ts` gets it to other nodes;
+ * without one it stays on this node.
+ */
+export class SecretSettings<Stored extends WithSecret, Secret> {
+  readonly records: VersionedCollection<Stored>;
+  readonly #options: SecretSettingsOptions<Stored, Secret>;
+  readonly #writes = new SerialQueue();
+  readonly #changed: Emitter<void>;
+  /** Lets a new record and its secret share one write, so that a power cut cannot separate them. */
+  readonly #arriving = new WeakMap<Stored, Secret | undefined>();
+
+  constructor(components: VersionedCollectionComponents, options: SecretSettingsOptions<Stored, Secret>) {
+    this.#options = options;
+    this.#changed = new Emitter((error) =>
+      components.logger.error({ error }, `A listener for ${options.collection.name} failed`),
+    );
+    this.records = new VersionedCollection(components, {
+      ...options,
+      copy: {
+        all: () => this.all().map(({ record }) => record),
+        get: (key) => this.get(key)?.record,
+        put: (key, record) =>
+          this.#update(key, (entry) => this.#entryOf(record, [entry?.secret, this.#arriving.get(record)])),
+      },
+    });
+  }
+
+  load(): Promise<void> {
+    return this.#options.file.load();
+  }
+
+  /** Calls back when a record or a secret has been stored or dropped. */
+  observe(listener: () => void): Unsubscribe {
+    return this.#changed.on(listener);
+  }
+
+  /** Includes deletions. */
+  all(): readonly SecretEntry<Stored, Secret>[] {
+    return this.#options.file.all().map(([, entry]) => entry);
+  }
+
+  get(key: string): SecretEntry<Stored, Secret> | undefined {
+    // Not `file.get`, since a key may be "constructor".
+    return this.#options.file.all().find(([each]) => each === key)?.[1];
+  }
+
+  /**
+   * Stores a trusted record unless this node has a newer one, and the secret if it matches the winner.
+   *
+   * @returns whether this node now has the secret that the record names
+   */
+  async keep(record: Stored, secret: Secret | undefined): Promise<boolean> {
+    const key = this.#options.keyOf(record);
+    this.#arriving.set(record, secret);
+    await this.records.keep(record).finally(() => this.#arriving.delete(record));
+    await this.#update(key, (entry) => entry && this.#entryOf(entry.record, [entry.secret, secret]));
+    const entry = this.get(key);
+    return entry?.secret !== undefined && entry.record.secretDigest === record.secretDigest;
+  }
+
+  /** Erases this node's copy of a secret, unless the record has changed. */
+  drop(record: Stored): Promise<void> {
+    return this.#update(this.#options.keyOf(record), (entry) =>
+      entry?.record === record ? { record } : entry,
+    );
+  }
+
+  #entryOf(record: Stored, candidates: readonly (Secret | undefined)[]): SecretEntry<Stored, Secret> {
+    const { digestOfSecret, isDeletion } = this.#options;
+    const matches = (secret: Secret | undefined) =>
+      secret !== undefined && digestOfSecret(secret) === record.secretDigest;
+    return { record, secret: isDeletion(record) ? undefined : candidates.find(matches) };
+  }
+
+  #update(
+    key: string,
+    change: (entry: SecretEntry<Stored, Secret> | undefined) => SecretEntry<Stored, Secret> | undefined,
+  ): Promise<void> {
+    return this.#writes.run(async () => {
+      const before = this.get(key);
+      const after = change(before);
+      if (after?.record === before?.record && after?.secret === before?.secret) return;
+      await this.#options.file.set(key, after);
+      this.#changed.emit();
+    });
+  }
+}

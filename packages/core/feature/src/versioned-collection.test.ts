@@ -1,0 +1,217 @@
+import { hash } from "node:crypto";
+import { defineCollection } from "@pi-controller/document";
+import { defineManifest } from "@pi-controller/schema";
+import { describe, expect, it, vi } from "vitest";
+import * as z from "zod";
+import { SealedMap } from "./sealed-map.ts";
+import { SecretSettings } from "./secret-settings.ts";
+import { TestMesh } from "./testing/index.ts";
+
+const schema = z.object({
+  version: z.int(),
+  colour: z.string().nullable(),
+  secretDigest: z.string().nullable(),
+  signature: z.string(),
+});
+const collection = defineCollection({ name: "lamp", schema });
+const entrySchema = z.object({ record: schema, secret: z.string().optional() });
+const manifest = defineManifest({
+  name: "lamp",
+  resources: {},
+  stateFiles: { copy: { name: "lamp", ifLost: "it is fetched again" } },
+  vaultSubject: "lamp",
+});
+const KEY = "lamp";
+const digestOfSecret = (secret: string) => hash("sha256", secret);
+
+async function startMesh(...names: readonly string[]) {
+  const remove = vi.fn(async () => {});
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features(context) {
+      const file = new SealedMap(context, { path: context.paths.copy, schema: entrySchema });
+      const settings = new SecretSettings<z.infer<typeof schema>, string>(context, {
+        kind: "lamp",
+        collection,
+        file,
+        digestOf: ({ colour, secretDigest, version }) =>
+          hash("sha256", JSON.stringify([colour, secretDigest, version])),
+        digestOfSecret,
+        keyOf: () => KEY,
+        rightsOf: () => [{ verb: "update", resource: "mesh" }],
+        describe: ({ colour }) => `${colour}`,
+        isDeletion: ({ colour }) => colour === null,
+        removerOf: () => remove,
+      });
+      const loader = { name: "file", start: () => settings.load(), stop: async () => {} };
+      return { lamp: { file, settings, services: [loader, settings.records] } };
+    },
+  });
+  await mesh.add(...names);
+  const lamp = (name: string) => mesh.peer(name).features.lamp;
+  const settle = () => mesh.clock.advance(1_000);
+  const document = mesh.node("a").documents.mesh.collection(collection);
+  return {
+    ...{ document, lamp, mesh, remove, settle },
+    own: (name: string) => lamp(name).settings.get(KEY)?.record,
+    list: (name: string) => lamp(name).settings.records.list(),
+    async set(at: string, colour: string | null, { secret = "secret", user = "ada" } = {}) {
+      const { settings } = lamp(at);
+      const unsigned = {
+        version: settings.records.nextVersion(KEY),
+        colour,
+        secretDigest: digestOfSecret(secret),
+      };
+      const record = await settings.records.sign(unsigned, mesh.caller({ at, user }));
+      await settings.keep(record, secret);
+      await settings.records.publish(KEY);
+      await settle();
+      return record;
+    },
+    async forge(version: number) {
+      await document.put(KEY, { version, colour: "forged", secretDigest: null, signature: "forged" });
+      await settle();
+    },
+  };
+}
+
+describe("a versioned setting", () => {
+  it("is written back if a member rolls it back or deletes it", async () => {
+    const { document, set, settle } = await startMesh("a", "b");
+    const older = await set("a", "red");
+    const newer = await set("b", "green");
+    for (const tamper of [() => document.put(KEY, older), () => document.delete(KEY)]) {
+      await tamper();
+      await settle();
+      expect(document.get(KEY)).toEqual(newer);
+    }
+  });
+
+  it("ends up the same on both sides of a partition", async () => {
+    const { document, mesh, own, set, settle } = await startMesh("a", "b");
+    mesh.partition(["a"]);
+    await set("a", "red");
+    await set("b", "green");
+    mesh.heal();
+    await settle();
+    expect([own("a"), own("b")]).toEqual([document.get(KEY), document.get(KEY)]);
+  });
+
+  it("is adopted once its signer becomes known", async () => {
+    const { mesh, own, set, settle } = await startMesh("a");
+    await set("a", "red");
+    mesh.users.setProblem("ada", "invalid");
+    await mesh.add("b");
+    await settle();
+    expect(own("b")).toBeUndefined();
+    mesh.users.setProblem("ada", undefined);
+    await settle();
+    expect(own("b")?.colour).toBe("red");
+  });
+
+  it("can be replaced on a node that cannot verify it", async () => {
+    const { mesh, own, set } = await startMesh("a");
+    for (const colour of ["red", "green", "blue"]) await set("a", colour);
+    mesh.removeUser("ada");
+    await mesh.add("b");
+    await set("b", "white", { user: "bea" });
+    expect(own("a")?.colour).toBe("white");
+  });
+
+  it("is listed as obsolete once it is deleted, also on a node that cannot verify that", async () => {
+    const { list, mesh, set } = await startMesh("a");
+    await set("a", null);
+    mesh.removeUser("ada");
+    await mesh.add("b");
+    expect([...(await list("a")), ...(await list("b"))]).toMatchObject([
+      { isObsolete: true },
+      { isObsolete: true },
+    ]);
+  });
+});
+
+describe("a renewed signature", () => {
+  it("survives a node that comes back with the lapsed one", async () => {
+    const { document, list, mesh, own, set, settle } = await startMesh("a", "b");
+    await set("a", "red");
+    mesh.partition(["b"]);
+    mesh.removeUser("ada");
+    await (await list("a"))[0]?.renew(mesh.caller({ user: "bea" }));
+    const renewed = document.get(KEY);
+    await settle();
+    // This makes b write its copy back, later than the renewal.
+    await mesh.node("b").documents.mesh.collection(collection).delete(KEY);
+    await settle();
+    mesh.heal();
+    await settle();
+    expect(renewed).toMatchObject({ version: 1, signature: expect.stringMatching(/^bea/) });
+    expect([document.get(KEY), own("a"), own("b")]).toEqual([renewed, renewed, renewed]);
+  });
+
+  it("does not bring back a record that has changed since it was listed", async () => {
+    const { document, list, mesh, set } = await startMesh("a");
+    await set("a", "red");
+    const [listed] = await list("a");
+    const newer = await set("a", "green");
+    await listed?.renew(mesh.caller({ user: "bea" }));
+    expect(document.get(KEY)).toEqual(newer);
+  });
+});
+
+// The "fast-forward attack" on The Update Framework.
+describe("a forgery with the highest version", () => {
+  it("does not block later changes", async () => {
+    const { forge, own, set } = await startMesh("a", "b");
+    await forge(Number.MAX_SAFE_INTEGER);
+    for (const colour of ["red", "green"]) await set("a", colour);
+    expect(own("b")?.colour).toBe("green");
+  });
+
+  it("cannot be renewed", async () => {
+    const { forge, list, mesh } = await startMesh("a");
+    await forge(Number.MAX_SAFE_INTEGER);
+    await expect((await list("a"))[0]?.renew(mesh.caller())).rejects.toThrow("version is so high");
+  });
+
+  it("is removed without the genuine setting", async () => {
+    const { document, forge, list, mesh, remove, set } = await startMesh("a");
+    const genuine = await set("a", "red");
+    await forge(Number.MAX_SAFE_INTEGER);
+    const [, forgery] = await list("a");
+    await expect(forgery?.remove?.(mesh.caller({ user: "monitor" }))).rejects.toThrow("Not allowed");
+    await forgery?.remove?.(mesh.caller());
+    expect(document.get(KEY)).toEqual(genuine);
+    expect(remove).not.toHaveBeenCalled();
+  });
+});
+
+describe("a setting's secret", () => {
+  it("stays on its node unless it has a placement", async () => {
+    const { lamp, set } = await startMesh("a", "b");
+    await set("a", "red");
+    expect(["a", "b"].map((name) => lamp(name).settings.get(KEY)?.secret)).toEqual(["secret", undefined]);
+  });
+
+  it("is stored in the same write as its record", async () => {
+    const { lamp, set } = await startMesh("a");
+    const write = vi.spyOn(lamp("a").file, "set");
+    const record = await set("a", "red");
+    expect(write.mock.calls).toEqual([[KEY, { record, secret: "secret" }]]);
+  });
+
+  it("is refused if it does not match the digest", async () => {
+    const { lamp, set } = await startMesh("a", "b");
+    const record = await set("a", "red");
+    expect(await lamp("b").settings.keep(record, "wrong")).toBe(false);
+  });
+
+  it.each([
+    ["replaced", "green", "other"],
+    ["deleted", null, "secret"],
+  ])("is erased when it is %s on another node", async (_, colour, secret) => {
+    const { lamp, set } = await startMesh("a", "b");
+    await set("a", "red");
+    await set("b", colour, { secret });
+    expect(lamp("a").settings.get(KEY)?.secret).toBeUndefined();
+  });
+});

@@ -1,0 +1,302 @@
+import type { Collection, CollectionDefinition } from "@pi-controller/document";
+import type { CallContext } from "@pi-controller/procedures";
+import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, type SignatureProblem } from "@pi-controller/schema";
+import type { RequiredRights, SignedRecord, SignedRecordSource } from "./signatures.ts";
+import type { SignedCollectionComponents } from "./signed-collection.ts";
+import { refusalOf, type Signer, signRecord } from "./signing.ts";
+
+/** How far a version may be ahead of the Unix time in ms. A century allows for any clock that is merely wrong. */
+export const MAX_VERSION_LEAD = 100 * 365 * 86_400_000;
+
+export interface Versioned {
+  /** 0 stands for a value from before the setting was signed. */
+  readonly version: number;
+  /** Null or empty if there is none. Such a record is not listed, and not written back to the document. */
+  readonly signature: string | null;
+}
+
+/** Port: the records that this node has accepted, stored where other members cannot change them. */
+export interface OwnCopy<Stored> {
+  all(): readonly Stored[];
+  get(key: string): Stored | undefined;
+  /** Called for a newer version, or for the same version with another signature. Calls never overlap. */
+  put(key: string, record: Stored): Promise<void>;
+}
+
+export interface VersionedCollectionComponents extends Omit<SignedCollectionComponents, "signatures"> {
+  readonly signatures: Pick<SignedCollectionComponents["signatures"], "problemOf">;
+  /** Unix time in ms. */
+  readonly now: () => number;
+}
+
+export interface VersionedCollectionOptions<Stored extends Versioned> {
+  /** See `SignedRecordSource.kind`. */
+  readonly kind: string;
+  readonly collection: CollectionDefinition<Stored>;
+  readonly copy: OwnCopy<Stored>;
+  /** The SHA-256 that the user signs, in hexadecimal. It must cover the version, and ignore a `signature` field. */
+  readonly digestOf: (record: Omit<Stored, "signature">) => string;
+  readonly keyOf: (record: Stored) => string;
+  readonly rightsOf: (record: Stored) => RequiredRights;
+  /** See `SignedRecord.description`. */
+  readonly describe: (record: Stored) => string;
+  /** Whether it deletes the setting or restores its default. Such a record stays, so that no node brings back an older one. */
+  readonly isDeletion: (record: Stored) => boolean;
+  /** See `SignedRecord.remove`. Without a remover, a record that this node has not accepted can still be discarded. */
+  readonly removerOf: (record: Stored) => SignedRecord["remove"];
+  /** Decides between different records of the same version. By default the greater digest wins. */
+  readonly winsTie?: (record: Stored, other: Stored) => boolean;
+  /** Other evidence for a record whose signature is not valid. */
+  readonly isVouchedFor?: (record: Stored) => Promise<boolean>;
+  /** Whether the feature obeys the restrictions in a record even while it is `unverified`. */
+  readonly restricts?: (record: Stored) => boolean;
+}
+
+interface Check {
+  readonly view: object;
+  readonly problem: Promise<SignatureProblem | undefined>;
+}
+
+/**
+ * Signed settings of which the newest version counts. Each node keeps its own copy of what it has verified, and writes that
+ * back if a member deletes it from the mesh document or rolls it back. An accepted record stays in effect when its signature
+ * lapses. Either start this as a service, or call `reconcile`.
+ */
+export class VersionedCollection<Stored extends Versioned> implements Service, SignedRecordSource {
+  readonly name: string;
+  readonly kind: string;
+  readonly #components: VersionedCollectionComponents;
+  readonly #options: VersionedCollectionOptions<Stored>;
+  readonly #digests = new WeakMap<Stored, string>();
+  readonly #checks = new WeakMap<Stored, Check>();
+  readonly #writes = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
+  readonly #reconciler: Reconciler;
+
+  constructor(components: VersionedCollectionComponents, options: VersionedCollectionOptions<Stored>) {
+    this.kind = options.kind;
+    this.name = options.collection.name;
+    this.#components = components;
+    this.#options = options;
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.reconcile(),
+      failureMessage: `Could not update this node's copy of ${this.name}`,
+    });
+  }
+
+  /** The own copy must be loaded by now. */
+  async start(): Promise<void> {
+    const reconcile = () => this.#reconciler.trigger();
+    // The statement that introduces a signer may arrive after their record.
+    this.#subscriptions.add(this.#document.observe(reconcile), this.#components.trust.observe(reconcile));
+    reconcile();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#reconciler.stop();
+    await this.#reconciler.settled();
+    await this.#writes.drained();
+  }
+
+  /** Resolves once the service has handled everything that has arrived so far. */
+  settled(): Promise<void> {
+    return this.#reconciler.settled();
+  }
+
+  /** The document's records that are newer than this node's own. Anybody may have written them. */
+  unverified(): readonly Stored[] {
+    const { keyOf } = this.#options;
+    return this.#document.all().filter((record) => this.unverifiedAt(keyOf(record)) === record);
+  }
+
+  unverifiedAt(key: string): Stored | undefined {
+    const record = this.#published(key);
+    return record !== undefined && this.#isNewer(record, this.#options.copy.get(key)) ? record : undefined;
+  }
+
+  /**
+   * The lowest version that replaces a record. An unverified one counts, because other nodes may have accepted it. But it
+   * counts only up to the current time, so that a forgery cannot use up the versions.
+   */
+  nextVersion(key: string): number {
+    const claimed = Math.min(this.#published(key)?.version ?? 0, Math.floor(this.#components.now()));
+    return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed) + 1;
+  }
+
+  /** Verifies a record's signature, once for each state of users and members. @returns undefined if it is valid */
+  async problemOf(record: Stored): Promise<SignatureProblem | undefined> {
+    const { signatures, trust } = this.#components;
+    const { signature } = record;
+    if (!signature) return "invalid";
+    let check = this.#checks.get(record);
+    if (check?.view !== trust.view) {
+      const signed = { signature, digest: this.#digestOf(record), rights: this.#options.rightsOf(record) };
+      check = { view: trust.view, problem: signatures.problemOf(signed) };
+      this.#checks.set(record, check);
+    }
+    return check.problem;
+  }
+
+  /** Whether a record from another node is safe to `keep`. */
+  async isAcceptable(record: Stored): Promise<boolean> {
+    const { copy, isVouchedFor, keyOf } = this.#options;
+    if (!this.#isNewer(record, copy.get(keyOf(record)))) return true;
+    return (await this.problemOf(record)) === undefined || ((await isVouchedFor?.(record)) ?? false);
+  }
+
+  /** Signs a record as the caller, without storing it. @throws MeshError PERMISSION_DENIED if other nodes would refuse it */
+  async sign(unsigned: Omit<Stored, "signature">, signer: Signer): Promise<Stored> {
+    const signature = await signRecord(signer, this.#options.digestOf(unsigned));
+    const record = { ...unsigned, signature } as Stored;
+    if ((await this.problemOf(record)) === undefined) return record;
+    throw new MeshError("PERMISSION_DENIED", "You do not have the rights to sign this setting");
+  }
+
+  /** Stores a trusted record in the own copy, unless that has the same or a newer one. */
+  keep(record: Stored): Promise<void> {
+    const { copy, keyOf } = this.#options;
+    return this.#writes.run(async () => {
+      if (this.#isNewer(record, copy.get(keyOf(record)))) await copy.put(keyOf(record), record);
+    });
+  }
+
+  /** Writes this node's record to the document. Unlike `reconcile`, it also replaces a forgery with a higher version. */
+  async publish(key: string): Promise<void> {
+    const own = this.#options.copy.get(key);
+    await (own?.signature ? this.#document.put(key, own) : this.#document.delete(key));
+  }
+
+  /** Adopts the newer records that it can verify, and writes back those that the document has lost. */
+  async reconcile(): Promise<void> {
+    const { copy, keyOf } = this.#options;
+    for (const record of this.unverified()) if (await this.isAcceptable(record)) await this.keep(record);
+    await this.reconcileSignatures();
+    for (const key of copy.all().map(keyOf)) {
+      const own = copy.get(key);
+      if (own?.signature && this.#isNewer(own, this.#published(key))) await this.publish(key);
+    }
+  }
+
+  /** Where the document and the own copy differ only in the signature, as after a renewal, gives both the valid one. */
+  async reconcileSignatures(): Promise<void> {
+    const { copy, keyOf } = this.#options;
+    for (const own of copy.all()) {
+      const key = keyOf(own);
+      const published = this.#published(key);
+      if (!this.#isResigned(published, own)) continue;
+      if (await this.#hasBetterSignature(published, own)) await this.#resign(own, published.signature);
+      else if ((await this.problemOf(own)) === undefined && this.#published(key) === published)
+        await this.publish(key);
+    }
+  }
+
+  async list(): Promise<readonly SignedRecord[]> {
+    const { copy, keyOf } = this.#options;
+    const listed: SignedRecord[] = [];
+    for (const own of copy.all()) {
+      const published = this.#published(keyOf(own));
+      // A change of password has to carry over the signature that joining nodes will find in the document.
+      const isRenewed = this.#isResigned(published, own) && (await this.#hasBetterSignature(published, own));
+      listed.push(...(await this.#listed(isRenewed ? published : own, { isAccepted: true })));
+    }
+    for (const record of this.unverified())
+      listed.push(...(await this.#listed(record, { isAccepted: false })));
+    return listed;
+  }
+
+  async #listed(record: Stored, { isAccepted }: { readonly isAccepted: boolean }): Promise<SignedRecord[]> {
+    const { copy, describe, isDeletion, keyOf, removerOf, restricts, rightsOf } = this.#options;
+    if (!record.signature) return [];
+    const key = keyOf(record);
+    const own = copy.get(key);
+    const problem = await this.problemOf(record);
+    const hasOwnSetting = own !== undefined && !isDeletion(own);
+    const discard = isAccepted ? undefined : (call: CallContext) => this.#discard(record, call);
+    // Removing a forgery must not delete the genuine setting that it names.
+    const mayBeForged = !isAccepted && (problem === "invalid" || (hasOwnSetting && own.version > 0));
+    const isRemovable = !isDeletion(record) && !mayBeForged;
+    return [
+      {
+        key: isAccepted ? key : `${key} (unverified)`,
+        signature: record.signature,
+        digest: this.#digestOf(record),
+        rights: rightsOf(record),
+        description: describe(record),
+        problem,
+        isInEffect: isAccepted || (restricts?.(record) ?? false),
+        isObsolete: isDeletion(record) && !hasOwnSetting,
+        renew: (call) => this.#renew(record, call),
+        remove: (isRemovable ? removerOf(record) : undefined) ?? discard,
+      },
+    ];
+  }
+
+  async #renew(record: Stored, signer: Signer): Promise<void> {
+    const { copy, keyOf } = this.#options;
+    const key = keyOf(record);
+    const isUnverified = () => this.unverifiedAt(key) === record;
+    if (isUnverified() && record.version > this.#components.now() + MAX_VERSION_LEAD) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        "This record's version is so high that no change could replace it. Remove it instead",
+      );
+    }
+    const renewed = await this.sign(record, signer);
+    if (isUnverified()) await this.keep(renewed);
+    await this.#resign(record, renewed.signature);
+    if (copy.get(key)?.signature === renewed.signature) await this.publish(key);
+  }
+
+  async #discard(record: Stored, { requester }: CallContext): Promise<void> {
+    const { keyOf, rightsOf } = this.#options;
+    const refusal = refusalOf(requester, rightsOf(record));
+    if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+    if (this.unverifiedAt(keyOf(record)) === record) await this.publish(keyOf(record));
+  }
+
+  /** Replaces the signature in the own copy, if that still has the same content. */
+  #resign(record: Stored, signature: string | null): Promise<void> {
+    const { copy, keyOf } = this.#options;
+    return this.#writes.run(async () => {
+      const own = copy.get(keyOf(record));
+      if (own !== undefined && own.signature !== signature && this.#digestOf(own) === this.#digestOf(record))
+        await copy.put(keyOf(record), { ...own, signature });
+    });
+  }
+
+  #isResigned(published: Stored | undefined, own: Stored): published is Stored {
+    if (published === undefined || published.signature === own.signature) return false;
+    return this.#digestOf(published) === this.#digestOf(own);
+  }
+
+  /** A valid signature in the document always wins, so that all nodes agree. A lapsed one is still better than none. */
+  async #hasBetterSignature(published: Stored, own: Stored): Promise<boolean> {
+    const problem = await this.problemOf(published);
+    return problem === undefined || (!own.signature && problem !== "invalid");
+  }
+
+  /** Concurrent changes can have the same version, and every node must pick the same one. */
+  #isNewer(record: Stored, other: Stored | undefined): boolean {
+    if (other === undefined) return true;
+    if (record.version !== other.version) return record.version > other.version;
+    return this.#options.winsTie?.(record, other) ?? this.#digestOf(record) > this.#digestOf(other);
+  }
+
+  #digestOf(record: Stored): string {
+    const digest = this.#digests.get(record) ?? this.#options.digestOf(record);
+    this.#digests.set(record, digest);
+    return digest;
+  }
+
+  /** A record counts only under its own key. */
+  #published(key: string): Stored | undefined {
+    const record = this.#document.get(key);
+    return record !== undefined && this.#options.keyOf(record) === key ? record : undefined;
+  }
+
+  get #document(): Collection<Stored> {
+    return this.#components.documents.mesh.collection(this.#options.collection);
+  }
+}

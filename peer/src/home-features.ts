@@ -5,7 +5,14 @@ import { devicesFeature, textFile } from "@pi-controller/devices";
 import { historyFeature } from "@pi-controller/history";
 import { mqttFeature } from "@pi-controller/mqtt";
 import type { PinsFeature } from "@pi-controller/pins";
-import { type RulesFeature, type RulesPorts, ruleFile, rulesFeature } from "@pi-controller/rules";
+import {
+  type RuleSignaturesPorts,
+  type RulesFeature,
+  type RulesPorts,
+  ruleFile,
+  ruleSignaturesFeature,
+  rulesFeature,
+} from "@pi-controller/rules";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
@@ -16,7 +23,7 @@ type Context = ReturnType<typeof openShared>["context"];
 
 /** The ports through which these features reach the others. */
 export interface HomePorts {
-  readonly jobs: RulesPorts["jobs"];
+  readonly jobs: RulesPorts["jobs"] & RuleSignaturesPorts["jobs"];
   readonly pins: PinsFeature["local"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
 }
@@ -44,12 +51,9 @@ export function createHomeFeatures(
     observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
   });
   const rulesContext = context(manifests.rules);
-  const rules: RulesFeature = rulesFeature(
-    rulesContext,
-    { ...rulesPorts(member), devices: devices.directory, alerts, jobs },
-    ruleFile(rulesContext.paths.rules),
-  );
+  const portsOfRules = { ...rulesPorts(member), devices: devices.directory, alerts, jobs };
+  const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules, ruleFile(rulesContext.paths.rules));
   const mqttContext = context(manifests.mqtt);
   const mqtt = mqttFeature({ ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) });
-  return [sensors, devices, history, alerts, rules, mqtt];
+  return [sensors, devices, history, alerts, rules, ruleSignaturesFeature(rulesContext, portsOfRules), mqtt];
 }

@@ -41,6 +41,8 @@ export interface SignedRecord extends Signed {
   readonly problem: SignatureProblem | undefined;
   /** Whether this node acts on the record. */
   readonly isInEffect: boolean;
+  /** True if this node has verified the record itself, without `UserSignatures`, and stored it out of other members' reach. */
+  readonly wasVerified?: boolean;
   /**
    * True for history, such as a replaced revision or a deletion that has been carried out. Its signature survives a change
    * of password like any other, but nobody is asked to renew it.

@@ -21,6 +21,11 @@ import { demandNotRevoked, isRevoked } from "./revocation.ts";
 /** Checked on admission, because the scope of the API token that signed a job is not known for as long as the job runs. */
 const RESERVE_PINS: Access = { verb: "create", resource: "gpio", namespace: "default" };
 
+/** The rights that the signer of this revision needs. */
+export function rightsOf({ spec, state }: AcceptedJob): Access[] {
+  return state === "active" && resourcesOf(spec).length > 0 ? [RUN_JOBS, RESERVE_PINS] : [RUN_JOBS];
+}
+
 export interface AdmissionComponents extends ConfirmationComponents, DelegationComponents {
   readonly historyLostAtMs?: number | undefined;
   readonly store: JobStore;
@@ -111,10 +116,8 @@ export class Admission {
     const signer = await this.#components.evidence.verifyIntent(signature, digest, {
       isLasting: isLasting || grant !== undefined,
     });
-    demand(signer, RUN_JOBS);
-    if (job.state !== "active") return;
-    if (resourcesOf(job.spec).length > 0) demand(signer, RESERVE_PINS);
-    if (signer.userName !== job.submittedBy) {
+    for (const right of rightsOf(job)) demand(signer, right);
+    if (job.state === "active" && signer.userName !== job.submittedBy) {
       throw new MeshError("PERMISSION_DENIED", "The job's submitter is not the user who signed it");
     }
   }

@@ -1,14 +1,14 @@
 // Lets a node trigger a schedule while its user is away, as a rule does. The user signs a grant for one schedule and one node.
 // The signature of each copy is that grant, followed by the node's own signature over the copy. Earlier releases refuse such a
 // job, but can still read it from their history.
-import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { JobStore } from "./history/job-store.ts";
 import type { Members } from "./members.ts";
 import {
   type AcceptedJob,
+  grantDigestOf,
   type JobDefinition,
   runsAnywhere,
   type SignedJob,
@@ -24,11 +24,6 @@ export interface DelegationComponents
   extends Pick<SchedulerContext, "evidence" | "nodes" | "signer" | "trust"> {
   readonly members: Pick<Members, "targetsOf">;
   readonly store: JobStore;
-}
-
-/** The digest that the user signs. */
-export function grantDigestOf(schedule: string, node: NodeId): string {
-  return hash("sha256", `job grant\n${schedule}\n${node}`);
 }
 
 /** @throws MeshError NOT_FOUND or FAILED_PRECONDITION unless `name` is a schedule that a node can trigger by itself */

@@ -10,6 +10,7 @@ import { withClusterJobs } from "./cluster/index.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
 import { jobMetrics, NO_JOBS } from "./metrics.ts";
+import { grantDigestOf } from "./model/definition.ts";
 import { oldCopyWatch } from "./old-copy.ts";
 import type { LocksPort } from "./ports.ts";
 import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
@@ -28,6 +29,8 @@ export interface JobsFeature extends Feature {
   readonly triggers: {
     grant(job: string, node: NodeId, call: CallContext): Promise<string>;
     run(job: string, grant: string): Promise<unknown>;
+    /** The digest that a grant's signature covers. */
+    grantDigestOf(job: string, node: NodeId): string;
   };
 }
 
@@ -69,12 +72,19 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     triggers: {
       grant: async (job, node, call) => (await loader.load()).api.submissions.grant(job, node, call),
       run: async (job, grant) => (await loader.load()).api.submissions.triggerGranted(job, grant),
+      grantDigestOf,
     },
     uploads: attachments.uploads,
     downloads: attachments.downloads,
     storageServices: [oldCopy],
     services: [pinSockets, ...attachments.services, loader, ...terminals.services],
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
+    signedRecords: [
+      {
+        kind: "job",
+        list: async () => (loader.isInUse ? (await loader.load()).signedRecords(context.signatures) : []),
+      },
+    ],
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
   };
 }

@@ -12,7 +12,7 @@ type Context = Pick<SchedulerContext, "evidence">;
 const CHECK_EVERY_MS = 10_000;
 
 export const REVOKED =
-  "the job was signed on a node that is no longer a member; resume it or submit it again";
+  "the job was signed on a node that is no longer a member; resume it, or run pictl signatures renew";
 
 export function isRevoked({ evidence }: Context, { signed }: AcceptedJob): boolean {
   return !evidence.recallIntent(signed.signature).isNodeMember;

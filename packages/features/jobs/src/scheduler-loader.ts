@@ -40,6 +40,11 @@ export class SchedulerLoader implements Service {
     return this.#database !== undefined || hasHistory(this.#options.databasePath);
   }
 
+  /** Whether this node has ever had a job, or the mesh has a schedule or service. */
+  get isInUse(): boolean {
+    return this.hasJobs || this.#context.documents.mesh.collection(standingJobsCollection).all().length > 0;
+  }
+
   async start(): Promise<void> {
     const { documents, logger } = this.#context;
     const records = documents.mesh.collection(standingJobsCollection);
@@ -48,7 +53,7 @@ export class SchedulerLoader implements Service {
       this.load().catch((error: unknown) => logger.error({ error }, "Could not start the job scheduler"));
     this.#isRunning = true;
     this.#subscriptions.add(records.observe(() => void load()));
-    if (this.hasJobs || records.all().length > 0) await load();
+    if (this.isInUse) await load();
   }
 
   async stop(): Promise<void> {

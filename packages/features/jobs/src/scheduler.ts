@@ -1,3 +1,4 @@
+import type { SignedRecord, UserSignatures } from "@pi-controller/feature";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
@@ -28,6 +29,7 @@ import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./p
 import { RevocationWatch } from "./revocation.ts";
 import type { Runner } from "./runner/runner.ts";
 import { type Handlers, SchedulerRpc } from "./scheduler-rpc.ts";
+import { SignedJobs } from "./signed-jobs.ts";
 import { StandingJobs } from "./standing-jobs.ts";
 
 export interface SchedulerPorts {
@@ -135,6 +137,12 @@ export class Scheduler implements Service {
   /** The schedules and services that have not been deleted. */
   standingJobs(): AcceptedJob[] {
     return this.#store.standingJobs();
+  }
+
+  /** See `SignedRecordSource.list`. */
+  signedRecords(signatures: Pick<UserSignatures, "problemOf">): Promise<SignedRecord[]> {
+    const parts = { standing: this.#standing, store: this.#store, submissions: this.api.submissions };
+    return new SignedJobs({ ...this.#context, ...parts, signatures }).list();
   }
 
   /** Whether a job that may still run names this hash, as an input file or as the digest of its secrets. */

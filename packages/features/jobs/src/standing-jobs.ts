@@ -72,6 +72,30 @@ export class StandingJobs {
     if (job !== undefined && isStanding(job)) admission.accept(job);
   }
 
+  /** A job's record, if it would replace the stored job. It is not verified, so any member may have written it. */
+  pending(id: string): AcceptedJob | undefined {
+    const record = this.#records.get(id);
+    const job = record && tryParse(record);
+    if (job?.id !== id || !isStanding(job)) return undefined;
+    const stored = this.#components.store.job(id);
+    return stored === undefined || supersedes(job, stored) ? job : undefined;
+  }
+
+  /** The ids of all stored and pending jobs, including deleted ones. */
+  ids(): string[] {
+    const stored = this.#components.store.standingTexts();
+    const texts = new Set(stored.map(({ text }) => text));
+    const others = this.#records
+      .all()
+      .flatMap((record) => (texts.has(record.text) ? [] : (tryParse(record) ?? [])));
+    return [...new Set([...stored, ...others.filter(isStanding)].map(({ id }) => id))].sort();
+  }
+
+  /** Replaces a job's record with the stored job at once. @throws MeshError as `Collection.put` */
+  restore({ id, signed }: AcceptedJob): Promise<void> {
+    return this.#records.put(id, signed);
+  }
+
   async #adoptRecords(): Promise<void> {
     const { admission, logger, store } = this.#components;
     const stored = new Set(store.standingTexts().map(({ text }) => text));
@@ -94,7 +118,7 @@ export class StandingJobs {
   }
 
   async #restoreRecords(): Promise<void> {
-    for (const { id, signed } of this.#outdated()) await this.#records.put(id, signed);
+    for (const job of this.#outdated()) await this.restore(job);
   }
 
   /** The stored jobs whose record is missing or older. */
@@ -106,12 +130,17 @@ export class StandingJobs {
       .filter((job) => {
         const record = this.#records.get(job.id);
         if (record === undefined) return true;
-        try {
-          return supersedes(job, parseJob(record));
-        } catch {
-          // It may come from a newer version.
-          return false;
-        }
+        const published = tryParse(record);
+        return published !== undefined && supersedes(job, published);
       });
+  }
+}
+
+/** @returns undefined for a record that is malformed, or comes from a newer version */
+function tryParse(record: SignedJob): AcceptedJob | undefined {
+  try {
+    return parseJob(record);
+  } catch {
+    return undefined;
   }
 }

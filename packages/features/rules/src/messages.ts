@@ -3,21 +3,15 @@ import { procedure, type Right } from "@pi-controller/procedures/contract";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { ruleNameSchema, ruleSchema } from "./contract/index.ts";
+import { signedRuleSchema } from "./published.ts";
 
 const at = ({ node }: { node: NodeId }): NodeId => node;
 const target = z.strictObject({ node: nodeIdSchema, name: ruleNameSchema });
-const signature = z.string().max(8_192);
 const savedSchema = z.object({ rule: ruleSchema, revision: z.string().max(64) });
 export type Saved = z.infer<typeof savedSchema>;
 const may = (verb: Right["verb"]): Right => ({ verb, resource: "rules", name: "name" });
 
-const submissionSchema = target.extend({
-  /** The rule as JSON, so that both nodes hash the same bytes whatever their versions. */
-  text: z.string().max(32 * 1024),
-  signature,
-  /** By job: the author's consent that this node may run it. */
-  jobGrants: z.record(z.string().max(63), signature),
-});
+const submissionSchema = target.extend(signedRuleSchema.shape);
 export type Submission = z.infer<typeof submissionSchema>;
 
 export const addAtNode = procedure({
@@ -32,6 +26,15 @@ export const addAtNode = procedure({
 export const replaceAtNode = procedure({
   name: "rule-node.replace",
   summary: "Store and start a changed rule, which may come from another node",
+  input: submissionSchema,
+  output: savedSchema,
+  right: may("update"),
+  at,
+});
+
+export const renewAtNode = procedure({
+  name: "rule-node.renew",
+  summary: "Replace the signatures of an unchanged rule, without restarting it",
   input: submissionSchema,
   output: savedSchema,
   right: may("update"),

@@ -1,6 +1,6 @@
 // What rules need from the peer and from other features. `peer/src/home-features.ts` connects them.
 import type { DeviceDirectory } from "@pi-controller/device-model";
-import type { MeshContext } from "@pi-controller/feature";
+import type { MeshContext, UserSignatures } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeClock, Unsubscribe } from "@pi-controller/runtime";
 import type { Access, MeshEvent, NodeId } from "@pi-controller/schema";
@@ -46,3 +46,11 @@ export interface RulesPorts {
 }
 
 export type RulesComponents = RulesContext & RulesPorts;
+
+export interface RuleSignaturesContext extends RulesContext {
+  readonly signatures: Pick<UserSignatures, "problemOf" | "wasAccepted">;
+}
+
+export interface RuleSignaturesPorts extends RulesPorts {
+  readonly jobs: RulesPorts["jobs"] & { grantDigestOf(job: string, node: NodeId): string };
+}

@@ -24,6 +24,7 @@ export function ruleProcedures(
     implement(messages.definitionAtNode, async ({ name }) => (await local()).get(name)),
     implement(messages.addAtNode, async (submission, call) => (await local()).add(submission, call)),
     implement(messages.replaceAtNode, async (submission, call) => (await local()).replace(submission, call)),
+    implement(messages.renewAtNode, async (submission, call) => (await local()).renew(submission, call)),
     implement(messages.disableAtNode, async ({ name }, call) => (await local()).disable(name, call)),
     implement(messages.releaseAtNode, async ({ name }, call) => (await local()).delete(name, call)),
     implement(messages.deleteAtNode, async ({ name }, call) => (await local()).delete(name, call)),

@@ -1,3 +1,4 @@
+import { signRecord } from "@pi-controller/feature/signing";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, sleepUntilWoken } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -11,8 +12,6 @@ import { digestOf } from "./signature.ts";
 
 const ANSWER_WITHIN_MS = 3_000;
 const SYNC_WITHIN_MS = 2_000;
-/** Irrelevant for a lasting signature, whose expiry is ignored. */
-const SIGNED_FOR_MS = 1_000;
 
 /** Serves users' requests at the node that they are connected to: only that node can sign for them. */
 export class Registry {
@@ -50,7 +49,7 @@ export class Registry {
     if (publishedRules(this.#components).some((rule) => rule.spec.name === spec.name))
       throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${spec.name}`);
     const node = this.#nodeFor(spec, this.#components.nodes.self);
-    const submission = await this.#sign(spec, node, call);
+    const submission = await this.#checkAndSign(spec, node, call);
     return this.#synced(await this.#components.calls.call(messages.addAtNode, submission, call));
   }
 
@@ -60,7 +59,7 @@ export class Registry {
     const { name } = spec;
     const { node: from } = this.#find(name);
     const node = this.#nodeFor(spec, from);
-    const submission = await this.#sign(spec, node, call);
+    const submission = await this.#checkAndSign(spec, node, call);
     const saved = await calls.call(messages.replaceAtNode, submission, call);
     if (node === from) return this.#synced(saved);
     try {
@@ -82,13 +81,18 @@ export class Registry {
     return this.update({ ...specOf(rule), name, enabled: true }, call);
   }
 
+  /** Signs a rule again as the caller. Its node ignores that unless it has exactly this rule. */
+  async renew(spec: RuleSpec, node: NodeId, call: CallContext): Promise<void> {
+    const submission = await this.#sign(spec, node, call);
+    await this.#synced(await this.#components.calls.call(messages.renewAtNode, submission, call));
+  }
+
   async disable(name: string, call: CallContext): Promise<Rule> {
     const { node } = this.#find(name);
     return this.#synced(await this.#components.calls.call(messages.disableAtNode, { node, name }, call));
   }
 
-  async delete(name: string, call: CallContext): Promise<void> {
-    const { node } = this.#find(name);
+  async delete(name: string, call: CallContext, node: NodeId = this.#find(name).node): Promise<void> {
     await this.#components.calls.call(messages.deleteAtNode, { node, name }, call);
     await this.#awaitDocument(node, name, undefined);
   }
@@ -108,7 +112,7 @@ export class Registry {
     );
   }
 
-  async #sign(spec: RuleSpec, node: NodeId, call: CallContext): Promise<messages.Submission> {
+  async #checkAndSign(spec: RuleSpec, node: NodeId, call: CallContext): Promise<messages.Submission> {
     // Rights come first, so that the other errors tell nothing about devices that the user may not see.
     for (const access of rightsOf(spec, this.#components.rights)) demand(call.requester, access);
     checkRule(
@@ -117,6 +121,10 @@ export class Registry {
       node,
       publishedRules(this.#components).map((rule) => rule.spec),
     );
+    return this.#sign(spec, node, call);
+  }
+
+  async #sign(spec: RuleSpec, node: NodeId, call: CallContext): Promise<messages.Submission> {
     const text = JSON.stringify(spec);
     const jobGrants = await this.#jobGrants(spec, node, call);
     return {
@@ -124,7 +132,7 @@ export class Registry {
       name: spec.name,
       text,
       jobGrants,
-      signature: await call.signIntent(digestOf(node, text), SIGNED_FOR_MS),
+      signature: await signRecord(call, digestOf(node, text)),
     };
   }
 

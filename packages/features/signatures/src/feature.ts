@@ -17,6 +17,7 @@ export function signaturesFeature(
     procedures: [
       implement(listSignatures, async (filter, call) => ({
         items: await (await list()).views(filter, call),
+        kinds: sources().map(({ kind }) => kind),
       })),
       implement(renewSignatures, async ({ ids }, call) => (await list()).renew(ids, call)),
       implement(removeSignedRecord, async ({ id }, call) => {

@@ -22,7 +22,7 @@ import { tables } from "./tables.ts";
 
 const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes stop accepting it, and:
   - jobs that were submitted through it are suspended, on whichever node they run;
-    restart a schedule or service with pictl jobs resume NAME
+    restart schedules and services with pictl signatures renew, or one with pictl jobs resume NAME
   - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
 `;
 

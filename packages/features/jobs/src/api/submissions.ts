@@ -1,3 +1,4 @@
+import { signRecord } from "@pi-controller/feature/signing";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { abortable } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -6,7 +7,7 @@ import type { Admission } from "../admission.ts";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
 import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
 import { type JobSpec, jobKindOf } from "../contract/spec.ts";
-import { type DelegationComponents, delegableSchedule, grantDigestOf, signDelegated } from "../delegation.ts";
+import { type DelegationComponents, delegableSchedule, signDelegated } from "../delegation.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Journal } from "../history/journal.ts";
 import type { Members } from "../members.ts";
@@ -14,6 +15,7 @@ import { checkSpec, nameOf } from "../model/check-spec.ts";
 import {
   type AcceptedJob,
   digestOf,
+  grantDigestOf,
   isStanding,
   type JobDefinition,
   lockNameOf,
@@ -35,8 +37,6 @@ export const MAX_OPEN_JOBS = 1_000;
 const DELIVER_WITHIN_MS = 30_000;
 /** A signature expires on a whole second, which may be too soon even for this node to verify it. */
 const MIN_SIGNED_MS = 10_000;
-/** Irrelevant for a lasting signature, whose expiry is ignored. */
-const LASTING_MS = 1_000;
 
 type Origin = Pick<CallContext, "correlationId" | "requester">;
 type Request = z.output<typeof submitJob.input>;
@@ -95,7 +95,7 @@ export class Submissions {
    */
   async grant(name: string, node: NodeId, call: CallContext): Promise<string> {
     demand(call.requester, RUN_JOBS);
-    return call.signIntent(grantDigestOf(delegableSchedule(this.#components, name).id, node), LASTING_MS);
+    return signRecord(call, grantDigestOf(delegableSchedule(this.#components, name).id, node));
   }
 
   /**
@@ -124,14 +124,14 @@ export class Submissions {
   /**
    * Signs and stores the revision that puts a job into another state.
    *
-   * @param job verified by this node, because the user's signature will vouch for all of it
+   * @param job verified by this node unless it is being deleted, because the user's signature will vouch for all of it
    */
   async revise(job: AcceptedJob, state: JobDefinition["state"], call: CallContext): Promise<AcceptedJob> {
     const { admission, journal, standing } = this.#components;
     const { signed: _signed, ...before } = job;
     const change = isStanding(job) ? this.#stamp(job.id, call) : { revision: job.revision + 1 };
     const definition = { ...(state === "deleted" ? withoutContents(before) : before), ...change, state };
-    const revised = await this.#sign(definition, LASTING_MS, call);
+    const revised = await this.#sign(definition, call);
     if (isStanding(revised)) await standing.publish(revised);
     else admission.accept(revised, ["custody"]);
     const data = { job: job.id, name: job.spec.name, by: call.requester.userName };
@@ -231,10 +231,10 @@ export class Submissions {
   /** A signature cannot outlast the login that made it, so the expiry is halved until it fits, down to the start deadline. */
   async #signFirst(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
     const { expiresAtMs, spec, submittedAtMs } = definition;
-    if (expiresAtMs === null) return this.#sign(definition, LASTING_MS, call);
+    if (expiresAtMs === null) return this.#sign(definition, call);
     const withinMs = expiresAtMs - submittedAtMs;
     try {
-      return await this.#sign(definition, Math.max(withinMs, MIN_SIGNED_MS), call);
+      return await this.#sign(definition, call, Math.max(withinMs, MIN_SIGNED_MS));
     } catch (error) {
       const outlastsLogin = error instanceof MeshError && error.code === "FAILED_PRECONDITION";
       const leastMs = spec.startWithinMs ?? DELIVER_WITHIN_MS;
@@ -244,9 +244,13 @@ export class Submissions {
     }
   }
 
-  async #sign(definition: JobDefinition, validForMs: number, call: CallContext): Promise<AcceptedJob> {
+  /** @param validForMs omitted for a lasting signature */
+  async #sign(definition: JobDefinition, call: CallContext, validForMs?: number): Promise<AcceptedJob> {
     const text = textOf(definition);
-    const signature = await call.signIntent(digestOf(text), validForMs);
+    const digest = digestOf(text);
+    const signature = await (validForMs === undefined
+      ? signRecord(call, digest)
+      : call.signIntent(digest, validForMs));
     return this.#components.admission.verify({ text, signature });
   }
 

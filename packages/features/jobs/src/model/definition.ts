@@ -1,6 +1,13 @@
 // A job as its user signs it.
 import { hash } from "node:crypto";
-import { correlationIdSchema, nodeIdSchema, parseInput, parseJson, ulidSchema } from "@pi-controller/schema";
+import {
+  correlationIdSchema,
+  type NodeId,
+  nodeIdSchema,
+  parseInput,
+  parseJson,
+  ulidSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { secretsBindingSchema } from "../contract/attachments.ts";
 import {
@@ -109,6 +116,11 @@ export function parseJob(signed: SignedJob): AcceptedJob {
 /** What the user signs. The prefix keeps a job's signature from counting for anything else. */
 export function digestOf(text: string): string {
   return hash("sha256", `job\n${text}`);
+}
+
+/** What a user signs to let a node trigger a schedule; see `delegation.ts`. */
+export function grantDigestOf(schedule: string, node: NodeId): string {
+  return hash("sha256", `job grant\n${schedule}\n${node}`);
 }
 
 /** Whether `job` replaces `known`. Concurrent revisions of a standing job are ordered alike on every node. */

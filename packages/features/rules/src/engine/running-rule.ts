@@ -5,6 +5,8 @@ import type { TimeTriggers } from "./time-triggers.ts";
 export interface RunningRule {
   start(): void;
   stop(): void;
+  /** Forgets the error from its last firing. */
+  clearFailure?(): void;
   /** Why it does not do its job right now. */
   problem(): string | undefined;
   /** The rule's current activity, for users. */

@@ -61,6 +61,10 @@ export class TriggeredRule implements RunningRule {
     else if (when !== undefined) this.#watchDevice(when);
   }
 
+  clearFailure(): void {
+    this.#failure = undefined;
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#subscriptions.end();
@@ -264,7 +268,7 @@ export class TriggeredRule implements RunningRule {
 
 function failureText(what: string, error: unknown): string {
   const hasLapsed = error instanceof MeshError && error.code === "UNAUTHENTICATED";
-  const advice = hasLapsed ? ". Save the rule again to renew its signature" : "";
+  const advice = hasLapsed ? ". Save the rule again, or run pictl signatures renew" : "";
   return `Could not ${what}: ${errorMessage(error)}${advice}`;
 }
 

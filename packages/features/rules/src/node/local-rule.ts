@@ -39,6 +39,12 @@ export class LocalRule {
     this.onDevicesChanged();
   }
 
+  /** Called after the record has got new signatures. */
+  onRenewed(): void {
+    this.#running?.clearFailure?.();
+    this.reconcile();
+  }
+
   /** Starts or stops it, with the rights that its author last had. */
   onDevicesChanged(): void {
     if (!this.record.spec.enabled) return;
@@ -159,7 +165,7 @@ export class LocalRule {
   #findRefusal(): string | undefined {
     const { evidence, rights } = this.#components;
     const { author, signature, spec } = this.record;
-    const advice = "Enable the rule to run it with your own rights";
+    const advice = "Enable the rule, or use pictl signatures renew, to run it with your own rights";
     const { signer } = evidence.recallIntent(signature);
     if (signer === undefined) return `Its author, ${author}, has been disabled or deleted. ${advice}`;
     const refusal = rightsOf(spec, rights)

@@ -130,6 +130,28 @@ export class LocalRules implements Service {
     });
   }
 
+  /**
+   * Replaces a rule's signatures and its author, and nothing else: a running rule does not fire again, and one that the loop
+   * guard or an old card has suspended stays suspended. Does nothing if the rule differs from the signed one.
+   *
+   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, UNAUTHENTICATED, UNAVAILABLE
+   */
+  renew(submission: Submission, call: CallContext): Promise<Saved> {
+    return this.#changes.run(async () => {
+      const rule = this.#existing(submission.name);
+      const { record } = rule;
+      const { spec, ...signed } = await this.#verify(submission, call);
+      if (canonicalJson(spec) === canonicalJson(record.spec)) {
+        const change = { ...signed, ...this.#stamp() };
+        await this.#storage.write([...this.#recordsExcept(spec.name), { ...record, ...change }]);
+        Object.assign(record, change);
+        rule.onRenewed();
+        await this.#publishOrRetry(record);
+      }
+      return { rule: rule.view(), revision: record.revision };
+    });
+  }
+
   disable(name: string, call: CallContext): Promise<Saved> {
     return this.#changes.run(async () => {
       const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
@@ -176,10 +198,10 @@ export class LocalRules implements Service {
     }
   }
 
-  async #admit(
+  async #verify(
     { jobGrants, name, signature, text }: Submission,
     { requester }: CallContext,
-  ): Promise<StoredRule> {
+  ): Promise<Pick<StoredRule, "author" | "jobGrants" | "signature" | "spec" | "text">> {
     const { evidence, nodes, rights } = this.#components;
     const spec = parseInput(ruleSpecSchema, parseJson(text), "rule");
     const signer = await evidence.verifyIntent(signature, digestOf(nodes.self, text), { isLasting: true });
@@ -192,15 +214,18 @@ export class LocalRules implements Service {
         "A rule's author needs a user account in the mesh, not only an OpenID login",
       );
     for (const access of rightsOf(spec, rights)) demand(requester, access);
-    checkRule(this.#components, spec, nodes.self, this.#allSpecs());
-    const earlier = this.#rules.get(name)?.record;
+    return { spec, author: requester.userName, text, signature, jobGrants };
+  }
+
+  async #admit(submission: Submission, call: CallContext): Promise<StoredRule> {
+    const signed = await this.#verify(submission, call);
+    const { spec } = signed;
+    checkRule(this.#components, spec, this.#components.nodes.self, this.#allSpecs());
+    const earlier = this.#rules.get(spec.name)?.record;
     if (earlier === undefined && this.#rules.size >= MAX_RULES_PER_NODE)
       throw new MeshError("RESOURCE_EXHAUSTED", `A node can run at most ${MAX_RULES_PER_NODE} rules`);
     return {
-      spec,
-      author: requester.userName,
-      signature,
-      jobGrants,
+      ...signed,
       meanings: meaningsOf(this.#components.devices, spec),
       lastFiredAtMs: earlier?.lastFiredAtMs,
       ...this.#stamp(),
@@ -239,9 +264,13 @@ export class LocalRules implements Service {
     return rule;
   }
 
-  async #publish({ author, revision, spec, updatedAt }: StoredRule): Promise<void> {
-    if (this.#records.get(spec.name)?.revision === revision) return;
-    await this.#records.put(spec.name, { author, revision, spec, updatedAt });
+  async #publish(record: StoredRule): Promise<void> {
+    const { author, jobGrants, revision, signature, spec, text = JSON.stringify(spec), updatedAt } = record;
+    // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
+    const signed = spec.enabled ? { text, signature, jobGrants } : undefined;
+    const published = this.#records.get(spec.name);
+    if (published?.revision === revision && published.signed?.signature === signed?.signature) return;
+    await this.#records.put(spec.name, { author, revision, spec, updatedAt, ...(signed && { signed }) });
   }
 
   async #publishOrRetry(record: StoredRule): Promise<void> {

@@ -2,9 +2,11 @@ import { readFile, rename, rm } from "node:fs/promises";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { publishedRuleSchema } from "../published.ts";
+import { ruleRecordSchema } from "../published.ts";
 
-const storedRuleSchema = publishedRuleSchema.extend({
+const storedRuleSchema = ruleRecordSchema.extend({
+  /** What `signature` covers. Earlier releases omit it. */
+  text: z.string().optional(),
   signature: z.string(),
   jobGrants: z.record(z.string(), z.string()),
   /** What its devices were when it was saved or, for a rule of an earlier release, first seen. */

@@ -40,7 +40,12 @@ export const listSignatures = procedure({
     user: userNameSchema.optional().describe("Only those that were signed in this user's name"),
     lapsed: z.boolean().default(false).describe("Only those that need to be signed again"),
   }),
-  output: z.object({ items: z.array(signatureViewSchema) }),
+  output: z.object({
+    items: z.array(signatureViewSchema),
+    kinds: z
+      .array(z.string())
+      .describe("All kinds of signed records that this node knows, even those without a record"),
+  }),
   right: "authenticated",
   effect: "read",
   http: { method: "GET", path },

@@ -1,0 +1,76 @@
+import { expect, it } from "vitest";
+import { deleteJob, getJob, pauseJob } from "./contract/index.ts";
+import { parseJob, textOf } from "./model/definition.ts";
+import { TestMesh } from "./testing/test-mesh.ts";
+
+const id = "task";
+
+/** One node with a schedule. */
+async function createMesh() {
+  const mesh = await TestMesh.start(["pi-a"]);
+  const list = () => mesh.scheduler("pi-a").signedRecords(mesh.node("pi-a").signatures);
+  /** Writes a newer revision that no node can verify. */
+  async function forge(change: object): Promise<void> {
+    const { signed: _signed, ...job } = parseJob(mesh.records.get(id) ?? { text: "", signature: "" });
+    const forged = { ...job, revision: job.revision + 1, ...change };
+    await mesh.records.put(forged.id, { text: textOf(forged), signature: "forged" });
+    await mesh.clock.advance(1_000);
+  }
+  await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
+  return { admin: mesh.caller({ user: "bob" }), forge, list, mesh };
+}
+
+it("lists a job's deletion as valid, so that it is carried over to a new password", async () => {
+  const { list, mesh } = await createMesh();
+  await mesh.call(deleteJob, { id });
+  expect(await list()).toMatchObject([
+    {
+      description: "Deletion of the job task",
+      signature: mesh.records.get(id)?.signature,
+      problem: undefined,
+    },
+  ]);
+});
+
+it("keeps a paused job paused when it is renewed", async () => {
+  const { admin, list, mesh } = await createMesh();
+  await mesh.call(pauseJob, { id });
+  mesh.removeUser("ada");
+  const [lapsed] = await list();
+  expect(lapsed).toMatchObject({ problem: "user-removed", isInEffect: true, wasVerified: true });
+  await lapsed?.renew(admin);
+  expect(await list()).toMatchObject([{ problem: undefined }]);
+  expect(await mesh.call(getJob, { id }, { user: "bob" })).toMatchObject({ state: "paused" });
+});
+
+it("does not bring back a job that was deleted before its renewal", async () => {
+  const { admin, list, mesh } = await createMesh();
+  const [listed] = await list();
+  await mesh.call(deleteJob, { id });
+  await listed?.renew(admin);
+  expect(await list()).toMatchObject([{ description: "Deletion of the job task" }]);
+});
+
+it("refuses to sign a revision that this node has never verified", async () => {
+  const { admin, forge, list } = await createMesh();
+  await forge({});
+  const [, forged] = await list();
+  expect(forged?.isInEffect).toBe(false);
+  await expect(forged?.renew(admin)).rejects.toThrow("never verified");
+});
+
+it("goes back to the stored job when an unverified revision is removed", async () => {
+  const { admin, forge, list } = await createMesh();
+  await forge({ state: "deleted" });
+  await (await list())[1]?.remove?.(admin);
+  expect(await list()).toMatchObject([{ description: "Scheduled job task (@daily)", problem: undefined }]);
+});
+
+it("refuses to renew a job over a deletion that this node has missed", async () => {
+  const { admin, forge, list } = await createMesh();
+  await forge({ state: "deleted" });
+  const [stored, deletion] = await list();
+  await expect(stored?.renew(admin)).rejects.toThrow("newer revision");
+  await deletion?.renew(admin);
+  expect(await list()).toMatchObject([{ description: "Deletion of the job task", problem: undefined }]);
+});

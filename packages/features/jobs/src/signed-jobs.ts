@@ -1,0 +1,122 @@
+import type { SignedRecord, UserSignatures } from "@pi-controller/feature";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import { rightsOf } from "./admission.ts";
+import type { Submissions } from "./api/submissions.ts";
+import { deleteJob, RUN_JOBS } from "./contract/jobs.ts";
+import type { JobStore } from "./history/job-store.ts";
+import { type AcceptedJob, digestOf } from "./model/definition.ts";
+import type { SchedulerContext } from "./ports.ts";
+import { isRevoked } from "./revocation.ts";
+import type { StandingJobs } from "./standing-jobs.ts";
+
+export interface SignedJobsComponents extends Pick<SchedulerContext, "calls" | "evidence"> {
+  readonly signatures: Pick<UserSignatures, "problemOf">;
+  readonly standing: Pick<StandingJobs, "ids" | "pending" | "restore">;
+  readonly store: Pick<JobStore, "job">;
+  readonly submissions: Pick<Submissions, "revise">;
+}
+
+/** Schedules and services, with their pauses and deletions, as entries of the mesh's list of signed records. */
+export class SignedJobs {
+  readonly #components: SignedJobsComponents;
+
+  constructor(components: SignedJobsComponents) {
+    this.#components = components;
+  }
+
+  /** For each job, the stored revision, and a newer one in the mesh document that this node has not accepted. */
+  async list(): Promise<SignedRecord[]> {
+    const { standing, store } = this.#components;
+    const records: SignedRecord[] = [];
+    for (const id of standing.ids()) {
+      const stored = store.job(id);
+      const pending = standing.pending(id);
+      if (stored !== undefined) records.push(await this.#ofStored(stored));
+      if (pending !== undefined) records.push(await this.#ofPending(pending, stored));
+    }
+    return records;
+  }
+
+  async #ofStored(job: AcceptedJob): Promise<SignedRecord> {
+    const { calls } = this.#components;
+    return {
+      ...(await this.#examine(job)),
+      key: job.id,
+      isInEffect: job.state !== "active" || !isRevoked(this.#components, job),
+      wasVerified: true,
+      renew: (call) => this.#renewStored(job, call),
+      remove: job.state === "deleted" ? undefined : (call) => calls.call(deleteJob, { id: job.id }, call),
+    };
+  }
+
+  async #ofPending(job: AcceptedJob, stored: AcceptedJob | undefined): Promise<SignedRecord> {
+    return {
+      ...(await this.#examine(job)),
+      key: `${job.id}/pending`,
+      isInEffect: false,
+      isObsolete: job.state === "deleted" && (stored === undefined || stored.state === "deleted"),
+      renew: (call) => this.#renewPending(job, call),
+      remove: (call) => this.#discard(job, call),
+    };
+  }
+
+  async #examine(
+    job: AcceptedJob,
+  ): Promise<Pick<SignedRecord, "description" | "digest" | "problem" | "rights" | "signature">> {
+    const signed = {
+      signature: job.signed.signature,
+      digest: digestOf(job.signed.text),
+      rights: rightsOf(job),
+    };
+    const problem = await this.#components.signatures.problemOf(signed);
+    // An API token's signature outlives the node that it was used on, but an active job does not.
+    const hasLostNode = problem === undefined && job.state === "active" && isRevoked(this.#components, job);
+    return { ...signed, description: describe(job), problem: hasLostNode ? "node-removed" : problem };
+  }
+
+  async #renewStored(job: AcceptedJob, call: CallContext): Promise<void> {
+    const { standing, store, submissions } = this.#components;
+    if (store.job(job.id)?.signed.text !== job.signed.text) return;
+    // The new revision would undo a deletion, pause or change that this node has missed.
+    if (job.state !== "deleted" && standing.pending(job.id) !== undefined) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `The job ${job.id} has a newer revision that this node has not accepted. Renew or remove that one first`,
+      );
+    }
+    await submissions.revise(job, job.state, call);
+  }
+
+  /** A description does not show what a job would run, so only a deletion may be signed unverified. */
+  async #renewPending(job: AcceptedJob, call: CallContext): Promise<void> {
+    if (!this.#isPending(job)) return;
+    if (job.state !== "deleted") {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `This node has never verified this revision of ${job.id}. Renew it on a node that has it, or submit the job again`,
+      );
+    }
+    await this.#components.submissions.revise(job, "deleted", call);
+  }
+
+  /** Goes back to the stored revision. Without one, the job is deleted, or other nodes would put its record back. */
+  async #discard(job: AcceptedJob, call: CallContext): Promise<void> {
+    const { standing, store, submissions } = this.#components;
+    demand(call.requester, RUN_JOBS);
+    if (!this.#isPending(job)) return;
+    const stored = store.job(job.id);
+    await (stored === undefined ? submissions.revise(job, "deleted", call) : standing.restore(stored));
+  }
+
+  #isPending({ id, signed }: AcceptedJob): boolean {
+    return this.#components.standing.pending(id)?.signed.text === signed.text;
+  }
+}
+
+/** Leaves out the command, which needs another right to read and may contain a secret. */
+function describe({ id, spec: { schedule }, state }: AcceptedJob): string {
+  if (state === "deleted") return `Deletion of the job ${id}`;
+  const job = schedule === undefined ? `Service ${id}` : `Scheduled job ${id} (${schedule.cron})`;
+  return state === "active" ? job : `${job}, ${state}`;
+}

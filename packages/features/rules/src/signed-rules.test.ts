@@ -1,0 +1,89 @@
+import type { SignedRecord } from "@pi-controller/feature";
+import { expect, it } from "vitest";
+import { disableRule, specOf, updateRule } from "./contract/index.ts";
+import type { StoredRule } from "./node/rule-file.ts";
+import { rulesCollection } from "./published.ts";
+import { Registry } from "./registry.ts";
+import { SignedRules } from "./signed-rules.ts";
+import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
+
+const name = "rule";
+const when = { type: "change", device: "door", to: "on", forSeconds: 1 } as const;
+const actions = [{ type: "job", job: "photo" } as const];
+
+/** A rule of the house, and the signed records as the shed sees them. */
+async function createHome() {
+  const home = await TestHome.start();
+  const components = home.componentsOf(SHED);
+  const signed = new SignedRules({
+    ...components,
+    jobs: { ...components.jobs, grantDigestOf: (job, node) => `${job} on ${node}` },
+    signatures: {
+      ...components.signatures,
+      // The grants of a test home are their own digests.
+      problemOf: async (record) =>
+        record.signature === record.digest ? undefined : components.signatures.problemOf(record),
+    },
+  });
+  await home.create({ when, actions });
+  const renew = async (record: SignedRecord | undefined) => record && home.run(record.renew(home.as("bob")));
+  return { home, renew, signed };
+}
+
+it("lists a rule and its job grant while the rule's node is down", async () => {
+  const { home, signed } = await createHome();
+  await home.stop(HOUSE);
+  expect([...(await signed.rules()), ...(await signed.grants())]).toMatchObject([
+    { description: expect.stringContaining("Rule rule on house: "), problem: undefined },
+    { description: "Permission for the rule rule on house to run the job photo", problem: undefined },
+  ]);
+});
+
+it("publishes the signatures of a rule that an earlier release has stored", async () => {
+  const { home, signed } = await createHome();
+  const [{ text: _text, ...stored }] = JSON.parse(home.disks.get(HOUSE) ?? "") as [StoredRule];
+  const { author, revision, spec, updatedAt } = stored;
+  await home.stop(HOUSE);
+  home.disks.set(HOUSE, JSON.stringify([stored]));
+  await home
+    .node(HOUSE)
+    .documents.own.collection(rulesCollection)
+    .put(name, { author, revision, spec, updatedAt });
+  await home.start(HOUSE);
+  await home.clock.advance(1_000);
+  expect(await signed.rules()).toMatchObject([{ problem: undefined }]);
+});
+
+it("does not fire a rule again when it is renewed", async () => {
+  const { home, renew, signed } = await createHome();
+  await home.feed("door", 1, 1, 1);
+  await renew((await signed.rules())[0]);
+  await home.clock.advance(5_000);
+  expect(await home.rule()).toMatchObject({ author: "bob", status: "active" });
+  expect(home.jobRuns).toHaveLength(1);
+});
+
+it("resumes a rule whose author has lost a right when it is renewed", async () => {
+  const { home, renew, signed } = await createHome();
+  home.deny("ada", ({ resource }) => resource === "job-execution");
+  expect(await home.rule()).toMatchObject({ problem: expect.stringContaining("pictl signatures renew") });
+  await renew((await signed.rules())[0]);
+  expect(await home.rule()).toMatchObject({ status: "active" });
+});
+
+it("does not enable a rule that was disabled before its renewal", async () => {
+  const { home, renew, signed } = await createHome();
+  const [listed] = await signed.rules();
+  await home.call(disableRule, { name });
+  await renew(listed);
+  expect(await home.rule()).toMatchObject({ status: "disabled" });
+  expect(await signed.rules()).toEqual([]);
+});
+
+it("does not undo an edit that the renewing node has not seen", async () => {
+  const { home } = await createHome();
+  const stale = specOf(await home.rule());
+  await home.call(updateRule, { name, when: { ...when, to: "off" }, actions });
+  await home.run(new Registry(home.componentsOf(SHED)).renew(stale, HOUSE, home.as("bob")));
+  expect(await home.rule()).toMatchObject({ author: "ada", when: { to: "off" } });
+});

@@ -1,0 +1,121 @@
+import type { Signed, SignedRecord } from "@pi-controller/feature";
+import type { CallContext } from "@pi-controller/procedures";
+import { type Access, type NodeId, parseJson, type SignatureProblem } from "@pi-controller/schema";
+import { type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
+import { describeRule } from "./describe.ts";
+import type { RuleSignaturesContext, RuleSignaturesPorts } from "./ports.ts";
+import { publishedRules, rulesCollection, type SignedRule } from "./published.ts";
+import { Registry } from "./registry.ts";
+import { rightsOf } from "./rights.ts";
+import { digestOf } from "./signature.ts";
+
+/** A rule's node keeps running it despite any other problem, because it has verified the signature when the rule was saved. */
+const SUSPENDING: readonly (SignatureProblem | undefined)[] = ["user-removed", "right-lost"];
+
+type Components = RuleSignaturesContext & RuleSignaturesPorts;
+
+/** A published rule. `spec` is parsed from the signed text, so that users are shown what the signature covers. */
+interface Entry extends SignedRule {
+  readonly node: NodeId;
+  readonly spec: RuleSpec;
+}
+
+/** The enabled rules of all nodes, and their job grants, as entries of the mesh's list of signed records. */
+export class SignedRules {
+  readonly #components: Components;
+
+  constructor(components: Components) {
+    this.#components = components;
+  }
+
+  async rules(): Promise<SignedRecord[]> {
+    const { devices, nodes } = this.#components;
+    const names = { device: (name: string) => devices.get(name), node: (id: NodeId) => nodes.nameOf(id) };
+    const records: SignedRecord[] = [];
+    for (const entry of this.#entries()) {
+      const { node, spec } = entry;
+      const record = await this.#examine(entry, this.#signatureOf(entry));
+      records.push({
+        ...record,
+        key: `${node}/${spec.name}`,
+        description: `Rule ${spec.name} on ${nodes.nameOf(node)}: ${describeRule(spec, names)}`,
+        isInEffect: !SUSPENDING.includes(record.problem),
+      });
+    }
+    return records;
+  }
+
+  async grants(): Promise<SignedRecord[]> {
+    const records: SignedRecord[] = [];
+    for (const entry of this.#entries()) {
+      const { node, spec } = entry;
+      for (const [job, grant] of this.#grantsOf(entry)) {
+        const record = await this.#examine(entry, grant);
+        records.push({
+          ...record,
+          key: `${node}/${spec.name}/${job}`,
+          description: `Permission for the rule ${spec.name} on ${this.#components.nodes.nameOf(node)} to run the job ${job}`,
+          isInEffect: record.problem === undefined,
+        });
+      }
+    }
+    return records;
+  }
+
+  /** Verifies the signatures that this node has not accepted yet, so that it remembers the valid ones. */
+  async verifyNew(): Promise<void> {
+    const { signatures } = this.#components;
+    for (const entry of this.#entries()) {
+      for (const signed of [this.#signatureOf(entry), ...this.#grantsOf(entry).values()])
+        if (!(await signatures.wasAccepted(signed.digest))) await signatures.problemOf(signed);
+    }
+  }
+
+  #entries(): Entry[] {
+    return publishedRules(this.#components).flatMap(({ node, signed, spec: { name } }) => {
+      const spec = signed && ruleSpecSchema.safeParse(parseJson(signed.text)).data;
+      return signed !== undefined && spec?.name === name ? [{ ...signed, node, spec }] : [];
+    });
+  }
+
+  #signatureOf({ node, signature, spec, text }: Entry): Signed & { readonly rights: readonly Access[] } {
+    return { signature, digest: digestOf(node, text), rights: rightsOf(spec, this.#components.rights) };
+  }
+
+  /** By job. */
+  #grantsOf({ jobGrants, node, spec }: Entry): Map<string, Signed> {
+    const { jobs, rights } = this.#components;
+    const grants = Object.entries(jobGrants).filter(([job]) =>
+      spec.actions?.some((action) => action.type === "job" && action.job === job),
+    );
+    return new Map(
+      grants.map(([job, signature]) => [
+        job,
+        { signature, digest: jobs.grantDigestOf(job, node), rights: [rights.runningJobs] },
+      ]),
+    );
+  }
+
+  /** Renewing or removing a grant does so with its whole rule. */
+  async #examine(
+    entry: Entry,
+    signed: Signed,
+  ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key">> {
+    const { signatures } = this.#components;
+    const { node, spec } = entry;
+    return {
+      ...signed,
+      problem: await signatures.problemOf(signed),
+      rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
+      wasVerified: await signatures.wasAccepted(digestOf(node, entry.text)),
+      renew: (call) => this.#renew(entry, call),
+      remove: (call) => new Registry(this.#components).delete(spec.name, call, node),
+    };
+  }
+
+  async #renew({ node, signature, spec }: Entry, call: CallContext): Promise<void> {
+    const published = this.#components.documents.node(node).collection(rulesCollection).get(spec.name);
+    if (published?.signed?.signature === signature)
+      await new Registry(this.#components).renew(spec, node, call);
+  }
+}

@@ -2,18 +2,18 @@
 import { describe, expect, it, vi } from "vitest";
 import { cancelJob, deleteJob, followJob, getJob, listJobs, resumeJob, submitJob } from "./contract/index.ts";
 import { digestOf, parseJob, type SignedJob, summaryOf } from "./model/definition.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
 
-function storedJob(mesh: TestMesh, node: string, id: string): SignedJob {
+function storedJob(mesh: JobMesh, node: string, id: string): SignedJob {
   const row = mesh.machine(node).database?.prepare("SELECT text, signature FROM jobs WHERE id = ?").get(id);
   return { text: String(row?.["text"]), signature: String(row?.["signature"]) };
 }
 
 /** A job for pi-b that has not reached it. */
-async function undelivered(): Promise<{ mesh: TestMesh; signed: SignedJob }> {
-  const mesh = await TestMesh.start([...ABC, "pi-d"]);
+async function undelivered(): Promise<{ mesh: JobMesh; signed: SignedJob }> {
+  const mesh = await JobMesh.start([...ABC, "pi-d"]);
   await mesh.kill("pi-b");
   const { id } = await mesh.submit({
     command: ["true"],
@@ -57,7 +57,7 @@ describe("a one-off job from another node", () => {
   it.each(["alive", "suspect"] as const)(
     "is not replayed after its lock note is erased, when the other nodes are %s",
     async (state) => {
-      const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+      const mesh = await JobMesh.start([...ABC, "pi-d", "pi-e"]);
       const { id } = await mesh.submit({ command: ["true"] });
       await mesh.clock.advance(10_000);
       mesh.locks.notes.clear();
@@ -77,10 +77,10 @@ describe("a service in the mesh document", () => {
     service: true,
     placement: { kind: "all" },
   } as const;
-  const submit = (mesh: TestMesh) => mesh.submit({ ...SERVICE, command: [...SERVICE.command] });
+  const submit = (mesh: JobMesh) => mesh.submit({ ...SERVICE, command: [...SERVICE.command] });
 
   it("stays deleted when its old record is written back", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     await submit(mesh);
     const old = storedJob(mesh, "pi-a", "web");
     await mesh.call(deleteJob, { id: "web" });
@@ -94,7 +94,7 @@ describe("a service in the mesh document", () => {
     ["is up", false],
     ["is down", true],
   ])("stays deleted on a new node while the node that saw the deletion %s", async (_case, isDown) => {
-    const mesh = await TestMesh.start(["pi-a", "stolen", "new"]);
+    const mesh = await JobMesh.start(["pi-a", "stolen", "new"]);
     await mesh.kill("new");
     await submit(mesh);
     const old = storedJob(mesh, "pi-a", "web");
@@ -115,7 +115,7 @@ describe("a service in the mesh document", () => {
   });
 
   it("keeps running when its record is removed, and ignores a forged one", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     await submit(mesh);
     const signed = storedJob(mesh, "pi-a", "web");
     await mesh.records.delete("web");
@@ -128,7 +128,7 @@ describe("a service in the mesh document", () => {
 });
 
 it("shows an operator the state of jobs, but not their commands, environment or output", async () => {
-  const mesh = await TestMesh.start(ABC);
+  const mesh = await JobMesh.start(ABC);
   const { id } = await mesh.submit({ command: ["echo", "private"], env: { NOTE: "private" } });
   const operator = { user: "operator" };
   const seen = [await mesh.call(listJobs, {}, operator), await mesh.call(getJob, { id }, operator)];
@@ -144,12 +144,12 @@ it("shows an operator the state of jobs, but not their commands, environment or 
 describe("a job fetched from another node for cancellation", () => {
   /** Makes pi-b answer every search with this text, described as a one-off job that is waiting. */
   async function meshAnswering(forge: (genuine: SignedJob) => SignedJob) {
-    const elsewhere = await TestMesh.start(["pi-a"]);
+    const elsewhere = await JobMesh.start(["pi-a"]);
     const submitted = await elsewhere.submit({ name: "task", command: ["true"] });
     const genuine = storedJob(elsewhere, "pi-a", submitted.id);
     const signed = forge(genuine);
     const { id } = parseJob(signed);
-    const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+    const mesh = await JobMesh.start(["pi-a", "pi-b"]);
     const { history } = mesh.scheduler("pi-b").api;
     const summary = { ...summaryOf(parseJob(genuine)), id, custodians: [mesh.node("pi-b").id] };
     vi.spyOn(history, "find").mockReturnValue([{ summary, signed, waitingReason: null, runs: [] }]);
@@ -181,7 +181,7 @@ describe("a job fetched from another node for cancellation", () => {
   });
 
   it("cannot be resumed as a service", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ name: "task", command: ["true"] });
     await mesh.records.put("task", asService(storedJob(mesh, "pi-a", id), "cancelled"));
     await mesh.clock.advance(1_000);
@@ -190,7 +190,7 @@ describe("a job fetched from another node for cancellation", () => {
 });
 
 describe("a progress report with a forged slot", () => {
-  async function claimStarted(mesh: TestMesh, id: string, slot: number): Promise<void> {
+  async function claimStarted(mesh: JobMesh, id: string, slot: number): Promise<void> {
     const latest = { slot, attempt: 1, failures: 0, node: mesh.node("pi-c").id, phase: "started" };
     const progress = { revision: 1, cursorMs: 0, latest };
     mesh.locks.notes.set(`jobs/${id}`, JSON.stringify(progress));
@@ -202,7 +202,7 @@ describe("a progress report with a forged slot", () => {
   }
 
   it("does not repeat a finished job", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["true"] });
     await mesh.clock.advance(10_000);
     await claimStarted(mesh, id, 1);
@@ -212,7 +212,7 @@ describe("a progress report with a forged slot", () => {
   it.each(["2026-01-01T00:00:05Z", "2026-01-01T01:00:00Z"])(
     "does not start a scheduled run for %s",
     async (time) => {
-      const mesh = await TestMesh.start(ABC);
+      const mesh = await JobMesh.start(ABC);
       const { id } = await mesh.submit({ name: "task", command: ["true"], schedule: { cron: "@hourly" } });
       await mesh.clock.advance(10_000);
       await claimStarted(mesh, id, Date.parse(time));

@@ -2,15 +2,15 @@ import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature
 import { expect, it } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
 import { pauseJob } from "./contract/index.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
-function partOf(mesh: TestMesh) {
+function partOf(mesh: JobMesh) {
   const nodes = { all: () => mesh.nodes.map(({ id }) => id), nameOf: (id: string) => mesh.node(id).name };
   return jobsBackupPart(() => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [], nodes);
 }
 
 it("restores services into another mesh by node name, and keeps paused ones paused", async () => {
-  const before = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
+  const before = await JobMesh.start(["pi-a", "pi-b", "pi-c"]);
   expect(await partOf(before).save()).toBeUndefined();
   const on = (node: string) => ({ kind: "nodes" as const, nodes: [before.node(node).id] });
   const service = { command: ["sleep", "infinity"], service: true };
@@ -26,7 +26,7 @@ it("restores services into another mesh by node name, and keeps paused ones paus
   };
   const secret = first && { ...first, spec: { ...first.spec, name: "secret" }, secretNames: ["KEY"] };
 
-  const after = await TestMesh.start(["pi-b"]);
+  const after = await JobMesh.start(["pi-b"]);
   const request: PartRestoreRequest = {
     calls: { call: (definition, input) => after.call(definition, input) },
     context: after.caller(),

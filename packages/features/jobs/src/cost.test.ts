@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { followJob, type JobProgress } from "./contract/index.ts";
 import { Sql } from "./history/sql.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 it("runs and follows a short job within its budget of requests and disk syncs", async () => {
-  const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"]);
+  const mesh = await JobMesh.start(["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"]);
   // With this seed, pi-e is not a custodian.
   await mesh.describe("pi-e", { labels: { chosen: "" } });
   mesh.behaviourOf = () => ({ durationMs: 200, exitCode: 0 });

@@ -3,13 +3,13 @@ import { describe, expect, it } from "vitest";
 import { cancelJob } from "./contract/index.ts";
 import { signDelegated } from "./delegation.ts";
 import type { JobDefinition } from "./model/definition.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 const OTHER_ID = "01JBQ6ZK3V8X2M4N5P7R9S0T1W";
 
 /** A paused schedule on pi-b, which pi-a may trigger. */
 async function granted() {
-  const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
+  const mesh = await JobMesh.start(["pi-a", "pi-b", "pi-c"]);
   await mesh.submit({
     name: "water",
     command: ["sleep", "infinity"],

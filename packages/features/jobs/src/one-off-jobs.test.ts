@@ -10,20 +10,20 @@ import {
   signalJob,
   submitJob,
 } from "./contract/index.ts";
-import { MIB, TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh, MIB } from "./testing/job-mesh.ts";
 
 const ALL = { kind: "all" } as const;
 const ABC = ["pi-a", "pi-b", "pi-c"];
-const on = (mesh: TestMesh, ...names: string[]) => ({
+const on = (mesh: JobMesh, ...names: string[]) => ({
   kind: "nodes" as const,
   nodes: names.map((name) => mesh.node(name).id),
 });
-const statesOf = async (mesh: TestMesh, id: string, at?: string) =>
+const statesOf = async (mesh: JobMesh, id: string, at?: string) =>
   (await mesh.runs(id, at)).map(({ nodeName, state }) => `${nodeName} ${state}`).sort();
 
 describe("a job for named nodes", () => {
   it("starts on all of them without delay, and any node can report the result", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const spec = { command: ["/bin/echo", "a b"], placement: ALL };
     const { id } = await mesh.call(submitJob, spec, { context: { correlationId: "request" } });
     await mesh.clock.advance(50);
@@ -38,7 +38,7 @@ describe("a job for named nodes", () => {
   });
 
   it("is not stored on other nodes, even when they are queried about it", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.describe("pi-b", { labels: { room: "garden" } });
     await mesh.submit({ command: ["true"], placement: { kind: "selector", selector: "room=garden" } });
     await mesh.clock.advance(120_000);
@@ -49,7 +49,7 @@ describe("a job for named nodes", () => {
   });
 
   it("does not wait for a node that is known to be down", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.kill("pi-c");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL });
     await mesh.clock.advance(500);
@@ -60,7 +60,7 @@ describe("a job for named nodes", () => {
   });
 
   it.each(["suspect", "unknown"] as const)("keeps retrying a node whose state is %s", async (state) => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     mesh.setSeenAs("pi-c", state);
     await mesh.kill("pi-c");
     const { id } = await mesh.submit({ command: ["true"], placement: on(mesh, "pi-c") });
@@ -71,7 +71,7 @@ describe("a job for named nodes", () => {
   });
 
   it("respects maxParallel when a node's state is still unknown", async () => {
-    const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+    const mesh = await JobMesh.start(["pi-a", "pi-b"]);
     mesh.setSeenAs("pi-a", "unknown");
     await mesh.submit({ command: ["sleep", "10"], placement: ALL, maxParallel: 1 });
     await mesh.clock.advance(30_000);
@@ -79,7 +79,7 @@ describe("a job for named nodes", () => {
   });
 
   it("runs on a node that returns before the start deadline, and is lost on one that does not", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.kill("pi-b");
     await mesh.kill("pi-c");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 30_000 });
@@ -97,7 +97,7 @@ describe("a job for named nodes", () => {
   });
 
   it("does not mistake a starting peer for a version without job support", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.kill("pi-b");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 120_000 });
     await mesh.boot("pi-b", { startupMs: 30_000 });
@@ -106,7 +106,7 @@ describe("a job for named nodes", () => {
   });
 
   it("survives a restart of its peer", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "20"], placement: on(mesh, "pi-b") });
     await mesh.clock.advance(1_000);
     await mesh.kill("pi-b");
@@ -118,7 +118,7 @@ describe("a job for named nodes", () => {
   });
 
   it("is not rerun hours after its node lost power (nomad#1674)", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "600"], placement: on(mesh, "pi-b"), retries: 3 });
     await mesh.clock.advance(1_000);
     mesh.powerOff("pi-b");
@@ -136,7 +136,7 @@ describe("a job for named nodes", () => {
   });
 
   it("is retried the requested number of times with exponential backoff", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const { id } = await mesh.submit({
       command: ["false"],
       placement: ALL,
@@ -149,7 +149,7 @@ describe("a job for named nodes", () => {
   });
 
   it("fails at its time limit", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ command: ["sleep", "60"], placement: ALL, timeLimitMs: 5_000 });
     await mesh.clock.advance(6_000);
     expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-a: exceeded its time limit" });
@@ -157,7 +157,7 @@ describe("a job for named nodes", () => {
   });
 
   it("respects maxParallel, and skips a node that is down", async () => {
-    const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+    const mesh = await JobMesh.start([...ABC, "pi-d", "pi-e"]);
     await mesh.kill("pi-c");
     await mesh.submit({ command: ["sleep", "40"], placement: ALL, maxParallel: 2 });
     await mesh.clock.advance(90_000);
@@ -170,7 +170,7 @@ describe("a job for named nodes", () => {
   });
 
   it("waits for memory, and starts in priority order", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const submit = (name: string, priority: number) =>
       mesh.submit({
         name,
@@ -195,7 +195,7 @@ describe("a job for named nodes", () => {
   });
 
   it("can be signalled, cancelled and deleted from any node, even while a target is down", async () => {
-    const mesh = await TestMesh.start([...ABC, "pi-d"]);
+    const mesh = await JobMesh.start([...ABC, "pi-d"]);
     const spec = { command: ["sleep", "infinity"], placement: on(mesh, "pi-b", "pi-c") };
     const first = await mesh.submit(spec);
     await mesh.clock.advance(100);
@@ -226,11 +226,11 @@ describe("a job for named nodes", () => {
 
 describe("a job that runs anywhere", () => {
   const LONG = { command: ["sleep", "100"], leaseMs: 10_000 };
-  const tokensOf = ({ started }: TestMesh) =>
+  const tokensOf = ({ started }: JobMesh) =>
     started.map(({ request }) => Number(request.env?.["PI_CONTROLLER_FENCING_TOKEN"]));
 
   async function startLong(spec: object = {}) {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({ ...LONG, ...spec });
     await mesh.clock.advance(50);
     expect(mesh.started).toHaveLength(1);
@@ -238,7 +238,7 @@ describe("a job that runs anywhere", () => {
   }
 
   it("runs once, with several such jobs spread evenly across the nodes", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     for (let count = 0; count < 6; count++) await mesh.submit(LONG);
     await mesh.clock.advance(200_000);
     expect(mesh.started.map(({ node }) => node).sort()).toEqual(ABC.flatMap((node) => [node, node]));
@@ -326,7 +326,7 @@ describe("a job that runs anywhere", () => {
   });
 
   it("waits until a node meets its requirements, even if its submitter goes down", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.describe("pi-b", { labels: { gpu: "" } });
     await mesh.describe("pi-c", { labels: { gpu: "" } });
     const spec = { command: ["true"], needs: { memoryBytes: 2_000 * MIB, labels: "gpu" } };
@@ -349,7 +349,7 @@ describe("a job that runs anywhere", () => {
   });
 
   it("starts in priority order as capacity becomes free", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     for (const priority of [0, 1, 3, 2])
       await mesh.submit({
         command: ["sleep", "1"],
@@ -362,7 +362,7 @@ describe("a job that runs anywhere", () => {
   });
 
   it("fails with each node's reason when it expires", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ image: "alpine", startWithinMs: 60_000 });
     await mesh.clock.advance(70_000);
     const reason = "no node accepted it in time (pi-a: podman is not installed)";
@@ -379,7 +379,7 @@ describe("a job that runs anywhere", () => {
   });
 
   it("cannot have a start deadline after its submitter's login expires", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const context: Partial<CallContext> = {
       async signIntent(digest, validForMs) {
         if (validForMs > 600_000) throw new MeshError("FAILED_PRECONDITION", "Your login expires earlier");
@@ -397,7 +397,7 @@ describe("a job that runs anywhere", () => {
 
 describe("the list of jobs", () => {
   it("lists schedules first, then pages through all nodes' jobs, newest first", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.submit({ name: "nightly", command: ["true"], placement: ALL, schedule: { cron: "@daily" } });
     for (const [index, node] of [...ABC, ...ABC].entries()) {
       await mesh.clock.advance(10);
@@ -413,7 +413,7 @@ describe("the list of jobs", () => {
 it.each([undefined, { cron: "1 * * * *" }])(
   "moves a run whose node goes down after the start deadline (schedule: %j)",
   async (schedule) => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({
       name: "long",
       command: ["sleep", "600"],
@@ -429,7 +429,7 @@ it.each([undefined, { cron: "1 * * * *" }])(
 );
 
 it("redelivers a job to custodians that missed it, so that it survives its submitter", async () => {
-  const mesh = await TestMesh.start(ABC);
+  const mesh = await JobMesh.start(ABC);
   const { network } = mesh.peer("pi-a");
   const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
   await mesh.submit({ command: ["sleep", "600"] }, "pi-a");

@@ -1,12 +1,12 @@
 import { describe, expect, it, vi } from "vitest";
 import { listJobs } from "./contract/index.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
 const placement = { kind: "all" } as const;
 
 /** What `get` and `list` say once the job has expired and pi-b is off. */
-async function viewsWithoutB(mesh: TestMesh, id: string): Promise<unknown[]> {
+async function viewsWithoutB(mesh: JobMesh, id: string): Promise<unknown[]> {
   mesh.powerOff("pi-b");
   await mesh.clock.advance(120_000);
   return [await mesh.job(id), ...(await mesh.call(listJobs, {})).items];
@@ -18,7 +18,7 @@ describe("the result of a job on all nodes", () => {
     { submitter: "pi-b", durationMs: 0 },
     { submitter: "pi-b", durationMs: 20_000 },
   ])("is still available after pi-b goes down (%j)", async ({ durationMs, submitter }) => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     mesh.behaviourOf = () => ({ durationMs, exitCode: 0 });
     const { id } = await mesh.submit({ command: ["uptime"], placement }, submitter);
     await mesh.clock.advance(durationMs + 100);
@@ -27,7 +27,7 @@ describe("the result of a job on all nodes", () => {
   });
 
   it("reaches targets that get the job only after the submitter has finished", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { network } = mesh.peer("pi-b");
     const outage = vi.spyOn(network, "request").mockRejectedValue(new Error("No connection"));
     const { id } = await mesh.submit({ command: ["true"], placement }, "pi-b");
@@ -38,7 +38,7 @@ describe("the result of a job on all nodes", () => {
   });
 
   it("still names a submitter that has been removed", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["true"], placement }, "pi-b");
     await mesh.clock.advance(100);
     await mesh.remove("pi-b");
@@ -48,7 +48,7 @@ describe("the result of a job on all nodes", () => {
   });
 
   it("is not reported as a failure while it is unknown", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({ command: ["sleep", "10"], placement }, "pi-b");
     await mesh.clock.advance(1_000);
     const unknown = { state: "waiting", reason: "pi-b: its result is unknown" };

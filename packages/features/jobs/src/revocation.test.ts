@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { type JobSpecInput, listJobs, resumeJob, submitJob } from "./contract/index.ts";
 import { REVOKED } from "./revocation.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 const id = "task";
 /** A node that runs no jobs, so that its removal affects only the signatures that were made on it. */
 const STOLEN = "node-id-stolen";
 
-function submitOnStolenNode(mesh: TestMesh, spec: JobSpecInput): Promise<unknown> {
+function submitOnStolenNode(mesh: JobMesh, spec: JobSpecInput): Promise<unknown> {
   const context = mesh.users.signer("ada", { node: STOLEN, now: () => mesh.clock.now() });
   return mesh.call(submitJob, spec, { context });
 }
 
 describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing node is revoked,", (kind) => {
-  async function revokedAfterStart(spec: object): Promise<TestMesh> {
-    const mesh = await TestMesh.start(["pi-a"]);
+  async function revokedAfterStart(spec: object): Promise<JobMesh> {
+    const mesh = await JobMesh.start(["pi-a"]);
     await submitOnStolenNode(mesh, {
       name: id,
       command: ["sleep", "infinity"],
@@ -61,7 +61,7 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
 });
 
 it("reports immediately, and only once, that a revocation suspended a nightly job", async () => {
-  const mesh = await TestMesh.start(["pi-a", "pi-b", "pi-c"]);
+  const mesh = await JobMesh.start(["pi-a", "pi-b", "pi-c"]);
   await submitOnStolenNode(mesh, { name: id, command: ["true"], schedule: { cron: "@daily" } });
   await mesh.clock.advance(60_000);
   mesh.users.removeNode(STOLEN);
@@ -74,7 +74,7 @@ it("reports immediately, and only once, that a revocation suspended a nightly jo
 });
 
 it("re-signs an active job on resume only if its signature is no longer valid", async () => {
-  const mesh = await TestMesh.start(["pi-a"]);
+  const mesh = await JobMesh.start(["pi-a"]);
   await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
   const first = mesh.records.get(id);
   await mesh.call(resumeJob, { id });

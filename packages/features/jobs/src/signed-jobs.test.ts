@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { deleteJob, getJob, pauseJob } from "./contract/index.ts";
 import { parseJob, textOf } from "./model/definition.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 const id = "task";
 
 /** One node with a schedule. */
 async function createMesh() {
-  const mesh = await TestMesh.start(["pi-a"]);
+  const mesh = await JobMesh.start(["pi-a"]);
   const list = () => mesh.scheduler("pi-a").signedRecords(mesh.node("pi-a").signatures);
   /** Writes a newer revision that no node can verify. */
   async function forge(change: object): Promise<void> {

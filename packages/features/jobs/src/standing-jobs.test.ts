@@ -7,15 +7,15 @@ import {
   resumeJob,
   triggerJob,
 } from "./contract/index.ts";
-import { TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh } from "./testing/job-mesh.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const ABC = ["pi-a", "pi-b", "pi-c"];
 const id = "task";
 
-const startTimes = ({ started }: TestMesh) => started.map(({ at }) => at.slice(5, 16));
-const history = async (mesh: TestMesh) =>
+const startTimes = ({ started }: JobMesh) => started.map(({ at }) => at.slice(5, 16));
+const history = async (mesh: JobMesh) =>
   (await mesh.runs(id)).map(({ scheduledFor, state }) => `${scheduledFor?.slice(11, 16)} ${state}`);
 
 describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) => {
@@ -23,7 +23,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     schedule: JobSpecInput["schedule"],
     { at = "2026-01-01T00:00:00Z", seconds = 1 } = {},
   ) {
-    const mesh = await TestMesh.start(["pi-a"], at);
+    const mesh = await JobMesh.start(["pi-a"], at);
     await mesh.submit({
       name: id,
       command: ["sleep", `${seconds}`],
@@ -144,7 +144,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
 
 describe("a schedule in a mesh", () => {
   it("keeps its time zone when other nodes take over (nomad#2721)", async () => {
-    const mesh = await TestMesh.start([...ABC, "pi-d"]);
+    const mesh = await JobMesh.start([...ABC, "pi-d"]);
     await mesh.submit({
       name: id,
       command: ["true"],
@@ -158,7 +158,7 @@ describe("a schedule in a mesh", () => {
   });
 
   it("allows overlapping runs on named nodes", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const schedule = { cron: "* * * * *", overlap: "allow" } as const;
     await mesh.submit({ name: id, command: ["sleep", "90"], placement: { kind: "all" }, schedule });
     await mesh.clock.advance(190_000);
@@ -166,7 +166,7 @@ describe("a schedule in a mesh", () => {
   });
 
   it("respects maxParallel on every scheduled run", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const schedule = { cron: "*/5 * * * *" };
     await mesh.submit({
       name: id,
@@ -184,20 +184,20 @@ describe("a schedule in a mesh", () => {
 
 describe("a service", () => {
   const SERVICE = { name: id, command: ["sleep", "infinity"], service: true };
-  const running = (mesh: TestMesh) =>
+  const running = (mesh: JobMesh) =>
     mesh.nodes.flatMap(({ name }) =>
       mesh.machine(name).runner.running.map(({ env }) => `${name}${env?.["V"] ?? ""}`),
     );
 
   it("restarts with exponential backoff", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     await mesh.submit({ ...SERVICE, command: ["true"], retryDelayMs: 0 });
     await mesh.clock.advance(20_000);
     expect(mesh.started.map(({ at }) => at.slice(17, 19))).toEqual(["00", "01", "03", "07", "15"]);
   });
 
   it("runs on the right nodes after label changes, updates, a pause and a reboot", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const spec = { ...SERVICE, placement: { kind: "selector", selector: "pump" } } as const;
     const after = async (change: Promise<unknown> | undefined) => {
       await change;
@@ -222,7 +222,7 @@ describe("a service", () => {
   });
 
   it("never runs on two nodes at once during an update or a failover", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.submit(SERVICE);
     await mesh.clock.advance(MINUTE_MS);
     await mesh.submit({ ...SERVICE, env: { V: "2" } });
@@ -236,7 +236,7 @@ describe("a service", () => {
 });
 
 it("catches up on missed runs on a node that was down, but not on one that just joined", async () => {
-  const mesh = await TestMesh.start(["pi-a", "away"]);
+  const mesh = await JobMesh.start(["pi-a", "away"]);
   await mesh.kill("away");
   await mesh.submit({
     name: id,

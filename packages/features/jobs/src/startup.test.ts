@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { cancelJob, deleteJob, type JobSpecInput, pauseJob } from "./contract/index.ts";
-import { MIB, TestMesh } from "./testing/test-mesh.ts";
+import { JobMesh, MIB } from "./testing/job-mesh.ts";
 
 const MINUTE_MS = 60_000;
 const CATCH_UP_MS = 10_000;
@@ -9,14 +9,14 @@ const id = "task";
 const SCHEDULE = { name: id, command: ["true"], schedule: { cron: "*/10 * * * *" } };
 const SERVICE = { name: id, command: ["sleep", "infinity"], service: true };
 
-const on = (mesh: TestMesh, ...names: string[]): Pick<JobSpecInput, "placement"> => ({
+const on = (mesh: JobMesh, ...names: string[]): Pick<JobSpecInput, "placement"> => ({
   placement: { kind: "nodes", nodes: names.map((name) => mesh.node(name).id) },
 });
-const scheduledTimes = ({ started }: TestMesh) =>
+const scheduledTimes = ({ started }: JobMesh) =>
   started.map(({ request }) => request.env?.["PI_CONTROLLER_SCHEDULED_FOR"]?.slice(11, 16));
 
 /** Powers pi-b off while `change` is made, and starts it a quarter of an hour later with its outdated document. */
-async function missChange(mesh: TestMesh, change: () => Promise<unknown>): Promise<void> {
+async function missChange(mesh: JobMesh, change: () => Promise<unknown>): Promise<void> {
   await mesh.clock.advance(1_000);
   mesh.powerOff("pi-b");
   await change();
@@ -30,10 +30,10 @@ describe.each([
   ["service", SERVICE],
 ])("a %s whose node was down", (_, spec) => {
   it.each([
-    ["deleted", (mesh: TestMesh) => mesh.call(deleteJob, { id })],
-    ["paused", (mesh: TestMesh) => mesh.call(pauseJob, { id })],
+    ["deleted", (mesh: JobMesh) => mesh.call(deleteJob, { id })],
+    ["paused", (mesh: JobMesh) => mesh.call(pauseJob, { id })],
   ])("does not start if it was %s in the meantime", async (_change, change) => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, () => change(mesh));
     await mesh.clock.advance(MINUTE_MS);
@@ -41,7 +41,7 @@ describe.each([
   });
 
   it("does not start on that node if it was moved in the meantime", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, () => mesh.submit({ ...spec, ...on(mesh, "pi-c") }));
     await mesh.clock.advance(MINUTE_MS);
@@ -49,7 +49,7 @@ describe.each([
   });
 
   it("starts only in its updated version", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, () => mesh.submit({ ...spec, ...on(mesh, "pi-b"), env: { V: "2" } }));
     await mesh.clock.advance(MINUTE_MS);
@@ -57,7 +57,7 @@ describe.each([
   });
 
   it("starts once the node has caught up, if nothing has changed", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.submit({ ...spec, ...on(mesh, "pi-b") });
     await missChange(mesh, async () => {});
     await mesh.clock.advance(CATCH_UP_MS - 1);
@@ -68,13 +68,13 @@ describe.each([
 });
 
 describe("a node that is catching up", () => {
-  async function restart(mesh: TestMesh): Promise<void> {
+  async function restart(mesh: JobMesh): Promise<void> {
     await mesh.kill("pi-b");
     await mesh.boot("pi-b", { catchUpMs: 15_000 });
   }
 
   it("keeps a running job and its lock", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await mesh.describe("pi-b", { labels: { chosen: "" } });
     await mesh.submit({ ...SERVICE, needs: { labels: "chosen" }, leaseMs: 5_000 });
     await mesh.clock.advance(MINUTE_MS);
@@ -84,7 +84,7 @@ describe("a node that is catching up", () => {
   });
 
   it("runs a job that has just been submitted", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     await restart(mesh);
     await mesh.submit({ command: ["true"], ...on(mesh, "pi-b") });
     await mesh.clock.advance(100);
@@ -92,7 +92,7 @@ describe("a node that is catching up", () => {
   });
 
   it("does not let a rule trigger a schedule that was deleted while it was down", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const submissions = () => mesh.scheduler("pi-b").api.submissions;
     await mesh.submit({ ...SCHEDULE, ...on(mesh, "pi-b"), paused: true });
     await mesh.clock.advance(1_000);
@@ -107,7 +107,7 @@ describe("a node that is catching up", () => {
 describe("a run that was waiting when its node went down", () => {
   /** Fills pi-b's memory until its power is cut. */
   async function busyMesh() {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const large = { ...on(mesh, "pi-b"), needs: { memoryBytes: 600 * MIB } };
     await mesh.submit({ command: ["sleep", "infinity"], ...large });
     await mesh.clock.advance(1_000);
@@ -165,8 +165,8 @@ describe("a run that was waiting when its node went down", () => {
 });
 
 describe("a node on an old copy of its SD card", () => {
-  async function restoredAt(minutes: number, isCopiedFirst = false): Promise<TestMesh> {
-    const mesh = await TestMesh.start(ABC);
+  async function restoredAt(minutes: number, isCopiedFirst = false): Promise<JobMesh> {
+    const mesh = await JobMesh.start(ABC);
     const empty = mesh.copyCard("pi-b");
     await mesh.submit({ ...SCHEDULE, ...on(mesh, "pi-b") });
     await mesh.clock.advance(MINUTE_MS);

@@ -116,7 +116,7 @@ export class TestCluster {
   }
 }
 
-export class TestMesh {
+export class RolloutMesh {
   readonly clock = new VirtualClock();
   readonly clusters = new Map<string, TestCluster>();
   /** Such as `a revision.failed 2`. */
@@ -129,8 +129,8 @@ export class TestMesh {
   readonly #collections = new Map<string, Collection<object>>();
   readonly #leaders = new Map<string, Rollout>();
 
-  static async start(ids: readonly string[]): Promise<TestMesh> {
-    const mesh = new TestMesh();
+  static async start(ids: readonly string[]): Promise<RolloutMesh> {
+    const mesh = new RolloutMesh();
     for (const id of ids) mesh.clusters.set(id, new TestCluster(id, mesh.clock));
     for (const id of ids) await mesh.lead(`${id}-1`);
     return mesh;

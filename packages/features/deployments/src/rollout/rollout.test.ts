@@ -2,11 +2,11 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { defaultRolloutPolicy } from "../registry/model.ts";
 import { classRuntimeSpecSchema } from "../runtime/spec.ts";
-import { NAME, TestMesh } from "./rollout.fixture.ts";
+import { NAME, RolloutMesh } from "./rollout.fixture.ts";
 
 /** A mesh in which revision 1 is available. */
-async function running(ids = ["a", "b"], targetClusters = ids): Promise<TestMesh> {
-  const mesh = await TestMesh.start(ids);
+async function running(ids = ["a", "b"], targetClusters = ids): Promise<RolloutMesh> {
+  const mesh = await RolloutMesh.start(ids);
   mesh.deploy("good", { targetClusters });
   await mesh.run(4);
   expect(mesh.status).toMatchObject({ state: "Available", rollout: "complete", isSettled: true });
@@ -27,7 +27,7 @@ describe("a first deployment", () => {
   });
 
   it("stays degraded on failure, because there is nothing to roll back to", async () => {
-    const mesh = await TestMesh.start(["a"]);
+    const mesh = await RolloutMesh.start(["a"]);
     mesh.deploy("bad");
     await mesh.run(1_000);
     expect(mesh.status).toMatchObject({ state: "Degraded", rollout: "in-progress", isSettled: true });
@@ -35,7 +35,7 @@ describe("a first deployment", () => {
   });
 
   it("does not touch a ClassRuntime that it did not create", async () => {
-    const mesh = await TestMesh.start(["a"]);
+    const mesh = await RolloutMesh.start(["a"]);
     mesh.cluster("a").put({
       namespace: "apps",
       name: NAME,

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { followJob, type JobProgress, type OutputChunk, readRunOutput } from "../contract/index.ts";
-import { TestMesh } from "../testing/test-mesh.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
 const textOf = (chunks: readonly OutputChunk[]) => chunks.map(({ base64 }) => atob(base64)).join("");
 
 /** Follows a job to its end. @returns what a reader sees of each node, in order */
-async function transcript(mesh: TestMesh, id: string, at: string): Promise<Record<string, string[]>> {
+async function transcript(mesh: JobMesh, id: string, at: string): Promise<Record<string, string[]>> {
   const lines: Record<string, string[]> = {};
   const names = new Map<string, string>();
   let progress: JobProgress | undefined;
@@ -24,7 +24,7 @@ describe("following a job", () => {
   it.each(ABC.slice(0, 2))(
     "from %s returns each node's output and then its result, without delay",
     async (at) => {
-      const mesh = await TestMesh.start(ABC);
+      const mesh = await JobMesh.start(ABC);
       const { id } = await mesh.submit({ command: ["echo", "hi"], placement: { kind: "all" } });
       const lines = ["hi\n", "[succeeded]"];
       expect(await transcript(mesh, id, at)).toEqual({
@@ -38,7 +38,7 @@ describe("following a job", () => {
   );
 
   it("follows an “anywhere” job to its node and through its retries", async () => {
-    const mesh = await TestMesh.start([...ABC, "pi-d", "pi-e"]);
+    const mesh = await JobMesh.start([...ABC, "pi-d", "pi-e"]);
     await mesh.describe("pi-e", { labels: { gpu: "" } });
     mesh.behaviourOf = ({ env }) => ({
       stderr: `try ${env?.["PI_CONTROLLER_ATTEMPT"]}`,
@@ -54,7 +54,7 @@ describe("following a job", () => {
   });
 
   it("checks with the other custodians before reporting a job as failed", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const spec = {
       command: ["echo", "hi"],
       needs: { labels: "gpu" },
@@ -74,7 +74,7 @@ describe("following a job", () => {
   });
 
   it("streams output as it is printed, and repeats a response for a repeated cursor", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     const { id } = await mesh.submit({
       command: ["sleep", "60"],
       placement: { kind: "nodes", nodes: [mesh.node("pi-b").id] },
@@ -98,7 +98,7 @@ describe("following a job", () => {
   });
 
   it("reports a run as lost if its node goes down, but not if the peer only restarts", async () => {
-    const mesh = await TestMesh.start(ABC);
+    const mesh = await JobMesh.start(ABC);
     mesh.behaviourOf = () => ({ stdout: "begun", durationMs: 30_000 });
     const { id } = await mesh.submit({ command: ["x"], placement: { kind: "all" } });
     mesh.clock.setTimer(() => mesh.powerOff("pi-c"), 1_000);
@@ -116,7 +116,7 @@ describe("job retention", () => {
   const DAY_MS = 86_400_000;
 
   it("keeps history and output for thirty days, across restarts (nomad#25162)", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ command: ["echo", "kept"] });
     await mesh.clock.advance(29 * DAY_MS);
     await mesh.kill("pi-a");
@@ -132,7 +132,7 @@ describe("job retention", () => {
   });
 
   it("keeps only the newest runs of a job", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     await mesh.submit({
       name: "often",
       command: ["true"],
@@ -145,7 +145,7 @@ describe("job retention", () => {
   });
 
   it("deletes the oldest output first when over the size limit", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     const { runner } = mesh.machine("pi-a");
     runner.storedBytes = async () => 100 * 2 ** 20;
     for (let count = 0; count < 4; count++)

@@ -2,10 +2,10 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
 import { triggerJob } from "../contract/index.ts";
 import type { SchedulerPorts } from "../scheduler.ts";
-import { TestMesh } from "../testing/test-mesh.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
 
-async function meshWith(ports: Partial<SchedulerPorts>): Promise<TestMesh> {
-  const mesh = await TestMesh.start(["pi-a"]);
+async function meshWith(ports: Partial<SchedulerPorts>): Promise<JobMesh> {
+  const mesh = await JobMesh.start(["pi-a"]);
   await mesh.kill("pi-a");
   mesh.machine("pi-a").ports = ports;
   await mesh.boot("pi-a");

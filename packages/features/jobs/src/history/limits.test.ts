@@ -1,13 +1,13 @@
 import { expect, it, vi } from "vitest";
 import { deleteJob } from "../contract/index.ts";
 import { newRun } from "../model/runs.ts";
-import { TestMesh } from "../testing/test-mesh.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
 import { RETENTION } from "./retention.ts";
 
 const DAILY = { command: ["true"], schedule: { cron: "@daily" } };
 
 it("caps the number of unfinished runs that it stores from another node's reports", async () => {
-  const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+  const mesh = await JobMesh.start(["pi-a", "pi-b"]);
   await mesh.submit({ ...DAILY, name: "task" });
   const { database } = mesh.machine("pi-a");
   const job = mesh.scheduler("pi-a").standingJobs()[0] ?? expect.unreachable();
@@ -25,7 +25,7 @@ it("caps the number of unfinished runs that it stores from another node's report
 });
 
 it("does not let deleted jobs push the others out of the cache", async () => {
-  const mesh = await TestMesh.start(["pi-a"]);
+  const mesh = await JobMesh.start(["pi-a"]);
   await mesh.submit({ ...DAILY, name: "kept" });
   await mesh.submit({ ...DAILY, name: "old" });
   await mesh.call(deleteJob, { id: "old" });
@@ -39,7 +39,7 @@ it("does not let deleted jobs push the others out of the cache", async () => {
 });
 
 it("keeps the output of the newest run, even if that alone exceeds the limit", async () => {
-  const mesh = await TestMesh.start(["pi-a"]);
+  const mesh = await JobMesh.start(["pi-a"]);
   const { runner } = mesh.machine("pi-a");
   vi.spyOn(runner, "storedBytes").mockResolvedValue(RETENTION.outputBytes);
   const remove = vi.spyOn(runner, "remove");

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { TestMesh } from "../testing/test-mesh.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
 import { openJobDatabase } from "./database.ts";
 import { hasHistory, recoverHistory } from "./recovery.ts";
 
@@ -53,7 +53,7 @@ describe("the job database file", () => {
 describe("a node that has lost its history", () => {
   const placement = { kind: "all" } as const;
 
-  async function loseHistory(mesh: TestMesh, name: string): Promise<void> {
+  async function loseHistory(mesh: JobMesh, name: string): Promise<void> {
     const machine = mesh.machine(name);
     await mesh.kill(name);
     delete machine.database;
@@ -63,7 +63,7 @@ describe("a node that has lost its history", () => {
   }
 
   it("rejects a one-off job from before the loss, but runs a new one", async () => {
-    const mesh = await TestMesh.start(["pi-a", "pi-b"]);
+    const mesh = await JobMesh.start(["pi-a", "pi-b"]);
     await mesh.submit({ command: ["true"], placement });
     await mesh.clock.advance(1_000);
     await loseHistory(mesh, "pi-b");
@@ -77,7 +77,7 @@ describe("a node that has lost its history", () => {
   it.each(["all", "anywhere"] as const)(
     "continues a schedule placed on %s without repeating a run",
     async (kind) => {
-      const mesh = await TestMesh.start(["pi-a"]);
+      const mesh = await JobMesh.start(["pi-a"]);
       await mesh.submit({
         name: "task",
         command: ["true"],
@@ -92,7 +92,7 @@ describe("a node that has lost its history", () => {
   );
 
   it("stops orphaned runs, and restarts its services", async () => {
-    const mesh = await TestMesh.start(["pi-a"]);
+    const mesh = await JobMesh.start(["pi-a"]);
     await mesh.submit({ command: ["sleep", "infinity"], placement });
     await mesh.submit({ name: "web", command: ["sleep", "infinity"], placement, service: true });
     await mesh.clock.advance(1_000);

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { TestMesh } from "../testing/test-mesh.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
 
 const DAY_MS = 86_400_000;
 
-async function meshWithHistory(): Promise<{ mesh: TestMesh; id: string }> {
-  const mesh = await TestMesh.start(["pi-a"]);
+async function meshWithHistory(): Promise<{ mesh: JobMesh; id: string }> {
+  const mesh = await JobMesh.start(["pi-a"]);
   const { id } = await mesh.submit({ command: ["true"] });
   await mesh.clock.advance(120_000);
   return { mesh, id };
@@ -27,7 +27,7 @@ it("keeps a finished job when the node starts with a clock that is a year ahead"
 });
 
 it("keeps the runs of a schedule when the clock jumps a year ahead", async () => {
-  const mesh = await TestMesh.start(["pi-a"]);
+  const mesh = await JobMesh.start(["pi-a"]);
   await mesh.submit({ name: "daily", command: ["true"], schedule: { cron: "@daily" } });
   await mesh.clock.advance(1.5 * DAY_MS);
   const [first] = await mesh.runs("daily");

@@ -2,7 +2,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Collection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import { TestMesh as FeatureMesh, type PeerParts, type StartOptions } from "@pi-controller/feature/testing";
+import { type PeerParts, type StartOptions, TestMesh } from "@pi-controller/feature/testing";
 import { encodeJson } from "@pi-controller/mesh";
 import { backgroundService, sleep } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
@@ -51,7 +51,7 @@ type Jobs = ReturnType<typeof createScheduler> & {
   readonly detached: Promise<void>;
 };
 
-export class TestMesh extends FeatureMesh<typeof manifest, { readonly jobs: Jobs }> {
+export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> {
   readonly locks = new MemoryLocks(this.clock);
   readonly started: Started[] = [];
   /** What commands do. */
@@ -71,8 +71,8 @@ export class TestMesh extends FeatureMesh<typeof manifest, { readonly jobs: Jobs
   }
 
   /** @param at the wall clock at the start */
-  static async start(names: readonly string[], at = "2026-01-01T00:00:00Z"): Promise<TestMesh> {
-    const mesh = new TestMesh(Date.parse(at));
+  static async start(names: readonly string[], at = "2026-01-01T00:00:00Z"): Promise<JobMesh> {
+    const mesh = new JobMesh(Date.parse(at));
     await mesh.add(...names.map((name, index) => ({ name, id: sampleNodeId(index + 1), joinedAtMs: 0 })));
     return mesh;
   }

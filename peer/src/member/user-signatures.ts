@@ -1,8 +1,7 @@
 import type { SecurityUseCases } from "@pi-controller/access";
-import type { Feature, SignatureCheck, UserSignatures } from "@pi-controller/feature";
+import type { Feature, UserSignatures } from "@pi-controller/feature";
 import { refusalOf } from "@pi-controller/feature/signing";
 import type { Logger } from "@pi-controller/runtime";
-import type { Access } from "@pi-controller/schema";
 import type { AcceptedSignatures } from "./accepted-signatures.ts";
 
 /** Creates the checks with which features verify users' signatures. */
@@ -18,19 +17,7 @@ export function userSignatures(
     if (problem === undefined) await accepted.add(digest);
     return problem;
   };
-  const current =
-    (access: Access): SignatureCheck =>
-    async (signature, digest) =>
-      (await problemOf({ signature, digest, rights: [access] })) === undefined;
-  return {
-    problemOf,
-    wasAccepted: (digest) => accepted.has(digest),
-    current,
-    accepted: (access) => async (signature, digest) =>
-      (await accepted.has(digest)) || current(access)(signature, digest),
-    former: (access) => async (signature, digest) =>
-      [undefined, "credential-revoked"].includes(await problemOf({ signature, digest, rights: [access] })),
-  };
+  return { problemOf, wasAccepted: (digest) => accepted.has(digest) };
 }
 
 /** Lists the valid signatures of all features. One that fails is skipped, so that it cannot block a change of password. */

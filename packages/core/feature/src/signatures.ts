@@ -24,12 +24,7 @@ export interface UserSignatures {
   problemOf(signed: Signed): Promise<SignatureProblem | undefined>;
   /** Whether this node has ever found a valid signature for this digest. */
   wasAccepted(digest: string): Promise<boolean>;
-
-  current(access: Access): SignatureCheck;
-  accepted(access: Access): SignatureCheck;
-  former(access: Access): SignatureCheck;
 }
-export type SignatureCheck = (signature: string, digest: string) => Promise<boolean>;
 
 /** A record, as the mesh's list of signed records shows it. */
 export interface SignedRecord extends Signed {

@@ -1,7 +1,7 @@
 // The part of a `FeatureContext` that the peer takes from its machine, its keys and its configuration.
 import type { FileStore } from "@pi-controller/files";
-import { type Access, type Manifest, MeshError } from "@pi-controller/schema";
-import type { FeatureContext, MeshContext, SignatureCheck, UserSignatures } from "../index.ts";
+import { type Manifest, MeshError } from "@pi-controller/schema";
+import type { FeatureContext, MeshContext } from "../index.ts";
 import type { Vault } from "../sealed-map.ts";
 import { statePaths } from "../state-paths.ts";
 import type { TestNode } from "./test-node.ts";
@@ -21,7 +21,7 @@ export function machineContext<Declared extends Manifest>(
     paths: statePaths(manifest, node.directory),
     vault: testVault(`${node.id} ${manifest.vaultSubject}`) as Context["vault"],
     files: files ?? missing("files"),
-    signatures: withChecks(node.signatures),
+    signatures: node.signatures,
     async confirm(password) {
       if (password !== TEST_PASSWORD) throw new MeshError("UNAUTHENTICATED", "The password is wrong");
     },
@@ -58,14 +58,4 @@ function missing(name: string): never {
     throw new Error(`This test mesh has no ${name}, but a feature uses ${name}.${String(member)}`);
   };
   return new Proxy({}, { get }) as never;
-}
-
-function withChecks({ problemOf, wasAccepted }: TestNode["signatures"]): UserSignatures {
-  const current =
-    (access: Access): SignatureCheck =>
-    async (signature, digest) =>
-      (await problemOf({ signature, digest, rights: [access] })) === undefined;
-  const accepted: typeof current = (access) => async (signature, digest) =>
-    (await wasAccepted(digest)) || current(access)(signature, digest);
-  return { problemOf, wasAccepted, current, accepted, former: current };
 }

@@ -1,63 +1,103 @@
-import type { Collection } from "@pi-controller/document";
-import { memoryCollection } from "@pi-controller/document/simulated";
 import { successorsAmong } from "@pi-controller/feature/backup";
-import { TestSignatures } from "@pi-controller/feature/testing";
-import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
-import { describe, expect, it, vi } from "vitest";
-import { protectionsBackupPart } from "./backup-part.ts";
-import { protectNode } from "./contract/index.ts";
-import { createProtections, type Protection, protectedNodes } from "./protections.ts";
+import { TestMesh } from "@pi-controller/feature/testing";
+import { describe, expect, it } from "vitest";
+import { listPower, planPower, protectNode, unprotectNode } from "./contract/index.ts";
+import { powerFeature } from "./feature.ts";
+import { manifest } from "./manifest.ts";
+import type { PowerPorts } from "./ports.ts";
+import { protectionsCollection } from "./protections.ts";
 
-const users = new TestSignatures();
-const user = users.signer("ada");
+const ports: PowerPorts = {
+  pins: { countReserved: () => 0, pause: async () => undefined, resume: () => undefined },
+  clusters: {
+    clusterOf: () => undefined,
+    countOwnPods: async () => 0,
+    planRestart: () => undefined,
+    planShutdown: () => undefined,
+  },
+};
+/** Planning needs only this root action. */
+const root = { hasRoot: () => true, rootClient: () => ({ bootId: async () => "boot-1" }) as never };
 
-function createNode(records = memoryCollection<Protection>()) {
-  const documents = { mesh: { collection: <T>() => records as Collection<T> } };
-  return createProtections({
-    clock: systemClock(),
-    logger: silentLogger,
-    random: seededRandom(1),
-    documents,
-    signatures: users.forNode(),
-    trust: users,
-    calls: { call: vi.fn() },
-    nodes: { nameOf: (id) => id },
+async function startMesh(...names: string[]) {
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features: (context) => ({ power: powerFeature({ ...context, ...root }, ports) }),
   });
+  await mesh.add(...names);
+  return mesh;
 }
+type Mesh = Awaited<ReturnType<typeof startMesh>>;
 
-describe("protections", () => {
-  it("protects a node even if the signature cannot be verified", async () => {
-    const records = memoryCollection<Protection>();
-    await records.put("a", { node: "a", reason: "runs the heating", signature: "unknown" });
-    expect([...(await protectedNodes(createNode(records)))]).toEqual([["a", "runs the heating"]]);
+const shutDownAll = { action: "shutdown", all: true } as const;
+
+describe("a protection", () => {
+  it("holds on a node that joins after its signer was removed", async () => {
+    const mesh = await startMesh("a", "boiler");
+    await mesh.call(protectNode, { node: mesh.node("boiler").id, reason: "heating" }, { user: "bob" });
+    mesh.removeUser("bob");
+    await mesh.add("new");
+
+    const plan = await mesh.call(planPower, shutDownAll, { at: "new" });
+    expect(plan.skipped).toMatchObject([{ name: "boiler", reason: "protected (heating)" }]);
+  });
+
+  it("holds even if its signature was never valid", async () => {
+    const mesh = await startMesh("a", "boiler");
+    const node = mesh.node("boiler").id;
+    const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
+    await records.put(node, { node, reason: "heating", signature: "unknown" });
+
+    const plan = await mesh.call(planPower, shutDownAll);
+    expect(plan.skipped).toMatchObject([{ name: "boiler", reason: "protected (heating)" }]);
+  });
+
+  it("can be lifted through another node", async () => {
+    const mesh = await startMesh("a", "boiler");
+    const node = mesh.node("boiler").id;
+    await mesh.call(protectNode, { node }, { at: "a" });
+    await mesh.call(unprotectNode, { node }, { at: "boiler" });
+
+    expect((await mesh.call(planPower, shutDownAll, { at: "a" })).skipped).toEqual([]);
   });
 });
 
 describe("the backup part", () => {
-  /** A node's name is its id without the digits. */
-  const mesh = (...ids: string[]) => ({ all: () => ids, nameOf: (id: string) => id.replace(/\d/g, "") });
+  function backupPartOf(mesh: Mesh) {
+    const [part] = mesh.peer("a").features.power.backupParts ?? [];
+    if (part === undefined) throw new Error("Power has no backup part");
+    return part;
+  }
 
   it("saves nothing while no node is protected", async () => {
-    expect(await protectionsBackupPart(createNode(), mesh("a1")).save()).toBeUndefined();
+    expect(await backupPartOf(await startMesh("a")).save()).toBeUndefined();
   });
 
   it("restores missing protections as the user, also for a node that was set up again", async () => {
-    const protections = createNode();
-    for (const node of ["a1", "b1", "c1"]) await protections.put({ node, reason: "important" }, user);
-    const saved = (await protectionsBackupPart(protections, mesh("a1", "b1", "c1")).save()) ?? [];
-    await protections.delete("b1");
+    const mesh = await startMesh("a", "b", "c");
+    for (const { id } of mesh.nodes) await mesh.call(protectNode, { node: id, reason: "important" });
+    const part = backupPartOf(mesh);
+    const saved = await part.save();
+    await mesh.remove("b");
+    await mesh.remove("c");
+    await mesh.add({ name: "b", id: "node-id-new-b" });
 
-    const call = vi.fn();
-    const request = {
-      calls: { call },
-      context: user,
-      origin: { meshId: "home", node: "a1" },
-      successorOf: successorsAmong(mesh("a1", "b2")),
-    };
-    const { differences = [] } =
-      (await protectionsBackupPart(protections, mesh("a1", "b2")).compare?.(saved, request)) ?? {};
+    const comparison = await part.compare?.(saved, {
+      calls: mesh.peer("a").dispatcher,
+      context: mesh.caller({ user: "bob" }),
+      origin: { meshId: "home", node: mesh.node("a").id },
+      successorOf: successorsAmong({
+        all: () => mesh.peers.map(({ node }) => node.id),
+        nameOf: (id) => mesh.node(id).name,
+      }),
+    });
+    const differences = comparison?.differences ?? [];
     expect(differences).toMatchObject([{ name: "b" }, { name: "c", problem: "It is no longer in the mesh" }]);
-    for (const difference of differences) if ("apply" in difference) await difference.apply();
-    expect(call.mock.calls).toEqual([[protectNode, { node: "b2", reason: "important" }, user]]);
+    for (const difference of differences) if ("apply" in difference) await mesh.run(difference.apply());
+
+    const { items } = await mesh.call(listPower, {});
+    expect(items.find(({ id }) => id === "node-id-new-b")?.protection).toEqual({ reason: "important" });
+    const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
+    expect(records.get("node-id-new-b")?.signature).toMatch(/^bob\//);
   });
 });

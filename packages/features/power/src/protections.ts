@@ -13,7 +13,10 @@ const protectionSchema = z.object({
 });
 export type Protection = z.infer<typeof protectionSchema>;
 
-const protectionsCollection = defineCollection({ name: "power-protections", schema: protectionSchema });
+export const protectionsCollection = defineCollection({
+  name: "power-protections",
+  schema: protectionSchema,
+});
 
 /** The nodes that users have protected from restarts and shutdowns. */
 export type Protections = SignedCollection<Protection>;

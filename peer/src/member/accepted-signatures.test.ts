@@ -19,9 +19,15 @@ const open = (digestsInUse = async () => [digest(1)], where = directory) =>
   new AcceptedSignatures({ logger: silentLogger, digestsInUse }, { directory: where });
 const fill = () => writeFileSync(path, Array.from({ length: 999 }, (_, index) => digest(index)).join("\n"));
 
+async function addAndStop(added: string) {
+  const accepted = open();
+  await accepted.add(added);
+  await accepted.stop();
+}
+
 describe("AcceptedSignatures", () => {
   it("remembers a digest across a restart", async () => {
-    await open().add(digest(1));
+    await addAndStop(digest(1));
     expect([await open().has(digest(1)), await open().has(digest(2))]).toEqual([true, false]);
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
@@ -40,7 +46,7 @@ describe("AcceptedSignatures", () => {
 
   it("appends safely after a torn line", async () => {
     writeFileSync(path, `${digest(1)}\n0000`);
-    await open().add(digest(2));
+    await addAndStop(digest(2));
     expect([await open().has(digest(1)), await open().has("0000"), await open().has(digest(2))]).toEqual([
       true,
       false,

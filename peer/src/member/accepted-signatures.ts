@@ -37,13 +37,13 @@ export class AcceptedSignatures implements Service {
     return (await this.#load()).has(digest);
   }
 
-  /** Resolves once the digest is on the disk. */
+  /** Does not wait for the disk, because an emergency stop may be waiting for this verification. */
   async add(digest: string): Promise<void> {
     const digests = await this.#load();
     if (digests.has(digest)) return;
     digests.add(digest);
     // The line break comes first, so that a line that a power cut has torn does not spoil the next one.
-    await this.#write((path) => appendFile(path, `\n${digest}`, { mode: 0o600, flush: true }));
+    void this.#write((path) => appendFile(path, `\n${digest}`, { mode: 0o600, flush: true }));
     if (--this.#untilCompaction > 0) return;
     this.#untilCompaction = COMPACT_AFTER;
     // Not awaited: listing the records verifies them, which can wait for this very call.

@@ -55,8 +55,8 @@ export type Examination =
 
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
- * node knows. It does not outlive its user, their rights, their password, the API token, certificate or OpenID provider
- * behind it, or the membership of the node that signed it.
+ * node knows. It does not outlive its user, their rights, the API token, certificate or OpenID provider behind it, or the
+ * membership of the node that signed it. Only one that signs a lasting record outlives a change of password; see `carry-over.ts`.
  */
 export class Intents {
   readonly #components: JwtSourceComponents;

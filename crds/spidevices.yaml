@@ -63,7 +63,7 @@ spec:
               properties:
                 nodeSelector:
                   maxProperties: 16
-                  description: "Labels that the Kubernetes node must have. If omitted, any suitable node of the cluster is used."
+                  description: Labels that the Kubernetes node must have. If omitted, any suitable node of the cluster is used.
                   type: object
                   additionalProperties:
                     type: string

@@ -131,8 +131,8 @@ spec:
                 additionalProperties:
                   maxLength: 63
                   type: string
-                description: 'Labels that the Kubernetes node must have. Left out:
-                  any node of the cluster that fits.'
+                description: Labels that the Kubernetes node must have. If omitted,
+                  any suitable node of the cluster is used.
                 maxProperties: 16
                 type: object
               onExpire:
@@ -430,8 +430,8 @@ spec:
                     - message: must be a whole number such as 10
                       rule: 'type(self) == int ? self >= 0 && self <= 999999 : self.matches(''^[0-9]{1,6}$'')'
                   power-budget:
-                    description: What all pins of the namespace may take together,
-                      as 500mW or 2W.
+                    description: The total power that the namespace's pins may draw,
+                      such as 500mW or 2W.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
@@ -605,8 +605,8 @@ spec:
                 additionalProperties:
                   maxLength: 63
                   type: string
-                description: 'Labels that the Kubernetes node must have. Left out:
-                  any node of the cluster that fits.'
+                description: Labels that the Kubernetes node must have. If omitted,
+                  any suitable node of the cluster is used.
                 maxProperties: 16
                 type: object
               renewTime:
@@ -855,8 +855,8 @@ spec:
                 additionalProperties:
                   maxLength: 63
                   type: string
-                description: 'Labels that the Kubernetes node must have. Left out:
-                  any node of the cluster that fits.'
+                description: Labels that the Kubernetes node must have. If omitted,
+                  any suitable node of the cluster is used.
                 maxProperties: 16
                 type: object
               onExpire:
@@ -1099,8 +1099,8 @@ spec:
                 additionalProperties:
                   maxLength: 63
                   type: string
-                description: 'Labels that the Kubernetes node must have. Left out:
-                  any node of the cluster that fits.'
+                description: Labels that the Kubernetes node must have. If omitted,
+                  any suitable node of the cluster is used.
                 maxProperties: 16
                 type: object
               renewTime:

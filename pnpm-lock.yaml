@@ -2060,6 +2060,9 @@ importers:
       '@pi-controller/sensors':
         specifier: workspace:*
         version: link:../packages/features/sensors
+      '@pi-controller/signatures':
+        specifier: workspace:*
+        version: link:../packages/features/signatures
       '@pi-controller/telemetry':
         specifier: workspace:*
         version: link:../packages/core/telemetry

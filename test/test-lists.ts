@@ -35,6 +35,7 @@ export const slowTests: readonly string[] = [
   "test/integration/revocation.test.ts",
   "test/integration/tolerated-stall.test.ts",
   "test/integration/secrets.test.ts",
+  "test/integration/signed-records.test.ts",
   "test/integration/stolen-card.test.ts",
 ];
 

@@ -1,0 +1,230 @@
+// Features: all
+// Every kind of signed record goes through the same story, so each test builds on the one before it.
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { join } from "node:path";
+import type { BackupList, BackupView } from "@pi-controller/backups";
+import { listJobs } from "@pi-controller/jobs/contract";
+import type { SignatureProblem } from "@pi-controller/schema";
+import { listSignatures, type SignatureView } from "@pi-controller/signatures/contract";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
+import { startK3sMirror } from "../k3s/mirror.ts";
+import { addUser, bearerOf, logIn, makeJoinToken, nodeOf, revoke } from "../support/acts.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
+import { clientOf } from "../support/pins.ts";
+import {
+  type Effect,
+  type Scene,
+  type Send,
+  type SignedKind,
+  sendWith,
+  signedKinds,
+} from "../support/signed-kinds.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
+
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+const kinds = Object.entries(signedKinds);
+const inForce = kinds.filter(([, { whenLapsed }]) => whenLapsed !== "history").map(([kind]) => kind);
+
+let scene: Scene;
+/** The old node on which nothing is signed at first. */
+let office: PeerProcess;
+/** The node that joined last. */
+let newest: PeerProcess;
+const joined: PeerProcess[] = [];
+let kit: string;
+
+const asAdmin = (peer: PeerProcess): Send => sendWith(peer, bearerOf(peer.access.apiToken));
+const kindsOf = (records: readonly SignatureView[]) => [...new Set(records.map(({ kind }) => kind))].sort();
+const recordsAt = async (peer: PeerProcess, filter: { user?: string; lapsed?: boolean } = {}) =>
+  (await clientOf(peer).call(listSignatures, filter)).items;
+
+beforeAll(async () => {
+  const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
+  cleanup.add(() => mirror.stop());
+  const [home, second, shed] = await startMesh(cleanup, 3, { flags: mirror.flags });
+  const [homeId, shedId] = [await nodeOf(home), await nodeOf(shed)];
+  const admin = asAdmin(home);
+  office = second;
+  await admin("POST", "devices", { name: "lamp", node: homeId, kind: "switch", gpio: 17 });
+  await admin("POST", "devices", { name: "pump", node: shedId, kind: "switch", gpio: 17 });
+  kit = (await admin("POST", "backup-kit", { password: home.access.password })) as string;
+  const author = await addUser(home, "bob", ["admin"]);
+  const send = sendWith(home, await logIn(home, author));
+  scene = { cleanup, author, send, home, homeId, shed, shedId, sinkPort: await startSink() };
+}, 5 * PATIENCE_MS);
+
+it("has an entry in support/signed-kinds.ts for every declared kind", async () => {
+  const declared = (await clientOf(office).call(listSignatures, {})).kinds;
+  expect(Object.keys(signedKinds).sort()).toEqual(declared.toSorted());
+});
+
+it("lists a second admin's record of each kind", { timeout: 5 * PATIENCE_MS }, async () => {
+  for (const [kind, { make }] of kinds)
+    await make?.(scene).catch((error: unknown) => expect.soft(error, kind).toBeUndefined());
+  await expectValid(office, Object.keys(signedKinds), "bob");
+});
+
+it("keeps all records valid, also on a later node, when their author changes password on another node", async () => {
+  const { author, home } = scene;
+  const signed = await recordsAt(office, { user: "bob" });
+  const change = { password: author.password, newPassword: "another-long-password" };
+  await sendWith(office, await logIn(office, author))("PUT", "session/password", change);
+  await waitFor("the old login has ended", () =>
+    scene.send("GET", "users").then(
+      () => false,
+      () => true,
+    ),
+  );
+  newest = await joinNode("after-password");
+  for (const peer of [home, office, newest]) await expectValid(peer, kindsOf(signed), "bob");
+  await expect
+    .poll(async () => (await recordsAt(newest, { user: "bob" })).map(({ id }) => id).sort())
+    .toEqual(signed.map(({ id }) => id).sort());
+});
+
+it("still runs a rule's job after the change of password", async () => {
+  await asAdmin(scene.home)("POST", "devices/lamp/state", { value: "on" });
+  const runs = async () => (await clientOf(scene.home).call(listJobs, { name: "note" })).items;
+  await expect.poll(runs).toContainEqual(expect.objectContaining({ kind: "once", submittedBy: "bob" }));
+});
+
+it("applies each kind's policy on an old and a new node when the author is removed", async () => {
+  const { author, home } = scene;
+  await asAdmin(home)("POST", `users/${author.id}/remove`, { password: home.access.password });
+  newest = await joinNode("after-removal");
+  await expectLapsed(office, "user-removed", ({ whenLapsed }) => whenLapsed);
+});
+
+it("cures all records with one renewal by another admin", async () => {
+  const lapsed = await recordsAt(office, { lapsed: true });
+  // `pictl signatures renew` would leave these out.
+  expect.soft(lapsed.filter(({ verified }) => !verified)).toEqual([]);
+  const send = sendWith(office, await logIn(office, office.access));
+  const renewal = await send("POST", "signatures/renew", { ids: lapsed.map(({ id }) => id) });
+  expect.soft(renewal).toMatchObject({ failed: [] });
+  for (const peer of [office, scene.home, newest]) await expectValid(peer, inForce, "admin");
+});
+
+it("lists what was signed on a revoked node, and applies each kind's policy on an old and a new node", async () => {
+  await revoke(scene.home, await nodeOf(office));
+  await office.kill("SIGKILL");
+  newest = await joinNode("after-revocation");
+  await expectLapsed(
+    scene.home,
+    "node-removed",
+    ({ whenLapsed, whenNodeRevoked }) => whenNodeRevoked ?? whenLapsed,
+  );
+});
+
+it("restores validly signed records from a backup into a new mesh", async () => {
+  const { home } = scene;
+  const { id } = (await asAdmin(home)("POST", "backups", {})) as BackupView;
+  const backup = await asAdmin(home)("GET", `backups/${id}/file`);
+  const { access } = home;
+  const fresh = await startNode("restored");
+  const code = await setupCodeIn(fresh.dataDirectory);
+  const request = {
+    code,
+    backup,
+    key: kit,
+    userName: "admin",
+    password: access.password,
+    replaces: home.name,
+  };
+  await Promise.all([home, ...joined].map((peer) => peer.kill("SIGKILL")));
+  await sendWith(fresh, {})("POST", "setup/restore", request);
+  await becomesMember((path, init) => fresh.request(path, init));
+  fresh.useAccess(access);
+  const send = asAdmin(fresh);
+  const backups = async () => (await send("GET", "backups")) as BackupList;
+  await waitFor("the restore has finished", async () => (await backups()).restoredFrom !== null);
+  // A cluster that does not respond would block new schedules, whose names it might have.
+  await send("DELETE", "clusters/lab");
+  await expect.poll(() => send("GET", "clusters")).toMatchObject({ items: [] });
+  const source = (await backups()).items.at(-1)?.id;
+  const saved = kinds.filter(([, { backupPart }]) => backupPart !== undefined);
+  for (const part of new Set(["devices", ...saved.map(([, { backupPart }]) => backupPart)]))
+    await expect
+      .soft(send("POST", `backups/${source}/restore-part`, { part, kitKey: kit }), part)
+      .resolves.toBeDefined();
+  await expectValid(
+    fresh,
+    saved.map(([kind]) => kind),
+    "admin",
+  );
+});
+
+/** Waits until nothing has lapsed, and the user has a record in effect of each of these kinds. */
+async function expectValid(peer: PeerProcess, expected: readonly string[], user: string): Promise<void> {
+  const state = async () => {
+    const signed = kindsOf((await recordsAt(peer, { user })).filter(({ inEffect }) => inEffect));
+    return {
+      missing: expected.filter((kind) => !signed.includes(kind)),
+      lapsed: await recordsAt(peer, { lapsed: true }),
+    };
+  };
+  await expect.poll(state, { message: peer.name }).toEqual({ missing: [], lapsed: [] });
+}
+
+/** Waits until an old node and the newest one list each kind with this problem, and act on it as its policy says. */
+async function expectLapsed(
+  old: PeerProcess,
+  problem: SignatureProblem,
+  effectOf: (kind: SignedKind) => Effect | "history",
+): Promise<void> {
+  const summaryAt = async (peer: PeerProcess) => {
+    const lapsed = (await recordsAt(peer, { lapsed: true })).filter(
+      ({ description, kind }) =>
+        inForce.includes(kind) && (signedKinds[kind]?.about?.test(description) ?? true),
+    );
+    return [...new Set(lapsed.map((each) => line(each.kind, each.problem?.code, each.inEffect)))].sort();
+  };
+  const expected = (where: keyof Effect) =>
+    kinds
+      .flatMap(([kind, entry]) => {
+        const effect = effectOf(entry);
+        return effect === "history" ? [] : [line(kind, problem, effect[where])];
+      })
+      .sort();
+  await expect
+    .poll(async () => ({ old: await summaryAt(old), new: await summaryAt(newest) }))
+    .toEqual({ old: expected("onOldNode"), new: expected("onNewNode") });
+}
+
+function line(kind: string, problem: string | undefined, isInEffect: boolean): string {
+  return `${kind}: ${problem}, ${isInEffect ? "in effect" : "ignored"}`;
+}
+
+async function startNode(name: string, flags: readonly string[] = []): Promise<PeerProcess> {
+  const dataDirectory = join(cleanup.temporaryDirectory(), name);
+  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags: ["--no-mdns", ...flags] }));
+}
+
+async function joinNode(name: string): Promise<PeerProcess> {
+  const { home } = scene;
+  const file = join(cleanup.temporaryDirectory(), "join-token");
+  writeFileSync(file, (await makeJoinToken(home)).token, { mode: 0o600 });
+  const peer = await startNode(name, ["--join-token-file", file]);
+  await joinByToken(home, peer);
+  peer.useAccess(home.access);
+  joined.push(peer);
+  return peer;
+}
+
+/** @returns the port of a server that accepts connections and never answers */
+async function startSink(): Promise<number> {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => sockets.push(socket.on("error", () => undefined).resume()));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  cleanup.add(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  return (server.address() as AddressInfo).port;
+}

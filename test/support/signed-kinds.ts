@@ -1,0 +1,275 @@
+// How to make a record of each kind that `signatures.list` declares, and what becomes of it when its signature lapses.
+import { cpSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { join } from "node:path";
+import type { BackupView } from "@pi-controller/backups";
+import type { ClusterChange } from "@pi-controller/clusters";
+import { writePeerPackage } from "@pi-controller/hosts/testing";
+import type { OperationView } from "@pi-controller/operations";
+import { expect } from "vitest";
+import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
+import { prepareForStandIn } from "../k3s/simulated-machine.ts";
+import { bearerOf, json, nodeOf, type Person } from "./acts.ts";
+import { k3sProgram } from "./k3s-program.ts";
+import { endOf } from "./operation-end.ts";
+import { type Cleanup, PeerProcess } from "./peer-process.ts";
+import { PATIENCE_MS, waitFor } from "./wait.ts";
+
+/** Sends JSON, or a file, with one login. @returns the response's body. @throws unless the status is 2xx */
+export type Send = (method: string, path: string, body?: object) => Promise<unknown>;
+
+export function sendWith(peer: PeerProcess, login: Readonly<Record<string, string>>): Send {
+  return async (method, path, body) => {
+    const request =
+      body instanceof Uint8Array ? { body: Buffer.from(body), headers: {} } : json(method, body);
+    const headers = { ...(body && request.headers), ...login };
+    const response = await fetch(`${peer.url}/api/v1/${path}`, { ...request, method, headers });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
+    return response.headers.get("content-type")?.includes("json") === true
+      ? (JSON.parse(text) as unknown)
+      : text;
+  };
+}
+
+/** A mesh that has an emergency kit, and can download K3s. */
+export interface Scene {
+  readonly cleanup: Cleanup;
+  readonly author: Person;
+  /** As the author, on `home`. */
+  readonly send: Send;
+  /** The cluster's server, with the switch `lamp`. */
+  readonly home: PeerProcess;
+  readonly homeId: string;
+  /** The cluster's agent, with the switch `pump`. It is down after `takeShedDown`. */
+  readonly shed: PeerProcess;
+  readonly shedId: string;
+  /** A port on 127.0.0.1 that accepts connections and never answers. */
+  readonly sinkPort: number;
+}
+
+/** Whether a lapsed record is in effect on a node that had accepted it, and on one that joins later. */
+export interface Effect {
+  readonly onOldNode: boolean;
+  readonly onNewNode: boolean;
+}
+const ends: Effect = { onOldNode: false, onNewNode: false };
+const persists: Effect = { onOldNode: true, onNewNode: false };
+/** Restrictions, and records that other nodes vouch for. */
+const staysEverywhere: Effect = { onOldNode: true, onNewNode: true };
+
+export interface SignedKind {
+  /** Omitted if an earlier entry makes the record too. */
+  readonly make?: (scene: Scene) => Promise<unknown>;
+  /** `history` has been carried out, and is no longer listed once it lapses. */
+  readonly whenLapsed: Effect | "history";
+  /** If it differs from `whenLapsed`. */
+  readonly whenNodeRevoked?: Effect;
+  /** The descriptions to which the effects apply; by default all. */
+  readonly about?: RegExp;
+  /** The part of a backup that brings it back. */
+  readonly backupPart?: string;
+}
+
+const PACKAGE = `name: shop
+version: "1.0"
+classes:
+  - key: Cart
+    function_bindings:
+      - { name: total, function_key: Cart.total, stateless: true }
+functions:
+  - key: Cart.total
+    provision_config: { container_image: "hello:1.0", port: 8080 }
+`;
+
+/** Records are made, and restored, in this order. */
+export const signedKinds: Readonly<Record<string, SignedKind>> = {
+  flag: {
+    make: ({ send }) => send("PUT", "flags/holiday", { value: true }),
+    whenLapsed: persists,
+    backupPart: "flags",
+  },
+  "power-protection": {
+    make: ({ homeId, send }) => send("PUT", `power/protections/${homeId}`, {}),
+    whenLapsed: staysEverywhere,
+    backupPart: "power",
+  },
+  job: {
+    async make({ send }) {
+      for (const name of ["note", "gone"])
+        await send("POST", "jobs", {
+          name,
+          command: ["true"],
+          schedule: { cron: "@yearly" },
+          placement: { kind: "all" },
+        });
+      await send("DELETE", "jobs/gone");
+    },
+    whenLapsed: persists,
+    whenNodeRevoked: ends,
+    about: /^Scheduled job/,
+    backupPart: "jobs",
+  },
+  rule: {
+    make: ({ send }) =>
+      send("POST", "rules", {
+        name: "take-note",
+        when: { type: "change", device: "lamp", to: "on" },
+        actions: [{ type: "job", job: "note" }],
+      }),
+    whenLapsed: ends,
+    whenNodeRevoked: staysEverywhere,
+    backupPart: "rules",
+  },
+  "rule-job": { whenLapsed: ends, backupPart: "rules" },
+  "alert-channel": {
+    make: ({ send, sinkPort }) =>
+      send("POST", "alert-channels", {
+        name: "phone",
+        kind: "ntfy",
+        url: `http://127.0.0.1:${sinkPort}/home`,
+        paused: true,
+      }),
+    whenLapsed: staysEverywhere,
+    backupPart: "alerts",
+  },
+  "mqtt-connection": {
+    make: ({ send, sinkPort }) =>
+      send("PUT", "mqtt", { url: `mqtt://127.0.0.1:${sinkPort}`, skipTest: true }),
+    whenLapsed: persists,
+    backupPart: "mqtt",
+  },
+  "log-forwarding": {
+    make: ({ send, sinkPort }) =>
+      send("PUT", "log-forwarding", { host: "127.0.0.1", port: sinkPort, transport: "tcp" }),
+    whenLapsed: persists,
+    backupPart: "log-forwarding",
+  },
+  "pin-setting": {
+    make: ({ send }) => send("PUT", "gpio-quotas/garden", { pins: 3 }),
+    whenLapsed: staysEverywhere,
+    backupPart: "settings",
+  },
+  "backup-schedule": {
+    make: ({ send }) => send("PUT", "backup-schedule", { everyHours: null, keep: 5 }),
+    whenLapsed: persists,
+  },
+  "mesh-address": {
+    make: ({ send }) => send("PUT", "mesh/address", { address: otherAddress() }),
+    whenLapsed: persists,
+  },
+  "k3s-release": {
+    make: ({ send }) => send("PUT", "k3s-releases/v1.36.1+k3s1/k3s-arm64", k3sProgram()),
+    whenLapsed: ends,
+  },
+  "upgrade-package": {
+    make({ cleanup, send }) {
+      const { path } = writePeerPackage(cleanup.temporaryDirectory(), {
+        version: "9.0.0",
+        processor: "arm64",
+      });
+      return send("PUT", "upgrades/packages/pi-controller_9.0.0_arm64.deb", readFileSync(path));
+    },
+    whenLapsed: ends,
+  },
+  image: {
+    async make({ send }) {
+      const architecture = process.arch === "x64" ? "amd64" : process.arch;
+      return send("PUT", "images", await tarOf(dockerFiles({ names: ["hello:1.0"], architecture })));
+    },
+    whenLapsed: persists,
+  },
+  package: {
+    make: ({ send }) => send("POST", "packages", { source: PACKAGE }),
+    whenLapsed: persists,
+    backupPart: "deployments",
+  },
+  // Restoring one needs its cluster, which has a backup of its own.
+  deployment: {
+    async make(scene) {
+      await createCluster(scene);
+      await deploy(scene, "hello");
+    },
+    whenLapsed: persists,
+    about: /hello/,
+  },
+  "deployment-deletion": {
+    async make(scene) {
+      await deploy(scene, "gone");
+      await scene.send("DELETE", "deployments/gone");
+    },
+    whenLapsed: persists,
+  },
+  "backup-deletion": {
+    async make({ send }) {
+      const { id } = (await send("POST", "backups", {})) as BackupView;
+      await send("DELETE", `backups/${id}`);
+    },
+    whenLapsed: "history",
+  },
+  "machine-decision": { make: decideBetweenCopies, whenLapsed: ends },
+  "device-deletion": {
+    async make(scene) {
+      await takeShedDown(scene);
+      await scene.send("DELETE", "devices/pump?force=true");
+    },
+    whenLapsed: ends,
+  },
+  "cluster-removal": {
+    async make(scene) {
+      await takeShedDown(scene);
+      await finish(scene.send, await scene.send("DELETE", `clusters/lab/nodes/${scene.shedId}`));
+    },
+    whenLapsed: persists,
+  },
+};
+
+/** As the first admin, so that the cluster's release of K3s never lapses. */
+async function createCluster({ home, homeId, shed, shedId }: Scene): Promise<void> {
+  const send = sendWith(home, bearerOf(home.access.apiToken));
+  for (const { dataDirectory } of [home, shed]) prepareForStandIn(dataDirectory);
+  const nodes = [
+    { node: homeId, role: "server" },
+    { node: shedId, role: "agent" },
+  ];
+  await finish(send, await send("POST", "clusters", { id: "lab", nodes }));
+}
+
+/** Waits until a change of a cluster has succeeded. */
+async function finish(send: Send, change: unknown): Promise<void> {
+  const read = async () =>
+    (await send("GET", `operations/${(change as ClusterChange).operation.id}`)) as OperationView;
+  expect(await endOf(read, 3 * PATIENCE_MS)).toMatchObject({ state: "done", problem: null });
+}
+
+function deploy({ send }: Scene, name: string): Promise<unknown> {
+  return send("POST", "deployments", { source: `name: ${name}\nimage: hello:1.0\nport: 8080\n` });
+}
+
+/** A neighbour of this machine's address. Simulated nodes only record it, and neither probe nor take it. */
+function otherAddress(): string {
+  const own = Object.values(networkInterfaces())
+    .flatMap((addresses = []) => addresses)
+    .find(({ family, internal }) => family === "IPv4" && !internal);
+  if (own === undefined) throw new Error("A virtual address needs a network interface");
+  return own.address.replace(/\d+$/, (last) => String(Number(last) + (Number(last) % 4 >= 2 ? -1 : 1)));
+}
+
+async function decideBetweenCopies({ author, cleanup, home, send, shed, shedId }: Scene): Promise<void> {
+  const dataDirectory = join(cleanup.temporaryDirectory(), "copy");
+  const filter = (path: string) => !path.endsWith(".sock") && !path.endsWith("simulated-machine");
+  cpSync(shed.dataDirectory, dataDirectory, { recursive: true, filter });
+  const flags = ["--no-mdns", "--join", home.meshAddress];
+  const copy = cleanup.peer(await PeerProcess.start({ name: shed.name, dataDirectory, flags }));
+  const { run } = await waitFor("both machines are known", async () => {
+    const { machines = [] } = (await home.nodes()).find(({ id }) => id === shedId) ?? {};
+    return machines.length === 2 && machines.find(({ urls }) => urls.includes(shed.url));
+  });
+  await send("POST", `nodes/${await nodeOf(shed)}/keep-machine`, { run, password: author.password });
+  await copy.kill("SIGKILL");
+}
+
+async function takeShedDown({ home, shed }: Scene): Promise<void> {
+  if (shed.running) await shed.kill("SIGTERM");
+  await waitFor("the shed is down", async () => (await home.stateOf(shed.name)) !== "alive");
+}

@@ -14,7 +14,7 @@ if (!names.includes(name)) {
   console.error(`usage: npm run bench -- NAME [flags]\n\nBenchmarks: ${names.join(", ")}`);
   process.exit(2);
 }
-// Some measure peers as they ship.
+// Some benchmarks measure the bundled peer.
 await buildUi();
 await buildPeer();
 process.exitCode = await run([...nodeCommand, "--expose-gc", join(directory, `${name}.ts`), ...flags]);

@@ -18,18 +18,18 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const here = fileURLToPath(new URL("..", import.meta.url));
-// Node runs no TypeScript below a folder of this name: what npm installed there runs from a copy elsewhere.
+// Node does not run TypeScript under node_modules, so an npm installation runs from a copy elsewhere.
 const root = /[\\/]node_modules[\\/]/.test(here) ? copyOf(here) : here;
 const PNPM = `pnpm@${JSON.parse(readFileSync(join(root, "package.json"), "utf8")).config.pnpm}`;
 const stamp = join(root, "node_modules", ".cache", "pi-controller-installed");
 const runtime = join(root, "node_modules", ".bin", "node");
 
-/** Made when there is none, or npm has installed another version since; dependencies stay for the next one. */
+/** Creates the copy if it is missing or npm has installed another version. Dependencies are kept for the next copy. */
 function copyOf(installation) {
   const name = createHash("sha256").update(installation).digest("hex").slice(0, 12);
   const copy = join(homedir(), ".cache", "pi-controller", "installed", name, "");
   const mark = join(copy, "copied");
-  // npm gives all files one date of modification; this one it cannot choose.
+  // npm gives all files the same modification time, but cannot set this timestamp.
   const version = String(statSync(join(installation, "package.json")).ctimeMs);
   if (existsSync(mark) && readFileSync(mark, "utf8") === version) return copy;
   mkdirSync(copy, { recursive: true });
@@ -57,7 +57,7 @@ function installed() {
 function install() {
   console.error("Installing dependencies (only when they have changed) ...");
   const startedMs = performance.now();
-  // npm packs no lock file of pnpm.
+  // npm does not pack pnpm's lock file.
   const lock = existsSync(join(root, "pnpm-lock.yaml")) ? "--frozen-lockfile" : "--no-frozen-lockfile";
   const result = spawnSync("npx", ["--yes", PNPM, "install", lock, "--reporter=append-only"], {
     cwd: root,
@@ -85,8 +85,8 @@ if (program === undefined) {
 }
 if (!installed()) install();
 
-// A process group of its own: on Ctrl-C the terminal signals everyone in the foreground, npm passes its own on as
-// well, and a program that is told twice ends at once. So one signal is passed on once, by this process alone.
+// The program gets its own process group. On Ctrl-C the terminal signals the whole foreground group and npm forwards the
+// signal too, and a program that is signalled twice exits at once. So only this process forwards a signal, and only once.
 const SAME_SIGNAL_MS = 300;
 const child = spawn(runtime, ["--disable-warning=ExperimentalWarning", join(root, program), ...args], {
   stdio: "inherit",
@@ -100,8 +100,8 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     if (!repeated) child.kill(signal);
   });
 }
-// npm passes SIGTERM on to its shell alone, which dies of it and tells nobody; and npm itself may be killed. Without
-// this the program would stay behind, with nobody left to end it.
+// npm forwards SIGTERM only to its shell, which dies without passing it on, and npm itself may be killed. Without this
+// check, the program would be orphaned.
 const PARENT_CHECK_MS = 500;
 const parent = process.ppid;
 const orphaned = setInterval(() => {

@@ -1,8 +1,7 @@
-// Builds the native parts of I2C and SPI for the Node that runs the peer, where they are not built for it yet. pnpm
-// would build them for the Node that runs pnpm, the system's, which cannot be loaded later. Runs after each install;
-// a machine without a compiler does without them: the peer says so when somebody wants to use one.
-// `build-addons.mjs FOLDER ARCHITECTURE` builds those of another installation, for another processor: for a package.
-// Plain JavaScript without dependencies, since it runs before anything is there.
+// Builds the I2C and SPI addons for the Node that runs the peer, unless they are built for it already. pnpm would build
+// them for the system's Node, and the peer could not load those. Runs after each install. A machine without a compiler goes
+// without them, and the peer reports that when one is needed. `build-addons.mjs FOLDER ARCHITECTURE` cross-compiles them in
+// another installation, for a package. Plain JavaScript without dependencies, since it runs before any are installed.
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -13,7 +12,7 @@ const [, , root = fileURLToPath(new URL("..", import.meta.url)), architecture = 
 const isForeign = architecture !== process.arch;
 const runtimePackage = join(root, "node_modules", `node-linux-${architecture}`);
 const runtime = join(runtimePackage, "bin", "node");
-/** Debian's names of compilers for another processor. */
+/** Debian's names for the cross compilers. */
 const targets = { arm64: "aarch64-linux-gnu", x64: "x86_64-linux-gnu" };
 const compilers = isForeign
   ? Object.fromEntries(
@@ -36,18 +35,18 @@ function directoryOf(name) {
       ),
     );
   } catch {
-    // An optional dependency: not installed is one of the ways in which it can be.
+    // It is an optional dependency, so it may be missing.
     return undefined;
   }
 }
 
 function loads(directory) {
-  // What is for another processor cannot be tried here: it counts as built when it was built.
+  // A cross-compiled addon cannot be loaded here, so only check that it exists.
   if (isForeign) return existsSync(join(directory, "build", "Release"));
   return spawnSync(runtime, ["-e", "require(process.argv[1])", directory]).status === 0;
 }
 
-/** That of the npm or npx that runs us, else that of the npm beside the system's Node. */
+/** The node-gyp of the npm or npx that runs us, or else that of the npm next to the system's Node. */
 function nodeGyp() {
   const named = process.env.npm_config_node_gyp;
   if (named !== undefined && existsSync(named)) return named;
@@ -67,7 +66,7 @@ if (process.platform === "linux" && existsSync(runtime)) {
         : spawnSync(process.execPath, [gyp, "rebuild", `--arch=${architecture}`], {
             cwd: directory,
             encoding: "utf8",
-            // As a variable, since one of npm's own would be stronger than an argument.
+            // Passed as a variable, since npm's own variables would override an argument.
             env: { ...process.env, ...compilers, npm_config_nodedir: runtimePackage },
           });
     if (built?.status === 0 && loads(directory)) {
@@ -77,7 +76,7 @@ if (process.platform === "linux" && existsSync(runtime)) {
         built === undefined
           ? "node-gyp was not found"
           : (built.stderr.match(/^gyp ERR! stack (.*)$/m)?.[1] ?? "see node-gyp");
-      // An installation goes on without; a package does not.
+      // An installation can do without the addons; a package cannot.
       if (process.argv.length > 2) process.exitCode = 1;
       console.log(
         `Skipped ${name} (${reason}): the peer runs, but cannot use ${purpose}. To build it: sudo apt install build-essential python3, then node scripts/build-addons.mjs`,

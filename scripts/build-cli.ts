@@ -4,13 +4,13 @@ import { builtinsWhenUsed } from "./bundle-plugins.ts";
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { repositoryRoot } from "./processes.ts";
 
-/** A start is over before a larger heap would matter, and saves the collections of a small one. */
+/** The command exits before a larger heap would matter, and avoids the garbage collections of a small one. */
 export const CLI_FLAGS = ["--min-semi-space-size=16"] as const;
 
 /**
- * Makes pictl.mjs, the command line, which loads no more than what it was called for.
+ * Builds pictl.mjs, the CLI, which loads only the code for the invoked command.
  *
- * @param options for another Node than the one that ships with the peer
+ * @param options for a Node other than the one that ships with the peer
  */
 export async function buildCli(
   directory: string,

@@ -29,7 +29,7 @@ export async function buildClient(
     entryPoints: ENTRIES.map((entry) => join(clientDirectory, "src", `${entry}.ts`)),
     outdir: join(directory, "dist"),
     bundle: true,
-    // So that there is one class of errors.
+    // So that all entry points share one error class.
     splitting: true,
     format: "esm",
     platform: "neutral",
@@ -61,7 +61,7 @@ export function clientExports(directory: string): Record<string, { types: string
   return { ".": filesOf("index"), "./procedures": filesOf("procedures") };
 }
 
-/** Copies a declaration file and all that it refers to in this repository, with references that hold there. */
+/** Copies a declaration file and everything that it references in this repository, and adjusts the references. */
 function copyTypes(entry: string, directory: string): void {
   const placeOf = (file: string) =>
     join(directory, relative(repositoryRoot, file).replace(`${join("/", ".types")}/`, "/"));
@@ -82,7 +82,7 @@ function copyTypes(entry: string, directory: string): void {
   }
 }
 
-/** @returns undefined for what is a package of others */
+/** @returns undefined for a third-party package */
 function declarationOf(specifier: string, from: string): string | undefined {
   if (specifier.startsWith(".")) return join(dirname(from), specifier.replace(/\.ts$/, ".d.ts"));
   const [, name, path = ""] = /^@pi-controller\/([^/]+)(\/.+)?$/.exec(specifier) ?? [];

@@ -2,10 +2,10 @@ import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { repositoryRoot } from "./processes.ts";
 
-/** What runs as root, each in one small file: the helper starts whenever the peer wants something of it, card.mjs before the peer. */
+/** Programs that run as root, each bundled into one small file. The helper starts on demand, and card.mjs before the peer. */
 const programs = { helper: "peer/src/helper/main.ts", card: "peer/src/card/main.ts" } as const;
 
-/** Leaves out what nothing is used of, even if its package does not say that this does no harm. */
+/** Drops unused modules, even if their package is not marked as free of side effects. */
 const onlyWhatIsUsed: Plugin = {
   name: "only-what-is-used",
   setup(bundler) {

@@ -20,7 +20,7 @@ const PROGRAMS = {
   patch: "patch",
   xz: "xz-utils",
 };
-/** Big parts of the source that this configuration never reads; of the Kconfig files it reads all. */
+/** Large parts of the source that this configuration never reads, except for their Kconfig files. */
 const LEFT_OUT = [
   ...["*/Documentation/*.rst", "*/Documentation/*.yaml"],
   ...["*/tools/testing/*", "*/tools/perf/*", "*/sound/*.[ch]"],
@@ -58,7 +58,7 @@ async function extract(sourcePackage: string, tree: string, succeed: Succeed): P
   ]);
 }
 
-/** @throws Error naming what was asked for and is not there: Kconfig drops in silence what it does not know */
+/** @throws Error naming the requested options that are missing, since Kconfig silently drops unknown ones */
 function assertConfigured(file: string): void {
   const wanted = readFileSync(KERNEL_FILES.configuration, "utf8").match(/^CONFIG_.*$/gm) ?? [];
   const configured = new Set(readFileSync(file, "utf8").split("\n"));

@@ -4,13 +4,13 @@ import { missingPackages } from "../test/support/find-program.ts";
 import { run, secondsSince } from "./processes.ts";
 
 export interface Build {
-  /** Its name, for people. */
+  /** Its display name. */
   readonly what: string;
   /** Where the result is kept. */
   readonly directory: string;
   /** Path of the result, in that directory. */
   readonly result: string;
-  /** What the build runs, each with the Debian packages that it needs. */
+  /** The programs that the build runs, each with the Debian packages that it needs. */
   readonly programs: Readonly<Record<string, string>>;
   /**
    * Builds in an empty directory, which is removed afterwards.

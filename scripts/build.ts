@@ -31,7 +31,7 @@ import { fingerprintOf } from "./fingerprint.ts";
 import { type MergeOptions, mergeChunks } from "./merge-chunks.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, secondsSince } from "./processes.ts";
 
-/** What is in dist/ beside the program: packages made of it, notes on the build, and what peers and tests keep there. */
+/** Entries of dist/ other than the program: packages, build metadata, and data of peers and tests. */
 const besideProgram: ReadonlySet<string> = new Set([
   "packages",
   "meta.json",
@@ -40,7 +40,7 @@ const besideProgram: ReadonlySet<string> = new Set([
   "test-meshes",
 ]);
 
-/** What the program in dist/ consists of: names of files and folders, all of which a peer needs. */
+/** The files and folders in dist/ that make up the program; a peer needs all of them. */
 export function programParts(): readonly string[] {
   return readdirSync(bundleDirectory).filter((name) => !besideProgram.has(name));
 }
@@ -49,8 +49,8 @@ export function programParts(): readonly string[] {
 export const runtimeFlags = ["--max-semi-space-size=1", "--v8-pool-size=1"] as const;
 
 /**
- * Has glibc give memory back (mallopt(3), bytes): one heap for all threads, and what is larger than 32 kB
- * in mappings of its own. Without a fixed threshold it keeps several MB that only start-up needed.
+ * Makes glibc return memory to the system (mallopt(3), bytes): one heap for all threads, and separate mappings for blocks
+ * over 32 kB. Without a fixed threshold it keeps several MB that only start-up needed.
  */
 export const runtimeEnvironment = {
   MALLOC_ARENA_MAX: "1",
@@ -71,11 +71,11 @@ exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"
 `;
 
 /**
- * Node keeps what V8 compiled beside the bundle, or where systemd says, if it may write there: later starts take a fifth
- * less CPU time. Kept soon after the start, too, as a peer is seldom ended in good order.
+ * Node caches V8's compiled code next to the bundle, or where systemd says, if that is writable, which saves a fifth of the
+ * CPU time of later starts. The cache is also flushed soon after the start, since a peer is seldom shut down cleanly.
  *
- * `--optimize-for-size` makes V8 collect sooner and compact its heap, which otherwise grows for hours under use. It is
- * set late because it makes V8 reject the compiled code of Node's own modules, which would slow the start by a fifth.
+ * `--optimize-for-size` makes V8 collect sooner and compact its heap, which otherwise grows for hours under use. It is set
+ * late because it makes V8 reject the compiled code of Node's own modules, which would slow the start by a fifth.
  */
 const ENTRY = `// Starts the peer, from compiled code where there is some.
 if (Number(process.versions.node.split(".")[0]) < 24) {
@@ -92,7 +92,7 @@ setTimeout(() => {
 }, 10_000).unref();
 `;
 
-/** All that the bundle is made of. */
+/** The bundle's sources. */
 export const PEER_SOURCES: readonly string[] = [
   "packages/**/src/**/*",
   "{peer,ui}/src/**/*",
@@ -110,7 +110,7 @@ const OPTIONS = {
   // What `inputs` of the metafile are relative to.
   absWorkingDir: repositoryRoot,
   bundle: true,
-  // Names stay as they are: shortened ones have to be set again at run time where errors and logs show them.
+  // Identifiers are not minified, since names shown in errors and logs would have to be restored at run time.
   minifySyntax: true,
   minifyWhitespace: true,
   platform: "node",
@@ -170,7 +170,8 @@ export async function buildPeer(): Promise<void> {
     ],
     define: {
       PI_CONTROLLER_VERSION: JSON.stringify(version),
-      // A day less: a node that gets it at once may have a clock that is some minutes behind, which is no wrong one.
+      // One day earlier, so that a node that is a few minutes behind and installs this build at once does not consider its
+      // clock wrong.
       PI_CONTROLLER_BUILD_DATE_MS: String(Date.now() - 86_400_000),
     },
     metafile: true,
@@ -203,8 +204,8 @@ async function buildSwitchingThread(): Promise<void> {
 }
 
 /**
- * A program stays in memory as text for as long as it runs: a byte a character, or two when a single one of them is not
- * in Latin-1. esbuild escapes such characters, but not those in regular expressions.
+ * A program's source stays in memory while it runs, at one byte per character, or two if any character is outside Latin-1.
+ * esbuild escapes such characters, except in regular expressions.
  */
 function warnOfWideSources(): void {
   for (const file of globSync("**/*.mjs", { cwd: bundleDirectory })) {

@@ -1,20 +1,20 @@
-// Packages with native parts, which cannot be in a bundle: they lie beside it, as the peer loads them by name.
+// Packages with native code cannot be bundled, so they are copied next to the bundle, where the peer loads them by name.
 import { cpSync, existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 
-/** Those of packages/core/hardware that are loaded with their first use. */
+/** Dependencies of packages/core/hardware that are loaded on first use. */
 const packages = ["koffi", "i2c-bus", "spi-device"];
-/** Needed to build them only. */
+/** Only needed at build time. */
 const withoutUse = new Set(["nan"]);
 const runs = new Set([".js", ".cjs", ".json", ".node"]);
-/** Folders of examples, documents and what is compiled. */
+/** Folders with examples, documentation, tests and build files. */
 const notRun = new Set(["doc", "example", "examples", "test", "integration-test", "vendor", "obj.target"]);
 
 /**
- * Copies what is installed of them, and what they depend on.
+ * Copies the installed addons and their dependencies.
  *
  * @param directory of the bundle
- * @param installation the repository, or what is laid out like it
+ * @param installation the repository, or a directory with the same layout
  * @returns names of the packages that were copied
  */
 export function copyAddons(directory: string, installation: string): string[] {

@@ -10,7 +10,7 @@ const levelAddons = {
   arm64: "prebuilds/linux-arm64/classic-level.armv8.node",
 };
 
-/** Has classic-level load its addon from beside the bundle, where it would search its own package. */
+/** Makes classic-level load its addon from next to the bundle, instead of searching its own package. */
 export function levelAddonBesideBundle(addonDirectory: string): Plugin {
   return {
     name: "level-addon-beside-bundle",
@@ -42,8 +42,8 @@ const loadedWhenUsed: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Those that load further ones for single properties, also when these are only looked at, as esbuild's helpers do
- * with all of them: streams, workers and a text comparison behind util, the performance hooks behind fs. 6 ms.
+ * Modules whose properties load further modules when they are read, and esbuild's helpers read them all: util loads
+ * streams, workers and a text comparison, and fs the performance hooks. This costs 6 ms.
  */
 const readWhenUsed: ReadonlySet<string> = new Set(["fs", "util"]);
 
@@ -59,7 +59,7 @@ export const builtinsWhenUsed: Plugin = {
     build.onResolve({ filter: /^(node:)?[a-z0-9_/]+$/ }, ({ path, kind, namespace }) => {
       const name = path.replace(/^node:/, "");
       if (!names.has(name)) return undefined;
-      // Loaded with its first use as it is. As a chunk of the bundle it would export nothing but a default.
+      // A dynamic import is already lazy. As a chunk of the bundle, it would have only a default export.
       if (kind === "dynamic-import") return { path: `node:${name}`, external: true };
       const isImported = kind === "import-statement" && namespace !== "builtin-exports";
       return { path: name, namespace: isImported ? "builtin-exports" : "builtin" };
@@ -84,7 +84,7 @@ export const builtinsWhenUsed: Plugin = {
   },
 };
 
-/** What koa and its helpers may be asked about: what this API takes and sends. */
+/** The media types that this API accepts and sends, and so the only ones that koa needs. */
 const mediaTypes: readonly string[] = [
   "application/json",
   "application/octet-stream",
@@ -141,8 +141,8 @@ export const systemOfSystemInformation: Plugin = {
 };
 
 /**
- * libp2p's locks ask Node's cluster, its workers and a broadcast channel who else might hold them, and listen there
- * for each lock. A peer is one process and one thread: it takes what the library has for such.
+ * libp2p's locks coordinate through Node's cluster module, workers and a broadcast channel, with listeners for each lock. A
+ * peer is one process and one thread, so it uses the library's single-process implementation.
  */
 export const locksOfOneProcess: Plugin = {
   name: "locks-of-one-process",

@@ -1,4 +1,4 @@
-// What can be said of the code without running it: types, lint rules, format.
+// Static checks: types, lint rules and formatting.
 import { join } from "node:path";
 import { installedProgram, nodeCommand, repositoryRoot, run, secondsSince } from "./processes.ts";
 

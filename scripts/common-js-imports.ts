@@ -4,8 +4,8 @@ import type { Metafile } from "esbuild";
 import { repositoryRoot } from "./processes.ts";
 
 /**
- * A CommonJS module that is loaded by `import()` is a chunk of its own, which exports its default alone: other names
- * would be undefined in the bundle, and nowhere else.
+ * A CommonJS module loaded with `import()` becomes a separate chunk with only a default export, so named imports would be
+ * undefined, but only in the bundle.
  *
  * @throws Error that names the import
  */

@@ -1,4 +1,4 @@
-// `npm run container`: images for Docker, Podman and containerd, without any of them.
+// `npm run container`: builds images for Docker, Podman and containerd, without needing any of them.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -2,15 +2,14 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-// Both need no root, and change nothing of how apt is set up: lists and files are in a directory of their own.
+// These functions need no root and leave apt's configuration unchanged: lists and files go in a separate directory.
 
 /**
- * Downloads a package of the Debian release that this machine runs; from its backports as well, when none of the
- * sources that are configured has it.
+ * Downloads a package from this machine's Debian release, or from its backports if no configured source has it.
  *
  * @param directory an empty one for the package and for apt's lists
  * @returns path of the package
- * @throws Error with apt's own words when no source has it
+ * @throws Error with apt's message if no source has it
  */
 export function downloadPackage(name: string, directory: string): string {
   try {
@@ -27,13 +26,13 @@ export function downloadPackage(name: string, directory: string): string {
 }
 
 /**
- * Downloads packages of a Debian release that this machine may not run, for programs that run there all the same.
+ * Downloads packages from a Debian release that may differ from this machine's, for programs that run on it anyway.
  *
- * @param release as `trixie`
+ * @param release such as `trixie`
  * @param directory an empty one for the packages and for apt's lists
- * @param architecture as Debian calls it; this machine's when left out
+ * @param architecture Debian's name for it; this machine's by default
  * @returns their paths
- * @throws Error with apt's own words when there is none of a name
+ * @throws Error with apt's message if a package does not exist
  */
 export function downloadPackagesOf(
   release: string,
@@ -44,17 +43,17 @@ export function downloadPackagesOf(
   const target = architecture === undefined ? [] : ["-o", `APT::Architecture=${architecture}`];
   const options = [...listsOf(release, directory), ...target];
   apt(directory, [...options, "update"]);
-  // Named with the release: another version may be installed here, from wherever.
+  // Name the release, since a different version may be installed here.
   apt(directory, [...options, "download", ...names.map((name) => `${name}/${release}`)]);
   return names.map((name) => findFile(directory, new RegExp(`^${name.replaceAll("+", "\\+")}_.*\\.deb$`)));
 }
 
 /**
- * Downloads packages of a Debian release and all that they depend on, as for a machine that has nothing yet.
+ * Downloads packages from a Debian release with all their dependencies, as for an empty machine.
  *
  * @param directory an empty one for the packages and for apt's lists
  * @returns paths of all packages
- * @throws Error with apt's own words when there is none of a name
+ * @throws Error with apt's message if a package does not exist
  */
 export function downloadWithDependencies(
   release: string,
@@ -75,11 +74,11 @@ export function downloadWithDependencies(
 }
 
 /**
- * Downloads the source that a package of the Debian release that this machine runs is made of.
+ * Downloads the source of a package in this machine's Debian release.
  *
  * @param directory an empty one for the source and for apt's lists
- * @returns path of the archive as its authors published it, without what Debian changes
- * @throws Error with apt's own words when there is none
+ * @returns path of the upstream archive, without Debian's patches
+ * @throws Error with apt's message if there is none
  */
 export function downloadSource(name: string, directory: string): string {
   const options = ownLists(directory, "deb-src", configuredReleases().filter(isMain));
@@ -97,7 +96,7 @@ interface Release {
 
 function configuredReleases(): Release[] {
   const format = "$(REPO_URI) $(RELEASE) $(COMPONENT)";
-  // Without release information it tells what is configured, and not only what there are lists of.
+  // Without release information, it lists all configured sources, not only those with downloaded lists.
   return apt(".", ["indextargets", "--no-release-info", "--format", format, "Created-By: Packages"])
     .trim()
     .split("\n")
@@ -133,7 +132,7 @@ function ownLists(directory: string, type: "deb" | "deb-src", releases: readonly
   ];
 }
 
-/** @returns what it wrote; @throws Error with apt's own words */
+/** @returns its output @throws Error with apt's message */
 function apt(directory: string, args: readonly string[]): string {
   const options = ["APT::Sandbox::User=root", "Dir::Cache::pkgcache=", "Dir::Cache::srcpkgcache="];
   const command = ["-qq", ...options.flatMap((option) => ["-o", option]), ...args];

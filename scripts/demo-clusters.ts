@@ -16,7 +16,7 @@ const REAL_VERSIONS = [`v${KUBERNETES_VERSION}+k3s2`, `v${KUBERNETES_VERSION}+k3
 export interface DemoClusters {
   /** Flags that make a peer download the stand-in instead of K3s. */
   readonly flags: readonly string[];
-  /** Tells people what is real in their clusters. */
+  /** Tells the user which parts of their clusters are real. */
   readonly description: string;
   /** Prepares the simulated machine of a peer that is about to start. */
   prepare(peerDirectory: string): void;

@@ -35,7 +35,7 @@ async function main(): Promise<void> {
   if (from === undefined) throw new Error(`--from is missing\n\n${USAGE}`);
   const to =
     values.to ?? join(dirname(from), `${basename(from).replace(/(\.img)?(\.xz)?$/i, "")}-pi-controller.img`);
-  // Before all that takes time.
+  // Validate before the slow steps.
   if (values.url !== undefined && !/^https?:\/\/\S+$/.test(values.url)) {
     throw new Error("--url: expected a URL such as https://example.org/pi-controller.img");
   }

@@ -13,10 +13,10 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
 }
-/** Asks one peer's API; `path` as `/api/v1/session`. */
+/** Sends a request to one peer's API; `path` is like `/api/v1/session`. */
 export type AskApi = (path: string, request?: ApiRequest) => Promise<ApiAnswer>;
 
-/** What opens a mesh: to people by name and password, to programs by the token. */
+/** Credentials for a mesh: name and password for people, and a token for programs. */
 export interface MeshAccess {
   readonly userName: string;
   readonly password: string;
@@ -32,10 +32,10 @@ const CLAIMED_WITHIN_MS = 90_000;
 /** A poll takes up to two requests, and an unclaimed peer allows 20 a second. */
 const POLL_MS = 100;
 
-/** A password that nobody guesses and a person can type. */
+/** A password that is hard to guess and easy to type. */
 export function randomPassword(): string {
   const alphabet = "abcdefghjkmnpqrstuvwxyz23456789";
-  // 32 does not divide by the 31 letters; the little bias costs nothing that matters here.
+  // 32 is not a multiple of the 31 letters, but the small bias does not matter here.
   return [...randomBytes(16)].map((byte) => alphabet[byte % alphabet.length]).join("");
 }
 
@@ -59,7 +59,7 @@ export function askAt(url: string): AskApi {
   };
 }
 
-/** Makes a mesh with an unclaimed peer in it, and a token for programs. */
+/** Founds a mesh on an unclaimed peer, and creates a token for programs. */
 export async function claimMesh(
   ask: AskApi,
   options: { readonly code: string; readonly meshName: string; readonly password?: string },
@@ -85,7 +85,7 @@ export async function createAccess(
   return { userName, password, apiToken: (made.body as { token: string }).token };
 }
 
-/** @returns the text that a peer is given to join by itself */
+/** @returns the join token's text */
 export async function createJoinToken(ask: AskApi, access: MeshAccess): Promise<string> {
   const request = { expiresInHours: JOIN_TOKEN_HOURS, uses: JOIN_TOKEN_USES, password: access.password };
   const made = await send(ask, "/api/v1/join-tokens", request, bearer(access));
@@ -93,9 +93,8 @@ export async function createJoinToken(ask: AskApi, access: MeshAccess): Promise<
 }
 
 /**
- * Has a member admit a peer that waits with a join token, for networks without multicast, and waits until the peer
- * serves as a member. By multicast it may have been admitted before: then nobody waits at the address any more, and
- * that the member says so is no failure.
+ * Makes a member admit a peer that has a join token, for networks without multicast, and waits until the peer serves as a
+ * member. If multicast has already admitted it, the member finds nobody waiting at the address, which is not an error.
  */
 export async function joinByToken(
   member: { readonly ask: AskApi; readonly access: MeshAccess },
@@ -146,7 +145,7 @@ async function send(
 async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + CLAIMED_WITHIN_MS;
   while (performance.now() < deadlineMs) {
-    // Between the set-up page and the member there is a moment when nobody listens.
+    // Nothing listens for a moment while the peer switches from the set-up page to member mode.
     if (await condition().catch(() => false)) return;
     await new Promise((wake) => setTimeout(wake, POLL_MS));
   }

@@ -11,10 +11,9 @@ export interface Manifest {
 }
 
 /**
- * Has npm pack something else than the sources of a package: `npm pack` runs it with `pack` before, and with `restore`
- * after.
+ * Makes npm pack a build instead of a package's sources. `npm pack` runs it with `pack` before, and with `restore` after.
  *
- * @param build writes what is packed, its package.json included, into the directory that it is given
+ * @param build writes the files to pack, including package.json, into the given directory
  */
 export async function npmPackage(
   directory: string,
@@ -23,7 +22,7 @@ export async function npmPackage(
   const manifestFile = join(directory, "package.json");
   /** Where the manifest of the repository is while npm packs the other one. */
   const keptFile = join(directory, ".types", "package.json");
-  // One that is still there before a pack was left by one that was interrupted.
+  // If it already exists, an interrupted pack left it behind.
   if (existsSync(keptFile)) renameSync(keptFile, manifestFile);
   if (process.argv[2] === "restore") {
     rmSync(join(directory, "dist"), { recursive: true, force: true });

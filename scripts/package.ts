@@ -25,7 +25,7 @@ is an apt repository that any web server can serve: see docs/install.md.
                        ${ownKeyDirectory()}
 `;
 
-/** All that a package is made of. */
+/** The sources of a package. */
 const SOURCES = [
   ...PEER_SOURCES,
   "scripts/{package,processes,programs}.ts",
@@ -33,7 +33,7 @@ const SOURCES = [
   "docs/install.md",
 ];
 
-/** Makes packages; one that was made of the same sources stays. @returns their paths */
+/** Builds packages, keeping any whose sources are unchanged. @returns their paths */
 export async function makePackages(wanted: readonly Architecture[]): Promise<string[]> {
   const sources = fingerprintOf(SOURCES);
   const old = wanted.filter((architecture) => readStamp(architecture) !== sources);
@@ -43,7 +43,7 @@ export async function makePackages(wanted: readonly Architecture[]): Promise<str
 }
 
 async function build(wanted: readonly Architecture[]): Promise<void> {
-  // First what may have to be installed: without it nothing else is worth its time.
+  // Dependencies first, so that a missing one fails before the slow steps.
   const dependencies: string[] = [];
   for (const architecture of wanted) dependencies.push(await installFor(architecture));
   await buildUi();
@@ -66,7 +66,7 @@ function stampOf(architecture: Architecture): string {
   return join(packagesDirectory, `.sources-${architecture}`);
 }
 
-/** Where machines will look for the packages. @throws Error for what apt cannot use */
+/** The URL at which machines will find the packages. @throws Error if apt cannot use it */
 function addressOf(url: string | undefined): string {
   if (url === undefined) return pathToFileURL(packagesDirectory).href;
   const isUsable = URL.canParse(url) && /^(?:https?:\/\/|file:\/)[^\s'"]+$/.test(url);
@@ -75,7 +75,7 @@ function addressOf(url: string | undefined): string {
 }
 
 async function makeRepository(address: string, keyName: string | undefined): Promise<void> {
-  // What people have done with packages alone until now goes on without it.
+  // The packages are still usable without a repository.
   if (keyName === undefined && findProgram("gpg") === undefined) {
     console.log("No apt repository was created: signing it requires the Debian package gnupg.");
     return;

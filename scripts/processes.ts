@@ -24,9 +24,9 @@ export function repositoryManifest(): RepositoryManifest {
 export const nodeCommand = [process.execPath, "--disable-warning=ExperimentalWarning"] as const;
 
 /**
- * Runs a program to its end, its output going where ours goes.
+ * Runs a program to completion, with inherited output.
  *
- * @returns its exit code; 1 when a signal ended it
+ * @returns its exit code; 1 if a signal ended it
  */
 export function run(command: readonly string[], options: SpawnOptions = {}): Promise<number> {
   const [program = "", ...args] = command;
@@ -42,7 +42,7 @@ export function installedProgram(name: string): string {
   return `${repositoryRoot}node_modules/.bin/${name}`;
 }
 
-/** Seconds since `startedMs` (of `performance.now()`), for people. */
+/** Seconds since `startedMs` (from `performance.now()`), formatted for display. */
 export function secondsSince(startedMs: number): string {
   return `${((performance.now() - startedMs) / 1000).toFixed(1)} s`;
 }

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 
-/** Where Debian has what it expects only root to use, though that works for anybody on a file of their own. */
+/** Includes Debian's directories for root's tools, which any user can run on their own files. */
 const PATH = `${process.env.PATH ?? ""}:/usr/sbin:/sbin`;
 
 export interface ProgramOutput {

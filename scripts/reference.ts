@@ -1,5 +1,5 @@
-// Writes what is made of definitions: the lists of routes and commands in the manual, and what Kubernetes is taught of pins. With
-// `--check` it only says whether they are as they should be.
+// Generates the manual's lists of routes and commands, and the Kubernetes definitions for pins. With `--check`, it only
+// reports whether they are up to date.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
@@ -18,7 +18,7 @@ function commandTable(): string {
   return `| noun | verbs |\n|---|---|\n${lines.join("\n")}`;
 }
 
-/** Pages with a part that is made here, between two comments that readers do not see. */
+/** Pages with a generated section between two hidden comments. */
 const pages = [
   { file: "docs/api.md", part: "routes", make: routeTables },
   { file: "docs/cli.md", part: "commands", make: commandTable },

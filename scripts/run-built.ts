@@ -8,5 +8,5 @@ import { bundleDirectory } from "./processes.ts";
 const launcher = join(bundleDirectory, "pi-controller");
 await buildUi();
 await buildPeer();
-// Linux has it.
+// Always available on Linux.
 execve?.(launcher, [launcher, ...process.argv.slice(2)], { ...process.env, NODE: process.execPath });

@@ -33,7 +33,7 @@ Usage: npm start -- [flags]
   --empty               start a new mesh without the sample devices, rule and job
   --help                print this help and exit
 `;
-/** Any three of the first four can be servers of a cluster; with four or more a plan has three by itself. */
+/** Any three of the first four can be cluster servers. With four or more nodes, a plan has three servers by default. */
 const BOARDS = [
   "simulated-pi-5",
   "simulated-pi-4",
@@ -59,7 +59,7 @@ interface Peer {
 
 type Login = Pick<MeshAccess, "userName" | "password">;
 
-/** What became of a peer once it answered. */
+/** A peer's status once it has responded. */
 type Standing = "member" | "waiting for approval" | "did not start: see above";
 
 function parseFlags() {
@@ -87,10 +87,10 @@ function parseFlags() {
   }
 }
 
-/** Whether nobody listens on a loopback port and we may. */
+/** Whether a loopback port is unused and we may listen on it. */
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
-    // Somebody who listens on all addresses does not hinder us from listening on one: ask first.
+    // Connect first, because a listener on all addresses does not prevent us from binding to one.
     const socket = connect({ port, host: "127.0.0.1" });
     socket.on("connect", () => {
       socket.destroy();
@@ -126,12 +126,12 @@ function startPeer(index: number, ports: { readonly api: number; readonly mesh: 
     ...["--log-level", flags["log-level"], "--log-format", "pretty"],
     ...clusters.flags,
     ...(index === 0 ? [] : ["--join-token-file", joinTokenFile(name)]),
-    // Nothing of this leaves the machine, multicast neither: they are told where the first one is.
+    // No traffic leaves the machine, not even multicast; the peers are given the first one's address.
     "--no-mdns",
     ...peers.slice(0, 1).flatMap((first) => ["--join", `127.0.0.1:${first.meshPort}`]),
   ];
   const launch = () => {
-    // A process group of its own: Ctrl-C reaches this program alone, which then ends the peers in good order.
+    // A separate process group, so that Ctrl-C reaches only this program, which then stops the peers cleanly.
     const child = spawn(program, programArguments, {
       stdio: ["ignore", index === 0 ? "pipe" : "inherit", "inherit"],
       detached: true,
@@ -154,7 +154,7 @@ function startPeer(index: number, ports: { readonly api: number; readonly mesh: 
   return peer;
 }
 
-/** What the first peer prints; until its mesh is made, without how to do that by hand. */
+/** Forwards the first peer's output, omitting the manual set-up instructions until its mesh exists. */
 function passOn(text: string): void {
   const lines = text.split("\n").filter((line) => state.isMeshMade || /\b(WARN|ERROR|FATAL)\b/.test(line));
   if (lines.length > 0) process.stdout.write(state.isMeshMade ? text : `${lines.join("\n")}\n`);
@@ -268,14 +268,14 @@ async function startOther(
 }
 
 function stop(): void {
-  // The second time it is passed on as well: a peer that is told twice ends at once.
+  // A second signal is forwarded too, which makes a peer exit at once.
   if (!state.stopping) console.error("\nStopping the peers. Press Ctrl-C again to stop them immediately.");
   state.stopping = true;
   for (const peer of peers) if (!peer.exited) peer.process.kill("SIGTERM");
   if (peers.every((peer) => peer.exited)) finish();
 }
 
-/** The process that started this may be killed without a chance to tell: the peers must not stay behind. */
+/** The parent process may be killed without warning, and the peers must not be orphaned. */
 function stopWithParent(): void {
   const parent = process.ppid;
   const timer = setInterval(() => {
@@ -351,7 +351,7 @@ async function run(first: (typeof ports)[number], others: typeof ports): Promise
     const standing = index === 0 ? "member" : (standings[index - 1] ?? "member");
     return `  ${peer.name}  ${standing === "member" ? peer.url : `${peer.url}  ${standing}`}`;
   });
-  // The login comes last: what is printed after it are warnings.
+  // The login comes last; only warnings are printed after it.
   console.log(`
 Try it:
 ${tips(peers).join("\n")}
@@ -373,7 +373,7 @@ async function addDemo(first: Peer, secondStanding: Standing | undefined, access
   });
 }
 
-/** What can be done to the mesh from another terminal. */
+/** Suggested commands to try from another terminal. */
 function tips([first, second = first]: readonly Peer[]): string[] {
   if (first === undefined || second === undefined) return [];
   return [

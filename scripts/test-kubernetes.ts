@@ -1,4 +1,4 @@
-// `npm run test:kubernetes -- --kubeconfig FILE`: tries what clusters need of Kubernetes on one that runs.
+// `npm run test:kubernetes -- --kubeconfig FILE`: tests a running cluster for the Kubernetes features that we need.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";

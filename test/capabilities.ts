@@ -72,7 +72,7 @@ function emulatedPiMissing(): string | undefined {
   );
 }
 
-/** Runs programs of the processor that packages are also made for; Debian's cross compiler brings its libraries. */
+/** Runs programs for the other architecture that we package for. Debian's cross compiler provides its libraries. */
 export const emulator =
   process.arch === "arm64"
     ? ["qemu-x86_64-static", "-L", "/usr/x86_64-linux-gnu"]
@@ -253,7 +253,7 @@ export const capabilities = {
 } as const satisfies Record<string, Capability>;
 
 /**
- * Whether a test must be skipped here. In CI nothing is: what is missing there fails.
+ * Whether a test must be skipped here. CI skips nothing, and fails on a missing capability.
  *
  * @throws Error in CI, when the machine lacks the capability
  */

@@ -1,16 +1,16 @@
 import { defineConfig } from "vite";
 import { precompress } from "./precompress.ts";
 
-/** The peer that `vite dev` passes API calls on to. */
+/** The peer to which `vite dev` proxies API calls. */
 const peerUrl = process.env["PI_CONTROLLER_PEER_URL"] ?? "http://127.0.0.1:8080";
 
 export default defineConfig({
-  // A proxy may serve the UI under a path, which nobody knows here.
+  // A proxy may serve the UI under a path that is unknown at build time.
   base: "./",
   plugins: [precompress()],
   server: {
     proxy: {
-      // The peer takes no event stream for a page of another origin.
+      // The peer refuses event streams from a page of another origin.
       "/api": { target: peerUrl, changeOrigin: true, ws: true, rewriteWsOrigin: true },
       "/root": { target: peerUrl, changeOrigin: true },
     },
@@ -22,7 +22,7 @@ export default defineConfig({
     assetsInlineLimit: 0,
     // Every browser that has <dialog> and CSS nesting preloads modules by itself.
     modulePreload: { polyfill: false },
-    // As the page says to older ones; src/polyfills.ts has what these lack.
+    // The versions that the page lists for unsupported browsers; src/polyfills.ts adds the features that these lack.
     target: ["chrome96", "edge96", "firefox98", "safari15.4"],
   },
 });

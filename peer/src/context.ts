@@ -3,7 +3,7 @@ import type { LogComponent } from "./config/log-levels.ts";
 import type { Log } from "./log.ts";
 import type { MemoryProfile } from "./machine/memory-profile.ts";
 
-/** What the process passes to the peer that it runs. */
+/** The environment that the process passes to its peer. */
 export interface PeerEnvironment {
   readonly log: Log;
   readonly version: string;

@@ -6,7 +6,7 @@ import { silentLogger } from "@pi-controller/runtime";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { loadConfig } from "./config/config.ts";
 import { createPeer } from "./create-peer.ts";
-// The peer loads its stages on demand. Compiling them takes long on a busy machine, so do it before the test's time runs.
+// The peer loads its stages on demand. Compiling them is slow on a busy machine, so do it before the test's timeout starts.
 import "./member/stage.ts";
 import "./unclaimed/stage.ts";
 
@@ -49,7 +49,7 @@ describe("a peer", () => {
       }),
     });
     expect(answer.status).toBe(201);
-    // Counted when the member is put together, before any of it starts.
+    // The boot epoch is written when the member is assembled, before any of its services start.
     await vi.waitFor(() => expect(existsSync(join(directory, "boot-epoch"))).toBe(true), {
       timeout: 20_000,
       interval: 1,

@@ -1,4 +1,4 @@
-// What Node 20 lacks of what this program uses. Part of the npm package alone, before all else.
+// Polyfills for Node 20. Included only in the npm package, and loaded first.
 const withResolvers = <T>() => {
   let resolve!: (value: T | PromiseLike<T>) => void;
   let reject!: (reason?: unknown) => void;

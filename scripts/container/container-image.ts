@@ -1,5 +1,5 @@
-// A container image: our Debian package on the few packages of Debian that its program needs. Nothing of either is run here,
-// so it can be made for any processor, and by anybody.
+// Builds a container image from our Debian package and the few Debian packages that it needs. Nothing in them is run, so it
+// works for any architecture and without root.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ const RELEASE = "bookworm";
 /** The shared libraries that the program links to, plus busybox for the shell that starts it. */
 const basePackages = ["busybox-static", "libc6", "libgcc-s1", "libstdc++6"];
 const shellPrograms = ["cat", "dirname", "env", "id", "ls", "ps", "readlink", "sh"];
-/** What Debian's systemd would read of our package. */
+/** Files in our package that only Debian's systemd would read. */
 const unused = ["etc/issue.d", "usr/lib/motd.d", "usr/lib/systemd", "usr/lib/sysusers.d", "usr/lib/udev"];
 const DATA = "/var/lib/pi-controller";
 const RUNTIME = "/run/pi-controller";
@@ -28,7 +28,7 @@ export interface ContainerImageOptions {
   readonly to: string;
 }
 
-/** @throws Error with what went wrong, such as a mirror of Debian that is out of reach */
+/** @throws Error with the cause, such as an unreachable Debian mirror */
 export async function makeContainerImage(options: ContainerImageOptions): Promise<void> {
   const { packageFile, architecture, version, to } = options;
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-container-"));

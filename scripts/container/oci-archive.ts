@@ -19,7 +19,7 @@ import type { Architecture } from "../package/architecture.ts";
 import { runProgram } from "../programs.ts";
 
 const BLOBS = "blobs/sha256";
-/** No matter who packs and when, the same files give the same image. */
+/** Makes the image reproducible, whoever builds it and whenever. */
 const SAME_ALWAYS = [
   "--sort=name",
   "--mtime=@0",
@@ -61,11 +61,11 @@ export interface ArchiveOptions {
   readonly architecture: Architecture;
   /** The lowest first. */
   readonly layers: readonly Layer[];
-  /** As the image specification has it: Entrypoint, Env and more. */
+  /** In the format of the image specification: Entrypoint, Env and so on. */
   readonly config: object;
 }
 
-/** Writes an archive that every engine loads: older ones of Docker know another format, whose one file is there as well. */
+/** Writes an archive that every engine can load. It includes the one extra file that older Docker versions need. */
 export async function writeArchive(to: string, options: ArchiveOptions): Promise<void> {
   const { architecture, config, layers, name, version } = options;
   const target = resolve(to);
@@ -115,7 +115,7 @@ export async function writeArchive(to: string, options: ArchiveOptions): Promise
 }
 
 async function tar(from: string, to: string): Promise<void> {
-  // By their names: not every engine finds `./index.json`.
+  // Listed by name, since not every engine finds `./index.json`.
   const members = readdirSync(from).sort();
   const command = ["tar", ...SAME_ALWAYS, "--directory", from, "--create", "--file", to, "--", ...members];
   const { code, stderr } = await runProgram(command, { directory: from, debianPackage: "tar" });

@@ -2,7 +2,7 @@ import { withCardSetting } from "../../packages/core/hosts/src/card-file.ts";
 import { newSetupCode } from "../../packages/core/trust/src/index.ts";
 import { readCardSettings } from "../../peer/src/card/card-settings.ts";
 
-/** What Raspberry Pi OS calls itself. */
+/** Raspberry Pi OS's default host name. */
 const DEFAULT_NAME = "raspberrypi";
 
 export interface CardFile {
@@ -40,11 +40,11 @@ setup-code: ${setupCode}
 }
 
 /**
- * Somebody's file, with a set-up code added when it has neither that nor a join token: without a display nobody would see
- * the one that the Pi makes.
+ * Adds a set-up code to a user's file that has neither a code nor a join token, since without a display nobody would see
+ * the one that the Pi generates.
  *
  * @param name of the file, for errors
- * @throws Error that names all lines that are wrong
+ * @throws Error that lists all invalid lines
  */
 export function withSetupCode(bytes: Uint8Array, name: string): CardFile {
   const { settings, problems, text } = readCardSettings(bytes);

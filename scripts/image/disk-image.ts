@@ -1,11 +1,11 @@
-// What is where in an image of a card: an MBR, a FAT partition to boot from, an ext4 partition with the system.
+// The layout of a card image: an MBR, a FAT boot partition, and an ext4 system partition.
 import { type FileHandle, open } from "node:fs/promises";
 
 const SECTOR_BYTES = 512;
 /** Types of MBR partitions: FAT16 and FAT32, addressed by CHS or LBA; Linux. */
 const FAT_TYPES: ReadonlySet<number> = new Set([0x06, 0x0b, 0x0c, 0x0e]);
 const LINUX_TYPE = 0x83;
-/** A GPT has a partition of this type in its MBR, for programs that know no GPT. */
+/** The type of a GPT's protective MBR partition. */
 const GPT_TYPE = 0xee;
 const EXT4_MAGIC = 0xef53;
 
@@ -13,7 +13,7 @@ const EXT4_MAGIC = 0xef53;
 export interface DiskLayout {
   readonly bootOffset: number;
   readonly rootOffset: number;
-  /** What ordinary users may still write to the system's partition. */
+  /** Space on the system partition that is available to ordinary users. */
   readonly rootFreeBytes: number;
 }
 

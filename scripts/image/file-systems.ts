@@ -21,7 +21,7 @@ export class FatPartition {
     return code === 0 ? stdout : undefined;
   }
 
-  /** Writes a file, in the place of one of that name. @throws Error when that fails */
+  /** Writes a file, replacing any of the same name. @throws Error on failure */
   async write(name: string, content: string | Buffer): Promise<void> {
     const { code, stderr } = await this.#run(["mcopy", "-o", "-i", this.#drive, "-", `::/${name}`], content);
     if (code !== 0) throw new Error(`${name} cannot be written to the boot partition: ${stderr.trim()}`);
@@ -32,7 +32,10 @@ export class FatPartition {
   }
 }
 
-/** The ext4 partition of an image, by e2fsprogs. Paths are absolute, without links on their way, white space or quotes. */
+/**
+ * The ext4 partition of an image, accessed with e2fsprogs. Paths must be absolute, and contain no symlinks, white space or
+ * quotes.
+ */
 export class Ext4Partition {
   readonly #directory: string;
   readonly #device: string;
@@ -49,7 +52,7 @@ export class Ext4Partition {
     return complaints === "" ? stdout : undefined;
   }
 
-  /** Writes a file of root's, in the place of one of that name. @param mode its permissions */
+  /** Writes a file owned by root, replacing any of the same name. @param mode its permissions */
   async write(path: string, content: Buffer | string, mode: number): Promise<void> {
     await using directory = await mkdtempDisposable(join(tmpdir(), "pi-controller-image-"));
     const source = join(directory.path, "content");
@@ -60,10 +63,10 @@ export class Ext4Partition {
   }
 
   /**
-   * Copies all that is in a directory to the root of the file system, where it belongs to root. Folders that are there get more
-   * files; files that are there are refused.
+   * Copies a directory's contents to the root of the file system, owned by root. Existing folders are merged; existing
+   * files are an error.
    *
-   * @param directory beside the image
+   * @param directory next to the image
    */
   async add(directory: string): Promise<void> {
     const entries = (await readdir(directory, { recursive: true, withFileTypes: true })).map((entry) => {
@@ -75,7 +78,7 @@ export class Ext4Partition {
     const requests = (await this.#missing(folders)).sort().map((path) => `mkdir ${path}`);
     for (const { entry, source, path } of entries) {
       if (entry.isSymbolicLink()) requests.push(`symlink ${path} ${await readlink(source)}`);
-      // From where debugfs runs: no folder of the user's is in its name.
+      // Relative to debugfs's working directory, so that the path contains none of the user's folder names.
       else if (entry.isFile()) requests.push(`write ${relative(this.#directory, source)} ${path}`);
     }
     await this.#change(requests);
@@ -103,7 +106,7 @@ export class Ext4Partition {
     if (complaints !== "") throw new Error(`The image's ext4 file system cannot be written: ${complaints}`);
   }
 
-  /** debugfs succeeds whatever happens, and says on its other output what went wrong, after its version. */
+  /** debugfs always exits with 0, and reports errors on stderr after its version line. */
   async #debugfs(flags: readonly string[], requests: readonly string[] = []) {
     const command = ["debugfs", ...flags, this.#device];
     const input = requests.map((request) => `${request}\n`).join("");

@@ -1,4 +1,4 @@
-// What Raspberry Pi Imager 2 has to know of an image of one's own before it asks for user, Wi-Fi and host name.
+// The manifest that Raspberry Pi Imager 2 needs for a custom image before it asks for user, Wi-Fi and host name.
 import { createHash } from "node:crypto";
 import { createReadStream, statSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { pathToFileURL } from "node:url";
 import { repositoryManifest } from "../processes.ts";
 
-/** How the system takes Imager's answers: from cloud-init's files since Debian 13, before that from a script. */
+/** How the system receives Imager's settings: from cloud-init files since Debian 13, and from a script before that. */
 export type InitFormat = "cloudinit-rpi" | "systemd";
 
 /** Boards with a 64-bit processor, by the tags that Imager's own list has for them. */
@@ -21,7 +21,7 @@ export interface ImagerManifestOptions {
   /** The image, unpacked. */
   readonly image: string;
   readonly initFormat: InitFormat;
-  /** Where others download the image; Imager takes the file itself when left out. */
+  /** The image's download URL; by default, Imager uses the local file. */
   readonly url?: string | undefined;
 }
 

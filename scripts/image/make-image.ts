@@ -13,19 +13,19 @@ import { PACKAGE_LIST, unpackPackage } from "./unpacked-package.ts";
 const UNIT = "pi-controller-install.service";
 const SKIP_DIALOG_UNIT = "pi-controller-skip-user-dialog.service";
 const UNITS = "etc/systemd/system";
-/** What a display shows above its login prompt until the unit has done its work. */
+/** The notice shown above the login prompt until the unit has finished. */
 const NOTICE = "pi-controller-install.issue";
 const NOTICES = "etc/issue.d";
-/** Debian's release, which Raspberry Pi OS counts by as well. */
+/** A Debian release number, which Raspberry Pi OS uses too. */
 const OLDEST_RELEASE = 12;
-/** What the file system needs to note that there is one more file, and its system to start. */
+/** Headroom for file system metadata, and for the system to boot. */
 const SPARE_BYTES = 16 * 1024 * 1024;
 const XZ_MAGIC = Buffer.from([0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00]);
 
 export interface ImageOptions {
-  /** An image of Raspberry Pi OS, as it is or packed by xz. Stays as it is. */
+  /** A Raspberry Pi OS image, raw or xz-compressed. It is not modified. */
   readonly from: string;
-  /** Where the new one goes; nothing may be there. */
+  /** Path of the new image, which must not exist. */
   readonly to: string;
   /** The Debian package of the peer. */
   readonly packageFile: string;
@@ -52,10 +52,10 @@ export async function makeImage({
   const target = resolve(to);
   if (existsSync(target))
     throw new Error(`${to} already exists: remove it, or choose another file with --to`);
-  // Named by us: the programs below take some characters of a name for something else.
+  // We choose the name, because the programs below treat some characters in paths specially.
   const directory = join(dirname(target), `.pi-controller-image-${randomUUID()}`);
   const [unfinished, files] = [join(directory, "card.img"), join(directory, "files")];
-  // When somebody ends the program with Ctrl-C, too.
+  // Also clean up on Ctrl-C.
   const remove = () => rmSync(directory, { recursive: true, force: true });
   process.once("exit", remove);
   try {
@@ -96,7 +96,7 @@ async function unpack(from: string, to: string): Promise<void> {
   if (!start.equals(XZ_MAGIC)) {
     if (/\.(zip|gz|zst|7z)$/i.test(from))
       throw new Error(`Unpack ${basename(from)} first: expected .img or .img.xz`);
-    // Half of an image is empty, which takes no time so.
+    // Half of an image is empty, so a sparse copy saves time.
     const command = ["cp", "--reflink=auto", "--sparse=always", from, to];
     const { code, stderr } = await runProgram(command, {
       directory: dirname(to),
@@ -135,7 +135,7 @@ async function checkSystem(system: Ext4Partition, architecture: Architecture): P
   }
 }
 
-/** What finishes the installation when the system starts. */
+/** Adds the units that finish the installation at boot. */
 async function addUnits(files: string): Promise<void> {
   for (const [directory, name] of [
     [NOTICES, NOTICE],

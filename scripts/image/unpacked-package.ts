@@ -3,16 +3,16 @@ import { join } from "node:path";
 import { runProgram } from "../programs.ts";
 
 const DATABASE = "var/lib/dpkg";
-/** Where Debian has an entry of each package. */
+/** dpkg's list of packages. */
 export const PACKAGE_LIST = `/${DATABASE}/status`;
 const BLOCK_BYTES = 4096;
 
 /**
- * Has dpkg unpack a package as on the machine that it is for, so that only its configuration is left to do there.
+ * Unpacks a package with dpkg as if on the target machine, so that it only has to be configured there.
  *
- * @param directory an empty one. Gets all files by their places on that machine, with those that dpkg keeps of a package
- * @returns its entry for the list of packages there, and what the files take on a disk
- * @throws Error for a file that is no package
+ * @param directory an empty one. Receives all files at their target paths, including dpkg's metadata
+ * @returns its entry for the target's package list, and the files' disk usage
+ * @throws Error if the file is not a package
  */
 export async function unpackPackage(
   packageFile: string,
@@ -24,7 +24,7 @@ export async function unpackPackage(
   const { code, stderr } = await runProgram(
     [
       ...["dpkg", `--root=${directory}`, "--log=/dev/null", "--path-include=*"],
-      // It belongs to the user who makes the image, on a computer that may have another processor.
+      // It belongs to the user who builds the image, whose computer may have another architecture.
       ...["--force-not-root", "--force-architecture", "--force-unsafe-io"],
       ...["--unpack", packageFile],
     ],
@@ -32,7 +32,7 @@ export async function unpackPackage(
   );
   if (code !== 0) throw new Error(`${packageFile} cannot be unpacked: ${stderr.trim()}`);
   const entry = await readFile(join(database, "status"), "utf8");
-  // The rest is of a list that has no other package.
+  // The other files belong to a package database that lists only this package.
   const ofList = (await readdir(database)).filter((name) => name !== "info");
   for (const name of [...ofList, "info/format"]) {
     await rm(join(database, name), { recursive: true, force: true });

@@ -24,13 +24,13 @@ import { thirdPartyLicences } from "./third-party-licences.ts";
 
 export const packagesDirectory = join(bundleDirectory, "packages");
 const packaging = join(repositoryRoot, "packaging");
-/** What is said in README and docs. */
+/** The limit stated in the README and docs. */
 const MOST_BYTES = 80_000_000;
 /** That of Debian 12: the oldest release that the package is for. */
 const GLIBC = "2.36";
 /** Parts of the program with native code for the machine that built it; the package gets its own. */
 const forThisProcessor: ReadonlySet<string> = new Set(["native", "node_modules"]);
-/** What a peer cannot do without, beside JavaScript. */
+/** The native files that a peer requires. */
 const nativeParts = [
   "native/classic-level-*.node",
   "node_modules/i2c-bus/build/Release/i2c.node",
@@ -96,13 +96,13 @@ function copyProgram(program: string, architecture: Architecture, dependencies: 
     join(dependencies, "node_modules", `node-linux-${processor}`, "bin", "node"),
     join(program, "node"),
   );
-  // Debian has the GNU C library alone.
+  // Debian only has glibc.
   for (const folder of globSync("node_modules/@koromix/*/musl_*", { cwd: program })) {
     rmSync(join(program, folder), { recursive: true });
   }
 }
 
-/** Names for debuggers alone are a sixth of Node, which a Pi would unpack onto its card. */
+/** Debug symbols are a sixth of Node's size, which a Pi would have to unpack onto its card. */
 async function stripNode(path: string, architecture: Architecture): Promise<void> {
   const target = architecture === "arm64" ? "aarch64-linux-gnu" : "x86_64-linux-gnu";
   const program = `${target}-strip`;
@@ -177,7 +177,7 @@ function writeControl(root: string, architecture: Architecture, version: string)
   writeFileSync(join(directory, "conffiles"), "/etc/pi-controller/config.yaml\n");
 }
 
-/** Whatever the umask and the modes in the repository are. */
+/** Sets fixed modes, regardless of the umask and the modes in the repository. */
 function setModes(root: string): void {
   for (const file of ["", ...globSync("**/*", { cwd: root })].map((name) => join(root, name))) {
     const status = lstatSync(file);

@@ -22,9 +22,9 @@ const COMPONENT = "main";
 const INSTALL_SCRIPT = "packaging/files/usr/lib/pi-controller/install.sh";
 
 /**
- * Makes a repository of the packages that lie in a folder, all versions of them, in the place of the one before.
+ * Builds a repository from all packages and versions in a folder, replacing the previous one.
  *
- * @param address where machines will find the folder: of a web server, or `file:///...`
+ * @param address the folder's URL for machines: on a web server, or `file:///...`
  */
 export async function writeRepository(
   directory: string,
@@ -63,7 +63,7 @@ export async function writeRepository(
   writeFileSync(join(directory, "install.sh"), fillScript(script, values), { mode: 0o755 });
 }
 
-/** What tells apt of the repository, and which key to trust. */
+/** The apt source entry for the repository, with the key to trust. */
 function sourcesOf(address: string, publicKey: string): string {
   const key = publicKey.trim().split("\n");
   const lines = [

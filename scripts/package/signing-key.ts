@@ -1,4 +1,4 @@
-// What vouches for a repository of packages: an OpenPGP key, as apt asks for it.
+// The OpenPGP key that signs a package repository, as apt requires.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
@@ -13,7 +13,7 @@ export interface SigningKey {
   readonly sign: (text: string) => Promise<string>;
 }
 
-/** Where the key is that was made here: not in the repository, since it has to outlive checkouts. */
+/** The directory of the generated key. It is outside the repository, since it has to outlive checkouts. */
 export function ownKeyDirectory(): string {
   const data = process.env.XDG_DATA_HOME ?? join(homedir(), ".local", "share");
   return join(data, "pi-controller", "signing-key");
@@ -38,7 +38,7 @@ export async function keptKey(directory: string): Promise<SigningKey> {
 
 async function makeKey(directory: string): Promise<void> {
   mkdirSync(dirname(directory), { recursive: true });
-  // Under its name only once it is whole.
+  // Renamed into place only when complete.
   const unfinished = mkdtempSync(`${directory}-`);
   try {
     const options = ["--homedir", unfinished, "--passphrase", "", "--pinentry-mode", "loopback"];
@@ -83,7 +83,7 @@ async function endingAgent<Result>(directory: string, act: () => Promise<Result>
   }
 }
 
-/** gpg starts one for each home, which stays. */
+/** gpg starts an agent for each home directory, and leaves it running. */
 async function endAgent(directory: string): Promise<void> {
   const command = ["gpgconf", "--homedir", directory, "--kill", "gpg-agent"];
   await runProgram(command, { directory: "/", debianPackage: "gnupg" });

@@ -1,4 +1,4 @@
-// What a package brings that depends on the processor: Node itself, and the packages with native parts.
+// The architecture-specific parts of a package: Node itself, and the packages with native code.
 import { copyFileSync, existsSync, globSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildCache } from "../../test/support/build-cache.ts";
@@ -12,10 +12,10 @@ const compilers: Readonly<Record<Architecture, Readonly<Record<string, string>>>
 };
 
 /**
- * Installs the locked versions for a processor, and compiles what has to be; once for each set of versions.
+ * Installs the locked versions for an architecture and compiles native code, once per set of versions.
  *
- * @returns a directory laid out as the repository, with the `node_modules` of its root and of packages/core/hardware
- * @throws Error that names the Debian packages that are missing
+ * @returns a directory laid out like the repository, with the `node_modules` of its root and of packages/core/hardware
+ * @throws Error that names the missing Debian packages
  */
 export async function installFor(architecture: Architecture): Promise<string> {
   const builder = join(repositoryRoot, "scripts", "build-addons.mjs");
@@ -57,7 +57,7 @@ export async function installFor(architecture: Architecture): Promise<string> {
     try {
       renameSync(temporary, directory);
     } catch (error) {
-      // Another build has put the same there meanwhile.
+      // Another build may have created it meanwhile.
       if (!existsSync(directory)) throw error;
     }
   } finally {

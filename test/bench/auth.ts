@@ -1,8 +1,8 @@
-// What finding out who asks, and whether they may, costs a hot read: `npm run bench -- auth`.
+// The cost of authentication and authorization for a frequent read: `npm run bench -- auth`.
 //
-// A member of a mesh runs in this process, as shipped, and a client in another one reads a node over and over, over
-// one connection. The authenticator is timed within these very requests, where the API calls it; the decision, which
-// takes less than a clock tells, in a loop over the principal that the requests had.
+// A mesh member runs in this process, as shipped, and a client in another process reads a node repeatedly over one
+// connection. The authenticator is timed within those requests, where the API calls it. The access decision is below the
+// clock's resolution, so it is timed in a loop with the requests' principal.
 import { fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { Agent, request } from "node:http";
@@ -116,7 +116,7 @@ function decisionMs(principal: Principal | undefined): number {
   return (performance.now() - startedMs) / DECISIONS;
 }
 
-/** What the client in another process says of its requests. */
+/** The median request time that the client in another process reports. */
 function clientMedian(task: Task): Promise<number> {
   const client = fork(fileURLToPath(import.meta.url), ["--client", "yes"], {
     execArgv: ["--disable-warning=ExperimentalWarning"],
@@ -136,7 +136,7 @@ async function readOverAndOver({ count, headers, url }: Task): Promise<void> {
     const startedMs = performance.now();
     const status = await read(url, headers, agent);
     if (status !== 200) {
-      // The limit of what one user may ask in a second.
+      // 429 is the per-user rate limit.
       if (status !== 429) throw new Error(`Answered with ${status}`);
       await new Promise((wake) => setTimeout(wake, 100));
       continue;

@@ -1,6 +1,7 @@
-// How long `pictl` takes, as people wait for it: `npm run bench -- cli`.
+// The wall-clock time of `pictl` commands: `npm run bench -- cli`.
 //
-// In turns, 20 times each: `pictl --version`, `pictl get nodes` over HTTPS in a mesh of three, and `kubectl version --client`.
+// In turns, 20 times each: `pictl --version`, `pictl get nodes` over HTTPS in a mesh of three, and `kubectl version
+// --client`.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";

@@ -19,9 +19,9 @@ import {
 import { LatenessProbe } from "./detect/lateness.ts";
 
 const ROUND_TRIPS_MS = 6_000;
-/** So many standard errors are hardly ever exceeded. */
+/** Chance hardly ever exceeds this many standard errors. */
 const CHANCES = 3;
-/** The standard error of a median is larger than that of a mean by this (of a normal distribution: sqrt(pi / 2)). */
+/** The ratio of a median's standard error to a mean's: sqrt(pi / 2) for a normal distribution. */
 const MEDIAN_ERROR = 1.2533;
 const LOSSES: readonly Loss[] = ["stop", "cut"];
 
@@ -52,7 +52,8 @@ for (const loss of LOSSES) {
     const times = (all: readonly Detection[][]) => all.flat().map((detection) => detection[what]);
     const [measured, predicted] = [times(real[loss]), times(simulated)];
     const difference = Math.abs(median(predicted) - median(measured)) / median(measured);
-    // Observers of one loss agree: it is the rounds that are independent, and the probes' phase varies between them.
+    // Observers of one failure are correlated. Only the rounds are independent, since the probes' phase varies between
+    // them.
     const chance =
       what === "silenceMs" ? 0 : CHANCES * standardError(simulated.map((round) => median(times([round]))));
     console.log(`${loss}, ${what}: real ${figures(measured)}, simulated ${figures(predicted)}`);

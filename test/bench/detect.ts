@@ -1,8 +1,8 @@
-// How soon all peers know that one is gone, beside Serf: `npm run bench -- detect`.
-// With `--busy`: how often living members are declared dead while a build loads the machine.
+// How soon all peers detect that one is down, compared with Serf: `npm run bench -- detect`. With `--busy`: how often live
+// members are declared down while a build loads the machine.
 //
-// Both clusters run at the same time, on loopback, each member a process; they are tested in turns. Every
-// member says on its output what it believes, and is timed when that arrives here: see MemberProcess.
+// Both clusters run at once on loopback, one process per member, and are tested in turns. Each member prints its state
+// changes, which are timed on arrival here: see MemberProcess.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ const { values: flags } = parseArgs({
     rounds: { type: "string" },
     busy: { type: "boolean", default: false },
     stalls: { type: "string", default: "10" },
-    /** What a peer is; takes the peer's flags. */
+    /** The peer program; it must accept the peer's flags. */
     program: { type: "string", default: join(repositoryRoot, "peer", "src", "main.ts") },
     "without-serf": { type: "boolean", default: false },
     seed: { type: "string", default: String(Date.now() % 2 ** 31) },

@@ -1,6 +1,6 @@
-// What a mesh's documents cost after a long life: every node reserves and releases its pins again and again,
-// restarting in between; one more peer hears of it all, as every peer of a mesh does. Flags: --nodes,
-// --pins, --transactions (in all), --restarts (in all).
+// The cost of a mesh's documents after long use. Every node repeatedly reserves and releases its pins, with restarts in
+// between, and one more peer receives all changes, as every peer in a mesh does. Flags: --nodes, --pins, --transactions
+// (total), --restarts (total).
 import { execFileSync } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";
@@ -45,10 +45,13 @@ let transactions = 0;
 let transactionMs = 0;
 let restartMs = 0;
 
-/** One node's life: it restarts, and releases and reserves its pins; in the last session it has company. */
+/**
+ * One node's history: it restarts, and releases and reserves its pins. In the last session it is connected to the
+ * collector.
+ */
 async function live(node: string, collector: RunningPeer): Promise<void> {
   const directory = join(base, node);
-  // Not all the same, or all would end just as far from their last replacement.
+  // Varied, so that they do not all end equally far from their last replacement.
   const turns = meanTurns + 2 * (randomInteger(random, 5) - 2);
   let sequence = 0;
   for (let session = 0; session < sessions; session++) {

@@ -1,9 +1,8 @@
-// How soon an event is with all of a hundred peers, beside gossipsub as it comes: `npm run bench -- gossip`.
+// How soon an event reaches all of a hundred peers, compared with stock gossipsub: `npm run bench -- gossip`.
 //
-// All peers of a mesh are in one process, connected over TCP on loopback in the overlay that the connector
-// keeps, the same for both sides. The sides run in turns, each turn in a fresh process; after a warm-up,
-// peers taken at random publish at a fixed rate. A hundred peers share one core here: what one event costs
-// all of them together is part of every latency.
+// All peers of a mesh run in one process, connected over loopback TCP in the connector's overlay, which is the same for
+// both sides. The sides run in turns, each in a fresh process. After a warm-up, random peers publish at a fixed rate. A
+// hundred peers share one core, so every latency includes their combined cost for the event.
 import { fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";

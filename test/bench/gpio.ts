@@ -1,12 +1,12 @@
-// What fencing costs at the driver, what a request to a pin takes here and on another node, and whether edges get
-// lost on their way to a WebSocket: `npm run bench -- gpio`.
+// The cost of fencing at the driver, the latency of local and remote pin requests, and whether edges are lost on the way to
+// a WebSocket: `npm run bench -- gpio`.
 //
-// Three things take turns in one process: the driver's call alone (unguarded); the guard and then the driver's call
-// (guarded); and the owner's whole write, with its answer and the change in the feed. The last line compares the first
-// two, on Linux' GPIO character device under the kernel of the tests (`npm run kernel`). That kernel traps each read of
-// a clock, which a Pi's answers without a system call: so the guest's owner reads clocks from shared memory, and what
-// the guard's one read takes on this machine is added to the guarded figure. Without that kernel the figures are of
-// the simulated driver, whose call costs next to nothing, so that the ratio says nothing.
+// Three things take turns in one process: the driver call alone (unguarded); the guard plus the driver call (guarded); and
+// the owner's whole write, with its response and the change in the feed. The last line compares the first two on Linux's
+// GPIO character device, under the test kernel (`npm run kernel`). That kernel traps each clock read, which needs no system
+// call on a Pi. So the guest's owner reads clocks from shared memory, and the cost of the guard's one read on this machine
+// is added to the guarded figure. Without that kernel the simulated driver is used, whose calls are nearly free, so the
+// ratio is meaningless.
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { GpioChange } from "@pi-controller/pins/contract";
@@ -28,7 +28,7 @@ const { values: flags } = parseArgs({
     seconds: { type: "string", default: "20" },
   },
 });
-/** Below what one user may ask in a second. */
+/** Keeps below the per-user rate limit. */
 const PAUSE_MS = 12;
 const EDGE_PINS = [4, 5, 6, 16, 17, 22, 23, 24];
 const EDGES_PER_SECOND = 1_000;
@@ -82,7 +82,7 @@ function describeGuard({ unguardedUs, guardedUs, ownerUs }: GuardCost, where: st
   console.log(`${where}: ${texts.join(", ")}`);
 }
 
-/** Writes to a pin of a lease, whose last value is not kept over a restart and so needs no disk. */
+/** Times writes to a leased pin, whose last value does not survive a restart and so needs no disk. */
 async function writeTimes(asked: PeerProcess, owner: PeerProcess) {
   const client = clientOf(asked);
   const held = await reserveOutput(client, await nodeOf(owner), "GPIO18", { ttlMs: 600_000 });

@@ -1,12 +1,12 @@
-// How long a grant takes beside a lock of a three-member etcd, in turns in one run: `npm run bench -- lease`.
+// Grant latency, compared with a lock in a three-member etcd, alternating in one run: `npm run bench -- lease`.
 //
-// They take turns by the block and not one by one: what either of them still does after its answer (etcd's third
-// member goes to the disk, too; ours tells other peers) would else be counted for the other one, which waits for the
-// same disk. Each block begins with some that are not counted, for the same reason.
+// They alternate in blocks, because work that either does after responding (etcd's third member writes to disk; ours
+// notifies other peers) would otherwise be charged to the other, which waits for the same disk. For the same reason, the
+// first few of each block are not counted.
 //
-// A grant is what the owner of the pin does before it answers: decide, write to the disk with a sync, set up the pin.
-// The same through REST, from another process, is printed beside it: most of that is HTTP. etcd's lock is taken through
-// its own lock service by a client that keeps one connection, and is on the disks of two members when it is granted.
+// A grant is what the pin's owner does before it responds: decide, write to disk with a sync, and set up the pin. The same
+// through REST, from another process, is printed next to it; most of that is HTTP. etcd's lock is taken through its lock
+// service over one persistent connection, and is on two members' disks when granted.
 import { parseArgs } from "node:util";
 import { simulatedMachine } from "@pi-controller/hardware";
 import { reservationRequestSchema } from "@pi-controller/pins/contract";
@@ -21,7 +21,10 @@ import { EtcdCluster } from "./lease/etcd-lock.ts";
 
 const { values: flags } = parseArgs({ options: { grants: { type: "string", default: "1500" } } });
 const WARM_UP = 100;
-/** Long enough that what is left over from the block before does not matter, short beside what else the machine does. */
+/**
+ * Long enough that leftover work from the previous block does not matter, and short compared with the machine's other
+ * activity.
+ */
 const BLOCK = 20;
 const UNCOUNTED = 5;
 const PINS = [4, 5, 6, 12, 16, 17, 22, 23];
@@ -46,7 +49,7 @@ try {
   for (let counted = -WARM_UP; counted < Number(flags.grants); counted += BLOCK) {
     const grants = await timeBlock(timeGrant);
     const locks = await timeBlock((resource) => etcd.lock(resource));
-    // Within what one user may ask in a second.
+    // Stays within the per-user rate limit.
     const rest = await timeRest("GPIO18");
     if (counted < 0) continue;
     times.grant.push(...grants);

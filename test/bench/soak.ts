@@ -69,7 +69,7 @@ await withCleanup(async (cleanup) => {
   console.log(`soak ${pairs.join(" ")}`);
 });
 
-/** All members run throughout, so every death of one is false. */
+/** All members run throughout, so any report that one is down is false. */
 function watchDeaths(observer: Member, members: readonly Member[], onDeath: (dead: Member) => void) {
   return observer.client.events.stream({
     filter: { type: "cluster.node.failed" },

@@ -1,8 +1,8 @@
-// What an idle peer writes to its card: `npm run bench -- wear`, as root. Beside it Prometheus with its node_exporter, by which
-// people watch machines otherwise, where Debian's packages of both are installed.
+// What an idle peer writes to its card: `npm run bench -- wear`, as root. Compared with Prometheus and node_exporter, the
+// usual way to monitor machines, if their Debian packages are installed.
 //
-// Each has a file system of its own, on which all lies that an installed one writes: data, log, compiled code. The day is
-// extrapolated from the minutes measured, after a minute to settle; what a start writes is told apart.
+// Each has its own file system for everything that an installation writes: data, log and compiled code. The daily figure is
+// extrapolated from the measured minutes, after a minute to settle. Writes at start-up are reported separately.
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -83,7 +83,7 @@ function wait(durationMs: number): Promise<void> {
   return new Promise((wake) => setTimeout(wake, durationMs));
 }
 
-/** Bytes that reach each disk while nobody does anything. */
+/** Bytes written to each disk while idle. */
 async function watchIdle(watched: readonly LoopDisk[]): Promise<number[]> {
   const before = watched.map((disk) => disk.syncedBytes());
   for (let passed = 0; passed < minutes; passed++) {

@@ -1,4 +1,4 @@
-/** What of a JSON schema decides whether a value fits. */
+/** The parts of a JSON schema that decide whether a value is valid. */
 export interface Schema {
   readonly $ref?: string;
   readonly type?: string | readonly string[];
@@ -22,13 +22,13 @@ export interface Schema {
   readonly minItems?: number;
   readonly maxItems?: number;
 }
-/** One route, as the OpenAPI document has it, without all that is there for people. */
+/** One route of the OpenAPI document, without its descriptive text. */
 export interface RouteShape {
   /** Generated clients name their functions after it. The first release's recording lacks it. */
   readonly operationId?: string;
-  /** Path parameters, query and headers, and the body as `body`, with those that must be there. */
+  /** Path parameters, query, headers and the body (as `body`), and which of them are required. */
   readonly request: Schema;
-  /** By status: the schema of JSON, or the media type of all else; null for no body. */
+  /** By status: the JSON schema, or else the media type; null if there is no body. */
   readonly answers: Readonly<Record<string, Schema | string | null>>;
 }
 export interface ApiShape {
@@ -91,7 +91,7 @@ function answersOf({ responses }: Operation): RouteShape["answers"] {
   );
 }
 
-/** Without texts for people. Properties may be called like those: they are no such texts. */
+/** Strips descriptive text, but keeps properties that happen to have the same names. */
 export function bare({ prefixItems, ...schema }: Json): Schema {
   if (Array.isArray(prefixItems)) {
     // A tuple, which today's document describes as a list of so many items.

@@ -1,5 +1,5 @@
-// A program that was written for the client of the released version: it calls each of its functions, and each type that is named
-// here was exported then. What it uses stays as it is: a change here is a change that every such program has to make.
+// A program written for the released client. It calls each of its functions, and names only types that were exported then.
+// Do not change what it uses: every such program would have to make the same change.
 import {
   type AuditListQuery,
   type CallOptions,
@@ -89,10 +89,10 @@ async function codeOf(refused: Promise<unknown>): Promise<string> {
 }
 
 /**
- * Makes a mesh of two peers, works in it, and leaves it.
+ * Creates a mesh of two peers, works in it, and leaves it.
  *
  * @param request a certificate request, PEM
- * @returns what it was told, part by part
+ * @returns the responses, part by part
  */
 export async function work(
   first: Pi,

@@ -1,4 +1,4 @@
-/** Where today's peer is not as the released version, on purpose: what was wrong then, or why nobody notices. */
+/** Intentional differences from the released version, each with what was wrong or why nobody notices. */
 const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   {
     at: /(GET|POST) \S+\/certificates\S*: body\.items\[2\]\./,
@@ -40,7 +40,7 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   },
 ];
 
-/** What was found, without what is corrected. */
+/** The differences found, without the intentional ones. */
 export function uncorrected(found: readonly string[]): readonly string[] {
   return found.filter((line) => !corrected.some(({ at }) => at.test(line)));
 }

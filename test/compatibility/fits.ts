@@ -1,17 +1,17 @@
 import type { ApiShape, Schema } from "./api-shape.ts";
 
-/** A schema, and where what it refers to is found. */
+/** A schema, with the definitions that it refers to. */
 export interface Placed {
   readonly schema: Schema;
   readonly schemas: ApiShape["schemas"];
 }
 
 /**
- * Where a value that fits one schema need not fit another one.
+ * Finds where a value that is valid under one schema may be invalid under another.
  *
- * @param given what there can be
- * @param taker what has to take it
- * @returns a line each; nothing when all of it fits
+ * @param given the schema of the possible values
+ * @param taker the schema that must accept them
+ * @returns one line per mismatch
  */
 export function misfits(given: Placed, taker: Placed, place = ""): string[] {
   return compare(resolved(given), resolved(taker), place, new Set());
@@ -30,7 +30,7 @@ function compare(given: Placed, taker: Placed, place: string, seen: ReadonlySet<
   const takers = other.anyOf ?? other.oneOf;
   if (takers !== undefined) {
     const tried = takers.map((way) => compare(inner(one, given), inner(way, taker), place, seen));
-    // The one that comes closest tells most: its type fits.
+    // The closest alternative, whose type matches, gives the most useful message.
     const isOfType = (index: number) => isTypeTaken(one, resolved(inner(takers[index], taker)).schema);
     const closest = tried.filter((_, index) => isOfType(index));
     return (closest.length > 0 ? closest : tried).reduce((best, next) =>
@@ -59,7 +59,7 @@ const atLeast = (one: number | undefined, other: number | undefined) =>
 const atMost = (one: number | undefined, other: number | undefined) =>
   other === undefined || (one ?? Infinity) <= other;
 
-/** What each keyword of the taker asks of what is given. */
+/** For each keyword of the accepting schema, what it requires of the given one. */
 const rules: Readonly<Record<string, (given: Schema, taker: Schema) => boolean>> = {
   type: isTypeTaken,
   enum: (given, taker) => {

@@ -12,10 +12,10 @@ const KINDS: Readonly<Record<string, (value: unknown) => boolean>> = {
   "{list}": Array.isArray,
   "{any}": (value) => value !== undefined,
 };
-/** Shorter values may stand in a text by chance. */
+/** Shorter values may appear in a text by chance. */
 const LONG = 8;
 
-/** What was written, with the values that names stand for. */
+/** Replaces names with their values. */
 export function fill<Written>(written: Written, names: Names): Written {
   return mapTexts(written, (text) =>
     text.replace(/\{([a-z0-9-]+)\}/g, (placeholder, name: string) => names.get(name) ?? placeholder),
@@ -23,9 +23,9 @@ export function fill<Written>(written: Written, names: Names): Written {
 }
 
 /**
- * Where an answer is not what was recorded. New fields are none: a program that does not know them goes on.
+ * Finds where a response differs from the recording. New fields do not count, since programs ignore them.
  *
- * @returns a line each: the place, what was there then, and what is there now
+ * @returns one line per difference, with the path, the recorded value and the current one
  */
 export function differences(then: unknown, now: unknown, place = ""): string[] {
   if (then === now) return [];
@@ -45,10 +45,7 @@ export function differences(then: unknown, now: unknown, place = ""): string[] {
   return [told(place, then, now)];
 }
 
-/**
- * What two runs of one session have in common: names instead of values that were named, and only the kind of what is another
- * value each time.
- */
+/** Merges two runs of a session: named values become their names, and values that differ become their kind. */
 export function generalise(first: unknown, second: unknown, names: readonly [Names, Names]): unknown {
   return common(named(first, names[0]), named(second, names[1]));
 }

@@ -4,9 +4,9 @@ import type { GpioChange } from "@pi-controller/pins/contract";
 import { contextOf, exchangeFixture, OWNER } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 
-/** What one node of the first release asked of another, and was answered. */
+/** A request between two nodes of the first release, and its response. */
 interface Recorded {
-  /** What it is now, with its input but for the node. */
+  /** The current procedure, with its input apart from the node. */
   readonly procedure: string;
   readonly input: object;
   readonly method: string;

@@ -23,11 +23,11 @@ export interface Request {
   /** The request is repeated until the answer matches this. */
   readonly until?: unknown;
   readonly keep?: Kept;
-  /** Which fields of the body, or of its items, are put down, by their paths; all when it is left out. */
+  /** Paths of the fields to record, in the body or its items; all by default. */
   readonly only?: readonly string[];
   readonly answer: Answer;
 }
-/** Opens a stream under a name, and looks at the messages that have come by it since. */
+/** Opens a named stream, and checks the messages received on it since. */
 export interface Listening {
   readonly open: string;
   readonly stream: string;
@@ -50,11 +50,11 @@ export interface Answer {
 
 /** Long enough for a cluster to start on a busy machine. */
 const WITHIN_MS = 150_000;
-/** What programs look at. */
+/** The headers that programs rely on. */
 const HEADERS = ["allow", "content-type", "etag", "location", "retry-after", "set-cookie"];
 const NOBODY = "nobody";
 
-/** A program that talks to peers as a recorded session has it. */
+/** Replays a recorded session against peers. */
 export class Player {
   /** What the session has named so far. */
   readonly names: Names;
@@ -73,7 +73,7 @@ export class Player {
     this.names = names;
   }
 
-  /** @returns what came of a step, as it is recorded */
+  /** @returns the step's result, in the recorded format */
   async play(step: Step): Promise<unknown> {
     if ("open" in step) return this.#listen(step);
     const answer = "hear" in step ? await this.#hear(step) : await this.#askUntil(step);
@@ -87,7 +87,7 @@ export class Player {
     return answer;
   }
 
-  /** Plays steps. @returns where something else came of them than was recorded */
+  /** Plays steps. @returns where the results differ from the recording */
   async differences(steps: readonly Step[]): Promise<string[]> {
     const found: string[] = [];
     for (const step of steps) {
@@ -102,7 +102,7 @@ export class Player {
     return found;
   }
 
-  /** What one node was told, the others hear a moment later. */
+  /** Other nodes learn of a change a moment after the one that was asked. */
   async #agreeOnStops(): Promise<void> {
     const stopsAt = async (at: string) => {
       const { body } = await this.#ask({ ask: "GET /api/v1/gpio-stops", at });
@@ -201,7 +201,7 @@ function readBody(text: string, mediaType: string): unknown {
   return text.split("\n")[0];
 }
 
-/** Changes that came in one message, each by itself: how many come together is chance. */
+/** Splits a message into single changes, since their batching is random. */
 function singly(message: unknown): readonly unknown[] {
   const { kind, changes } = message as { kind?: string; changes?: readonly unknown[] };
   if (kind === "heartbeat") return [];

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 
-/** Settings of a peer, as somebody wrote them down for the released version. */
+/** A peer's settings, as written for the released version. */
 export interface Written {
   readonly about: string;
   readonly flags?: readonly string[];
@@ -12,7 +12,7 @@ export interface Written {
   readonly file?: readonly string[];
 }
 
-/** What `--print-config` makes of them, or the code that the peer ends with. */
+/** The output of `--print-config` for them, or the peer's exit code. */
 export function understood(
   { flags = [], environment = {}, file = [] }: Written,
   { program, directory }: { readonly program: readonly string[]; readonly directory: string },

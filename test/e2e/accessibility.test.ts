@@ -52,7 +52,7 @@ const DEVICES = [
   { name: "door", kind: "contact", gpio: 27 },
 ];
 
-/** In the page: a dialog opens in an effect, which runs after the next frame; what is asked for later comes after it. */
+/** Runs in the page. A dialog opens in an effect after the next frame, and anything scheduled later runs after that. */
 const EFFECTS_ARE_DONE = "new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))";
 
 describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
@@ -117,10 +117,10 @@ async function untilLoaded(page: Page): Promise<void> {
   await page.evaluate(EFFECTS_ARE_DONE);
 }
 
-/** Presses each button of a page once. @returns the titles of the dialogs that came, none of which is left open */
+/** Presses each button on a page once. @returns the titles of the dialogs that opened; all are closed again */
 async function openDialogs(page: Page, path: string): Promise<string[]> {
   const titles: string[] = [];
-  // Not those that act at once, nor the header's, which are the same on all pages.
+  // Skips buttons that act immediately, and the header's, which are the same on all pages.
   const buttons = page.locator("main button:visible:enabled:not([type=submit]):not(:text-is('Log out'))");
   for (let index = 0; index < (await buttons.count()); index++) {
     const button = buttons.nth(index);

@@ -82,10 +82,10 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await expectAccessible(page, "the emergency kit");
     const kit = await dialog.locator("pre").innerText();
     await page.emulateMedia({ media: "print" });
-    // Nothing else is on paper.
+    // Nothing else is printed.
     expect(await page.getByRole("heading", { name: "Backups" }).count()).toBe(0);
     expect(await dialog.getByRole("button", { name: "Print" }).count()).toBe(0);
-    // By its element: of the dialog around it nothing is shown, so it has no role.
+    // Located by element, because the surrounding dialog is hidden and so has no role.
     expect(await page.locator("dialog pre").isVisible()).toBe(true);
     await expectFits(page, "backups-kit-on-paper");
     await page.emulateMedia({ media: null });
@@ -122,7 +122,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await expectAccessible(page, "uploading a backup of a cluster");
     await upload.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: "Upload a cluster backup" }).click();
-    // That of the mesh, without its armour: what is in it no node can tell.
+    // The mesh's backup, without its armour. No node can read its contents.
     const sealed = Buffer.from(readFileSync(file, "utf8").replaceAll(/-----.*-----|\s/g, ""), "base64");
     const name = "pi-controller-01JBAAAAAAAAAAAAAAAAAAAAAA-lab.age";
     await upload
@@ -161,7 +161,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await expectAccessible(setup, "the form that restores");
     await form.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
     await form.getByRole("button", { name: "Restore mesh" }).click();
-    // Not even the only node of a backup is replaced unasked.
+    // Even a backup's only node is not replaced without confirmation.
     await setup.getByRole("button", { name: "Replace", exact: true }).click();
     const replacement = setup.getByRole("dialog", { name: "Replace pi-a" });
     await replacement.getByLabel("Replacement machine").selectOption({ label: "fresh" });

@@ -14,7 +14,7 @@ import { Cleanup } from "../support/peer-process.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
-/** The browser reports each request that a peer refuses; a cluster that is gone is one. */
+/** The browser logs every refused request, including those for a deleted cluster. */
 const REFUSED = /status of (404|412)/;
 
 describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () => {
@@ -29,7 +29,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     await expectFits(page, "clusters-none");
     await expectAccessible(page, "no clusters");
 
-    // What stands in the way is said before anything is changed.
+    // Obstacles are reported before anything is changed.
     const faults = join(second.dataDirectory, "host-faults");
     writeFileSync(faults, "disk full");
     await page.getByRole("link", { name: "Create cluster" }).click();
@@ -42,10 +42,10 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     writeFileSync(faults, "");
     await page.getByRole("button", { name: "Check again" }).click();
     await page.getByText("Fix the problems above to continue").waitFor({ state: "detached" });
-    // Two servers bear the loss of none: the plan has one, and says who.
+    // Two servers tolerate no failure, so the plan has one, and names it.
     expect(await page.getByRole("combobox", { name: "Role of pi-b" }).inputValue()).toBe("agent");
 
-    // A plan counts for what it was made for: with other input there is none until the peer has answered.
+    // A plan is valid only for its input. After a change, there is none until the peer has answered.
     const answer = Promise.withResolvers<void>();
     await page.route("**/api/v1/clusters", async (route) => {
       await answer.promise;
@@ -77,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     mkdirSync(volume, { recursive: true });
     writeFileSync(join(volume, "1.jpg"), Buffer.alloc(2_500_000));
 
-    // A user who looks at it from another node sees the same, and may go on there.
+    // A user on another node sees the same, and can continue there.
     const other = await openLoggedIn(cleanup, browser, `${second.url}/clusters/home`, first.access);
     await other.page.getByRole("button", { name: "Delete" }).click();
     await other.page.getByRole("row", { name: /default\/photos.*pi-b.*2\.5 MB.*Kept/ }).waitFor();

@@ -13,7 +13,7 @@ import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PREPARED_WITHIN_MS = 900_000;
-/** What containerd gives root in a container; compose.yaml leaves NET_BIND_SERVICE alone. */
+/** Capabilities that containerd gives root in a container, except NET_BIND_SERVICE, the only one that compose.yaml keeps. */
 const droppedCapabilities = [
   ...["AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_RAW"],
   ...["SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"],
@@ -38,7 +38,7 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
   });
 
   const ask: AskApi = (path, request) => askOver({ host: laptop }, { host })(path, request);
-  /** As compose.yaml does: with the machine's network, a volume, and next to none of root's rights. */
+  /** Like compose.yaml: host networking, a volume, and almost none of root's capabilities. */
   const start = async (name: string) => {
     await containerd.ctr(
       ...["run", "--detach", "--net-host", "--read-only"],

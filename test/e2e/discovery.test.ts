@@ -33,7 +33,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
         "eth0",
       );
     }
-    // People's programs know nothing of the mesh yet. They are on a machine of their own.
+    // The clients know nothing about the mesh yet, and run on a separate machine.
     const laptop = lan.addHost("laptop");
     const [program, ...args] = [...laptop.wrapper, join(bundleDirectory, "pictl"), "discover"];
     const { stdout } = await promisify(execFile)(program, args, {
@@ -64,12 +64,12 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     const lan = ethernet({ multicast: false });
     const [firstHost, ...otherHosts] = NAMES.map((name) => lan.addHost(name));
     if (firstHost === undefined) throw new Error("There is no first host");
-    // As they are when nobody says otherwise.
+    // The default ports.
     const ports = ["--port", "8080", "--mesh-port", "4101"];
     const first = await startOn(cleanup, firstHost, "pi-a", { flags: ports });
     const access = await first.claim("no-multicast");
     const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
-    // Alone, and told why.
+    // It stays alone, and logs why.
     await waitFor("the log says that nobody answered", () =>
       first.log.includes("No other peers found by mDNS"),
     );

@@ -29,7 +29,7 @@ const UPGRADES = "/var/lib/pi-controller-upgrade";
 const K3S_DATA = "/var/lib/rancher/k3s";
 const VOLUME = `${K3S_VOLUMES_FOLDER}/pvc-1_default_data`;
 const PASSWORD = 'it\'s $HOME `id` \\ "quoted"';
-/** Plays the peer: says on the socket where a kubelet asks for its driver which process it is. */
+/** Stands in for the peer: reports its process on the socket where a kubelet looks for its driver. */
 const PEER_UNIT = `[Service]
 User=pi-controller
 StateDirectory=pi-controller
@@ -61,7 +61,7 @@ describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a mac
     files = writeK3sFiles(directory, "v1.37.1+k3s1");
     const { path: firstPackage } = writePeerPackage(directory, { version: "0.1.0", processor: process.arch });
     machine = await (await MachineLan.start(cleanup)).boot("pi-a");
-    // All of the package that the helper needs; the rest of it takes longer to install than all tests here.
+    // Only what the helper needs; installing the whole package takes longer than all tests here.
     await buildHelper(directory);
     await machine.run(["mkdir", "--parents", PROGRAM]);
     await machine.copy(process.execPath, `${PROGRAM}/node`);
@@ -75,7 +75,7 @@ describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a mac
     writeFileSync(machine.path("/etc/systemd/system/pi-controller.service"), PEER_UNIT);
     await machine.run(["systemctl", "daemon-reload"]);
     await machine.run(["systemctl", "enable", "--now", "pi-controller-helper.socket"]);
-    // For what plays K3s.
+    // For the K3s stand-in.
     await machine.run(["ln", "--symbolic", `${PROGRAM}/node`, "/usr/bin/node"]);
 
     await machine.run(["useradd", "--create-home", "--groups=sudo", "mona"]);
@@ -99,7 +99,7 @@ describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a mac
       writeFileSync(machine.path(path), text);
     },
     async stop() {
-      // Somebody else's, which the host has left alone.
+      // This file is not ours, so the host has left it alone.
       await machine.run(["rm", "--force", "/etc/systemd/system/k3s.service"]);
       stop();
     },

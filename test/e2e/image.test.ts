@@ -23,7 +23,7 @@ const WIFI = "wifi:\r\n  name: Home\r\n  password: wifi-secret\r\n  country: DE\
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-/** A card's image with a whole system and our package. @returns what is on the card, as a Pi mounts it, in one folder */
+/** Builds a card image with a full system and our package. @returns a folder with the card's contents, as a Pi mounts them */
 async function cardWith(settings: string): Promise<string> {
   const [packageFile = ""] = await makePackages([ownArchitecture()]);
   const directory = cleanup.temporaryDirectory("pi-controller-card-");
@@ -126,7 +126,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       expect(existsSync(other.path("/var/lib/pi-controller/join-token"))).toBe(false);
       expect(await other.run(["journalctl", "--output=cat"])).not.toContain(token);
 
-      // From the page of another node, the protection of its system partition is chosen in the same file.
+      // Enabling system partition protection through another node changes the same file.
       const { items } = await command<NodePage>("GET", "nodes?name=pi-attic");
       const path = `nodes/${items[0]?.id}/protection`;
       const off = { available: true, protected: false, afterRestart: false, problem: null };

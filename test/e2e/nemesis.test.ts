@@ -29,11 +29,11 @@ const SECONDS = Number(process.env.NEMESIS_SECONDS ?? 20);
 /** A run of a chosen length is assumed to have the machine to itself. */
 const CHECKS_LATENCY = process.env.NEMESIS_SECONDS !== undefined;
 const SEED = Number(process.env.NEMESIS_SEED ?? 1);
-/** Start and end, on a busy machine. */
+/** Time for set-up and teardown on a busy machine. */
 const REST_MS = 600_000;
 const PROGRESS_EVERY_MS = 120_000;
 const HEALED_WITHIN_MS = CHECKS_LATENCY ? 30_000 : PATIENCE_MS;
-/** One for each machine at each machine; nobody fights for them. */
+/** Each machine gets one of these on each machine, so there is no contention. */
 const PINS = ["GPIO5", "GPIO6", "GPIO12", "GPIO13", "GPIO16"];
 const STANDING_PIN = "GPIO26";
 const names = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
@@ -76,7 +76,7 @@ describe.skipIf(isSkipped)("five peers under random faults", () => {
       keepLogs(machines, told);
       throw new Error(`Seed ${SEED}:\n${violations.join("\n")}\n\nWhat happened:\n${told.join("\n")}`);
     };
-    /** Waits for what must come true once all is well again. */
+    /** Waits for a condition that must hold after recovery. */
     const becomes = async (what: string, condition: () => Promise<boolean>) => {
       try {
         await waitFor(what, condition, { withinMs: HEALED_WITHIN_MS, everyMs: 500 });
@@ -85,7 +85,7 @@ describe.skipIf(isSkipped)("five peers under random faults", () => {
       }
     };
 
-    // Whatever happens, what was granted until it is given back stands.
+    // A grant that lasts until it is released must survive every fault.
     const standing = await Promise.all(
       machines.map(({ client, id }) => reserveOutput(client, id, STANDING_PIN, { ttlMs: null })),
     );
@@ -116,7 +116,7 @@ describe.skipIf(isSkipped)("five peers under random faults", () => {
         becomes(`${through.name} has a pin of ${owner.name}`, async () => {
           const reserving = reserveOutput(through.client, owner.id, PINS[index] ?? "", { ttlMs: null });
           const code = await codeOf(reserving);
-          // Then the one before it was granted, though its answer was lost.
+          // In that case the previous request was granted, but its response was lost.
           if (code !== undefined && code !== "ALREADY_EXISTS") throw new Error(code);
           return true;
         }),
@@ -154,14 +154,14 @@ describe.skipIf(isSkipped)("five peers under random faults", () => {
     console.log(`${pins.grants.length} grants, ${pins.writes.length} writes to pins; ${refused}.`);
     console.log(`${grantsUnderFaults} grants of locks during the faults; Porcupine accepts the history.`);
     console.log(`${watch.summary}.`);
-    // Otherwise nothing was put to the test.
+    // Otherwise nothing was tested.
     expect(pins.grants.length).toBeGreaterThan(SECONDS / 4);
     expect(pins.writes.length).toBeGreaterThan(SECONDS / 4);
     expect(grantsUnderFaults).toBeGreaterThan(SECONDS / 10);
   });
 });
 
-/** Where NEMESIS_LOGS says, for finding the cause. */
+/** Saves the logs in NEMESIS_LOGS, for debugging. */
 function keepLogs(machines: readonly Machine[], told: readonly string[]): void {
   const directory = process.env.NEMESIS_LOGS;
   if (directory === undefined) return;

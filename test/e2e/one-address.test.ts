@@ -34,14 +34,14 @@ const withoutHost = ({ host: { address } }: Machine) => `table inet cut {
 
 const VIRTUAL = "10.99.0.50";
 
-/** Its kernel forgets the rules, which its network keeps here. */
+/** A real kernel would forget the rules, but here the network namespace keeps them. */
 async function losePower(machine: Machine): Promise<void> {
   await machine.run(["nft", "flush", "ruleset"]);
   await machine.pullPlug();
   await machine.powerOn();
 }
 
-/** What somebody else has put on a machine. */
+/** The port of a third-party service on a machine. */
 const OTHER_PORT = 9_000;
 const OTHER_UNIT = `[Service]
 ExecStart=/usr/lib/pi-controller/node --eval 'net.createServer((socket) => socket.end()).listen(${OTHER_PORT})'
@@ -98,7 +98,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     await waitFor("the other one is found", async () => (await found()) === other, SLOWLY);
     expect(await page(...trusted)).toContain("<title>");
 
-    // Nobody has taken the machine's own name from it meanwhile.
+    // It has kept its own host name meanwhile.
     const log = await other.run(["journalctl", "--unit=avahi-daemon", "--output=cat"]);
     expect(log).not.toMatch(/conflict/i);
     await answering.powerOn();
@@ -131,7 +131,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
       return items.map(({ problem, state }) => problem ?? state);
     };
 
-    /** As pages do it: a busy node may take longer than a request waits. */
+    /** Retries as the UI does, since a busy node may take longer than the request timeout. */
     const confirmed = (machine: Machine) =>
       waitFor(
         "the firewall is confirmed",
@@ -156,7 +156,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     await losePower(two);
     await Promise.all(machines.map(opens));
 
-    // The laptop still gets in: by a connection of its own to one, which looks whether it gets to the other.
+    // The laptop still gets in, over a direct connection to one machine, which checks whether it reaches the other.
     await waitFor(
       "both are back",
       async () => {
@@ -232,7 +232,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
 
   it("update the firewall when the web port changes, and remove the rules on uninstall", async () => {
     const [one] = machines;
-    // The port of the page is another one from now on.
+    // Change the UI's port.
     writeFileSync(one.path("/etc/pi-controller/config.yaml"), "port: 8443\n");
     await one.run(["systemctl", "kill", "--signal=KILL", "pi-controller"]);
     await waitFor("the new port is open", () => isOpen(one, 8_443), SLOWLY);

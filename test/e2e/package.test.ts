@@ -52,7 +52,7 @@ describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the o
       await succeed("dpkg-deb", "--extract", file, directory);
       const program = join(directory, PROGRAM);
       const emulated = [...emulator, join(program, "node")];
-      // From a file beside them: they are found as the peer finds them.
+      // Loaded from a neighbouring file, so that they are resolved as the peer resolves them.
       const [level] = globSync("native/*.node", { cwd: program });
       const parts = JSON.stringify(["i2c-bus", "spi-device", "koffi", `./${level}`]);
       const loader = join(program, "load.cjs");
@@ -86,7 +86,7 @@ describe.skipIf(skipWithout(capabilities.kernel))("the package, under a kernel w
           dataDirectory: join(directory, "data"),
           program: [join(directory, PROGRAM, "pi-controller")],
           flags: ["--no-mdns"],
-          // npm names its own, and the package brings one.
+          // npm sets NODE to its own Node, but the package includes one.
           env: { NODE: "" },
         }),
       );
@@ -139,7 +139,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
 
   const mainPid = (machine: Machine) =>
     machine.run(["systemctl", "show", "pi-controller", "--property=MainPID", "--value"]);
-  /** What stands above the login prompt; agetty shows it on a terminal alone. */
+  /** The text above the login prompt, which agetty shows only on a terminal. */
   const issueOf = (machine: Machine) =>
     machine.run(["script", "--quiet", "--command", "agetty --show-issue", "/dev/null"]);
   const meshOf = async (machine: Machine) =>
@@ -203,7 +203,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
       JSON.stringify(await command("GET", `nodes/${id}/metrics`)),
     );
     for (const name of ["cpu", "memory", "disk"]) expect(metrics.toLowerCase()).toContain(name);
-    // What stands in for devices has no driver behind it: an open that the unit allows ends with ENXIO, not with EPERM.
+    // The fake devices have no driver, so an open that the unit allows fails with ENXIO rather than EPERM.
     await one.run(["mknod", "--mode=660", "/dev/i2c-1", "c", "89", "1"]);
     await one.run(["chgrp", "i2c", "/dev/i2c-1"]);
     const probe = "[Service]\nExecStartPre=-/bin/sh -c 'exec 3<>/dev/i2c-1'\n";

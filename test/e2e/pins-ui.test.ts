@@ -35,7 +35,7 @@ afterAll(() => ofAll.run());
 /** The page renews it after a third of this, so a busy machine may stall for the other two thirds. */
 const LEASE_MS = 15_000;
 
-/** The browser reports each request that a peer refuses; what the page makes of it is what is looked at here. */
+/** The browser logs every refused request. These tests check how the page handles them. */
 const REFUSED = /status of (400|409|412|429)/;
 
 describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
@@ -114,7 +114,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await expectFits(page, "pins-held");
     await expectAccessible(page, "a pin that is driven");
 
-    // Who looks at it from another peer sees the same.
+    // A user on another peer sees the same.
     const other = await visit(second, "/pins/reservations");
     await other
       .getByRole("row")
@@ -158,7 +158,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   it("renews a program's lease on request, and reports when it is lost", async () => {
     const client = clientOf(second);
     const node = await idOf(second);
-    // The page is of the same user; it could as well have been loaded anew.
+    // The page belongs to the same user, and might just as well have been reloaded.
     const program = await reserveOutput(client, node, "GPIO23", { ttlMs: 60_000, name: "of-a-program" });
     const page = await visit(first, `${headerOf(node)}&resource=GPIO23`);
     await page.getByText("This page does not renew the lease.").waitFor();

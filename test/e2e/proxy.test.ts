@@ -11,7 +11,7 @@ import { startMesh } from "../support/meshes.ts";
 import { startNginx } from "../support/nginx.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 
-/** What browsers of late 2021 do not have, of all that the UI and its libraries use. */
+/** Removes the features that the UI and its libraries use, but browsers of late 2021 lack. */
 const WITHOUT_NEWER_FUNCTIONS = `
   for (const name of ["toSorted", "toReversed", "toSpliced", "with", "findLast", "findLastIndex"]) {
     delete Array.prototype[name];

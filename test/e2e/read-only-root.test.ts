@@ -47,7 +47,7 @@ describe.skipIf(
     const system = join(directory, "system");
     execFileSync("cp", ["--archive", await debianSystem(), system]);
     ProtectedCard.prepare(system);
-    // A quarter of it, and half of its files.
+    // These are a quarter of its size, and half of its files.
     for (const unused of ["doc", "locale", "man", "zoneinfo"]) {
       rmSync(join(system, "usr/share", unused), { recursive: true });
     }
@@ -121,7 +121,7 @@ describe.skipIf(
       `${SHOW_MOUNTS} blkid --probe --match-tag PART_ENTRY_TYPE --output value "$(blkid --label pi-data)"`,
     );
     expect(again.output).toContain("/ root overlay rw");
-    // By which the partition is known while it is damaged.
+    // This identifies the partition while it is damaged.
     expect(again.output).toMatch(/^0x83$/m);
   });
 
@@ -147,7 +147,7 @@ describe.skipIf(
     expect(output).toMatch(/^\/ 2 ext4 rw\n/);
   });
 
-  /** A card with one partition more, as somebody has made it. */
+  /** A card with an extra, user-created partition. */
   const withPartition = (type: string) => {
     const made = another(`with-${type}`);
     execFileSync("truncate", ["--size=+400M", made.image]);
@@ -181,7 +181,7 @@ describe.skipIf(
     const FOLDER = "/var/lib/pi-controller-system-upgrade";
     let pi: TwoSystems;
 
-    /** Begins an upgrade to that version, and goes on with it until the machine restarts, or for good. */
+    /** Starts an upgrade to that version, and runs it until the machine reboots or the upgrade ends. */
     const upgrade = (version: string, configure = "", { before = "", meanwhile = "" } = {}) => {
       const made = makeTrialPackage(directory, version, configure);
       const script = join(directory, "upgrade.sh");
@@ -201,7 +201,7 @@ describe.skipIf(
         { "trial.deb": made.package, Packages: made.list, "upgrade.sh": script, "second-system.sh": TOOL },
       );
     };
-    /** The unit at a start of the machine. */
+    /** What the unit runs at boot. */
     const GO_ON = `sh ${FOLDER}/upgrade.sh > /dev/null 2>&1`;
     const SHOW = `cat /etc/trial.conf /etc/mine ${FOLDER}/state; dpkg-query --show trial`;
 
@@ -213,7 +213,7 @@ describe.skipIf(
       pi.start("dpkg --install /run/trial.deb; echo old > /etc/mine", {
         "trial.deb": makeTrialPackage(directory).package,
       });
-      // Without it the machine is switched off, and all else ends in the middle.
+      // Simulates a power cut that interrupts the upgrade, as long as /srv/upgrade exists.
       const powerCut = `if [ -e /srv/upgrade ]; then kill -9 "$(cat /srv/upgrade)"; exec sleep infinity; fi`;
       expect(upgrade("2", powerCut)).toMatchObject({ system: 2, restart: undefined });
       const made = pi.start(`rm /srv/upgrade; ${GO_ON}; touch ${FOLDER}/go; ${GO_ON}; ${SHOW}`);

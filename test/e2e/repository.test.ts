@@ -154,7 +154,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       for (const machine of [fresh, other]) {
         expect(await machine.run(["journalctl", "--output=cat"])).not.toContain(token);
       }
-      // It has let in the one node that it was made for.
+      // It has admitted the one node that it was created for.
       expect((await run(installation, token)).stderr).toContain("401");
     });
 

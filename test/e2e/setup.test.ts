@@ -23,7 +23,7 @@ import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-/** What a person reads on the console of a peer that waits. */
+/** The set-up code shown on an unclaimed peer's console. */
 function codeOnConsole(peer: PeerProcess): string {
   const [, code] = /"setupCode":"([^"]+)"/.exec(peer.log) ?? [];
   if (code === undefined) throw new Error(`${peer.name} shows no set-up code`);
@@ -76,7 +76,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       await page.getByRole("region", { name: "Nodes" }).getByText("alive").waitFor();
       await expectFits(page, "3-alone");
 
-      // One is seen by itself, the other is where multicast does not reach.
+      // One is discovered automatically, and the other is out of multicast range.
       const second = await startOn(cleanup, hostB, "pi-b");
       const attention = page.getByRole("region", { name: "Needs attention" });
       await attention.getByText("1 node is waiting for approval").waitFor();
@@ -111,7 +111,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       await elsewhere.page.getByRole("table", { name: "Certificates" }).waitFor();
       await expectFits(elsewhere.page, "10-certificates");
 
-      // The root that the UI hands out is the one that all three are to be trusted by.
+      // All three must be trusted under the root certificate that the UI offers.
       const downloading = elsewhere.page.waitForEvent("download");
       await elsewhere.page.getByRole("link", { name: "root.crt" }).click();
       const root = new X509Certificate(readFileSync(await (await downloading).path()));
@@ -160,7 +160,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       await expectFits(page, "find-machines");
       await dialog.getByRole("button", { name: `Install on ${silent.address}` }).click();
       await page.getByRole("dialog", { name: /^Install Pi-Controller on / }).waitFor();
-      // The range of others; and no SSH there.
+      // Expected errors: the foreign address range, and the machine without SSH.
       expect(complaints.filter((text) => !/status of (?:400|503)/.test(text))).toEqual([]);
     });
   },

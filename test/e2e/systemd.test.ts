@@ -8,7 +8,7 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-/** What systemd does: listens on a datagram socket, which Node cannot. */
+/** Listens on a datagram socket as systemd does, which Node cannot do. */
 const LISTENER = `
 import socket, sys
 listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

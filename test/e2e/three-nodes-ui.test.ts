@@ -82,7 +82,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of three nodes", 
 
     await goToPage(page, "Events");
     await page.getByRole("list", { name: "Events, newest first" }).getByText("kitchen").first().waitFor();
-    // The browser reports itself that there is no log of K3s.
+    // The browser itself logs the failed request for the missing K3s log.
     expect(complaints.filter((text) => !text.includes("412"))).toEqual([]);
   });
 });

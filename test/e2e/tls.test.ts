@@ -21,7 +21,7 @@ const PROTOCOLS = [
   ENROLMENT,
 ];
 
-/** Dials a peer from a host with a libp2p of its own, and tries to speak all that peers speak. */
+/** Dials a peer from a host with a separate libp2p node, and tries every peer protocol. */
 async function dialAsStranger(from: Host, address: string): Promise<unknown> {
   return JSON.parse(await runNode(from, [STRANGER, address, ...PROTOCOLS])) as unknown;
 }

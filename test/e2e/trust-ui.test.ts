@@ -23,7 +23,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 afterAll(() => ofAll.run());
 
-/** The browser reports each request that a peer refuses; what the page makes of it is what is looked at here. */
+/** The browser logs every refused request. These tests check how the page handles them. */
 const REFUSED = /status of (401|403|429)/;
 
 describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => {
@@ -76,7 +76,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const dialog = admin.getByRole("dialog");
     await dialog.getByLabel("User name", { exact: true }).fill(userName);
     const chosen = dialog.getByRole("group", { name: "Roles" });
-    // Its name goes on with what the role is for.
+    // Its accessible name continues with the role's description.
     const boxOf = (name: string) => chosen.getByRole("checkbox", { name: new RegExp(`^${name}\\b`) });
     await boxOf("monitor").uncheck();
     await boxOf(role).check();
@@ -116,7 +116,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByText("Try again in").waitFor({ state: "detached" });
 
     await logInOn(page, first.access);
-    // It is the page that was asked for.
+    // The page that was originally requested opens.
     await page.getByRole("heading", { level: 1, name: "Events" }).waitFor();
     await page.getByRole("button", { name: "admin" }).click();
     await expectFits(page, "user-menu");
@@ -145,7 +145,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const admin = await visitAsAdmin(first);
     const ann = await makeUser(admin, "ann", "monitor");
     await expectFits(admin, "users");
-    // On another node than the one she was made on.
+    // On a different node from the one where she was created.
     await expect
       .poll(async () => JSON.stringify((await second.request("/api/v1/users")).body))
       .toContain('"ann"');
@@ -165,7 +165,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "monitor-security");
     await page.goto(`${second.url}/security/users`);
     await page.getByText("You don’t have access to this page").waitFor();
-    // What is not shown is refused, too.
+    // Hidden actions are also refused by the API.
     const refused = await page.evaluate(
       `fetch("/api/v1/nodes", { method: "POST", headers: { "content-type": "application/json" },
          body: JSON.stringify({ address: "10.1.2.3" }) }).then((answer) => answer.status)`,
@@ -213,7 +213,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
 
   it("shows a join token only once", async () => {
     const page = await visitAsAdmin(first, "/security/join-tokens");
-    // These nodes can be reached from their own machine alone, so that they have no line for another one.
+    // These nodes are reachable only from their own machine, so they offer no install command for another one.
     const installation = { url: "https://192.168.1.20:8080", publicKey: `sha256//${"A".repeat(43)}=` };
     await page.route("**/api/v1/installation", (route) => route.fulfill({ json: installation }));
     await page.getByRole("button", { name: "New join token" }).click();
@@ -232,7 +232,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await rowWith(page, "greenhouse").getByText("0 of 2").waitFor();
     await page.reload();
     await rowWith(page, "greenhouse").waitFor();
-    // Its own characters may be "_", too.
+    // The secret itself may contain "_".
     const secret = token.split("_").slice(3).join("_");
     expect(secret.length).toBeGreaterThan(20);
     expect(await page.content()).not.toContain(secret);
@@ -290,7 +290,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(page, "audit");
     await page.getByLabel("Outcome").selectOption("denied");
     await records.getByText("RESOURCE_EXHAUSTED").first().waitFor();
-    // A name that no user has may be a password in the wrong field.
+    // An unknown user name may be a password typed in the wrong field.
     expect(await records.innerText()).not.toContain("mallory");
 
     await page.getByLabel("Outcome").selectOption("");
@@ -314,7 +314,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await send.click();
     await page.getByRole("table", { name: "Nodes" }).waitFor();
     await nodeRow(page, "pi-c").waitFor({ state: "detached" });
-    // It was told, has forgotten everything, and belongs to nobody.
+    // It has been notified, has wiped its data, and is unclaimed.
     await waitFor("pi-c waits to be set up", async () => (await third.session()).state === "unclaimed");
 
     await page.getByRole("link", { name: "pi-b", exact: true }).click();
@@ -345,7 +345,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await waitFor("pi-a waits to be set up", async () => (await first.session()).state === "unclaimed");
     await page.getByRole("button", { name: "Open this node’s setup page" }).click();
     await page.getByRole("heading", { name: "Set up pi-a" }).waitFor();
-    // What opened the old mesh opens nothing here.
+    // The old mesh's credentials do not work here.
     const headers = { authorization: `Bearer ${first.access.apiToken}` };
     expect((await fetch(`${first.url}/api/v1/nodes`, { headers })).status).not.toBe(200);
   });

@@ -67,7 +67,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
       cleanup.add(() => watch.end());
     });
 
-    /** Somebody's output, which is high until they say otherwise. */
+    /** Reserves an output that stays high until its holder changes it. */
     const hold = async (node: string) => {
       const request = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
       const granted = await command<GpioView>("POST", "gpio", request);
@@ -79,7 +79,7 @@ describe.skipIf(skipWithout(capabilities.machines))(
         const { items } = await command<UpgradeList>("GET", "upgrades");
         return items.length === NAMES.length && items.every((item) => item.version === version);
       });
-    /** As whichever node answers shows it: the one that was asked first is away for a moment, too. */
+    /** Read from any node that answers, since the one that was asked first also goes down briefly. */
     const view = async (id: string) => {
       for (const machine of machines) {
         const ask = commandOver(askItself(machine), access);

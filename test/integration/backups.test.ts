@@ -28,7 +28,7 @@ const cleanup = new Cleanup();
 let access: MeshAccess;
 let bob: Person;
 let kit: string;
-/** The one thing that is left of the mesh, beside the kit, and what it has of the cluster. */
+/** All that is left of the mesh and its cluster, apart from the kit. */
 let copy: string;
 let clusterCopy: Buffer<ArrayBuffer>;
 let mirror: Awaited<ReturnType<typeof startK3sMirror>>;
@@ -131,7 +131,7 @@ beforeAll(async () => {
     items: [{ id, trial: { state: "passed", problem: null } }],
     problem: null,
   });
-  // To a folder, too, by a node that took the file from the other one.
+  // It is also copied to a folder, by a node that got the file from the other one.
   const usb = join(cleanup.temporaryDirectory(), "usb");
   const places = `/api/v1/nodes/${await nodeOf(first)}/backup-targets`;
   expect(await second.send("POST", places, { kind: "folder", place: usb })).toMatchObject({ status: 200 });
@@ -172,7 +172,7 @@ beforeAll(async () => {
     const files = join(dataDirectory, "files");
     await waitFor("no node has it", async () => !filesUnder(files).some(isBackup));
   }
-  // Neither the key of the kit nor anything that it is made of is left on a disk, in a log or an answer.
+  // Neither the kit's key nor anything that it is derived from remains on a disk, in a log or in a response.
   const key = /AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "";
   expect(key).toHaveLength(74);
   for (const peer of peers) {
@@ -294,7 +294,7 @@ it("keeps the emergency kit valid when the user who made it changes their passwo
   expect(await listed()).toMatchObject({ kit, problem: null });
 });
 
-/** One thing of a backup, in a mesh that goes on. */
+/** Restores a single item from a backup into a running mesh. */
 async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   await peer.send("PUT", "/api/v1/gpio-quotas/default", { pins: 9 });
   const restore = async (more: object) =>
@@ -316,7 +316,7 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
       expect.objectContaining({ action: "pin-quotas.set", target: "default", detail: "via restore" }),
     ]),
   });
-  // Nobody's password is asked for what stays as it is.
+  // No password is required if nothing changes.
   expect(await restore({ part: "users" })).toMatchObject({ status: 200, body: { changes: [] } });
   expect(await restore({ part: "nodes" })).toMatchObject({ status: 200, body: { changes: [] } });
   expect(await restore({ part: "lamps" })).toMatchObject({
@@ -346,7 +346,7 @@ async function putBobBack(peer: PeerProcess, id: string): Promise<void> {
   await logIn(peer, bob);
 }
 
-/** What was in the cluster is there again, on a machine that never was in it. */
+/** The cluster's data is restored on a machine that was never part of it. */
 async function restoreLab(fresh: PeerProcess): Promise<void> {
   const upload = (body: string | Buffer<ArrayBuffer>) =>
     fetch(`${fresh.url}/api/v1/cluster-backups/lab`, { method: "PUT", body, headers: bearer(fresh.access) });
@@ -366,7 +366,7 @@ async function restoreLab(fresh: PeerProcess): Promise<void> {
   const recipe = "/api/v1/namespaces/default/configmaps/recipe";
   const broken = await kubeOf(fresh, "lab");
   expect(await broken.get(recipe)).toMatchObject({ data: { salt: "a lot" } });
-  // A cluster that is there makes room for what it was before.
+  // An existing cluster is replaced by its earlier state.
   await broken.delete(recipe);
   const again = await restore({});
   expect(await endOfOperation(fresh, again.body as ClusterChange)).toMatchObject({ state: "done" });

@@ -8,7 +8,7 @@ import { bundleDirectory } from "../../scripts/processes.ts";
 import { statusByHttps } from "../support/https-status.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 
-/** What the thread that makes PWM by software answers to the order to leave a pin alone. */
+/** The software PWM thread's response to a command to release a pin. */
 async function answerOfThread(program: string): Promise<unknown> {
   const orders = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const thread = new Worker(program, { workerData: orders });

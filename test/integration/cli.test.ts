@@ -28,7 +28,7 @@ interface Result {
   readonly stderr: string;
 }
 
-/** What somebody types after `pictl`. */
+/** Runs `pictl` with these arguments. */
 function pictl(...args: readonly string[]): Promise<Result> {
   return pictlWith({}, ...args);
 }
@@ -285,7 +285,7 @@ describe("pictl", () => {
     expect(code).toBe(0);
     const serving = [...stdout.matchAll(/ (\S+) {2}INFO {3}peer {2}Serving http/g)].map(([, name]) => name);
     expect(new Set(serving)).toEqual(new Set(["kitchen", "pi-a"]));
-    // It stands in the log of a node that belongs to nobody, on purpose.
+    // An unclaimed node logs it on purpose.
     expect(first().log).toContain("setupCode");
     expect((await pictl("logs", "-o", "json", "--limit", "1000")).stdout).not.toMatch(/setupCode|setup#/i);
     expect(await pictl("logs", "kitchen", "--since", "yesterday")).toMatchObject({
@@ -306,7 +306,7 @@ describe("pictl", () => {
     });
     await waitFor("it shows the newest line", () => shown !== "");
     await peers[1]?.kill("SIGKILL");
-    // Where the login knows it.
+    // At the address that the login has stored.
     const again = await peers[1]?.again(["--port", new URL(peers[1].url).port]);
     if (again !== undefined) cleanup.peer(again);
     await waitFor("it goes on after a restart", () => shown.includes("Serving http"));

@@ -13,7 +13,7 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
-/** As a Pi has it that has no battery for its clock and has found no server of time. */
+/** Like a Pi without a clock battery that has found no time server. */
 const YEARS_BEHIND = atTime("-9000d");
 
 async function expectBehindAndOpen(peer: PeerProcess): Promise<void> {
@@ -56,12 +56,12 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a peer whose clock is years
 
 const YEARS_SECONDS = 1_200 * 86_400;
 
-/** How wrong a node's clock is in the eyes of a peer, in ms. */
+/** A node's clock error as seen by a peer, in ms. */
 async function errorOf(observer: PeerProcess, name: string): Promise<number | undefined> {
   return (await observer.nodes()).find((node) => node.name === name)?.clockBehindByMs;
 }
 
-/** When the last of the certificates that a node serves begins. */
+/** The latest start of validity among the certificates that a node serves. */
 async function certificatesBegin(peer: PeerProcess): Promise<number> {
   const { items } = (await peer.request("/api/v1/certificates")).body as CertificateList;
   expect(items.length).toBeGreaterThan(1);

@@ -30,7 +30,7 @@ async function seesNoCluster(peer: PeerProcess): Promise<void> {
   await expect.poll(async () => (await peer.request("/api/v1/clusters")).body, POLL).toEqual({ items: [] });
 }
 
-/** Tokens and keys as they are on a machine, where they belong. */
+/** The tokens and keys on a machine, read from their proper locations. */
 function secretsOn({ dataDirectory }: PeerProcess): string[] {
   const read = (path: string) => readFileSync(join(simulatedPlace(dataDirectory).root, path), "utf8");
   const settings = read("etc/rancher/k3s/config.yaml");
@@ -40,7 +40,7 @@ function secretsOn({ dataDirectory }: PeerProcess): string[] {
   return [key.slice(100, 160), token.slice(token.lastIndexOf(":") + 1)];
 }
 
-/** What a peer has written beside its simulated machine, and all that it tells of what was done. */
+/** What a peer has written outside its simulated machine, and all that it reports about operations. */
 async function tracesOf(peer: PeerProcess): Promise<Buffer> {
   const files = readdirSync(peer.dataDirectory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !entry.parentPath.includes("simulated-machine"))
@@ -50,7 +50,7 @@ async function tracesOf(peer: PeerProcess): Promise<Buffer> {
   return Buffer.concat([...files, Buffer.from(JSON.stringify(answers) + peer.log)]);
 }
 
-/** Files of the machines of peers, beside what simulates them. */
+/** The files of the peers' machines, excluding the simulation's own. */
 function machineFiles(peers: readonly PeerProcess[]): string[] {
   return peers.flatMap(({ dataDirectory, name }) =>
     readdirSync(simulatedPlace(dataDirectory).root, { recursive: true, withFileTypes: true })
@@ -60,8 +60,8 @@ function machineFiles(peers: readonly PeerProcess[]): string[] {
 }
 
 /**
- * Steps that a node has done twice, by what its processes have logged, the first one first. One that was interrupted by the
- * death of its process runs again.
+ * Steps that a node has run twice, according to the logs of its processes, oldest first. A step that was interrupted by a
+ * crash runs again.
  */
 function repeated(processes: readonly PeerProcess[]): string[] {
   const done = new Set<string>();

@@ -30,7 +30,7 @@ async function create(mesh: PlayedMesh, ...names: string[]): Promise<void> {
   await mesh.ended(await mesh.call(createCluster, { id: "home", nodes: idsOf(mesh, ...names) }));
 }
 
-/** What a machine has of K3s, and of a cluster. */
+/** The remains of K3s and of a cluster on a machine. */
 async function leftOn(mesh: PlayedMesh, name: string): Promise<string[]> {
   const { host, root } = mesh.machine(name);
   const paths = ["var/lib/rancher", "etc/rancher", "usr/local/bin/k3s", "etc/systemd/system/k3s.service"];
@@ -224,7 +224,7 @@ describe("the name of a cluster", () => {
     await expect(enter?.run(second, context)).rejects.toThrow("The name home is already taken");
     await enter?.undo?.(second, context);
     expect(await list()).toEqual(["first"]);
-    // What a failed creation has left is replaced, and stays so when its node returns and takes it back.
+    // The remains of a failed creation are replaced, and stay replaced when its node returns and rolls back.
     await enter?.run({ ...second, replaces: first.record.uid }, context);
     await enter?.undo?.(first, context);
     expect(await list()).toEqual(["second"]);

@@ -31,7 +31,7 @@ import { k3sProgram } from "../support/k3s-program.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-/** What a power cut, a dying card or a wrong `mv` makes of a file. */
+/** Damage that a power cut, a failing card or a mistaken `mv` can do to a file. */
 const damages: Readonly<Record<string, (path: string, bytes: number) => void>> = {
   empty: (path) => truncateSync(path),
   "cut short": (path, bytes) => truncateSync(path, Math.floor(bytes / 2)),
@@ -151,13 +151,13 @@ describe("a peer whose files are damaged", () => {
     readdirSync(directory, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
-      // Those of the simulated machine stand for the operating system's.
+      // Files of the simulated machine represent the operating system's.
       .filter((file) => !file.startsWith("simulated-machine"))
       .sort();
 
   it("starts, with --recover if it asks for that, and gets the shared state back", async () => {
     const problems: string[] = [];
-    // For people who look into one file: a regular expression.
+    // A regular expression that selects files, for debugging.
     const only = process.env.DAMAGE;
     const files = filesOf(sound).filter((file) => only === undefined || new RegExp(only).test(file));
     expect(files.length).toBeGreaterThan(0);
@@ -235,7 +235,7 @@ describe("a peer whose files are damaged", () => {
     },
   );
 
-  /** @returns what does not hold of a peer with that damage */
+  /** @returns the expectation that a peer with this damage fails to meet */
   async function problemAfter(directory: string, file: string): Promise<string | undefined> {
     const running = await startOrRecover(directory, "--join", keeper.address);
     try {

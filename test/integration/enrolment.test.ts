@@ -142,7 +142,7 @@ describe("an unclaimed peer", () => {
     for (const method of methods) {
       await expect(ask(method), method).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
     }
-    // That it speaks at all, and not to everybody.
+    // Confirms that it does respond, though not to everyone.
     await expect(ask("enrolment.hello")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   });
 
@@ -158,7 +158,7 @@ describe("an unclaimed peer", () => {
     await becomesMember((path, init) => pending.request(path, init));
     await allSee([founder, second], ["kitchen"], "alive");
     expect(await memberCount()).toBe(before + 1);
-    // The code is good for nothing any more, and gone.
+    // The code is now useless, and has been deleted.
     expect(readdirSync(pending.dataDirectory)).not.toContain("setup-code");
     expect((await pending.request("/api/v1/nodes", { headers: { cookie: "nobody=1" } })).status).toBe(401);
     const { authorization } = { authorization: `Bearer ${founder.access.apiToken}` };
@@ -176,7 +176,7 @@ describe("an unclaimed peer", () => {
     expect([401, 403, 404]).toContain(again.status);
     const other = await startUnclaimed("pi-x");
     await other.claim("another");
-    // Each is asked to take in the other one.
+    // Each is asked to admit the other.
     for (const [member, stranger] of [
       [founder, other],
       [other, founder],
@@ -207,7 +207,7 @@ describe("an approval", () => {
       victim = cleanup.peer(await victim.again());
       if ((await victim.session()).state === "member") break;
     }
-    // Somebody tries once more, as a person would who sees it still waiting.
+    // Retry, as a user would who sees it still waiting.
     await waitFor(
       `it is a member (seed ${seed})`,
       async () => {

@@ -59,7 +59,7 @@ describe("a peer exits with an explanation", () => {
     const api = await failsToStart(cleanup.temporaryDirectory(), ["--port", String(port)]);
     expect(api).toMatchObject({ code: 1 });
     expect(api.log).toMatch(new RegExp(`cannot start: .*${port}`));
-    // Where in the code it was found helps nobody who has to choose another port.
+    // A stack trace is of no use to someone who has to choose another port.
     expect(api.log).not.toContain("stack");
     const mesh = await failsToStart(cleanup.temporaryDirectory(), ["--mesh-port", String(port)]);
     expect(mesh).toMatchObject({ code: 1 });

@@ -49,7 +49,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
       if (answer.status === 201) continue;
       expect(answer).toMatchObject({ body: { code: "RESOURCE_EXHAUSTED" } });
       expect(JSON.stringify(answer.body)).toMatch(/disk|space/i);
-      // What was refused is not there.
+      // The refused write was not applied.
       expect(await peer.stateOf(`machine-${index}`)).toBeUndefined();
       refused++;
     }
@@ -79,7 +79,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
       {
         problem: "full",
         code: "RESOURCE_EXHAUSTED",
-        // All but some kB of it.
+        // Fills all but a few kB.
         spoil: () => {
           const { bavail, bsize } = statfsSync(disk.path);
           writeFileSync(ballast, Buffer.alloc((bavail - 4) * bsize));

@@ -33,7 +33,7 @@ describe("an under-voltage", () => {
 
     const back = cleanup.peer(await peer.again());
     const after = clientOf(back);
-    // It has to be good for a while.
+    // It must remain valid for a while.
     expect(await codeOf(drive(after, motor, "high"))).toBe("FAILED_PRECONDITION");
     expect(await levelOf(after, motor)).toBe("low");
     await waitFor(

@@ -59,7 +59,7 @@ async function eventsOf(peer: PeerProcess, type: string): Promise<EventPage["ite
   return ((await peer.request(`/api/v1/events?type=${type}`)).body as EventPage).items;
 }
 
-/** A simulated board looks five times a second at the file that wires its pins. */
+/** A simulated board polls its wiring file five times a second. */
 async function shows(client: Client, sensor: GpioView, level: Level): Promise<void> {
   await waitFor(`the wire is ${level}`, async () => (await levelOf(client, sensor)) === level);
 }
@@ -142,7 +142,7 @@ describe("a pin of another node", () => {
     await drive(far, heater, "high");
     await shows(near, sensor, "high");
     await shortenLease(far, heater, 1_000);
-    // The peer through which the holder speaks stops answering: the owner needs nobody to end the lease.
+    // The holder's peer stops answering; the owner ends the lease by itself.
     first.signal("SIGSTOP");
     await shows(near, sensor, "low");
     const thief = await reserveOutput(near, owner, "GPIO17", { ttlMs: null });
@@ -195,7 +195,7 @@ describe("a disabled user", () => {
       const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
       return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;
     });
-    // What she asked for before is not granted any more; what she had stands until somebody takes it.
+    // Her earlier requests are no longer granted, but her existing grants remain until someone revokes them.
     const admin = clientOf(second);
     await clientOf(first).gpio.release(pump.id, { token: tokenOf(pump) });
     expect(

@@ -11,13 +11,13 @@ import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { startStranger } from "../support/strangers.ts";
 
-/** Each attacker comes from a machine of their own; the honest user is at 127.0.0.1. */
+/** Each attacker has its own address; the honest user is at 127.0.0.1. */
 const ATTACKERS = ["127.0.0.21", "127.0.0.22", "127.0.0.23"];
 const WARM_UP_MS = 3_000;
 const LOAD_MS = 6_000;
 const MIN_ATTEMPTS = 500;
 const MIN_REQUESTS = 50;
-/** Ten thousand attempts, of which not 4 kB each may stay. */
+/** Allows under 4 kB for each of ten thousand attempts. */
 const MAX_GROWTH_BYTES = 40 * 1024 * 1024;
 
 const cleanup = new Cleanup();
@@ -101,7 +101,7 @@ describe("under attack from three unauthenticated connections", () => {
     const before = { member: rssOf(member), pending: rssOf(pending) };
     await during(attacks, async () => {
       await useHonestly(LOAD_MS);
-      // With a password, too: a queue of wrong ones does not keep them out.
+      // Password logins work too: a queue of wrong passwords does not lock the user out.
       await expect(logIn(member, member.access)).resolves.toHaveProperty("cookie");
     });
     expect(rssOf(member) - before.member).toBeLessThan(MAX_GROWTH_BYTES);
@@ -127,7 +127,7 @@ async function during<T>(attacks: readonly (() => Promise<void>)[], work: () => 
   }
 }
 
-/** Asks a pending node over libp2p; an error is no answer. */
+/** Sends a request to a pending node over libp2p. An error counts as no answer. */
 async function pendingContact(pending: PeerProcess) {
   const { addressBook, network } = await startStranger(cleanup, { meshName: "pending" });
   const node = await nodeOf(pending);

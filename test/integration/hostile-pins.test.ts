@@ -25,9 +25,9 @@ let second: PeerProcess;
 let secondNode: NodeId;
 let rogue: Rogue;
 let rogueNode: NodeId;
-/** What the rogue answers to the next requests for its pins. */
+/** The rogue's response to the next requests for its pins. */
 let answer: () => Uint8Array = () => encoded(null);
-/** What it was sent. */
+/** The requests that it has received. */
 const heard: { readonly evidence: string; readonly operation: string }[] = [];
 
 function encoded(value: unknown): Uint8Array {
@@ -89,7 +89,7 @@ describe("a hostile owner", () => {
     expect(await codeOf(reserveOutput(clientOf(first), rogueNode, "GPIO18"))).toBe("UNAVAILABLE");
     const evidence = heard.find(({ operation }) => operation === "reserve")?.evidence ?? "";
     expect(evidence.split(".")).toHaveLength(3);
-    // Neither at an API, nor at other nodes' pins, nor at their audit logs.
+    // It works neither at an API, nor on other nodes' pins or audit logs.
     for (const peer of [first, second]) expect(await statusWith(peer, bearerOf(evidence))).toBe(401);
     const request = { resource: "GPIO18", mode: { kind: "output" }, namespace: "default" };
     expect(await codeOf(call(evidence, "reserve", { request }))).toBe("UNAUTHENTICATED");
@@ -169,7 +169,7 @@ describe("a hostile requester", () => {
     expect((await drive(client, pump, "high")).observed.value?.level).toBe("high");
     await flood;
     expect(rssOf(second) - before).toBeLessThan(MAX_GROWTH_BYTES);
-    // What it has shown counts against it alone: others' users are heard.
+    // Its bad evidence counts only against it; other nodes' users are still served.
     const far = await reserveOutput(clientOf(first), secondNode, "GPIO24");
     expect(far.state).toBe("granted");
   });
@@ -184,7 +184,7 @@ describe("a node that is sent a forged newer copy of its own document", () => {
     victim = one;
     victimNode = await nodeOf(victim);
     const client = clientOf(victim);
-    // So that the other one holds the document that it goes on with.
+    // So that the other node has the document that the forgery extends.
     const first = await reserveOutput(client, victimNode, "GPIO4", { ttlMs: null });
     const isKnown = async () => (await clientOf(other).gpio.get(first.id)).id === first.id;
     await waitFor("the other one knows of the grant", isKnown);
@@ -210,7 +210,7 @@ describe("a node that is sent a forged newer copy of its own document", () => {
       forged("01K0000000FFFFFFFFFFFFFFFF", {}),
       forged(`7${"Z".repeat(25)}`, { resource: "GPIO19", token: "999999999999999.999999999999999" }),
       { collection: "gpio-stops", id: stop.id, value: stop },
-      // What stands, in another one's name.
+      // The id of an existing grant, with a different pin.
       {
         collection: "gpio-reservations",
         id: first.id,
@@ -226,7 +226,7 @@ describe("a node that is sent a forged newer copy of its own document", () => {
     const client = clientOf(victim);
     const { items } = await client.gpio.list();
     expect(items.map(({ resource }) => resource)).toEqual(["GPIO4"]);
-    // Neither a stop, nor a token or an id that is too high, keeps it from going on.
+    // Neither a stop, nor a token or id that is too high, stops it from working.
     const pump = await reserveOutput(client, victimNode, "GPIO18");
     expect(await levelOf(client, pump)).toBe("low");
     await drive(client, pump, "high");

@@ -18,7 +18,7 @@ import {
 } from "../support/strangers.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
-/** All that a stranger may ask a member for. A line here is a decision: see docs/security.md. */
+/** All routes of a member that need no login. Adding one is a security decision: see docs/security.md. */
 const PUBLIC = [
   "GET /api/v1/certificates/root",
   "GET /api/v1/enrolment/revocation",
@@ -37,7 +37,7 @@ const PUBLIC = [
   "POST /api/v1/session",
   "POST /api/v1/terminal-logins",
 ];
-/** What everybody who has logged in may ask for, whatever their roles: what is their own, what they may sign, and what the API is like. */
+/** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, and the API description. */
 const OWN = [
   "DELETE /api/v1/session",
   "DELETE /api/v1/sessions/{id}",
@@ -82,7 +82,7 @@ afterAll(() => cleanup.run());
 const names = (protocol: string) =>
   items.filter((item) => item.protocol === protocol).map(({ name }) => name);
 
-/** The status of a request of a route, with something in the place of each parameter. */
+/** The status of a request to a route, with a dummy value for each parameter. */
 async function statusOf(route: string, headers: Readonly<Record<string, string>> = {}): Promise<number> {
   const [method = "", path = ""] = route.split(" ");
   const filled = path
@@ -115,7 +115,7 @@ describe("the REST routes of a member", () => {
       if ((await statusOf(route)) !== 401) open.push(route);
     }
     expect(open.sort()).toEqual(PUBLIC);
-    // Nor does something that only looks like a token help.
+    // A fake token does not help either.
     const guarded = routes.filter((route) => !PUBLIC.includes(route)).slice(0, 4);
     for (const route of guarded) {
       expect(await statusOf(route, bearerOf("pic_0000000000000000_nothing")), route).toBe(401);
@@ -131,7 +131,7 @@ describe("the REST routes of a member", () => {
       if (status !== 403) allowed.push(`${route} ${status}`);
     }
     expect(allowed).toEqual([]);
-    // Everybody's is not their own.
+    // Listing everyone's is not the same as reading one's own.
     for (const path of ["sessions", "api-tokens", "client-certificates"]) {
       expect((await member.request(`/api/v1/${path}`, { headers: { cookie } })).status).toBe(200);
       expect((await member.request(`/api/v1/${path}?all=true`, { headers: { cookie } })).status).toBe(403);
@@ -179,7 +179,7 @@ describe("the WebSockets of a member", () => {
 });
 
 describe("the peer protocols of a member", () => {
-  /** Asks for every method. @returns for each the code of the error, or that it was answered */
+  /** Calls every method. @returns for each, the error code or that it was answered */
   async function codesOf(options: StrangerOptions): Promise<Record<string, string>> {
     const { addressBook, network } = await startStranger(cleanup, options);
     addressBook.add(node, [member.meshAddress]);
@@ -196,7 +196,7 @@ describe("the peer protocols of a member", () => {
     return codes;
   }
 
-  /** Whether somebody hears anything of any topic, while there is something to be told. */
+  /** Whether a node receives anything on any topic while messages are being published. */
   async function hears(options: StrangerOptions, forMs: number): Promise<boolean> {
     const { addressBook, gossip, network } = await startStranger(cleanup, options);
     let heard = false;
@@ -226,12 +226,12 @@ describe("the peer protocols of a member", () => {
     expect(await codesOf({})).toEqual(refused);
     expect(await codesOf({ meshSecret })).toEqual(refused);
     expect(await codesOf({ privateKey })).toEqual(refused);
-    // With both, and with what is exchanged first, every one of them is reached.
+    // With both, and with the introduction, every method is reachable.
     const introduction = trustIntroduction({ trust });
     const reached = await codesOf({ meshSecret, privateKey, introduction });
     expect(Object.values(reached)).not.toContain("UNAVAILABLE");
     expect(Object.values(reached)).not.toContain("UNIMPLEMENTED");
-    // To be a member is not enough for pins: each request has to show on whose behalf it is made.
+    // Membership is not enough for pins: each request must prove on whose behalf it is made.
     expect(reached).toMatchObject({ "gpio.call": "INVALID_ARGUMENT", "gpio.changes": "INVALID_ARGUMENT" });
   });
 
@@ -251,7 +251,7 @@ describe("the peer protocols of a member", () => {
       protocols.map((protocol) => protocol.replace(/\/\d+(\.\d+)*$/, "").replace("/pi-controller/mesh", "")),
     );
     expect([...kinds].sort()).toEqual(["/id", "/meshsub", "/request"]);
-    // Without the key of the network not even Noise is spoken, whatever is asked for.
+    // Without the network key, even the Noise handshake fails, whatever is requested.
     const bare = await startBareNode(cleanup);
     const [protocol = ""] = protocols;
     expect(await speak(bare, multiaddr(member.meshAddress), protocol)).toBe("no connection");

@@ -42,7 +42,7 @@ function hasCurrentMetrics(peer: PeerProcess): Promise<true> {
   );
 }
 
-/** An open event stream with all that came over it. */
+/** An open event stream, with everything received on it. */
 function openStream(peer: PeerProcess, query = ""): { messages: EventStreamMessage[]; close: () => void } {
   const socket = new WebSocket(`${peer.url.replace("http", "ws")}/api/v1/events${query}`, {
     headers: bearer(peer.access),
@@ -53,7 +53,7 @@ function openStream(peer: PeerProcess, query = ""): { messages: EventStreamMessa
     messages.push(eventStreamMessageSchema.parse(JSON.parse(text)));
   });
   socket.on("error", () => {
-    // The test sees what did not come.
+    // The test notices any missing events.
   });
   cleanup.add(() => socket.terminate());
   return { messages, close: () => socket.terminate() };
@@ -68,7 +68,7 @@ function sendBytes(port: number, bytes: Uint8Array): Promise<void> {
     const socket = connect({ port, host: "127.0.0.1" }, () => socket.end(bytes));
     socket.setTimeout(2_000, () => socket.destroy());
     socket.on("error", () => {
-      // Being cut off is one right answer to garbage.
+      // Closing the connection is a valid response to garbage.
     });
     socket.on("close", () => resolve());
     socket.resume();
@@ -172,7 +172,7 @@ describe("shared state", () => {
       body: JSON.stringify({ name: "attic" }),
     });
     expect(stale).toMatchObject({ status: 412, body: { code: "FAILED_PRECONDITION" } });
-    // Each side tells in its log who was changed.
+    // Each side logs which node was changed.
     await waitFor("the event is told", async () => {
       const { items } = (await second.request("/api/v1/events?type=cluster.node.updated")).body as {
         items: { node: string }[];
@@ -245,7 +245,7 @@ describe("a peer that stops responding", () => {
     expect(await remove()).toMatchObject(refusal);
     await victim.kill("SIGKILL");
     await allSee([observer, other], [victim.name], "dead");
-    // Not by its silence, which takes seconds longer.
+    // Not detected by timeout, which takes seconds longer.
     await expect.poll(() => observer.log + other.log).toContain("its machine refuses connections");
     expect(await remove()).toMatchObject(refusal);
 

@@ -39,7 +39,7 @@ describe("a revoked peer", () => {
       token: string;
     };
     const own = bearerOf(token);
-    // Not asked with the token itself: a node that does not know it yet would take this address for one that guesses.
+    // Do not poll with the token itself: a node that does not know it yet would treat this address as guessing tokens.
     await waitFor("the token is known on the others", async () => {
       const { items } = (await second.request("/api/v1/api-tokens?all=true")).body as {
         items: ApiTokenView[];
@@ -62,18 +62,18 @@ describe("a revoked peer", () => {
       expect(await statusWith(peer, own)).toBe(401);
       expect(await statusWith(peer, bearerOf(jwt.token))).toBe(401);
       expect((await peer.request(`/api/v1/nodes/${node}`)).status).toBe(404);
-      // Who was logged in elsewhere notices nothing.
+      // Sessions on other nodes are unaffected.
       expect(await statusWith(peer, bearerOf(first.access.apiToken))).toBe(200);
     }
     expect(await statusWith(second, { cookie: elsewhere })).toBe(200);
     const listed = (await first.request("/api/v1/api-tokens?all=true")).body as { items: ApiTokenView[] };
     expect(listed.items.filter((item) => item.node === node && item.state === "valid")).toEqual([]);
-    // It was told, and has nothing left: it waits to be enrolled, as a node that nobody knows.
+    // It has been notified and wiped, and waits to be enrolled as an unknown node.
     await waitFor("it belongs to nobody", async () => (await victim.session()).state === "unclaimed");
     expect(await statusWith(victim, { cookie })).toBe(403);
     expectWiped(victim.dataDirectory, node);
 
-    // A new secret, which all others have by themselves; they do not lose sight of each other.
+    // All others get a new secret automatically, and stay connected.
     const epoch = Math.max(...Object.values(before)) + 1;
     await waitFor(
       "both have the next mesh secret",
@@ -96,7 +96,7 @@ describe("a revoked peer", () => {
   it("still responds to the admin who revokes it through its own API", async () => {
     const [first, second, third] = await startMesh(cleanup, 3);
     const node = await nodeOf(first);
-    // The token of all other requests was made on it, and goes with it.
+    // The token for all other requests was created on this node, and is revoked with it.
     const { cookie } = await logIn(second, first.access);
     const apiToken = await makeApiToken(second, first.access, { cookie });
     await revoke(first, node);
@@ -105,7 +105,7 @@ describe("a revoked peer", () => {
     expect(await statusWith(third, bearerOf(first.access.apiToken))).toBe(401);
     await waitFor("it belongs to nobody", async () => (await first.session()).state === "unclaimed");
     expectWiped(first.dataDirectory, node);
-    // The others are a mesh as before, to the same admin.
+    // The others remain a mesh with the same admin.
     await allSee([second, third], ["pi-b", "pi-c"], "alive");
     expect(await logIn(third, first.access)).toMatchObject({ cookie: expect.stringContaining("session-") });
   });
@@ -160,7 +160,7 @@ describe("a revoked peer", () => {
     const body = { address: "127.1.0.8", name: "among-the-living" };
     expect((await first.send("POST", "/api/v1/nodes", body)).status).toBe(201);
 
-    // Not before it has something to tell.
+    // Pause the first node until the old card has a write to send.
     first.signal("SIGSTOP");
     const ghost = cleanup.peer(
       await PeerProcess.start({

@@ -41,7 +41,7 @@ import { waitFor } from "../support/wait.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-/** What was secret in the run: by what it is, with the files that may hold it. */
+/** The secrets of this run, by description, with the files that may contain each. */
 const secrets = new Map<string, { readonly value: string; readonly mayBeIn: readonly string[] }>();
 function keep(what: string, value: string | undefined, mayBeIn: readonly string[] = []): void {
   if (value === undefined || value.length < 10) throw new Error(`There is no ${what}`);
@@ -58,7 +58,7 @@ async function start(name: string, joinToken?: string): Promise<PeerProcess> {
   return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags, env: DEFAULT_DETECTOR }));
 }
 
-/** All that an admin can read of a peer, and what strangers are told. */
+/** Everything that an admin can read from a peer, and the responses to anonymous requests. */
 async function answersOf(peer: PeerProcess): Promise<string> {
   const { items } = (await peer.request("/api/v1/inventory")).body as Inventory;
   const node = await nodeOf(peer);
@@ -93,7 +93,7 @@ function follow(peer: PeerProcess): { text: string } {
   return heard;
 }
 
-/** Secrets where they do not belong, as people put them there by mistake. */
+/** Sends secrets in the wrong places, as users do by mistake. */
 async function misplace(peer: PeerProcess, secret: string): Promise<void> {
   const ask = asStranger(peer);
   await ask("/api/v1/session", json("POST", { userName: secret, password: "wrong-password" }));
@@ -104,7 +104,7 @@ async function misplace(peer: PeerProcess, secret: string): Promise<void> {
     body: `{"password":"${secret}`,
     headers: json("POST", {}).headers,
   });
-  // What looks like an id is one, to anyone who reads it there.
+  // A secret that looks like an id cannot be told from one there.
   if (!/^[a-z0-9]{16}$/.test(secret)) {
     await peer.send("POST", `/api/v1/api-tokens/${encodeURIComponent(secret)}/revoke`, { password: secret });
   }
@@ -121,10 +121,10 @@ async function misplace(peer: PeerProcess, secret: string): Promise<void> {
 }
 
 /**
- * Has one peer reserve and drive a pin of another one, and leave a value for it while it is away: what was signed for that
- * crosses the wire, and the last of it is kept in the shared document.
+ * Makes one peer reserve and drive another's pin, and leave a value for it while it is down. The signed data crosses the
+ * network, and the latest is kept in the shared document.
  *
- * @returns what the API tells of it meanwhile
+ * @returns the API's responses meanwhile
  */
 async function usePins(peer: PeerProcess, owner: PeerProcess): Promise<string> {
   const client = clientOf(peer);
@@ -142,7 +142,7 @@ async function usePins(peer: PeerProcess, owner: PeerProcess): Promise<string> {
   return JSON.stringify(left);
 }
 
-/** How every token of a kind begins. */
+/** The common prefix of all tokens of a type. */
 function beginningOf(type: string): string {
   const header = Buffer.from(`{"alg":"EdDSA","typ":"${type}","kid":`).toString("base64url");
   return header.slice(0, -2);
@@ -188,7 +188,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
   expect(issued.status, JSON.stringify(issued.body)).toBe(201);
   expect((issued.body as NewClientCertificate).certificate).toContain("BEGIN CERTIFICATE");
 
-  // On purpose the one secret that a log shows: of a node that belongs to nobody.
+  // The only secret that is logged on purpose: the code of an unclaimed node.
   keep("set-up code of the first", firstCode, ["log of pi-a"]);
   keep("set-up code of the second", secondCode, ["log of pi-b"]);
   keep("admin's password", access.password);
@@ -212,7 +212,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
   const afterwards = await answersOf(first);
   for (const peer of [first, second, third]) await peer.kill("SIGTERM");
 
-  // What is deeper: with the admin's password it can be opened from a copy of the card.
+  // Secrets stored on the card, some of which only the admin's password unseals.
   const card = await readCard(cleanup, copyCard(cleanup, first));
   keep("mesh secret", toBase64Url(card.meshSecret));
   keep("identity of the first", toBase64Url(card.privateKey.raw.subarray(0, 32)), ["pi-a: /identity.key"]);
@@ -237,7 +237,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
         places.set(`${peer.name}: ${path.slice(peer.dataDirectory.length)}`, readFileSync(path));
     }
   }
-  // That all of it was really looked at.
+  // Confirms that every place was searched.
   expect([...places.keys()].map((name) => basename(name))).toEqual(
     expect.arrayContaining(["trust.db", "audit.db", "events.db", "sessions.db", "log of pi-c"]),
   );
@@ -253,7 +253,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
       if (forms.some((form) => content.includes(form))) leaks.push(`${what} in ${place}`);
     }
   }
-  // Anyone with the shared document has what users signed for later, which is good for that and nothing else.
+  // Anyone with the shared document has users' signed intents, which are valid for nothing else.
   const intent = beginningOf("pi-intent+jwt");
   const ofDocuments = [...places].filter(([place]) => place.includes("/documents"));
   expect(ofDocuments.some(([, content]) => content.includes(intent))).toBe(true);

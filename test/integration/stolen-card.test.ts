@@ -70,7 +70,7 @@ let rogue: Rogue;
 /** Logged in on the victim before it was stolen, and nowhere else. */
 let mona: Person;
 let adminId: string;
-/** All that was ever secret on that node, by what it is. */
+/** Every secret that the node ever had, by description. */
 const secrets = new Map<string, string>();
 
 beforeAll(async () => {
@@ -125,13 +125,13 @@ beforeAll(async () => {
 });
 afterAll(() => cleanup.run());
 
-/** Tells all of it to everybody, one after the other, and waits until it has surely arrived. */
+/** Sends each envelope to every peer in turn, and waits until it has certainly arrived. */
 async function tell(envelopes: readonly Envelope[]): Promise<void> {
   for (const envelope of envelopes) await rogue.state([envelope]);
   await graffiti();
 }
 
-/** What a member may write arrives: so did what the thief wrote before. */
+/** Waits for a permitted write to arrive, which proves that the thief's earlier writes arrived too. */
 async function graffiti(): Promise<void> {
   const id = (await temporaryNode()).node;
   const name = `graffiti-${id.slice(-8).toLowerCase()}`;
@@ -153,7 +153,7 @@ async function onBoth(path: string, headers: Readonly<Record<string, string>>): 
   return Promise.all([first, second].map((peer) => statusWith(peer, headers, path)));
 }
 
-/** What the API tells, without what grows old by itself. */
+/** The API's response, without fields that change with time. */
 async function listed(path: string): Promise<unknown> {
   return Promise.all([first, second].map(async (peer) => (await peer.request(path)).body));
 }
@@ -167,7 +167,7 @@ function claim(name: string, prove: () => Promise<void>): void {
 
 describe("a thief with the card of a node cannot", () => {
   claim("admit another node, with or without that node's set-up code", async () => {
-    // A node that is a member is let in: who is not is refused for that reason alone.
+    // A member is admitted, so a non-member is refused only for not being one.
     expect(await isLetIn(cleanup, card, rogue.victims, card.privateKey)).toBe(true);
     await rogue.connect();
     const { node, privateKey } = await temporaryNode();
@@ -216,7 +216,7 @@ describe("a thief with the card of a node cannot", () => {
     await sayItLeft(card, rogue, await nodeOf(second));
     await graffiti();
     expect(await first.stateOf(second.name)).toBe("alive");
-    // Nor does anybody who expects the second one take the thief for it.
+    // A peer that dials the second node does not accept the thief in its place either.
     const dialler = await startStranger(cleanup, { meshSecret: card.meshSecret });
     const [own = ""] = rogue.stranger.network.status().addresses;
     const posed = multiaddr(own.split("/p2p/")[0] ?? "").toString();
@@ -283,7 +283,7 @@ describe("a thief with the card of a node cannot", () => {
     expect(await listed("/api/v1/users")).toEqual(before);
     expect(await listed("/api/v1/roles")).toEqual(rolesBefore);
     expect(await onBoth("/api/v1/mesh", bearerOf(formatApiToken(token)))).toEqual([401, 401]);
-    // The passwords are what they were.
+    // The passwords are unchanged.
     await logIn(first, first.access);
     await logIn(second, mona);
   });
@@ -308,13 +308,13 @@ describe("a thief with the card of a node cannot", () => {
     const forged = [
       ...signers.map((key) => makeJwt({ ...session, delegation: signDelegation(delegation, key) }, life)),
       makeJwt({ via: "api-token", token: storedToken, key: card.nodeKey }, life),
-      // What a node may do for those who have logged in on it, turned into more.
+      // Attempts to escalate the delegations of users who logged in on the node.
       ...storedDelegations(card).map((text) => makeJwt({ ...session, delegation: text }, life)),
     ];
     for (const { token } of forged) {
       expect(await onBoth("/api/v1/mesh", bearerOf(token))).toEqual([401, 401]);
     }
-    // A true one, by the way, is good everywhere.
+    // A genuine one, by contrast, works everywhere.
     const own = await logIn(first, first.access);
     const made = await first.request("/api/v1/session/jwt", { method: "POST", headers: own });
     const { token } = made.body as Jwt;
@@ -380,7 +380,7 @@ describe("a thief with the card of a node cannot", () => {
       }
     }
     expect(leaks).toEqual([]);
-    // What is sealed there is sealed to others than the node.
+    // The boxes there are sealed to other recipients than the node.
     const boxes = trust.view.authorityBoxes?.boxes ?? {};
     expect(Object.keys(boxes)).toContain(adminId);
     for (const [user, box] of Object.entries(boxes)) {
@@ -405,14 +405,14 @@ describe("a thief with the card of a node cannot", () => {
       ...member,
       ...forgeries(card, adminId, { kind: "member", node: revoked, ...again } as StatementDraft),
       ...forgeries(card, adminId, undone),
-      // In advance, against the thief's own: no true one may find its place taken.
+      // Forged in advance for the thief's own node: they must not block its genuine revocation.
       ...forgeries(card, adminId, { ...undone, node: card.node }),
     ]);
     expect(await isLetIn(cleanup, card, rogue.victims, revokedBefore.privateKey)).toBe(false);
     for (const peer of [first, second]) {
       expect((await peer.nodes()).map(({ id }) => id)).not.toContain(revoked);
     }
-    // A member that knows better puts the truth back into the document, for those who were away.
+    // A member restores the genuine statement in the document, for nodes that were down.
     const truth = card.trust.envelopes([key])[0];
     await waitFor("it is put back", () => records.get(key)?.statement === truth?.statement);
   });

@@ -3,8 +3,8 @@ import { dirname, join } from "node:path";
 import { build } from "esbuild";
 
 /**
- * The first lines are a shell script and JavaScript at once: the shell looks for a Node that can run the rest, for which
- * they are a string and a comment.
+ * The first lines are both a shell script and JavaScript. The shell finds a Node to run the rest, and Node reads them as a
+ * string and a comment.
  */
 const LAUNCHER = `#!/bin/sh
 ':' //; own=/usr/lib/pi-controller/node
@@ -15,11 +15,11 @@ const LAUNCHER = `#!/bin/sh
 export interface K3sStandInOptions {
   /** Path of the program that is made. */
   readonly file: string;
-  /** The release of K3s that it says it is, as `v1.37.2+k3s1`. */
+  /** The K3s release that it reports, such as `v1.37.2+k3s1`. */
   readonly version: string;
 }
 
-/** Makes the stand-in for K3s: one executable file, that needs nothing but Node 24. */
+/** Builds the stand-in for K3s: one executable file that needs only Node 24. */
 export async function buildK3sStandIn({ file, version }: K3sStandInOptions): Promise<void> {
   const { outputFiles } = await build({
     entryPoints: [join(import.meta.dirname, "main.ts")],

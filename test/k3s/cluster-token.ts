@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 const PREFIX = "K10";
 const BOOTSTRAP = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 
-/** What joins a machine to a cluster: a password of it, or a bootstrap token that ends. */
+/** A token for joining a cluster: a cluster password, or an expiring bootstrap token. */
 export interface ClusterToken {
   /** SHA-256 of the cluster's CA certificate; empty when the token doesn't pin it. */
   readonly caHash: string;

@@ -1,6 +1,6 @@
 type Level = "debug" | "info" | "warning" | "error" | "fatal";
 
-/** Writes a line in K3s' form, to standard error. Secrets have no place in it. */
+/** Logs a line to standard error in K3s' format. Never pass it secrets. */
 function write(level: Level, message: string): void {
   const time = new Date().toISOString().replace(/\.\d+Z$/, "Z");
   process.stderr.write(`time="${time}" level=${level} msg=${JSON.stringify(message)}\n`);
@@ -13,12 +13,12 @@ export const log = {
   fatal: (message: string): void => write("fatal", message),
 };
 
-/** What K3s says last before it ends with 1. */
+/** An error that K3s logs before it exits with 1. */
 export class FatalError extends Error {}
 
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  // A failed connection to several addresses has no words of its own.
+  // A failed connection to several addresses has no message of its own.
   if (error instanceof AggregateError && error.message === "") return error.errors.map(messageOf).join("; ");
   return error.message;
 }

@@ -64,7 +64,7 @@ export class Machine {
     return found;
   }
 
-  /** Where a path of K3s is here; one that is below the played machine's directory already stays. */
+  /** Maps a K3s path to this machine. A path that is already below the simulated machine's directory is unchanged. */
   path(path: string): string {
     return path.startsWith(`${this.#root}/`) ? path : join(this.#root, path);
   }
@@ -117,7 +117,7 @@ export class Machine {
       );
   }
 
-  /** @returns undefined when a played machine says nothing of it */
+  /** @returns undefined if a simulated machine does not have the file */
   #read(path: string): string | undefined {
     const file = this.path(path);
     return existsSync(file) ? readFileSync(file, "utf8") : undefined;

@@ -7,24 +7,24 @@ import { zstdCompressSync } from "node:zlib";
 import { buildK3sStandIn } from "./build.ts";
 
 export interface K3sMirror {
-  /** Flags with which a peer takes K3s from here, and asks nobody else. */
+  /** Flags that make a peer download K3s only from this mirror. */
   readonly flags: readonly string[];
-  /** Gives out no program and no images until the returned function is called. */
+  /** Withholds the program and images until the returned function is called. */
   hold(): () => void;
   stop(): void;
 }
 
-/** What a release has for each architecture; the stand-in runs on both. */
+/** A release's files for each architecture; the stand-in runs on both. */
 const releases = [
   { program: "k3s", images: "k3s-airgap-images-amd64.tar.zst", checksums: "sha256sum-amd64.txt" },
   { program: "k3s-arm64", images: "k3s-airgap-images-arm64.tar.zst", checksums: "sha256sum-arm64.txt" },
 ] as const;
 
 /**
- * Plays the web site of K3s' releases on loopback, with the stand-in as the program of each version.
+ * Serves a fake K3s release site on loopback, with the stand-in as each version's program.
  *
  * @param directory for the files
- * @param versions the newest one first
+ * @param versions newest first
  */
 export async function startK3sMirror(directory: string, versions: readonly string[]): Promise<K3sMirror> {
   for (const version of versions) await writeRelease(join(directory, version), version);

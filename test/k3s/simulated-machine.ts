@@ -3,10 +3,10 @@ import { dirname, join, resolve } from "node:path";
 import { simulatedPlace } from "@pi-controller/hosts/simulated";
 
 /**
- * Has the stand-in run on the simulated machine of a peer, as K3s does on a real one. To be called before the peer starts.
+ * Sets up a peer's simulated machine to run the stand-in, as a real one runs K3s. Call it before the peer starts.
  *
  * @param dataDirectory of the peer
- * @param more variables of all programs on that machine
+ * @param more environment variables for all programs on that machine
  */
 export function prepareForStandIn(dataDirectory: string, more: Readonly<Record<string, string>> = {}): void {
   const { address, environmentFile, root } = simulatedPlace(dataDirectory);

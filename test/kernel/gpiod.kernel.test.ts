@@ -25,7 +25,7 @@ describeGpioDriverContract("the kernel's GPIO", async () => {
   return {
     driver: make(),
     lines: [5, 17, 22, 27],
-    // A simulated chip has pulls only: a wire that nobody moves has the level of the last one.
+    // A simulated chip only has pulls, so an undriven wire keeps the level of the last one.
     drive: (line, level) => (level === null ? undefined : chip.setPull(line, pullTo(level))),
     level: (line) => (chip.readValue(line) === 1 ? "high" : "low"),
     async takeElsewhere(line) {
@@ -84,7 +84,7 @@ describe("the kernel's GPIO", () => {
     for (const line of [5, 17]) chip.setPull(line, "pull-down");
     const { driver, edges } = await started();
     await driver.configure(new Map([5, 17].map((line) => [line, input])));
-    // In one go, so that the event loop stands still meanwhile.
+    // Synchronous, so that the event loop is blocked meanwhile.
     const burst = 1_500;
     for (let edge = 0; edge < burst; edge++) chip.setPull(5, edge % 2 === 0 ? "pull-up" : "pull-down");
     chip.setPull(17, "pull-up");

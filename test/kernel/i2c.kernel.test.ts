@@ -1,9 +1,9 @@
 import { describeI2cDriverContract, linuxI2c } from "@pi-controller/hardware/testing";
 import { describe, expect, it } from "vitest";
 
-/** The kernel's i2c-stub, which keeps registers at two addresses and knows SMBus alone. */
+/** The kernel's i2c-stub, which has registers at two addresses and supports only SMBus. */
 const STUB_BUS = 0;
-/** A bus of ours that takes plain transfers, with a memory at one address. */
+/** Our mock bus, which supports plain transfers and has a memory at one address. */
 const PLAIN_BUS = 1;
 const MEMORY = 0x50;
 

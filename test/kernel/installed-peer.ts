@@ -1,5 +1,5 @@
-// Runs in the guest: an installed peer makes PWM by software at a pin of the kernel's GPIO interface.
-// usage: installed-peer.ts LAUNCHER DATA_DIRECTORY ACCESS, the last as JSON of the mesh that the data belongs to
+// Runs in the guest: an installed peer generates software PWM on a pin of the kernel's GPIO interface. usage:
+// installed-peer.ts LAUNCHER DATA_DIRECTORY ACCESS, where ACCESS is the mesh's credentials as JSON
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@pi-controller/client";

@@ -15,7 +15,7 @@ const channelOf = new Map([
 const pins = [...channelOf].map(([gpio, channel]) => ({ gpio, channel: `pwm${channel}` }));
 const make = () => sysfsPwm({ clock: systemClock() }, { pins });
 
-/** What the kernel last told the chip, whichever pin it is for: both pins of a channel show its signal. */
+/** The channel's latest settings from the kernel. Both pins of a channel show its signal. */
 async function signalAt(line: number): Promise<PwmSetting | null> {
   const { periodNs, dutyCycleNs, polarity, enabled } = readPwmChannel(channelOf.get(line) ?? -1);
   if (!enabled) return null;

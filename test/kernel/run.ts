@@ -1,4 +1,4 @@
-// Runs one program in the guest, for people: node_modules/.bin/node test/kernel/run.ts PROGRAM [ARGUMENT ...]
+// Runs one program in the guest, for manual use: node_modules/.bin/node test/kernel/run.ts PROGRAM [ARGUMENT ...]
 import { runInKernel } from "../support/kernel.ts";
 
 const WITHIN_MS = 10 * 60_000;

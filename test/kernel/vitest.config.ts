@@ -2,8 +2,8 @@ import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
 /**
- * Tests that run in the guest alone: a configuration of its own, so that no run on a machine finds them.
- * `run-tests.ts` starts it.
+ * Tests that run only in the guest. The separate configuration keeps normal runs from finding them. `run-tests.ts` starts
+ * it.
  */
 export default defineConfig({
   root: fileURLToPath(new URL("../..", import.meta.url)),

@@ -50,7 +50,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("two fresh machine
   const ask = <Answer>(machine: Machine, method: string, path: string, body?: object) =>
     commandOver(askOver(laptop, machine), access)<Answer>(method, path, body);
 
-  /** As a person at the laptop types it. */
+  /** Runs it as a user at the laptop would. */
   const curl = (...args: readonly string[]) =>
     laptop.run([
       ...["curl", "--silent", "--show-error", "--fail-with-body", "--cacert", "/root/root.pem"],
@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("two fresh machine
   const done = (machine: Machine, { operation }: Pick<ClusterChange, "operation">) =>
     succeeds(commandOver(askOver(laptop, machine), access), operation, CHANGED_WITHIN_MS);
 
-  /** What is installed and configured, beside what their peers and Debian's timers keep. */
+  /** Installed and configured files, excluding those that peers and Debian's timers maintain. */
   const filesOf = (machines: readonly Machine[]) => {
     const kept = ["pi-controller", "systemd", "apt", "dpkg"].flatMap((name) => [
       "-o",

@@ -13,14 +13,14 @@ interface Pod {
   };
 }
 
-/** K3s brings it along, so that no node has to fetch it. */
+/** K3s includes it, so no node has to pull it. */
 const IMAGE = "rancher/mirrored-pause:3.6";
 const WITHIN = { withinMs: 120_000, everyMs: 500 };
 
 /**
- * What clusters need of Kubernetes, tried on one that runs: in a namespace of its own, which it removes.
+ * Tests a running cluster for the Kubernetes features that we need, in a temporary namespace.
  *
- * @param kubeconfig text of one as K3s writes it
+ * @param kubeconfig the text of a kubeconfig as K3s writes it
  */
 export function describeKubernetes(name: string, kubeconfig: () => string): void {
   describe(name, () => {

@@ -23,7 +23,7 @@ const good: readonly (readonly [kind: string, spec: object])[] = [
   ["GPIOQuota", { hard: { gpiopins: "10", pwmcontrollers: 2, i2cdevices: "5", "power-budget": "500mW" } }],
 ];
 
-/** With what people are told. */
+/** Each with the error message that users get. */
 const bad: readonly (readonly [kind: string, spec: object, reason: string])[] = [
   ["GPIOPin", {}, "spec.pin: Required value"],
   ["GPIOPin", { pin: 58 }, "must be a pin such as GPIO17, 17 (its BCM number) or header:11"],
@@ -69,7 +69,7 @@ export function describePinResources(machine: () => K3sMachine): void {
       await waitFor("all kinds are served", () => server.kubectl("get", kinds), { everyMs: KUBECTL_POLL_MS });
     });
 
-    /** @returns what kubectl answers or complains of */
+    /** @returns kubectl's output or error message */
     async function apply(kind: string, spec: object, name = `it-${files++}`): Promise<string> {
       server.write("/manifest.json", JSON.stringify(manifestOf(kind, spec, name)));
       const file = join(server.root, "manifest.json");

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** For a cluster that somebody names: `npm run test:kubernetes` alone starts it. */
+/** For a user-supplied cluster; only `npm run test:kubernetes` uses it. */
 export default defineConfig({
   root: fileURLToPath(new URL("../..", import.meta.url)),
   test: {

@@ -3,7 +3,7 @@ import type { NodeView } from "@pi-controller/schema";
 import { listOf } from "./document-work.ts";
 import type { Machine } from "./machine.ts";
 
-/** What all peers have to say alike, as text. */
+/** The state that all peers must agree on, as text. */
 export async function sharedViewOf(machine: Machine): Promise<string[]> {
   const nodes = await listOf(machine);
   const pins: GpioView[] = [];
@@ -16,7 +16,7 @@ export async function sharedViewOf(machine: Machine): Promise<string[]> {
   return [...nodes.map(nodeText), ...pins.map(pinText)].toSorted();
 }
 
-/** What of two views only one has, for people. */
+/** A readable list of the entries that only one of two views has. */
 export function differences(one: readonly string[], other: readonly string[]): string[] {
   const [first, second] = [new Set(one), new Set(other)];
   return [

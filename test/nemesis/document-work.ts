@@ -4,7 +4,7 @@ import { Loops } from "./loops.ts";
 import type { Machine } from "./machine.ts";
 
 const PAUSE_MS = 500;
-/** After a request whose outcome nobody knows: it must have been done, or not, before the next one. */
+/** Wait after a request with an unknown outcome, so that it has settled before the next one. */
 const SETTLE_MS = 1_000;
 const POLL_MS = 100;
 const LEAST_TURNS_PER_RECORD = 3;
@@ -14,14 +14,11 @@ const MOST_RECORDS_PER_MACHINE = 100;
 /** A record that was acknowledged, and must not be lost. */
 interface Acknowledged {
   readonly writer: Machine;
-  /** What the record must say at least. */
+  /** The record's minimum count. */
   count: number;
 }
 
-/**
- * Writes of machines into the list of nodes, each through one peer alone: new records, and records that are changed
- * again and again.
- */
+/** Writes machines to the node list, each through a single peer: new records, and records that are updated repeatedly. */
 export class DocumentWork {
   /** By the name in the list. */
   readonly #required = new Map<string, Acknowledged>();
@@ -30,7 +27,7 @@ export class DocumentWork {
   readonly #machines: readonly Machine[];
   readonly #random: Random;
   readonly #loops = new Loops();
-  /** What they wrote may be nowhere but on other machines. */
+  /** Machines with a torn log, whose writes may survive only on other machines. */
   readonly #torn = new Set<Machine>();
   #forgiven = 0;
   #acknowledged = 0;
@@ -40,7 +37,7 @@ export class DocumentWork {
     this.#random = components.random;
   }
 
-  /** For people. */
+  /** A readable summary. */
   get summary(): string {
     return `${this.#acknowledged} writes acknowledged, ${this.#forgiven} of them lost with a torn log before they were elsewhere`;
   }
@@ -69,8 +66,8 @@ export class DocumentWork {
   }
 
   /**
-   * Whatever a machine wrote last may be lost: what no other machine has by now is not required any more. To be called
-   * before it starts again.
+   * A machine's last writes may be lost, so those that no other machine has by now are no longer required. Call it before
+   * the machine restarts.
    */
   async torn(machine: Machine): Promise<void> {
     this.#torn.add(machine);
@@ -91,7 +88,7 @@ export class DocumentWork {
     }
   }
 
-  /** What of that which was acknowledged is not in a list, or is older there, or was never written. */
+  /** Acknowledged records that are missing or outdated in a list, and values in it that were never written. */
   missingIn(nodes: readonly NodeView[]): string[] {
     const counts = countsOf(nodes);
     const lost = [...this.#required].flatMap(([name, { count }]) => {
@@ -106,7 +103,7 @@ export class DocumentWork {
     return [...lost, ...invented];
   }
 
-  /** @returns the id, unless it is not known whether there is one */
+  /** @returns the id, unless it is unknown whether the record was created */
   async #create(machine: Machine, name: string, index: number, number: number): Promise<string | undefined> {
     // Nobody answers there: the hosts have no route to it.
     const address = `10.98.${index}.${1 + (number % 250)}`;
@@ -137,7 +134,7 @@ export class DocumentWork {
     try {
       return await act();
     } catch {
-      // Whether it was done is not known, or it was refused, as on a full disk.
+      // The outcome is unknown, or the write was refused, as on a full disk.
       const failedMs = performance.now();
       const settled = () =>
         performance.now() - failedMs > SETTLE_MS && performance.now() - machine.calmSinceMs > SETTLE_MS;

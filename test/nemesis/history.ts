@@ -1,15 +1,15 @@
-/** A grant of a pin, as its holder knows of it. Times are of one clock, in ms. */
+/** A grant of a pin, as its holder saw it. All times are in ms on one clock. */
 export interface Grant {
   readonly owner: string;
   readonly resource: string;
   readonly id: string;
   readonly token: string;
-  /** When it was asked for, and when the answer was there. */
+  /** When the request was sent, and when the response arrived. */
   readonly sentMs: number;
   readonly acknowledgedMs: number;
-  /** Until then it stands for certain: the term counts from when it was asked for, or renewed, at the earliest. */
+  /** It is certainly held until then: the term starts no earlier than the request or renewal was sent. */
   standsUntilMs: number;
-  /** From then on it is over for certain: the term counts from the last answer at the latest. */
+  /** It is certainly over from then on: the term starts no later than the last response. */
   overFromMs: number;
 }
 
@@ -19,13 +19,13 @@ export interface AcceptedWrite {
   readonly sentMs: number;
 }
 
-/** What clients were told of pins. */
+/** The responses that pin clients received. */
 export interface PinHistory {
   readonly grants: readonly Grant[];
   readonly writes: readonly AcceptedWrite[];
 }
 
-/** Everything in a history that cannot be if a pin has one holder at a time and tokens fence off former ones. */
+/** Finds everything in a history that is impossible if a pin has one holder at a time and tokens fence off former holders. */
 export function contradictions(history: PinHistory): string[] {
   return [...twoHolders(history), ...tokensOutOfOrder(history), ...staleWrites(history)];
 }
@@ -63,7 +63,7 @@ function staleWrites({ grants, writes }: PinHistory): string[] {
   });
 }
 
-/** Tokens are `<boot epoch>.<number>`: the first number counts first. Negative when `one` is lower. */
+/** Tokens are `<boot epoch>.<number>`, compared by boot epoch first. Negative when `one` is lower. */
 export function compareTokens(one: string, other: string): number {
   const [[epoch = 0, number = 0], [otherEpoch = 0, otherNumber = 0]] = [one, other].map((token) =>
     token.split(".").map(Number),

@@ -6,10 +6,7 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 const SMALLEST_PIECE_BYTES = 4_096;
 
-/**
- * A file system of its own, in a file: it can be full, and can stand still, without anything else on the machine
- * being touched.
- */
+/** A file system in a file, which can be filled or stalled without affecting the rest of the machine. */
 export class LoopDisk {
   /** Where it is mounted. */
   readonly directory: string;
@@ -29,7 +26,7 @@ export class LoopDisk {
     writeFileSync(image, "");
     truncateSync(image, sizeBytes);
     mkdirSync(directory);
-    // No block is kept back for root: tests run as root, who could write on a full disk.
+    // Reserve no blocks for root, since the tests run as root and could otherwise write to a full disk.
     await run("mkfs.ext4", ["-q", "-F", "-m", "0", image]);
     await run("mount", ["-o", "loop", image, directory]);
     return new LoopDisk(directory, sizeBytes);
@@ -43,7 +40,7 @@ export class LoopDisk {
       try {
         await run("fallocate", ["-l", String(sizeBytes), piece]);
       } catch {
-        // An attempt that failed may have taken part of the space, which the next one shall have.
+        // A failed attempt may have taken some space, which the next one needs.
         rmSync(piece, { force: true });
         sizeBytes = Math.floor(sizeBytes / 2);
       }
@@ -57,7 +54,7 @@ export class LoopDisk {
     this.#pieces = 0;
   }
 
-  /** From now on each write and sync waits, as at a card that is busy with itself. */
+  /** Blocks every write and sync from now on, like a card that is busy internally. */
   async stall(): Promise<void> {
     await run("fsfreeze", ["--freeze", this.directory]);
   }
@@ -66,9 +63,9 @@ export class LoopDisk {
     await run("fsfreeze", ["--unfreeze", this.directory]);
   }
 
-  /** Whatever state it is in. */
+  /** Works in any state. */
   async remove(): Promise<void> {
-    // Fails when it does not stand still, which is well.
+    // Fails harmlessly if the disk is not stalled.
     await this.goOn().catch(() => {});
     await run("umount", ["--lazy", this.directory]);
   }

@@ -8,18 +8,18 @@ export class Loops {
     return this.#goOn;
   }
 
-  /** Does something again and again; an error ends the loop and comes out of `end`. */
+  /** Repeats an action. An error ends the loop, and is thrown by `end`. */
   begin(turn: () => Promise<void>): void {
     const run = async () => {
       while (this.#goOn) await turn();
     };
     const running = run();
-    // It is heard of in `end`.
+    // `end` reports the error.
     running.catch(() => {});
     this.#running.push(running);
   }
 
-  /** Shorter when all is over. */
+  /** Returns early once the loops are ended. */
   async pause(ms: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<void>((wake) => {

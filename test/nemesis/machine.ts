@@ -11,7 +11,7 @@ import { cpuWaitMs } from "./cpu-wait.ts";
 import type { LoopDisk } from "./loop-disk.ts";
 import { type ApiCall, REQUEST_TIMEOUT_MS, recordingFetch } from "./recording-fetch.ts";
 
-/** As by default; each machine has a network of its own. */
+/** The defaults work, since each machine has its own network. */
 const FLAGS = ["--listen", "0.0.0.0", "--port", "8080", "--mesh-port", "4101"];
 const API = "http://127.0.0.1:8080";
 
@@ -29,7 +29,7 @@ export interface Footprint {
   readonly openFiles: number;
 }
 
-/** A machine with a peer on it, and what goes wrong with it. */
+/** A machine with a peer, and the faults that can be injected into it. */
 export class Machine {
   readonly name: string;
   readonly host: Host;
@@ -45,7 +45,7 @@ export class Machine {
   #calmSinceMs = Number.POSITIVE_INFINITY;
   #cutTroubles = 0;
   #linkedSinceMs = 0;
-  /** Ended on purpose: everybody else must be running. */
+  /** Set while it is down on purpose; all other machines must be running. */
   #isDown = true;
 
   constructor({ name, host, disk, clock, onCall }: MachineParts) {
@@ -56,7 +56,7 @@ export class Machine {
     this.#onCall = onCall;
   }
 
-  /** Since when its process, disk and clock have been as they should; infinite while they are not. */
+  /** Since when its process, disk and clock have been free of faults; infinite during a fault. */
   get calmSinceMs(): number {
     return this.#calmSinceMs;
   }
@@ -98,7 +98,7 @@ export class Machine {
     this.#calmSinceMs = this.#troubles === 0 ? performance.now() : Number.POSITIVE_INFINITY;
   }
 
-  /** From now on it has a client, of the mesh that it belongs to. */
+  /** Gives it a client for its mesh. */
   useMesh(access: MeshAccess): void {
     this.#access = access;
     this.#client = createClient({
@@ -123,14 +123,14 @@ export class Machine {
     return this.#earlierLogs + (this.#peer?.log ?? "");
   }
 
-  /** Whatever state it is in. */
+  /** Works in any state. */
   async end(): Promise<void> {
-    // Who waits for a disk that stands still cannot die.
+    // A process that is blocked on a stalled disk cannot be killed.
     await this.disk.goOn().catch(() => {});
     if (this.#peer !== undefined) await this.kill();
   }
 
-  /** Something is wrong with it from now on, until `atEase` was called as often. */
+  /** Marks it as faulty until `atEase` has been called as many times. */
   inTrouble(): void {
     this.#troubles++;
     this.#calmSinceMs = Number.POSITIVE_INFINITY;
@@ -140,7 +140,7 @@ export class Machine {
     if (--this.#troubles === 0) this.#calmSinceMs = performance.now();
   }
 
-  /** As `inTrouble`, of what connects it with others. */
+  /** Like `inTrouble`, for network faults. */
   outOfReach(): void {
     this.#cutTroubles++;
     this.#linkedSinceMs = Number.POSITIVE_INFINITY;
@@ -151,10 +151,9 @@ export class Machine {
   }
 
   /**
-   * Makes the last bytes of the log of its documents other than they were written, as of a write that the power cut in
-   * two: they are gone, or are something else.
+   * Truncates or corrupts the last bytes of its document log, like a write torn by a power cut.
    *
-   * @returns what was done; undefined when there is no log
+   * @returns a description of the damage; undefined if there is no log
    */
   tearLog(bytes: number): string | undefined {
     const folder = join(this.disk.directory, "data", "documents", "level");
@@ -174,7 +173,7 @@ export class Machine {
     return `${newest} has ${torn} other bytes at the end of ${size}`;
   }
 
-  /** What its process takes of the machine; undefined when there is none. */
+  /** Its process's resource use; undefined if there is no process. */
   footprint(): Footprint | undefined {
     try {
       const status = readFileSync(`/proc/${this.peer.pid}/status`, "utf8");
@@ -186,7 +185,7 @@ export class Machine {
     }
   }
 
-  /** What its process has open, for when that is too much. */
+  /** Its process's open files, for diagnosing leaks. */
   openFiles(): string[] {
     const folder = `/proc/${this.peer.pid}/fd`;
     return readdirSync(folder).map((name) => readlinkSync(join(folder, name)));

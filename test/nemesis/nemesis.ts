@@ -10,11 +10,11 @@ export interface NemesisComponents {
   readonly log: (text: string) => void;
   /** Called while a machine is down whose last writes will be lost. */
   readonly onTorn: (machine: Machine) => Promise<void>;
-  /** Something happened that must not. */
+  /** Called for each violation. */
   readonly onViolation: (text: string) => void;
 }
 
-/** Does to machines what a plan says. */
+/** Injects a plan's faults into machines. */
 export class Nemesis {
   readonly #components: NemesisComponents;
   /** How many cuts are in force, by pair and direction: several may overlap. */
@@ -27,7 +27,7 @@ export class Nemesis {
   /** Resolves when the last fault is over, and all peers run again. */
   async carryOut(plan: readonly Fault[]): Promise<void> {
     const startMs = performance.now();
-    // One thing at a time is done to a machine: a start may take longer than was planned.
+    // Faults on one machine run in sequence, since a start may take longer than planned.
     const last = new Map<number, Promise<void>>();
     for (const fault of plan) {
       await until(startMs + fault.atMs);
@@ -123,7 +123,7 @@ export class Nemesis {
     },
   };
 
-  /** A torn log must not stop a peer; where it does, the peer must say how to go on, and that must work. */
+  /** A torn log should not stop a peer. If it does, the peer must say how to recover, and that must work. */
   async #startTorn(machine: Machine): Promise<void> {
     try {
       await machine.start();

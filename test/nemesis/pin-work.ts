@@ -7,11 +7,11 @@ import type { Machine } from "./machine.ts";
 
 const CLIENTS = 8;
 const RESOURCES = ["GPIO17", "GPIO27"];
-/** Only so many machines have pins that are fought for, so that there is a fight. */
+/** Only this many machines have contested pins, to ensure contention. */
 const OWNERS = 3;
-/** Some end while their owner is away, some outlast that. */
+/** Some leases expire while their owner is down, and some outlast the outage. */
 const [SHORTEST_TERM_MS, LONGEST_TERM_MS] = [800, 10_000];
-/** How late the owner's process may be to mark an end: it looks at each write, but by its own reading of the time. */
+/** Margin for the owner to notice an expiry. It checks at each write, but by its own clock. */
 const OVER_MARGIN_MS = 50;
 
 /** Programs that fight for the same few pins, through all peers. */
@@ -23,7 +23,7 @@ export class PinWork implements PinHistory {
   readonly #random: Random;
   readonly #loops = new Loops();
   readonly #termMs = new WeakMap<Grant, number>();
-  /** Grants that their owner may have forgotten, because its disk has. */
+  /** Grants that their owner may have forgotten, because its disk lost them. */
   readonly #void = new WeakSet<Grant>();
   /** When the disk of an owner was torn last, by its name. */
   readonly #tornMs = new Map<string, number>();
@@ -41,7 +41,7 @@ export class PinWork implements PinHistory {
     return this.#loops.end();
   }
 
-  /** The owner's disk has lost its last writes: what it granted may be over, though nobody said so. */
+  /** The owner's disk has lost its last writes, so its grants may have ended without notice. */
   torn(machine: Machine): void {
     const nowMs = performance.now();
     for (const grant of this.grants) {
@@ -52,7 +52,7 @@ export class PinWork implements PinHistory {
     this.#tornMs.set(machine.name, nowMs);
   }
 
-  /** One program gets hold of a pin, uses it, and gives it back or forgets it. */
+  /** One program reserves a pin, uses it, and then releases or abandons it. */
   async #turn(): Promise<void> {
     const random = this.#random;
     const owner = pick(random, this.#machines.slice(0, OWNERS));
@@ -69,11 +69,11 @@ export class PinWork implements PinHistory {
       if (random.next() < 0.3) await this.#renew(through, grant);
     }
     if (random.next() < 0.7) await this.#release(through, grant);
-    // Somebody who slept through the end of their lease.
+    // A holder that slept past the end of its lease.
     const former = pick(random, this.grants.filter((other) => other.owner === owner.name).slice(-8));
     if (former === undefined) return;
     await this.#write(through, former);
-    // And somebody who shows an old token of what somebody else has now.
+    // And a client that presents an old token for a pin that another now holds.
     const newest = this.grants.findLast(
       (other) => other.owner === former.owner && other.resource === former.resource,
     );
@@ -157,7 +157,7 @@ export class PinWork implements PinHistory {
   }
 }
 
-/** The owner has answered: nothing was done. */
+/** Whether the owner refused the request, so that it had no effect. */
 function isRefusal(error: unknown): boolean {
   return error instanceof MeshError && ["ABORTED", "NOT_FOUND", "FAILED_PRECONDITION"].includes(error.code);
 }

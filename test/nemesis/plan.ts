@@ -1,6 +1,6 @@
 import { pick, type Random, randomInteger } from "@pi-controller/runtime";
 
-/** What is done to a machine; the rest is of the machine's surroundings. */
+/** Faults of a machine itself, and of its surroundings. */
 export type FaultKind =
   | "kill"
   | "stop"
@@ -12,14 +12,14 @@ export type FaultKind =
   | "cut-one-way"
   | "cut-pair";
 
-/** One fault; each stands by itself. */
+/** One fault, independent of all others. */
 export interface Fault {
   readonly kind: FaultKind;
   readonly atMs: number;
   readonly durationMs: number;
   /** Index of the machine. */
   readonly machine: number;
-  /** Index of the machine at the other end, of cuts between two. */
+  /** For a cut between two machines: the index of the other one. */
   readonly other: number;
   /** For clock faults: the size of the jump. */
   readonly offsetSeconds: number;
@@ -35,7 +35,7 @@ interface Limits {
 
 const SECOND = 1_000;
 const DAY_SECONDS = 86_400;
-/** How long each kind lasts, from and to, in ms. */
+/** The minimum and maximum duration of each kind, in ms. */
 const LASTS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   kill: [0.3 * SECOND, 4 * SECOND],
   stop: [1 * SECOND, 8 * SECOND],
@@ -48,13 +48,13 @@ const LASTS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   "cut-pair": [3 * SECOND, 10 * SECOND],
 };
 const KINDS = Object.keys(LASTS) as FaultKind[];
-/** With these the machine does nothing for the others. */
+/** These make the machine unresponsive to the others. */
 const SILENCING: readonly FaultKind[] = ["kill", "stop", "tear", "stalled-disk", "cut"];
 /** At most two of five machines, so that the rest still form a mesh. */
 const MOST_SILENT = 2;
 const PAUSE_MS: readonly [number, number] = [300, 2_200];
 
-/** Draws faults from a seed: every kind comes in each round, on machines that nothing else is done to meanwhile. */
+/** Draws faults from a seed. Every kind occurs in each round, on machines that have no other fault at the time. */
 export function drawPlan(random: Random, { machines, durationMs, nowMs }: Limits): Fault[] {
   const plan: Fault[] = [];
   let bag: FaultKind[] = [];
@@ -77,7 +77,7 @@ export function drawPlan(random: Random, { machines, durationMs, nowMs }: Limits
   }
 }
 
-/** By how much a clock goes wrong: a little or a lot, or to when a machine begins that has none of its own. */
+/** The size of a clock jump: small, large, or back to the boot time of a machine without a hardware clock. */
 function jump(random: Random, nowMs: number): number {
   const to1970 = 100 - Math.floor(nowMs / SECOND);
   return pick(random, [90, -90, 2 * 3_600, -2 * 3_600, 20 * DAY_SECONDS, -DAY_SECONDS, to1970]) ?? 0;
@@ -87,7 +87,7 @@ function between(random: Random, [least, most]: readonly [number, number]): numb
   return least + randomInteger(random, most - least);
 }
 
-/** For people: `12.3 s: cut pi-b for 4.0 s`. */
+/** Formats a fault, as in `12.3 s: cut pi-b for 4.0 s`. */
 export function describeFault(fault: Fault, nameOf: (machine: number) => string): string {
   const { kind, machine, other, offsetSeconds, bytes } = fault;
   const more: Partial<Record<FaultKind, string>> = {

@@ -16,7 +16,7 @@ export interface ApiCall {
 export const REQUEST_TIMEOUT_MS = 30_000;
 
 /**
- * A `fetch` for the client library that asks on a host, and tells of every request when it has ended.
+ * A `fetch` for the client library that sends requests from a host, and reports each one when it ends.
  *
  * @param cpuWaitMs reads the counter behind `ApiCall.cpuWaitMs`
  */

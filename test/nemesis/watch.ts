@@ -3,20 +3,20 @@ import type { Machine } from "./machine.ts";
 import type { ApiCall } from "./recording-fetch.ts";
 
 const POLL_MS = 1_000;
-/** Nobody who runs and can be reached may be reported dead for longer. */
+/** The longest that a running, reachable peer may be reported as down. */
 const MOST_DEAD_MS = 30_000;
 /** A peer spends 8 s at most on a request, and the rest is for its transport. Time spent waiting for a core does not count. */
 const MOST_REQUEST_MS = 9_500;
 const MOST_RESIDENT_MEGABYTES = 400;
 const MOST_OPEN_FILES = 200;
 
-/** Looks at machines from outside, all the time. */
+/** Continuously monitors machines from outside. */
 export class Watch {
   readonly violations = new Set<string>();
   readonly #machines: readonly Machine[];
   readonly #checksLatency: boolean;
   readonly #loops = new Loops();
-  /** Since when a peer has been reporting another one dead though it need not, by both names. */
+  /** Since when a peer has wrongly reported another as down, keyed by both names. */
   readonly #deadSinceMs = new Map<string, number>();
   readonly #most = { residentMegabytes: 0, openFiles: 0, requestMs: 0 };
   #calls = 0;
@@ -51,7 +51,7 @@ export class Watch {
 
   readonly onCall = (machine: Machine, call: ApiCall): void => {
     this.#calls++;
-    // Only a peer that nothing was done to meanwhile has no excuse.
+    // Only a peer that had no fault during the request is held to account.
     if (machine.calmSinceMs > call.sentMs) return;
     const tookMs = call.endedMs - call.sentMs - call.cpuWaitMs;
     this.#most.requestMs = Math.max(this.#most.requestMs, tookMs);
@@ -104,7 +104,7 @@ export class Watch {
     }
   }
 
-  /** @returns undefined when it does not answer: whether it may is looked at with each request */
+  /** @returns undefined if it does not answer; whether that is acceptable is checked for each request */
   async #deadAt(machine: Machine): Promise<Set<string> | undefined> {
     try {
       const { items } = await machine.client.nodes.list({ state: "dead", limit: 500 });

@@ -7,7 +7,7 @@ import { DocumentWrites } from "./workload/document-writes.ts";
 import { Marks } from "./workload/marks.ts";
 import { Notes } from "./workload/notes.ts";
 
-/** So much is written that logs are compacted twice a minute. */
+/** Writes enough to compact the logs twice a minute. */
 export function documentParts(): Parts {
   const writes = new DocumentWrites({ intervalMs: 1_000 });
   const marks = new Marks({ intervalMs: 150 });

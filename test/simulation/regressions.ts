@@ -2,18 +2,18 @@ import type { PlanOptions } from "./plan/plan-of.ts";
 import type { Parts } from "./run.ts";
 import { trustParts } from "./trust-parts.ts";
 
-/** A run that found a defect of the product when it still had it. */
+/** A run that once found a defect in the product. */
 export interface Regression extends Partial<Omit<PlanOptions, "peers" | "durationMs">> {
   readonly seed: number;
   readonly peers: number;
   readonly minutes: number;
-  /** What goes on in it; everything there is when left out. */
+  /** Its workloads and invariants; all by default. */
   readonly parts?: (() => Parts) | undefined;
   /** What was wrong. */
   readonly what: string;
 }
 
-/** What is not said of a plan is as usual. */
+/** Omitted plan options have their usual values. */
 export const regressions: readonly Regression[] = [
   {
     seed: 1,

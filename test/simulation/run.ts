@@ -29,7 +29,7 @@ import { grownMesh } from "./world/grown-mesh.ts";
 import type { SimulatedMachine } from "./world/simulated-machine.ts";
 import { type Violation, World } from "./world/world.ts";
 
-/** What goes on in a run, and what is watched in it. */
+/** The workloads and invariants of a run. */
 export interface Parts {
   /** Adds features to the members, before any of them starts. */
   readonly install?: (world: World) => void;
@@ -42,9 +42,9 @@ export interface Parts {
 }
 
 export interface RunOptions {
-  /** Makes the parts of a run; all that there are when left out. */
+  /** Creates the parts of a run; all of them by default. */
   readonly parts?: ((plan: Plan) => Parts) | undefined;
-  /** Told of each line of the trace. */
+  /** Called with each line of the trace. */
   readonly trace?: ((line: string) => void) | undefined;
   /** Ends the run with the first violation. */
   readonly stopEarly?: boolean;
@@ -94,7 +94,7 @@ export async function run(plan: Plan, options: RunOptions = {}): Promise<RunResu
       },
       determinism,
     );
-    // As in a peer's own program, where it ends the process.
+    // In a real peer, an unhandled rejection ends the process.
     onRejection = (error) => world.violation("processes", `a promise was left rejected: ${textOf(error)}`);
     process.on("unhandledRejection", onRejection);
     await new Run(world, plan, options).through();
@@ -118,10 +118,10 @@ function textOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** In a mesh of so many or fewer somebody comes every 10 s and goes every 30 s; larger ones are told of it longer. */
+/** Up to this size, a node joins every 10 s and one leaves every 30 s. In larger meshes the news takes longer to spread. */
 const SMALL_MESH = 30;
 
-/** Everything that there is. */
+/** All workloads and invariants. */
 export function usualParts({ peers }: Pick<Plan, "peers">): Parts {
   const slower = Math.max(1, peers / SMALL_MESH);
   const writes = new DocumentWrites({ intervalMs: 1_000 });
@@ -143,7 +143,7 @@ export function usualParts({ peers }: Pick<Plan, "peers">): Parts {
     new TrustHolds(),
     new EnrolmentsEnd(),
     new UnenrolledAreOut(),
-    // Looks at every record that anybody has: not before all else holds.
+    // Last, because it checks every record on every peer.
     new DocumentsAgree({ writes }),
   ];
   const people = [
@@ -160,7 +160,7 @@ class Run {
   readonly #plan: Plan;
   readonly #options: RunOptions;
   readonly #parts: Parts;
-  /** Ends of the faults that go on. */
+  /** Functions that end the active faults. */
   readonly #ends = new Set<() => void>();
 
   constructor(world: World, plan: Plan, options: RunOptions) {
@@ -190,7 +190,7 @@ class Run {
         return;
       }
       if (!this.#somethingIsOpen()) return;
-      // Those that end by themselves from now on are a matter of the rules.
+      // Processes that exit by themselves from now on are left to the invariants.
       for (const machine of [...stopping]) if (machine.isToStart) this.#startOnce(stopping, machine);
       await this.#pass();
     }
@@ -250,10 +250,10 @@ class Run {
     machine.start();
   }
 
-  /** What does not hold yet, one after the other: to look at all of it takes longer than to simulate a second. */
+  /** Yields the unmet conditions lazily, because checking all takes longer than simulating a second. */
   *#open(): Iterable<{ readonly name: string; readonly text: string }> {
     for (const invariant of this.#parts.invariants) {
-      // All that one of them has to say: it may ask peers something on the way, for the next time.
+      // Run each invariant to the end, since it may send peers requests for its next check.
       const texts = [...(invariant.settled?.(this.#world) ?? [])];
       for (const text of texts) yield { name: invariant.name, text };
     }

@@ -5,7 +5,7 @@ import { regressions } from "./regressions.ts";
 import { type RunResult, run } from "./run.ts";
 import { scenarioPlan, scenarios } from "./scenarios.ts";
 
-/** `npm run simulate` runs as many as there is time for: these are to be quick. */
+/** Few, to keep these quick. `npm run simulate` runs as many as time allows. */
 const SEEDS = [1, 2, 3];
 const PEERS = 10;
 const DURATION_MS = 90_000;

@@ -11,7 +11,7 @@ import { Enrolments } from "./workload/enrolments.ts";
 import { Intruders } from "./workload/intruders.ts";
 import { Revocations } from "./workload/revocations.ts";
 
-/** Who comes and who goes, and what has to hold of that. */
+/** Workloads and invariants for joining and leaving. */
 export function trustParts(): Parts {
   const writes = new DocumentWrites({ intervalMs: 1_000 });
   return {

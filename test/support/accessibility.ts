@@ -6,8 +6,8 @@ import { expect } from "vitest";
 const source = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 /**
- * Checks what is shown by the rules that axe-core has unless told otherwise (of WCAG, level A and AA, what a program
- * can check, and good practice), as it is drawn now: in the colours and the size that the page has.
+ * Checks the page as currently rendered, in its colours and size, against axe-core's default rules (the automatable parts
+ * of WCAG A and AA, and best practices).
  */
 export async function expectAccessible(page: Page, step: string): Promise<void> {
   if (await page.evaluate<boolean>('typeof axe === "undefined"')) await page.evaluate(`${source}; undefined`);

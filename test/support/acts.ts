@@ -1,4 +1,4 @@
-// What people do in a mesh, through the API of one of its peers.
+// User actions in a mesh, performed through a peer's API.
 import { type AskApi, bearer, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import type { JsonAnswer, PeerProcess } from "./peer-process.ts";
 
@@ -62,7 +62,7 @@ export async function makeJoinToken(
   return answer.body as { id: string; token: string };
 }
 
-/** Has a member find a peer that belongs to no mesh, without multicast. @returns its peer id */
+/** Makes a member look up an unclaimed peer, without multicast. @returns its peer id */
 export async function findPending(member: PeerProcess, pending: PeerProcess): Promise<string> {
   const answer = await member.send("POST", "/api/v1/pending-nodes", { address: pending.meshAddress });
   expectStatus(answer, 200, "look for a pending node");
@@ -82,19 +82,19 @@ export async function approve(
   return member.send("POST", `/api/v1/pending-nodes/${id}/approve`, body);
 }
 
-/** Cuts a node off for good. */
+/** Revokes a node permanently. */
 export async function revoke(member: PeerProcess, node: string): Promise<void> {
   const body = { reason: "stolen", password: member.access.password };
   expectStatus(await member.send("POST", `/api/v1/nodes/${node}/revoke`, body), 204, "revoke");
 }
 
-/** Asks without any credential. */
+/** Sends requests without credentials. */
 export function asStranger(peer: PeerProcess): AskApi {
   return (path, request) =>
     peer.request(path, { ...request, headers: { ...request?.headers, cookie: "nobody=1" } });
 }
 
-/** What comes of asking for something with the given headers. */
+/** The status of a request with the given headers. */
 export async function statusWith(
   peer: PeerProcess,
   headers: Readonly<Record<string, string>>,
@@ -113,7 +113,7 @@ export function json(method: string, body: unknown) {
   return { method, headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
 }
 
-/** What is secret is in no answer that is not 2xx: it can be shown. */
+/** Error responses contain no secrets, so they are safe to print. */
 function expectStatus(answer: JsonAnswer, status: number, what: string): void {
   if (answer.status === status) return;
   throw new Error(`Could not ${what}: ${answer.status} ${JSON.stringify(answer.body)}`);

@@ -15,7 +15,7 @@ const CHROMIUM_FLAGS = [
   "--disable-gpu",
   "--disable-quic",
   "--no-first-run",
-  // Nothing of the browser's own goes to the network.
+  // Disables the browser's background traffic.
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
@@ -34,13 +34,13 @@ const SPARE_RENDERER = "SpareRendererForSitePerProcess";
 const DESKTOP = { width: 1280, height: 900 };
 const PHONE = { width: 360, height: 740 };
 
-/** What a peer that is gone makes the browser say: no fault of the page. */
+/** Browser errors caused by a peer that is down, not by the page. */
 const LOST_PEER = /ERR_|WebSocket/;
 
-/** What a browser only warns of: headers of ours that it does not understand. */
+/** Browser warnings about headers of ours that it does not understand. */
 const HEADERS = /Permissions-Policy|Content.Security.Policy/i;
 
-/** A page, and what the browser complained about on it: errors, and what the content security policy forbade. */
+/** A page, with the errors and content security policy violations that the browser reported on it. */
 export interface TestPage {
   readonly page: Page;
   readonly complaints: string[];
@@ -55,7 +55,7 @@ export async function launchBrowser(cleanup: Cleanup, host?: Host): Promise<Brow
   return browser;
 }
 
-/** Opens a page as a person who has never been there: without cookies, taking any certificate. */
+/** Opens a page as a first-time visitor: without cookies, accepting any certificate. */
 export async function openPage(
   cleanup: Cleanup,
   browser: Browser,
@@ -157,8 +157,8 @@ export function nodeRow(page: Page, name: string) {
 }
 
 /**
- * Checks that what is shown needs no scrolling to the side, on a desktop and on a phone. With the environment's
- * `SCREENSHOTS` it leaves a picture of each in that directory.
+ * Checks that the page needs no horizontal scrolling, on a desktop and on a phone. If `SCREENSHOTS` is set, saves a
+ * screenshot of each in that directory.
  */
 export async function expectFits(page: Page, step: string): Promise<void> {
   const before = page.viewportSize() ?? DESKTOP;

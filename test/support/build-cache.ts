@@ -3,15 +3,14 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, relative } from "node:path";
 
-/** What tests keep between runs, outside the repository. */
+/** Cache that persists between test runs, outside the repository. */
 export const cacheDirectory = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "pi-controller");
 
 /**
- * Where something that tests need and that takes long to build is kept, outside the repository and between runs.
- * Nothing is made here.
+ * The cache directory for a slow build that tests need, outside the repository. Creates nothing.
  *
- * @param name of what is built, as `kernel`
- * @param source what it is built from, as `linux-source-6.12`
+ * @param name of the build, such as `kernel`
+ * @param source its source, such as `linux-source-6.12`
  * @param files files and directories whose content decides the result
  * @returns a directory that depends on the name and all contents
  */

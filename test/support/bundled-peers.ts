@@ -15,7 +15,7 @@ import { bundleDirectory } from "../../scripts/processes.ts";
 import { freePort } from "./free-ports.ts";
 import { waitFor } from "./wait.ts";
 
-/** A peer's place on this machine, the same in every one of its lives. */
+/** A peer's location on this machine, which stays the same across restarts. */
 export interface Place {
   readonly name: string;
   readonly dataDirectory: string;
@@ -26,22 +26,22 @@ export interface Place {
 export interface BundledPeer {
   readonly child: ChildProcess;
   readonly url: string;
-  /** From its spawn on. */
+  /** Measured from the spawn. */
   readonly servingMs: number;
 }
 
 export interface StartOptions {
-  /** Node, with what comes before it; left out: this process' own. */
+  /** The Node command, including any wrapper; defaults to this process's Node. */
   readonly command?: readonly string[];
   /** Starts it by the launcher, as its unit does, with this Node. Replaces `command`. */
   readonly launchedNode?: string;
   readonly logLevel?: string;
-  /** File descriptor of its log; left out: nobody reads it. */
+  /** File descriptor for its log; discarded by default. */
   readonly log?: number;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Peers as they ship, for benches: started from dist/, on loopback, without multicast. */
+/** Bundled peers for benchmarks: started from dist/, on loopback, without multicast. */
 export class BundledPeers {
   readonly #directory: string;
   readonly #children: ChildProcess[] = [];
@@ -78,7 +78,7 @@ export class BundledPeers {
     return { child, url, servingMs: performance.now() - startedMs };
   }
 
-  /** Makes a mesh of peers that are stopped again: what is measured are members, not the making of them. */
+  /** Creates a mesh and stops its peers, so that benchmarks measure members rather than enrolment. */
   async makeMesh(places: readonly Place[]): Promise<MeshAccess> {
     const [first, ...others] = places;
     if (first === undefined) throw new Error("A mesh has a first peer");
@@ -99,7 +99,7 @@ export class BundledPeers {
     return access;
   }
 
-  /** Ends all that still run, at once. */
+  /** Kills all running peers. */
   kill(): void {
     for (const child of this.#children) child.kill("SIGKILL");
   }
@@ -135,7 +135,7 @@ export async function allAlive(peers: readonly BundledPeer[], access: MeshAccess
   );
 }
 
-/** Ends a program in good order. */
+/** Stops a program gracefully. */
 export function stop(child: ChildProcess): Promise<void> {
   return new Promise((resolve) => {
     child.on("exit", () => resolve());

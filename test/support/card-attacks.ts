@@ -1,4 +1,4 @@
-// What the holder of a card can try with it.
+// Attacks that someone with a stolen card can attempt.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -57,7 +57,7 @@ export async function expectNotAdmitted(
     const conversation = { meshId, member: asker.network.self, pending: node, memberNonce, pendingNonce };
     const proof = toBase64Url(proofOf(codeKey(code), transcriptOf(conversation, "member")));
     const proven = await ask(PROVE_METHOD, { attempt: greeting["nonce"], proof });
-    // The code was right: what is refused is what follows.
+    // The code was accepted, so the refusal comes from the next step.
     expect(proven["proof"]).toEqual(expect.any(String));
     const envelopes = [...trust.envelopes(), ...more];
     await expect(ask(ADMIT_METHOD, { attempt: greeting["nonce"], envelopes })).rejects.toThrow();
@@ -65,7 +65,7 @@ export async function expectNotAdmitted(
   expect((await pending.session()).state).toBe("unclaimed");
 }
 
-/** Serves TLS with a leaf that the card's own authority signs, and asks it by that name. */
+/** Serves TLS with a leaf certificate signed by the card's CA, and connects using that name. */
 export async function tlsAs(cleanup: Cleanup, card: StolenCard, name: string): Promise<string> {
   const authority = card.trust.view.certificates.get(card.node)?.certificate ?? "";
   const authorityKey = createPrivateKey(readFileSync(join(card.directory, "node-authority.key")));
@@ -123,7 +123,7 @@ function storedSessions(card: StolenCard): Record<string, unknown>[] {
   }
 }
 
-/** What could pass for a delegation of a user: there were sessions when the card was taken. */
+/** Strings that could pass for a user's delegation; sessions were open when the card was taken. */
 export function storedDelegations(card: StolenCard): string[] {
   const sessions = storedSessions(card);
   expect(sessions.length).toBeGreaterThan(0);
@@ -134,7 +134,7 @@ export function storedDelegations(card: StolenCard): string[] {
   );
 }
 
-/** Whether any of the peers lets somebody in. */
+/** Whether any of the peers accepts the login. */
 export async function isLetIn(
   cleanup: Cleanup,
   card: StolenCard,
@@ -159,7 +159,7 @@ export async function isLetIn(
   return outcomes.includes(true);
 }
 
-/** Says in the name of another node, with the key of the card, that it has left. */
+/** Announces that another node has left, signed with the card's key. */
 export async function sayItLeft(card: StolenCard, { stranger }: Rogue, node: NodeId): Promise<void> {
   const { gossip, network } = stranger;
   const posing = new Membership(

@@ -1,4 +1,4 @@
-// An image of a card, laid out as Raspberry Pi OS lays it out, of any content.
+// A card image with Raspberry Pi OS's partition layout and arbitrary content.
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, truncateSync, writeFileSync, writeSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -6,9 +6,9 @@ import { type Architecture, elfMachines } from "../../scripts/package/architectu
 
 const MEBIBYTE = 1024 * 1024;
 const SECTOR_BYTES = 512;
-/** Those of pi-gen: everything begins at a multiple of 8 MiB. */
+/** As in pi-gen, partitions are aligned to 8 MiB. */
 const BOOT_OFFSET = 8 * MEBIBYTE;
-/** The smallest that may be FAT32. */
+/** The minimum size for FAT32. */
 const BOOT_BYTES = 40 * MEBIBYTE;
 const ROOT_OFFSET = BOOT_OFFSET + BOOT_BYTES;
 
@@ -64,7 +64,7 @@ export function makeCardImage(
   execFileSync("mke2fs", ["-q", "-t", "ext4", ...features, "-d", system, path, `${rootMebibytes}M`], options);
 }
 
-/** The least that the tool takes for a Debian system. */
+/** The minimum that the tool recognizes as a Debian system. */
 export function writeTinySystem(
   directory: string,
   {

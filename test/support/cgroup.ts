@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 const ROOT = "/sys/fs/cgroup";
 const PERIOD_US = 100_000;
-/** That of the installed peer's slice. Without it, busy neighbours would leave the group less than its limit. */
+/** The weight of the installed peer's slice. Without it, busy neighbours would leave the group less than its limit. */
 const WEIGHT = 1_000;
 /** Moves itself into the groups that are named before `--`, then becomes the command after it. */
 const ENTER = 'while [ "$1" != -- ]; do echo $$ > "$1/cgroup.procs" || exit; shift; done; shift; exec "$@"';

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 const CLAIMS_MARK = "<!-- claims: each line is the name of a test -->";
 
-/** What docs/cards.md says that the holder of a stolen card cannot do. */
+/** The claims in docs/cards.md about what a stolen card does not allow. */
 export function claimsOfSecurity(): string[] {
   const text = readFileSync(new URL("../../docs/cards.md", import.meta.url), "utf8");
   const [, after = ""] = text.split(CLAIMS_MARK);

@@ -16,8 +16,8 @@ export interface ContainerdOptions {
 }
 
 /**
- * A containerd of one test, with runc, in a directory of its own. It and all that it runs are in a process and a mount
- * namespace, which end together: no shim, mount or cgroup is left behind.
+ * A containerd with runc for one test, in its own directory. It and its containers share a PID and a mount namespace, so no
+ * shim, mount or cgroup is left behind.
  */
 export class Containerd {
   readonly directory: string;
@@ -41,7 +41,7 @@ export class Containerd {
     return containerd;
   }
 
-  /** In each hierarchy all cgroups are below one of this name: that of the socket's directory. */
+  /** The parent cgroup in each hierarchy, named after the socket's directory. */
   get #cgroup(): string {
     return basename(this.directory);
   }
@@ -50,14 +50,14 @@ export class Containerd {
     return join(this.directory, "data");
   }
 
-  /** The first process of its namespaces, with which all others end. */
+  /** The init process of its namespaces; all others exit with it. */
   get #pid(): number | undefined {
     const parent = this.#child?.pid;
     const children = readFileSync(`/proc/${parent}/task/${parent}/children`, "utf8").trim();
     return children === "" ? undefined : Number(children);
   }
 
-  /** Runs `ctr`, as `ctr("run", "--detach", IMAGE, NAME)`. @returns what it printed @throws Error with its complaint */
+  /** Runs `ctr`, as in `ctr("run", "--detach", IMAGE, NAME)`. @returns its output @throws Error with its error output */
   async ctr(...args: readonly string[]): Promise<string> {
     // It mounts images itself, from data that only containerd's own namespaces show.
     const there = ["--target", String(this.#pid), "--mount", "--pid", "ctr", "--address", this.socket];
@@ -66,7 +66,7 @@ export class Containerd {
     return stdout.trim();
   }
 
-  /** Takes images from an archive of Docker or OCI. */
+  /** Imports images from a Docker or OCI archive. */
   async importImage(archive: string): Promise<void> {
     await this.ctr("images", "import", archive);
   }
@@ -87,7 +87,7 @@ export class Containerd {
       "--propagation",
       "slave",
     ];
-    // It syncs all that it writes, and nobody will read it again: memory is quicker than a disk.
+    // It syncs every write, and the data is disposable, so tmpfs is faster than a disk.
     const script = 'mount -t tmpfs containerd "$0" && exec containerd --config "$1"';
     const command = ["sh", "-c", script, this.#data, configuration];
     const [program = "", ...args] = [...wrapper, ...alone, ...command];
@@ -118,7 +118,7 @@ path = "${this.#data}/opt"
     const child = this.#child;
     if (child?.pid !== undefined && child.exitCode === null && child.signalCode === null) {
       const exited = new Promise((resolve) => child.once("exit", resolve));
-      // Its parent ends when all others of the namespace have.
+      // Its parent exits once all other processes in the namespace have.
       process.kill(this.#pid ?? child.pid, "SIGKILL");
       await exited;
     }

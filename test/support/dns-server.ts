@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { Host } from "./namespaces.ts";
 import type { Cleanup } from "./peer-process.ts";
 
-/** Runs on a host: answers questions for one name with addresses of IPv4 (RFC 1035), and knows no other name. */
+/** Runs on a host: answers DNS queries for a single name with IPv4 addresses (RFC 1035). */
 const PROGRAM = `
   const [name, ...addresses] = process.argv.slice(1);
   const socket = require("node:dgram").createSocket("udp4");

@@ -2,16 +2,16 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { repositoryRoot } from "../../scripts/processes.ts";
 
-/** A fenced block of a page of the manual, with what comments before it say of its test. */
+/** A fenced code block in the manual, with the test directives from the comments before it. */
 export interface Example {
   readonly file: string;
   readonly line: number;
   readonly language: string;
-  /** As it stands there. */
+  /** The block's text, verbatim. */
   readonly text: string;
-  /** Is only parsed, for this reason. */
+  /** If set, the reason why it is only parsed and not run. */
   readonly skipped: string | undefined;
-  /** What a reader has to put in: `[as it stands there, what the test puts there]`. */
+  /** Placeholders that a reader has to fill in: `[text in the manual, value in the test]`. */
   readonly replacements: readonly (readonly [string, string])[];
 }
 
@@ -23,7 +23,7 @@ export interface Example {
  */
 const COMMENT = /^<!-- example: (?:only parsed, (?<reason>.+)|(?<from>.+?) is (?<to>.+)) -->$/;
 
-/** What only a machine of its own has, or takes long. */
+/** Commands that need a dedicated machine, or take long. */
 const MACHINES = /(^|[|&]) *(sudo|ssh|scp|npm|kubectl|docker|podman)\b/m;
 
 const MANUAL = ["README.md", "{docs,firmware-notes}/**/*.md"];

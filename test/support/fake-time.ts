@@ -4,35 +4,35 @@ const LIBRARIES = ["x86_64-linux-gnu", "aarch64-linux-gnu"].map(
   (machine) => `/usr/lib/${machine}/faketime/libfaketimeMT.so.1`,
 );
 
-/** Where libfaketime is, which gives a process another clock than the machine's. */
+/** Path of libfaketime, which fakes a process's clock. */
 export const fakeTimeLibrary = LIBRARIES.find((path) => existsSync(path));
 
 /**
- * Environment of a process that lives at another time.
+ * Environment variables for a process with a fake clock.
  *
- * @param time as libfaketime has it: `+31d` is a month ahead, `+0 x4` four times as fast
- * @returns the machine's own time where there is no libfaketime
+ * @param time in libfaketime's format: `+31d` is a month ahead, `+0 x4` four times as fast
+ * @returns no change of time if libfaketime is missing
  */
 export function atTime(time: string): Readonly<Record<string, string>> {
   return fakeTimeLibrary === undefined ? {} : { LD_PRELOAD: fakeTimeLibrary, FAKETIME: time };
 }
 
-/** In a run of tests whose own clock is ahead of the machine's: by how many seconds. */
+/** Holds the number of seconds by which the test run's clock is ahead of the machine's. */
 const AHEAD_VARIABLE = "TESTS_AHEAD_SECONDS";
 const aheadSeconds = Number(process.env[AHEAD_VARIABLE] ?? 0);
 
-/** Environment of a run of tests with the clock ahead. @param file where the clock's error is kept */
+/** Environment variables for a test run with the clock ahead. @param file stores the clock offset */
 export function testsAhead(seconds: number, file: string): Readonly<Record<string, string>> {
   const { env } = new SettableClock(file, seconds);
-  // It is never set: nobody has to look at the file all the time.
+  // The offset never changes, so the file need not be reread.
   return { ...env, FAKETIME_NO_CACHE: "0", [AHEAD_VARIABLE]: String(seconds) };
 }
 
-/** A wall clock that can be set while a process lives by it. Its monotonic clock stays the machine's own. */
+/** A fake wall clock that can be set while a process is running. The monotonic clock is unaffected. */
 export class SettableClock {
   readonly #file: string;
 
-  /** @param file where the clock's error is kept; its process needs nothing else of it */
+  /** @param file stores the clock offset; the process needs nothing else */
   constructor(file: string, offsetSeconds = 0) {
     this.#file = file;
     this.set(offsetSeconds);
@@ -44,7 +44,7 @@ export class SettableClock {
     return {
       LD_PRELOAD: fakeTimeLibrary,
       FAKETIME_TIMESTAMP_FILE: this.#file,
-      // Its cache is kept by the clock that jumps: after a jump backwards it would be good for too long.
+      // The cache expires by the fake clock, so it would stay valid too long after a jump backwards.
       FAKETIME_NO_CACHE: "1",
       FAKETIME_DONT_FAKE_MONOTONIC: "1",
     };
@@ -55,7 +55,7 @@ export class SettableClock {
     const next = `${this.#file}.next`;
     const errorSeconds = offsetSeconds + aheadSeconds;
     writeFileSync(next, `${errorSeconds < 0 ? "" : "+"}${errorSeconds}\n`);
-    // In one step: half a number is another time.
+    // Atomically, since a half-written number would be a different time.
     renameSync(next, this.#file);
   }
 }

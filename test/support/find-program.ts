@@ -17,10 +17,10 @@ export function findProgram(...candidates: readonly string[]): string | undefine
 }
 
 /**
- * Debian packages to install, of those that have the programs.
+ * Finds the Debian packages to install.
  *
- * @param programs names of programs, each with the packages that it needs
- * @returns the packages of the programs that are not there
+ * @param programs program names, each with the packages that it needs
+ * @returns the packages of the missing programs
  */
 export function missingPackages(programs: Readonly<Record<string, string>>): string[] {
   return Object.entries(programs)

@@ -1,4 +1,4 @@
-// What a member that runs other software can make of another node's own document: more of it, in that node's name.
+// Simulates a malicious member that forges writes to another node's document.
 import { join } from "node:path";
 import { levelStore, type StoredLog } from "@pi-controller/document";
 import type { NodeId } from "@pi-controller/schema";
@@ -14,10 +14,10 @@ export interface ForgedRecord {
 }
 
 /**
- * Goes on with the document of another node as a card has it, as if that node had written it. A peer that hears of it has
- * no way to tell, and the node itself believes that it has lost it.
+ * Appends to another node's document, as stored on a card, as if that node had written it. Peers cannot detect the forgery,
+ * and the node itself concludes that it has lost those writes.
  *
- * @param directory of a peer that does not run
+ * @param directory of a stopped peer
  */
 export async function forgeWriting(
   directory: string,
@@ -28,7 +28,7 @@ export async function forgeWriting(
   await store.open();
   try {
     const stored: StoredLog[] = [];
-    // All of it: what is written carries a digest of all that was read.
+    // Read everything, because a write carries a digest of all that was read.
     for await (const log of store.read()) stored.push(log);
     const found = stored.find(({ log }) => parseNodeLog(log)?.id === victim);
     const guid = parseNodeLog(found?.log ?? "")?.guid;

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 
-/** Ports of loopback that nothing listens on at the moment, for programs that cannot take any free one by themselves. */
+/** Currently free loopback ports, for programs that cannot pick a free port themselves. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from(

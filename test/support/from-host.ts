@@ -9,7 +9,7 @@ const run = promisify(execFile);
 const WITHIN_MS = 90_000;
 const IDLE_MS = 20_000;
 
-/** Runs on a host: opens a TLS connection and prints what came of it. */
+/** Runs on a host: opens a TLS connection and prints the result. */
 const CONNECT = `
   const tls = require("node:tls");
   const options = JSON.parse(process.argv[1]);
@@ -31,7 +31,7 @@ const CONNECT = `
 export interface TlsAttempt {
   readonly host: string;
   readonly port: number;
-  /** Asked for by this name; by the address when left out. */
+  /** The server name to request; defaults to the address. */
   readonly servername?: string;
   /** PEM of the only root that is trusted. */
   readonly ca?: string;

@@ -4,7 +4,7 @@ import { becomesMember, createJoinToken, type MeshAccess } from "../../scripts/m
 import type { Host } from "./namespaces.ts";
 import { allConnected, allSee, type Cleanup, PeerProcess } from "./peer-process.ts";
 
-/** More at a time would wait for each other on a small machine. */
+/** More at once would compete for the CPU on a small machine. */
 const STARTED_TOGETHER = 3;
 
 export interface HostPeerOptions {
@@ -16,7 +16,7 @@ export interface HostPeerOptions {
   readonly access?: MeshAccess;
 }
 
-/** Starts a peer on a host with an empty data directory; all of that host's network reaches it. */
+/** Starts a peer on a host with an empty data directory, reachable from the host's whole network. */
 export async function startOn(
   cleanup: Cleanup,
   host: Host,
@@ -42,7 +42,7 @@ export async function startOn(
   return cleanup.peer(peer);
 }
 
-/** Waits until a peer that carries a join token has been admitted, with nobody doing anything. */
+/** Waits until a peer with a join token has been admitted automatically. */
 export async function joinsByItself(peer: PeerProcess): Promise<void> {
   await becomesMember((path, init) => peer.request(path, init));
 }

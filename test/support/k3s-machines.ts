@@ -20,7 +20,7 @@ export class K3sMachines {
   readonly #directory: string;
   readonly #cleanup: Cleanup;
   readonly #variables: Readonly<Record<string, string>>;
-  /** Port 6443 is K3s' own, so that it is the address that has to be free. */
+  /** K3s always uses port 6443, so each machine needs an unused address. */
   readonly #network = `127.${randomInt(100, 250)}.${randomInt(1, 255)}`;
   #count = 0;
 
@@ -41,7 +41,7 @@ export class K3sMachines {
     return new K3sMachines(directory, cleanup, isSimulated);
   }
 
-  /** A machine that has never run K3s. @param variables more of the stand-in's */
+  /** A machine that has never run K3s. @param variables extra environment variables for the stand-in */
   add(name: string, variables: Readonly<Record<string, string>> = {}): K3sMachine {
     const address = `${this.#network}.${++this.#count}`;
     const machine = new K3sMachine(name, address, this.#directory, { ...this.#variables, ...variables });
@@ -53,7 +53,7 @@ export class K3sMachines {
 export class K3sMachine {
   readonly name: string;
   readonly address: string;
-  /** What is `/` for it. */
+  /** Its root directory. */
   readonly root: string;
   readonly #program: string;
   readonly #variables: Readonly<Record<string, string>>;
@@ -82,7 +82,7 @@ export class K3sMachine {
     return join(this.root, "etc/rancher/k3s/k3s.yaml");
   }
 
-  /** What the latest start has written. */
+  /** Output since the latest start. */
   get log(): string {
     return this.#log;
   }
@@ -109,12 +109,12 @@ export class K3sMachine {
     return readFileSync(join(this.root, path), "utf8");
   }
 
-  /** What servers join with, and who may do everything. */
+  /** The token that servers join with, which grants full access. */
   get serverToken(): string {
     return this.read("/var/lib/rancher/k3s/server/token").trim();
   }
 
-  /** Starts `k3s server` or `k3s agent`, and waits for nothing. */
+  /** Starts `k3s server` or `k3s agent` without waiting. */
   start(...args: readonly string[]): void {
     this.#log = "";
     this.#child = spawn(this.#program, args, { env: this.env, stdio: ["ignore", "ignore", "pipe"] });
@@ -151,7 +151,7 @@ export class K3sMachine {
     await exited;
   }
 
-  /** Runs a command of K3s to its end. @returns what it printed @throws Error with what it complained of */
+  /** Runs a K3s command to completion. @returns its output @throws Error with its error output */
   async run(...args: readonly string[]): Promise<string> {
     const { stdout } = await promisify(execFile)(this.#program, args, { env: this.env });
     return stdout.trim();

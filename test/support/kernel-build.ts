@@ -7,7 +7,7 @@ import { missingPackages } from "./find-program.ts";
 /** Debian package with the kernel's source; a newer point release of it needs no new build. */
 export const KERNEL_SOURCE_PACKAGE = "linux-source-6.12";
 
-/** What starts the guest and what it starts with, each with its Debian package. */
+/** Programs needed to boot the guest, each with its Debian package. */
 const PROGRAMS = { setpriv: "util-linux", mount: "mount", ip: "iproute2" };
 
 /** The repository's part of the kernel: its configuration, a patch, and drivers without hardware. */
@@ -20,7 +20,7 @@ export const KERNEL_FILES = {
 /** Where `npm run kernel` puts the kernel. */
 export const kernelDirectory = buildCache("kernel", KERNEL_SOURCE_PACKAGE, Object.values(KERNEL_FILES));
 
-/** The kernel as a program, which is there once it was built. */
+/** The kernel executable, which exists once it has been built. */
 export const kernelImage = join(kernelDirectory, "linux");
 
 /** Why the kernel tests cannot run here; undefined when they can. */

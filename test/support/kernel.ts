@@ -11,7 +11,7 @@ import { kernelImage } from "./kernel-build.ts";
 const REPOSITORY = fileURLToPath(new URL("../..", import.meta.url));
 const MEMORY_MB = 1_024;
 const MAX_OUTPUT_CHARACTERS = 5_000_000;
-/** As the Pi 4's chip has; that of other models has 54. */
+/** The line count of the Pi 4's chip; other models have 54. */
 const LINES = 58;
 const HEADER_LINES = 28;
 
@@ -20,17 +20,17 @@ export interface KernelRun {
   readonly script: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Label of the chip of the header, `pinctrl-bcm2711` by itself. */
+  /** Label of the header's chip; `pinctrl-bcm2711` by default. */
   readonly gpioLabel?: string;
   /** How many lines that chip has; the first 28 are named GPIO0 to GPIO27. */
   readonly lines?: number;
-  /** More chips than that one. */
+  /** Additional chips. */
   readonly moreChips?: readonly ChipOptions[];
   /** A directory of the machine that the guest sees as `/tmp/exchange` and can write to. */
   readonly exchangeDirectory?: string;
   /** For boot and program together. */
   readonly withinMs: number;
-  /** Told of output as it comes. */
+  /** Called with output as it arrives. */
   readonly onOutput?: (text: string) => void;
 }
 
@@ -42,11 +42,11 @@ export interface KernelRunResult {
 }
 
 /**
- * Runs a program under a kernel of its own, which has GPIO, I2C, SPI and PWM interfaces without hardware: User Mode
- * Linux, a process of this machine that any user may start. The guest sees the machine's files but cannot change
- * them; nothing stays of what it writes elsewhere than in the exchange directory. Its network is its own loopback.
+ * Runs a program under User Mode Linux, an unprivileged process whose kernel has simulated GPIO, I2C, SPI and PWM
+ * interfaces. The guest sees the machine's files read-only, and only its writes to the exchange directory persist. Its only
+ * network is its own loopback.
  *
- * @throws Error when the guest ends in another way than the program's end, or not in time; with its output
+ * @throws Error with the guest's output, if the guest times out or stops before the program exits
  */
 export async function runInKernel(run: KernelRun): Promise<KernelRunResult> {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-kernel-"));
@@ -90,11 +90,11 @@ function boot({ run, directory, exchange, endMark }: Boot): Promise<KernelRunRes
     ...["con=null", "con0=null,fd:1", `uml_dir=${directory}/`, "umid=guest"],
     "i2c-stub.chip_addr=0x48,0x76",
     `init=${join(REPOSITORY, "test/kernel/guest/init.sh")}`,
-    // Whatever the kernel does not know it hands to the first process as variables.
+    // The kernel passes unknown parameters to init as environment variables.
     ...[`repository=${REPOSITORY.replace(/\/$/, "")}`, `exchange=${exchange}`, `node=${process.execPath}`],
   ];
   return new Promise((resolve, reject) => {
-    // It ends with this process however that ends.
+    // It dies with this process, however that exits.
     const guest = spawn("setpriv", ["--pdeathsig", "KILL", kernelImage, ...commandLine], {
       stdio: ["ignore", "pipe", "pipe"],
       // A group of its own, with a process for each address space of the guest.

@@ -15,16 +15,16 @@ import type { Cleanup, PeerProcess } from "./peer-process.ts";
 const VERSION = "v1.37.2+k3s1";
 const CLUSTER = "home";
 
-/** Peers as processes whose nodes are a Kubernetes cluster. */
+/** Peer processes whose nodes form a Kubernetes cluster. */
 export interface KubeMesh {
   readonly peers: readonly PeerProcess[];
-  /** What a peer of it is started with again. */
+  /** Flags for restarting one of its peers. */
   readonly flags: readonly string[];
   /** An admin kubeconfig that points at the first peer's API. */
   kubeconfig(): string;
   /** Runs kubectl as an admin of the cluster. @param via whose API is asked; the first one's when left out @throws with `stderr` */
   kubectl(args: readonly string[], via?: PeerProcess): Promise<string>;
-  /** Runs what people type in a shell, in a directory. */
+  /** Runs a shell script in a directory. */
   shell(script: string, cwd: string): Promise<string>;
   /** @returns what kubectl printed */
   apply(objects: readonly object[], via?: PeerProcess): Promise<string>;

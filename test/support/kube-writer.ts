@@ -9,7 +9,7 @@ const PATH = "/api/v1/namespaces/default/configmaps";
 /** Each round costs four TLS handshakes. A server that restarts is down for seconds, so none is missed. */
 const PAUSE_MS = 500;
 
-/** A client of a cluster that writes all the time, by whichever server answers, and remembers what was acknowledged. */
+/** A client that writes continuously through any server that answers, and records the acknowledged writes. */
 export class KubeWriter {
   readonly #servers: readonly Server[];
   readonly #written = new Set<string>();
@@ -25,14 +25,14 @@ export class KubeWriter {
     return this.#written.size;
   }
 
-  /** @throws when no server takes one of them */
+  /** @throws if no server accepts one of the writes */
   async write(count: number): Promise<void> {
     for (let index = 0; index < count; index++) {
       if (!(await this.#writeOne())) throw new Error("No server took a write");
     }
   }
 
-  /** Goes on until something has ended; writes that nobody takes are tried again. */
+  /** Writes until `end` resolves, retrying failed writes. */
   async writeUntil(end: Promise<void>): Promise<void> {
     let hasEnded = false;
     const ended = end.finally(() => {
@@ -48,7 +48,7 @@ export class KubeWriter {
     await ended;
   }
 
-  /** What was acknowledged and is not there any more. */
+  /** Acknowledged writes that are now missing. */
   async lost(): Promise<string[]> {
     const list = await this.#any((kube) => kube.get<{ items: { metadata: { name: string } }[] }>(PATH));
     const there = new Set(list?.items.map(({ metadata }) => metadata.name));
@@ -66,7 +66,7 @@ export class KubeWriter {
     return done === true;
   }
 
-  /** Whether it runs: this path asks no database, which is silent for a moment whenever etcd's leader goes. */
+  /** Whether the server is up. This path avoids the database, which stalls briefly whenever etcd loses its leader. */
   async #answers(server: Server): Promise<boolean> {
     return (await this.#with(server, (kube) => kube.get("/version"))) !== undefined;
   }

@@ -14,7 +14,7 @@ interface PinList {
   }[];
 }
 
-/** Pins of a node's header that no bus has. */
+/** Header pins of a node that belong to no bus. */
 export async function freePinsOf(peer: PeerProcess): Promise<readonly number[]> {
   const { header } = await clientOf(peer).gpio.node(await nodeOf(peer));
   return header.flatMap(({ bus, gpio, reservedFor }) =>
@@ -23,10 +23,10 @@ export async function freePinsOf(peer: PeerProcess): Promise<readonly number[]> 
 }
 
 /**
- * Makes GPIOPins all at once, and waits until each of them has its pin.
+ * Creates GPIOPins all at once, and waits until each has its pin.
  *
- * @param free which pins each node has for them
- * @returns ms
+ * @param free the available pins of each node
+ * @returns the time taken, in ms
  */
 export async function reserveAtOnce(
   kube: KubeClient,

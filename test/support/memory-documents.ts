@@ -1,7 +1,7 @@
 import type { Collection, CollectionDefinition, WritableDocument } from "@pi-controller/document";
 import { Emitter } from "@pi-controller/runtime";
 
-/** A document in memory, for tests of what reads and writes records, and not of how they spread. */
+/** An in-memory document, for tests that read and write records but need no replication. */
 export function memoryDocument(): WritableDocument {
   const records = new Map<string, Map<string, object>>();
   const changed = new Emitter<{ readonly name: string; readonly id: string }>((error) => {

@@ -39,7 +39,7 @@ export class Ethernet {
   /**
    * Adds a host with the address 10.99.0.(n), fd99::(n), or both. It has no default route, as on a LAN without internet.
    *
-   * @param family of IPv6 it has what is good on the link alone, unless it is asked for
+   * @param family unless it includes IPv6, the host's only IPv6 address is link-local
    */
   addHost(name: string, family: "IPv4" | "IPv6" | "both" = "IPv4"): Host {
     const index = this.#hosts.length + 1;
@@ -58,7 +58,7 @@ export class Ethernet {
     ip("-n", namespace, "link", "set", "lo", "up");
     if (family !== "IPv6") ip("-n", namespace, "addr", "add", `${ipv4}/24`, "dev", DEVICE);
     if (family !== "IPv4") ip("-n", namespace, "addr", "add", `${ipv6}/64`, "dev", DEVICE, "nodad");
-    // Its own address, too, is good at once: browsers give up pages when an address comes while they load.
+    // Make its own address valid at once too: browsers abort a page load when an address appears.
     const setting = `/proc/sys/net/ipv6/conf/${DEVICE}/accept_dad`;
     ip("netns", "exec", namespace, "sh", "-c", `echo 0 > ${setting}`);
     ip("-n", namespace, "link", "set", DEVICE, "up");
@@ -98,7 +98,7 @@ export class Host {
     this.#setLink = setLink;
   }
 
-  /** Put before a command, runs it on this host. */
+  /** A command prefix that runs the command on this host. */
   get wrapper(): readonly string[] {
     return ["ip", "netns", "exec", this.namespace];
   }
@@ -109,7 +109,7 @@ export class Host {
     return this.#agent.request(url, init);
   };
 
-  /** For what looks for one: nobody is there to pass anything on. */
+  /** For programs that require one; no router exists at that address. */
   addDefaultRoute(): void {
     this.#ip("route", "add", "default", "via", ROUTER, "dev", DEVICE);
   }
@@ -129,7 +129,7 @@ export class Host {
     return tap;
   }
 
-  /** Gives it the network card of another maker, as `dc:a6:32:01:02:03`. */
+  /** Changes its MAC address to another vendor's, such as `dc:a6:32:01:02:03`. */
   changeCard(macAddress: string): void {
     this.#ip("link", "set", DEVICE, "address", macAddress);
   }
@@ -143,9 +143,9 @@ export class Host {
     this.#setLink(true);
   }
 
-  /** From now on what this host sends to another one is lost on the way, silently; the way back stays as it is. */
+  /** Silently drops what this host sends to another one from now on. The reverse direction is unaffected. */
   loseTo({ address }: Host): void {
-    // There is no nftables everywhere: an Ethernet address that nobody has does the same.
+    // nftables is not available everywhere; an unused MAC address has the same effect.
     this.#ip("neigh", "replace", address, "lladdr", NOBODY, "nud", "permanent", "dev", DEVICE);
   }
 
@@ -196,7 +196,7 @@ class Agent {
   constructor(wrapper: readonly string[]) {
     const [program, ...args] = [...wrapper, process.execPath, "-e", AGENT_PROGRAM];
     this.#child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
-    // Who still asks when the host is removed gets no answer; that the pipe is closed is no news then.
+    // Requests in flight when the host is removed get no answer, so a closed pipe is expected.
     this.#child.stdin?.on("error", () => {});
     if (this.#child.stdout === null) throw new Error("The agent has no output");
     createInterface({ input: this.#child.stdout }).on("line", (line) => {

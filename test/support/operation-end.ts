@@ -3,7 +3,7 @@ import { waitFor } from "./wait.ts";
 
 const ends: readonly OperationView["state"][] = ["done", "failed", "cancelled"];
 
-/** Waits until an operation has ended, in whatever way. @param read asks for it as it is now */
+/** Waits until an operation has ended, with any outcome. @param read fetches its current state */
 export function endOf(read: () => Promise<OperationView>, withinMs: number): Promise<OperationView> {
   return waitFor(
     "the operation ends",

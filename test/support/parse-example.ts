@@ -12,9 +12,9 @@ const { scripts } = JSON.parse(readFileSync(join(repositoryRoot, "package.json")
 };
 
 /**
- * Looks at commands that a test cannot run: whether a shell understands them, and our own programs have these flags.
+ * Checks commands that a test cannot run: their shell syntax, and that our programs have the flags used.
  *
- * @returns what is wrong
+ * @returns the problems found
  */
 export function problemsOf({ language, text }: Example): readonly string[] {
   if (language !== "sh") return [];
@@ -50,7 +50,7 @@ function problemOf(look: () => unknown): readonly string[] {
   }
 }
 
-/** A text with all flags that a command of ours has; null when there is none of that name, undefined for others' commands. */
+/** Text that lists all flags of one of our commands; null if there is no such command, undefined for third-party commands. */
 function flagsTextOf(command: string): string | null | undefined {
   const npm = /\bnpm (?:run )?(start|test|(?<=run )[\w:-]+)/.exec(command)?.[1];
   if (npm !== undefined) {

@@ -15,7 +15,7 @@ import {
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { PATIENCE_MS, waitFor } from "./wait.ts";
 
-/** What ships, as `npm test` has built it. */
+/** The bundled peer, as built by `npm test`. */
 const MAIN = join(bundleDirectory, "peer.mjs");
 const MAX_LOG_CHARACTERS = 5_000_000;
 
@@ -53,7 +53,7 @@ export const fetchJson: FetchJson = async (url, init) => {
   };
 };
 
-/** Where nobody listens: a test asks nobody outside of it for releases of K3s. */
+/** Addresses where nothing listens, so that tests never fetch K3s releases from the internet. */
 const NO_INTERNET = {
   PI_CONTROLLER_K3S_CHANNELS_URL: "http://127.0.0.1:9/channels",
   PI_CONTROLLER_K3S_DOWNLOAD_URL: "http://127.0.0.1:9",
@@ -116,7 +116,7 @@ export class PeerProcess {
         async () =>
           !peer.running ||
           (peer.#url !== undefined &&
-            // Told when all of it has started, after the API answers.
+            // Logged once start-up is complete, which is after the API starts answering.
             peer.#meshAddress !== undefined &&
             (await peer.session()).state !== undefined),
       );
@@ -156,7 +156,7 @@ export class PeerProcess {
     return this.#meshAddress;
   }
 
-  /** What opens the mesh that this peer belongs to. */
+  /** Credentials for this peer's mesh. */
   get access(): MeshAccess {
     if (this.#access === undefined) throw new Error(`${this.name} was not told how to log in`);
     return this.#access;
@@ -167,14 +167,14 @@ export class PeerProcess {
     this.#access = access;
   }
 
-  /** Makes a mesh of this peer, which belongs to none. */
+  /** Founds a mesh on this unclaimed peer. */
   async claim(meshName: string): Promise<MeshAccess> {
     const code = await setupCodeIn(this.dataDirectory);
     this.#access = await claimMesh((path, init) => this.request(path, init), { code, meshName });
     return this.#access;
   }
 
-  /** Starts the same peer once more, on its data: a member of the mesh that it belongs to. */
+  /** Restarts the peer on its data, as a member of its mesh. */
   async again(flags: readonly string[] = []): Promise<PeerProcess> {
     const access = this.#access === undefined ? {} : { access: this.#access };
     return PeerProcess.start({ ...this.#options, ...access, flags: ["--no-mdns", ...flags] });
@@ -198,7 +198,7 @@ export class PeerProcess {
     }).then(({ code }) => code);
   }
 
-  /** Asks as the program that holds the mesh's token, unless the request says who else. */
+  /** Sends a request with the mesh's token, unless the request has other credentials. */
   async request(path: string, init: JsonRequest = {}): Promise<JsonAnswer> {
     const isNamed = Object.keys(init.headers ?? {}).some((name) =>
       ["authorization", "cookie"].includes(name),
@@ -230,7 +230,7 @@ export class PeerProcess {
     return (await this.request("/api/v1/mesh")).body as MeshView;
   }
 
-  /** What this peer believes of another, by name. */
+  /** This peer's membership state for the named node. */
   async stateOf(name: string): Promise<string | undefined> {
     return (await this.nodes()).find((node) => node.name === name)?.membership.state;
   }
@@ -257,7 +257,7 @@ export async function allSee(
   );
 }
 
-/** Waits until each has a connection to every other one: who is known to be alive may still be out of reach. */
+/** Waits until all peers are connected to each other, since a node known to be alive may still be unreachable. */
 export async function allConnected(peers: readonly PeerProcess[]): Promise<void> {
   await Promise.all(
     peers.map((peer) =>
@@ -269,7 +269,7 @@ export async function allConnected(peers: readonly PeerProcess[]): Promise<void>
   );
 }
 
-/** Ends what it was told of, in reverse, when a test is over, however that went. */
+/** Cleans up the registered resources in reverse order after a test, whatever its outcome. */
 export class Cleanup {
   readonly #tasks: (() => unknown)[] = [];
 

@@ -6,7 +6,7 @@ import { buildCache } from "./build-cache.ts";
 /** Debian source package; the patch is made for its version in Debian 12. */
 export const PIGPIO_SOURCE_PACKAGE = "pigpio";
 
-/** The repository's part of it: a patch, and what stands for the registers of a Pi. */
+/** The repository's part of the build: a patch, and a stand-in for a Pi's registers. */
 export const PIGPIOD_FILES = {
   patch: fileURLToPath(new URL("../pigpiod/pigpiod.patch", import.meta.url)),
   registers: fileURLToPath(new URL("../pigpiod/mock-registers.c", import.meta.url)),
@@ -15,7 +15,7 @@ export const PIGPIOD_FILES = {
 /** Where `npm run pigpiod` puts the daemon. */
 export const pigpiodDirectory = buildCache("pigpiod", PIGPIO_SOURCE_PACKAGE, Object.values(PIGPIOD_FILES));
 
-/** The daemon, which is there once it was built. */
+/** The daemon's executable, which exists once it has been built. */
 export const pigpiodProgram = join(pigpiodDirectory, "pigpiod");
 
 /** Why tests against it cannot run here; undefined when they can. */

@@ -5,7 +5,7 @@ import type { RunningPigpiod } from "./pigpiod.ts";
 
 /** GPIO0 to 27. */
 const ALL_LINES = 0x0fff_ffff;
-/** A line whose changes the daemon filters is not reported at once; more than this nobody waits for it. */
+/** The longest wait for a report, since the daemon delays reports of filtered lines. */
 const REPORT_WITHIN_MS = 50;
 
 /** A second client of a daemon, which sees what another one does. */
@@ -40,7 +40,7 @@ export class PigpiodWatcher {
     return (await this.#commands.request(pigpioCommand.READ, line)) === 1 ? "high" : "low";
   }
 
-  /** Moves a wire; resolves once the daemon has sampled that, since it does not see what is shorter. */
+  /** Drives a wire, and resolves once the daemon has sampled it, since it misses shorter pulses. */
   async drive(line: number, level: "low" | "high" | null): Promise<void> {
     const before = await this.level(line);
     const sampled = this.#sampled(line);
@@ -50,7 +50,7 @@ export class PigpiodWatcher {
     await sampled.done(after);
   }
 
-  /** Signal of hardware or DMA PWM as the daemon has it: Hz, and share of a turn; null when there is none. */
+  /** The hardware or DMA PWM signal that the daemon reports: frequency in Hz and duty cycle; null if there is none. */
   async pwm(line: number): Promise<{ readonly frequencyHz: number; readonly share: number } | null> {
     try {
       const [duty, range, frequencyHz] = await Promise.all([
@@ -66,7 +66,7 @@ export class PigpiodWatcher {
     }
   }
 
-  /** Ticks at which a line rose, until there are so many. */
+  /** Collects the ticks of a line's next `count` rising edges. */
   async rises(line: number, count: number): Promise<number[]> {
     const ticks: number[] = [];
     let high = true;

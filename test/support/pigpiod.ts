@@ -5,27 +5,27 @@ import { join } from "node:path";
 import { pigpiodProgram } from "./pigpiod-build.ts";
 import { waitFor } from "./wait.ts";
 
-/** A pigpiod that believes to run on a Pi 4. */
+/** A pigpiod on a simulated Pi 4. */
 export interface RunningPigpiod {
   /** On 127.0.0.1. */
   readonly port: number;
   /** Ends it and removes its files. */
   stop(): Promise<void>;
-  /** Has something outside drive a pin (0-31) that is an input; undefined takes the wire off, so that pulls count. */
+  /** Drives an input pin (0-31) externally; undefined disconnects the wire, so that the pulls apply. */
   setWire(gpio: number, level: 0 | 1 | undefined): void;
 }
 
 /**
- * Starts a pigpiod whose registers are memory, on a free port; several may run, and any user may start one.
+ * Starts a pigpiod with in-memory registers on a free port. Several can run at once, and none needs root.
  *
- * @throws Error with what it said, when it does not come up
+ * @throws Error with its output, if it fails to start
  */
 export async function startPigpiod(): Promise<RunningPigpiod> {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-pigpiod-"));
   const wires = new Wires(join(directory, "wires"));
   // In the foreground, over IPv4 on the loopback alone, without a named pipe for commands.
   const command = [pigpiodProgram, "-g", "-l", "-n", "127.0.0.1", "-f"];
-  // It ends with this process however that ends.
+  // It dies with this process, however that exits.
   const daemon = spawn("setpriv", ["--pdeathsig", "KILL", ...command], {
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],
@@ -65,7 +65,7 @@ export async function startPigpiod(): Promise<RunningPigpiod> {
   }
 }
 
-/** The file with what is outside of the pins, which the daemon maps: a word of what is driven, a word of levels. */
+/** The file of external pin states that the daemon maps: one word for the driven pins, and one for their levels. */
 class Wires {
   readonly file: string;
 

@@ -4,7 +4,7 @@ import { type Client, createClient, type ReservationTerms } from "@pi-controller
 import type { GpioView, Level } from "@pi-controller/pins/contract";
 import type { PeerProcess } from "./peer-process.ts";
 
-/** A program that talks to one peer. */
+/** An API client for one peer. */
 export function clientOf(peer: PeerProcess): Client {
   return createClient({ baseUrl: peer.url, credentials: { bearer: peer.access.apiToken } });
 }
@@ -30,17 +30,17 @@ export function tokenOf({ id, token }: GpioView): string {
   return token;
 }
 
-/** Drives a pin that one holds. */
+/** Drives a reserved pin. */
 export function drive(client: Client, held: GpioView, level: Level): Promise<GpioView> {
   return client.gpio.write(held.id, { token: tokenOf(held), value: { level } });
 }
 
-/** What the owner sees at a pin now. */
+/** The pin's current level, as its owner reports it. */
 export async function levelOf(client: Client, { id }: GpioView): Promise<Level | null | undefined> {
   return (await client.gpio.get(id)).observed.value?.level;
 }
 
-/** Says what happens at the pins of a simulated board: lines such as `wire GPIO17 GPIO27` or `GPIO4 high`. */
+/** Sets up the pins of a simulated board, with lines such as `wire GPIO17 GPIO27` or `GPIO4 high`. */
 export function simulate(peer: PeerProcess, lines: readonly string[]): void {
   writeFileSync(join(peer.dataDirectory, "simulated-pins"), lines.map((line) => `${line}\n`).join(""));
 }

@@ -34,12 +34,12 @@ const GIBIBYTE = 2 ** 30;
 export interface PlayedMachine {
   readonly node: NodeId;
   readonly host: Host & K3sClient;
-  /** What is `/` for it. */
+  /** Its root directory. */
   readonly root: string;
   readonly address: string;
   readonly own: WritableDocument;
   readonly clusters: Clusters;
-  /** Has something be wrong with it; see `hostFaults`. */
+  /** Injects a fault; see `hostFaults`. */
   fault(text: string): void;
   /** Variables of the stand-in, from its next start on. */
   readonly setVariables: (variables: Readonly<Record<string, string>>) => void;
@@ -56,8 +56,8 @@ export interface PlayedMeshOptions {
 }
 
 /**
- * Simulated machines that run the stand-in for K3s, with the real steps and procedures of clusters; documents and operations
- * are played within this process.
+ * Simulated machines that run the stand-in for K3s, with the real cluster steps and procedures. Documents and operations
+ * are faked in this process.
  */
 export class PlayedMesh {
   readonly mesh = memoryDocument();
@@ -68,10 +68,10 @@ export class PlayedMesh {
   readonly #answers = new Map<NodeId, Map<string, Answer>>();
   /** By node and method. */
   readonly #handlers = new Map<string, Parameters<FeatureContext["network"]["handle"]>[1]>();
-  /** Each operation that was started, as it goes. */
+  /** The run of each operation that was started. */
   readonly #runs = new Map<string, Promise<void>>();
   readonly #plans: { readonly plan: OperationPlan; state: OperationView["state"] }[] = [];
-  /** Nodes that are away. */
+  /** Nodes that are down. */
   readonly away = new Set<NodeId>();
   readonly backups: PlayedBackups;
 
@@ -125,7 +125,7 @@ export class PlayedMesh {
     return definition.output.parse(await found.run(parsed, context));
   }
 
-  /** Waits until an operation has ended. @throws what its step has failed of */
+  /** Waits until an operation has ended. @throws the error of its failed step */
   async ended({ operation }: { readonly operation: OperationView }): Promise<void> {
     await this.#runs.get(operation.id);
   }

@@ -11,7 +11,7 @@ import { HurriedClock } from "./hurried-clock.ts";
 
 export type Answer = (payload: unknown, from: AskingNode) => Promise<unknown>;
 
-/** What of a node takes part in operations. */
+/** The parts of a node that operations use. */
 export interface PlayedNode {
   readonly actions: ReadonlyMap<string, StepAction>;
   readonly answers: Map<string, Answer>;
@@ -27,13 +27,13 @@ interface Operation {
  * of its reports, as when its peer is killed there: it then runs again from the start.
  */
 export class PlayedOperations {
-  /** Ids of steps that are interrupted, each once for each time that it is in here. */
+  /** Ids of steps to interrupt, once per entry. */
   readonly interrupted: string[] = [];
   /** Called before each step, which waits for it. */
   onStep: ((id: string) => void | Promise<void>) | undefined;
   /** Called at each report of a step. */
   onReport: ((id: string, message: string) => void) | undefined;
-  /** What steps wait by. */
+  /** The clock that steps wait on. */
   readonly clock = new HurriedClock();
   readonly #nodes: ReadonlyMap<NodeId, PlayedNode>;
   #running = new AbortController();
@@ -43,12 +43,12 @@ export class PlayedOperations {
     this.#nodes = nodes;
   }
 
-  /** Calls off what runs, as a user does. */
+  /** Cancels the running operation, as a user would. */
   cancel(): void {
     this.#running.abort(new MeshError("CANCELLED", "The operation was cancelled"));
   }
 
-  /** @throws what the first step that fails throws, after all was undone where the plan wants it */
+  /** @throws the error of the first failed step, after rolling back if the plan requires it */
   async run(plan: OperationPlan): Promise<void> {
     const operation = { id: `operation-${++this.#count}`, steps: plan.steps };
     const done: PlannedStep[] = [];

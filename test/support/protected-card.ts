@@ -9,8 +9,8 @@ const SCRIPT = fileURLToPath(
 const PROGRAM = "usr/lib/pi-controller-read-only-root/init";
 
 /**
- * What a machine does with a card between its kernel and systemd, in namespaces of its own: in the place of systemd some commands
- * are run. $1 is the image, $2 a directory that the machine has as /run, $3 the number of the system's partition.
+ * Emulates a card's boot between the kernel and systemd, in separate namespaces, and runs some commands instead of systemd.
+ * $1 is the image, $2 the machine's /run directory, and $3 the number of the system partition.
  */
 const START = `
   disk=$(losetup --find --show "$1")
@@ -27,7 +27,7 @@ const START = `
   ' sh "$disk" "$2" "$3"
 `;
 
-/** A card whose system partition is only read. */
+/** A card with a read-only system partition. */
 export class ProtectedCard {
   readonly image: string;
   readonly #run: string;
@@ -38,7 +38,7 @@ export class ProtectedCard {
     this.#run = join(dirname(image), "run");
   }
 
-  /** Puts the program that comes before systemd into a mounted system, and one in the place of systemd. */
+  /** Installs the program that runs before systemd, and a replacement for systemd, in a mounted system. */
   static prepare(system: string): void {
     mkdirSync(dirname(join(system, PROGRAM)), { recursive: true });
     writeFileSync(join(system, PROGRAM), readFileSync(SCRIPT), { mode: 0o755 });
@@ -55,11 +55,11 @@ export class ProtectedCard {
   }
 
   /**
-   * Starts a machine from it.
+   * Boots a machine from the card.
    *
    * @param system number of its partition
-   * @returns what the commands have printed, why the card is not protected, if it isn't, and the argument of a restart that they
-   *   have asked for
+   * @returns the commands' output, the reason if the card is not protected, and the argument of any reboot that they
+   *   requested
    */
   start(commands: string, files: Readonly<Record<string, string>> = {}, system = 2) {
     rmSync(this.#run, { recursive: true, force: true });

@@ -7,7 +7,7 @@ import { zstdCompressSync } from "node:zlib";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
 import type { Example } from "./examples.ts";
 
-/** A mesh of two nodes, pi-a and pi-b, on which people try what the manual says. */
+/** A mesh of two nodes, pi-a and pi-b, on which the manual's examples run. */
 export interface TriedMesh {
   /** Plain HTTP URL of each node's UI. */
   readonly urls: readonly [string, string];
@@ -23,7 +23,7 @@ export interface TriedMesh {
   readonly sharedDirectory: string;
 }
 
-/** What goes on until Ctrl-C gets that. */
+/** Commands that run until Ctrl-C are interrupted after this long. */
 const PATIENCE_S = 5;
 
 /** `e_machine` of ELF's header. */
@@ -43,10 +43,10 @@ pictl() {
 `;
 
 /**
- * Runs the examples of one page as somebody does who reads it from top to bottom, in one shell.
+ * Runs a page's examples from top to bottom in one shell, as a reader would.
  *
- * @param directory empty; where they do it
- * @returns what went wrong, with the example that it went wrong in; undefined when nothing did
+ * @param directory an empty working directory
+ * @returns the error and the example that caused it; undefined on success
  */
 export async function runExamples(
   examples: readonly Example[],
@@ -64,7 +64,7 @@ export async function runExamples(
   writeFileSync(join(directory, "root.pem"), mesh.rootCertificate);
   writeK3sFiles(directory);
   writeFileSync(join(directory, "package.json"), '{ "type": "module" }');
-  // An answer that is an error fails the command.
+  // An error response fails the command.
   writeFileSync(join(home, ".curlrc"), "fail-with-body\n");
   const steps = examples.map((example, index) => {
     const place = `${example.file}:${example.line}`;
@@ -105,7 +105,7 @@ function loginFor(script: string): string {
   return script.includes("pictl ") ? SHARED_LOGIN : "";
 }
 
-/** Files that people have downloaded; too short to run. */
+/** Stand-ins for downloaded files; too short to run. */
 function writeK3sFiles(directory: string): void {
   const program = Buffer.alloc(64);
   program.write("\x7fELF\x02\x01", "latin1");
@@ -114,7 +114,7 @@ function writeK3sFiles(directory: string): void {
   writeFileSync(join(directory, "k3s-airgap-images-arm64.tar.zst"), zstdCompressSync(Buffer.alloc(10_240)));
 }
 
-/** What readers put in for what stands there, such as the address of their node. */
+/** Fills in placeholders as a reader would, such as the address of their node. */
 function fillIn({ replacements, text: written }: Example, mesh: TriedMesh, directory: string): string {
   const { dataDirectory, nodes, password, urls } = mesh;
   const [first, second] = urls;

@@ -4,7 +4,7 @@ import { TrustStore } from "@pi-controller/trust";
 import type { Cleanup, PeerProcess } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
-/** Numbers of the mesh secrets that a peer lets others in with, read from a copy of its data; newest first. */
+/** Epochs of the mesh secrets that a peer accepts, newest first, read from a copy of its data. */
 function secretEpochs(cleanup: Cleanup, peer: PeerProcess): number[] {
   const copy = join(cleanup.temporaryDirectory(), "data");
   cpSync(peer.dataDirectory, copy, { recursive: true });
@@ -14,9 +14,9 @@ function secretEpochs(cleanup: Cleanup, peer: PeerProcess): number[] {
   return epochs;
 }
 
-/** Waits until a peer lets nobody in any more who knows an older mesh secret alone. */
+/** Waits until a peer no longer accepts any older mesh secret. */
 export async function hasSecretAlone(cleanup: Cleanup, peer: PeerProcess, epoch: number): Promise<void> {
-  // Its data may be copied while they are being written: another time, then.
+  // Retry, because the copy may be taken during a write.
   await waitFor(
     `${peer.name} has mesh secret ${epoch} alone`,
     () => String(secretEpochs(cleanup, peer)) === String(epoch),

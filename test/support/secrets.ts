@@ -1,7 +1,6 @@
 /**
- * All the forms in which a secret could be found: as it is, in hexadecimal digits, in both kinds of base64, and, when
- * it is bytes in base64url, as these bytes and what they are in the other forms. Of base64 only what does not depend
- * on what stands beside it.
+ * All encodings in which a secret could appear: verbatim, hex, and both kinds of base64. If it is base64url itself, also
+ * the decoded bytes in each encoding. For base64, only the part that is independent of adjacent data.
  */
 export function encodingsOf(secret: string): Buffer[] {
   const plain = Buffer.from(secret);
@@ -14,7 +13,7 @@ export function encodingsOf(secret: string): Buffer[] {
 function formsOf(bytes: Buffer): Buffer[] {
   const texts = [bytes.toString("hex"), bytes.toString("hex").toUpperCase()];
   for (let shift = 0; shift < 3; shift++) {
-    // A secret may begin at any of the three places of a group of base64; the edges then hold foreign bits.
+    // A secret can start at any of the three offsets in a base64 group, and its edges then include neighbouring bits.
     const padded = Buffer.concat([Buffer.alloc(shift), bytes]).toString("base64url");
     const inner = padded.slice(shift === 0 ? 0 : shift + 1, -2);
     texts.push(inner, inner.replaceAll("-", "+").replaceAll("_", "/"));

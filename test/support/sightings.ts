@@ -1,10 +1,10 @@
 /** What a line of a peer's log says about another peer. */
 export interface LoggedChange {
-  /** Who was seen. */
+  /** The observed node. */
   readonly node: string;
   readonly state: string;
   readonly reason: string;
-  /** By the wall clock of the one who saw it, in ms; not a number in a line without time. */
+  /** On the observer's wall clock, in ms; NaN if the line has no time. */
   readonly atMs: number;
 }
 

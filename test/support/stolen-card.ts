@@ -1,4 +1,4 @@
-// What somebody who holds the card of a node can do with it, with the project's own packages.
+// Attacks with a stolen card, built from the project's own packages.
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Documents, levelStore } from "@pi-controller/document";
@@ -28,7 +28,7 @@ import {
 import type { Cleanup, PeerProcess } from "./peer-process.ts";
 import { STRANGER_TIMEOUT_MS, type Stranger, startStranger } from "./strangers.ts";
 
-/** All that is on a card, read. */
+/** The parsed contents of a card. */
 export interface StolenCard {
   readonly directory: string;
   readonly node: NodeId;
@@ -38,7 +38,7 @@ export interface StolenCard {
   readonly meshSecret: Uint8Array;
 }
 
-/** A copy of the data of a peer, which must not run. */
+/** Copies the data of a peer, which must be stopped. */
 export function copyCard(cleanup: Cleanup, peer: PeerProcess): string {
   const copy = join(cleanup.temporaryDirectory("stolen-card-"), "data");
   cpSync(peer.dataDirectory, copy, { recursive: true, preserveTimestamps: true });
@@ -61,7 +61,7 @@ export async function readCard(cleanup: Cleanup, directory: string): Promise<Sto
   return { directory, node, nodeKey, privateKey, trust, meshSecret };
 }
 
-/** A member that runs other software than ours: it says, writes and lets in what it likes. */
+/** A malicious member, which can send, write and admit anything. */
 export class Rogue {
   readonly stranger: Stranger;
   readonly documents: Documents;
@@ -113,7 +113,7 @@ export class Rogue {
     );
   }
 
-  /** Puts statements into the shared document, whatever was there, and tells every victim in person. */
+  /** Overwrites statements in the shared document, and also sends them directly to each victim. */
   async state(envelopes: readonly Envelope[]): Promise<void> {
     await this.documents.mesh.transact((transaction) => {
       for (const envelope of envelopes) transaction.put(trustCollection, keyOfText(envelope), envelope);
@@ -125,7 +125,7 @@ export class Rogue {
   }
 }
 
-/** Something that signs as the authority, with another key than the authority's. */
+/** A fake authority, which signs with a different key. */
 export function falseAuthority(seed: Uint8Array) {
   return signingKey({ kind: "authority" }, seed);
 }
@@ -139,7 +139,7 @@ export function forge(draft: StatementDraft, ...keys: SigningKey[]): Envelope {
   return signStatement({ version: 1_000, issuedAt: new Date().toISOString(), ...draft } as Statement, keys);
 }
 
-/** Each draft as a false authority, the node itself and a user of the attacker's making would sign it. */
+/** Each draft signed by a fake authority, by the node itself, and by a user that the attacker created. */
 export function forgeries({ nodeKey }: StolenCard, user: UserId, draft: StatementDraft): Envelope[] {
   const impostor = signingKey({ kind: "user", user }, newSeed());
   return [falseAuthority(newSeed()), nodeKey, impostor].map((key) => forge(draft, key));

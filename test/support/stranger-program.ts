@@ -1,5 +1,5 @@
-// A libp2p node of its own making that dials a peer, run on another host of a test's network. Arguments: the address,
-// and the stream protocols to try. Prints what came of it.
+// A standalone libp2p node that dials a peer from another host of a test network. Arguments: the address, and the stream
+// protocols to try. Prints the results.
 import { noise } from "@libp2p/noise";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
@@ -13,7 +13,7 @@ const node = await createLibp2p({
   streamMuxers: [yamux()],
   connectionMonitor: { enabled: false },
 });
-// A peer closes a connection to somebody who does not speak what it speaks itself.
+// A peer closes connections to nodes that do not support its protocols.
 await node.handle(protocols, () => undefined);
 const spoken: string[] = [];
 let connected = false;

@@ -1,4 +1,4 @@
-// libp2p nodes of a test, for what peers must not answer.
+// libp2p nodes for testing which requests peers must refuse.
 import { noise } from "@libp2p/noise";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
@@ -18,7 +18,7 @@ export interface StrangerOptions {
   readonly meshName?: "mesh" | "pending";
   /** The network cipher of the mesh; none when left out. */
   readonly meshSecret?: Uint8Array;
-  /** Who it is; an unknown identity when left out. */
+  /** Its identity; an unknown one by default. */
   readonly privateKey?: PrivateKey;
   readonly introduction?: Introduction;
 }
@@ -31,7 +31,7 @@ export interface Stranger {
   readonly protocols: readonly string[];
 }
 
-/** A node that speaks all that peers speak, started, and lets everybody in. */
+/** Starts a node that supports all peer protocols and accepts every connection. */
 export async function startStranger(cleanup: Cleanup, options: StrangerOptions = {}): Promise<Stranger> {
   const addressBook = new AddressBook();
   const { introduction, meshSecret } = options;
@@ -55,7 +55,7 @@ export async function startStranger(cleanup: Cleanup, options: StrangerOptions =
   return { network, gossip, addressBook, protocols: ports.inventory().protocols };
 }
 
-/** A node of libp2p's own making, that speaks nothing by itself. */
+/** A plain libp2p node with none of our protocols. */
 export async function startBareNode(cleanup: Cleanup): Promise<Libp2p> {
   const node = await createLibp2p({
     transports: [tcp()],
@@ -67,7 +67,7 @@ export async function startBareNode(cleanup: Cleanup): Promise<Libp2p> {
   return node;
 }
 
-/** As `speak`, with some who cannot always have a connection: they are asked again. */
+/** Like `speak`, but retries when it cannot connect. */
 export async function speakPatiently(
   node: Libp2p,
   address: Parameters<Libp2p["dial"]>[0],
@@ -86,13 +86,13 @@ export type Spoken = "spoken" | "unknown protocol" | "no connection";
 const ATTEMPTS = 4;
 const PAUSE_MS = 1_000;
 
-/** What comes of opening a stream of a protocol, over a connection of its own. */
+/** The result of opening a protocol's stream on a new connection. */
 export async function speak(
   node: Libp2p,
   address: Parameters<Libp2p["dial"]>[0],
   protocol: string,
 ): Promise<Spoken> {
-  // A peer that was asked for what it does not speak may close the connection.
+  // A peer may close the connection after a request for an unsupported protocol.
   await Promise.all(node.getConnections().map((connection) => connection.close().catch(() => undefined)));
   const signal = AbortSignal.timeout(STRANGER_TIMEOUT_MS);
   const connection = await node.dial(address, { signal, force: true }).catch(() => undefined);

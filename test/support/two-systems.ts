@@ -8,8 +8,8 @@ import type { ProtectedCard } from "./protected-card.ts";
 const MARK = "/usr/lib/pi-controller-read-only-root/two-systems";
 
 /**
- * Plays a Raspberry Pi's firmware for a card with two systems: it chooses what starts, as autoboot.txt and cmdline.txt say. The
- * boot partitions are ext2, since kernels that tests run on may have no FAT.
+ * Emulates a Raspberry Pi's firmware for a card with two systems: it chooses which to boot from autoboot.txt and
+ * cmdline.txt. The boot partitions are ext2, since the test kernel may lack FAT.
  */
 export class TwoSystems {
   readonly #card: ProtectedCard;

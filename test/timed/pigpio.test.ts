@@ -64,7 +64,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("through pigpiod", () => {
         level: (line) => watcher.level(line),
         stop: () => {},
       };
-      // pigpio knows no owners of lines.
+      // pigpio has no concept of line ownership.
     },
     { areExclusive: false },
   );
@@ -73,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("through pigpiod", () => {
   function pwm(pins: typeof PINS, lines: readonly number[]) {
     const shared = connection();
     const inner = pigpioPwm({ connection: shared }, { pins, lines });
-    /** Which lines were turned upside down: pigpio itself knows of none. */
+    /** The inverted lines, since pigpio itself has no inversion. */
     const inverted = new Map<number, boolean>();
     const driver: PwmDriver = {
       name: inner.name,

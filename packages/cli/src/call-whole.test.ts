@@ -3,7 +3,7 @@ import { listEvents, listNodes } from "@pi-controller/nodes/contract";
 import { describe, expect, it } from "vitest";
 import { callWhole } from "./call-whole.ts";
 
-/** Of 250 things it shows 100 at a time. */
+/** Returns 250 items, 100 per page. */
 const client = {
   call: async (_procedure: unknown, { cursor = "0" }: { readonly cursor?: string }) => {
     const items = Array.from({ length: 250 }, (_, index) => index).slice(

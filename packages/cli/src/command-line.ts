@@ -47,7 +47,7 @@ export function parseCommandLine(argv: readonly string[], fields: readonly Field
   // A secret is never typed after its flag.
   const switches = fields.filter(({ type, secret }) => type.kind === "switch" && secret === null);
   const plain = plainSwitches(argv, [...switches.map(({ flag }) => flag), ...switchesOf(commonOptions)]);
-  // parseArgs would take `--no-wait` for the negation of `--wait`, even though an option has that name.
+  // parseArgs would treat `--no-wait` as the negation of `--wait`, even though an option has that name.
   const args = plain.filter((word) => word !== "--no-wait");
   try {
     const { positionals, values } = parseArgs({ args, options, allowPositionals: true, allowNegative: true });

@@ -7,7 +7,7 @@ import type {
 } from "@pi-controller/cli-kit";
 import { features } from "./loaded-features.ts";
 
-// What the features declare for pictl, merged into one lookup for each kind of declaration.
+// The features' declarations for pictl, merged into one lookup for each kind of declaration.
 export const catalogs: ReadonlyMap<string, NameCatalog> = merged((each) => each.catalogs);
 export const references: ReadonlyMap<string, string | null> = merged((each) => each.references);
 export const featureCommands: ReadonlyMap<string, CustomCommand> = merged((each) => each.customCommands);

@@ -10,7 +10,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 const program = fileURLToPath(new URL("main.ts", import.meta.url));
 const NODE_ID = `12D3KooW${"a".repeat(44)}`;
 
-/** On a terminal of its own, which does not say how wide it is: script(1) of Debian's bsdutils makes it. */
+/** Runs on a pseudo-terminal that reports no width, created by script(1) from Debian's bsdutils. */
 function onConsole(args: readonly string[], env: NodeJS.ProcessEnv = {}): ChildProcessWithoutNullStreams {
   const command = [process.execPath, program, ...args].join(" ");
   return spawn("script", ["-qec", command, "/dev/null"], { env: { ...process.env, ...env } });

@@ -7,7 +7,7 @@ import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { run } from "./run.ts";
 
-/** Without a login: what is refused here is refused before a mesh is asked for anything. */
+/** Runs without a login: these errors occur before any request is sent to a mesh. */
 async function notesOf(typed: string): Promise<string> {
   const { notes, terminal } = testTerminal();
   const env = { PICTL_CONFIG: "/nowhere/config.json" };
@@ -52,7 +52,7 @@ describe("a mistyped command", () => {
   });
 });
 
-/** Somebody who is logged in to one mesh. @returns where that is written down */
+/** Sets up a login to one mesh. @returns where it is saved */
 function loggedIn(url: string): string {
   const directory = mkdtempSync(join(tmpdir(), "pictl-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -63,7 +63,7 @@ function loggedIn(url: string): string {
   return file;
 }
 
-/** A node that answers everything alike. @returns its URL, and what ends it */
+/** A node that gives the same response to every request. @returns its URL, and a way to stop it */
 async function node(status: number, body: unknown) {
   return listening(
     createServer((_request, answer) => {

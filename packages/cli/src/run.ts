@@ -87,7 +87,7 @@ async function routeToProcedure(argv: readonly string[], { env, terminal }: Envi
   if (first === "ls" && next.startsWith("-") && findNoun(second) === undefined) {
     return routeToProcedure(argv.toSpliced(argv.indexOf(first), 0, "nodes"), { env, terminal });
   }
-  // A noun with flags and no verb is read: pictl events --watch.
+  // A noun with flags and no verb means `get`, as in `pictl events --watch`.
   if (noun !== undefined && next.startsWith("-") && !hasVerb(noun, second)) {
     return routeToProcedure(argv.toSpliced(argv.indexOf(first) + 1, 0, "get"), { env, terminal });
   }
@@ -100,7 +100,7 @@ async function routeToProcedure(argv: readonly string[], { env, terminal }: Envi
   }
 }
 
-/** `get` shows one thing when a name follows, and else lists: only the list's flags tell their values from a name. */
+/** `get` shows one object if a name follows, and lists otherwise. Telling a flag's value from a name needs the list's flags. */
 function commandOf(argv: readonly string[]): Command {
   const words = wordsOf(argv);
   const { procedure } = findCommand(words, builtInNames());

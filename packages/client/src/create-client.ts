@@ -126,7 +126,7 @@ export function createClient(options: ClientOptions) {
     callWithRevision,
     download,
     upload,
-    /** Follows a procedure that yields, such as `watchFlags`. Connects immediately, and reconnects until it is closed. */
+    /** Subscribes to a streaming procedure, such as `watchFlags`. Connects immediately, and reconnects until it is closed. */
     follow,
     ...operationsClient(procedures),
     ...gpioClient(procedures, (query, handlers) => follow(watchPins, query, handlers), connectPins),

@@ -9,7 +9,7 @@ import {
 } from "./reconnecting-socket.ts";
 import type { LinkStatus } from "./stream-status.ts";
 
-/** A procedure that yields. */
+/** A streaming procedure. */
 export type StreamDefinition<Input extends z.ZodObject, Change> = ProcedureDefinition<
   Input,
   z.ZodType<Batch<Change>>
@@ -57,7 +57,7 @@ const messageSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("interrupted"), interrupted: z.boolean(), reason: z.string() }),
 ]);
 
-/** A stream of what a procedure yields, which reconnects. It starts with `open`. */
+/** A reconnecting stream of a procedure's changes. It starts with `open`. */
 export function procedureStream<Input extends z.ZodObject, Change>(
   components: SocketComponents,
   {

@@ -5,7 +5,7 @@ import { definitions, meshMethods } from "./procedures.ts";
 
 type AnyMethods = Record<string, Record<string, (input: object, file?: Blob) => Promise<unknown>>>;
 
-/** A mesh that has nothing. @returns its methods, and the requests that it has got */
+/** An empty mesh. @returns its methods, and the requests that it has received */
 function emptyMesh() {
   const requests: string[] = [];
   const client = createClient({

@@ -27,8 +27,8 @@ export type { Definition };
 export const definitions: readonly Definition[] = definitionsOf(contracts);
 
 /**
- * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. Those that yield are
- * WebSockets and have none: see `client.follow`.
+ * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. Streaming
+ * procedures are WebSockets and have none: see `client.follow`.
  */
 export type MeshMethods = {
   readonly [Noun in NounOf<Exported> as CamelCase<Noun>]: {

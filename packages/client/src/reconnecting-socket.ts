@@ -115,10 +115,10 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     const { WebSocket } = this.#components;
     try {
       if (authorization === undefined) return new WebSocket(url);
-      // Node's WebSocket takes headers in the place of subprotocols; a browser's has nowhere to put them.
+      // Node's WebSocket takes headers in place of subprotocols; a browser's cannot send headers.
       return new (WebSocket as unknown as WebSocketWithHeaders)(url, { headers: { authorization } });
     } catch (error) {
-      // A browser refuses at once what it will never allow, such as ws: from a page that came by https:.
+      // A browser throws at once for a connection that it never allows, such as ws: from an https: page.
       const options = { cause: error };
       this.#end(new MeshError("PERMISSION_DENIED", `Cannot connect to ${url.host}`, options));
       return undefined;

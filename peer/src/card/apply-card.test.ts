@@ -12,7 +12,7 @@ const ERRORS = "/boot/firmware/pi-controller-errors.txt";
 const WIFI = "/etc/NetworkManager/system-connections/pi-controller.nmconnection";
 const CONFIG = "/boot/firmware/config.txt";
 const STATE = "/var/lib/pi-controller";
-/** Why the machine has started without protection. */
+/** The file that says why the machine started without protection. */
 const PROBLEM = "/run/pi-controller-read-only-root";
 
 /** A fake Pi that keeps its files in memory and records the commands that it runs. */
@@ -24,13 +24,13 @@ class FakePi {
     ["/usr/bin/raspi-config", ""],
     ["/proc/uptime", "41.07 80.12\n"],
   ]);
-  /** How the files on the card were saved. */
+  /** The encoding of the files on the card. */
   encoding: BufferEncoding = "utf8";
   readonly modes = new Map<string, number>();
   readonly commands: string[] = [];
   readonly log: string[] = [];
   readonly failing = new Set<string>();
-  /** By program, or by the whole command. */
+  /** Keyed by program, or by the whole command. */
   readonly outputs: Record<string, string> = {
     getent: "pi:x:1000:1000:,,,:/home/pi:/usr/sbin/nologin\n",
     systemctl: "starting\n",
@@ -86,7 +86,7 @@ describe("applyCard", () => {
     expect(pi.files.get("/etc/hosts")).toBe("127.0.0.1\tlocalhost\n127.0.1.1\tkitchen\n");
     expect(pi.files.get(`${STATE}/join-token`)).toBe(`${TOKEN}\n`);
     expect(pi.modes.get(`${STATE}/join-token`)).toBe(0o600);
-    // As Python's hashlib makes it: the key of this name and password.
+    // The key for this network name and password, computed with Python's hashlib.
     expect(pi.files.get(WIFI)).toContain(
       "psk=e1cd0f9a750852e2a239fda8e18c098fe111f10e4318c173dc32cd78d352ae70\n",
     );
@@ -189,7 +189,7 @@ describe("applyCard", () => {
     pi.files.set(PROBLEM, "the card is too small, or too full\n");
     await pi.start();
     expect(pi.files.get(ERRORS)).toContain("could not be set: the card is too small, or too full");
-    // Nor is it tried again once nobody wants it.
+    // It is not retried once the setting is turned off.
     pi.files.set(FILE, "read-only-root: no\n");
     await pi.start();
     expect([pi.log, pi.files.get(commandLine), restarts()]).toEqual([[], "console=tty1 rootwait\n", 0]);

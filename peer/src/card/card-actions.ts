@@ -29,7 +29,7 @@ export async function setWifi(access: RootAccess, wifi: Wifi): Promise<void> {
     throw new Error("NetworkManager is required, but is not installed");
   }
   await setCountry(access, wifi.country);
-  // Written as numbers, so that no character of the name is taken for syntax.
+  // Written as numbers, so that no character of the name is parsed as syntax.
   const name = `ssid=${[...Buffer.from(wifi.name)].join(";")};`;
   const lines = [
     ...["[connection]", "id=pi-controller", "uuid=8d1f6a52-6a0e-4c3b-9a57-2f3c1c4f7e90", "type=wifi"],

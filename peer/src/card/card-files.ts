@@ -20,7 +20,7 @@ export const SECRET_FILES = ["setup-code", "join-token"] as const;
 
 const [SETTINGS_FILE = ""] = CARD_SETTINGS_FILES;
 const [FIRST_PARTITION] = CARD_PLACES;
-/** What macOS and editors leave next to a file, and copies that were put aside on purpose. */
+/** Files that macOS and editors leave behind, and deliberate backup copies. */
 const LEFTOVER = /^\._|^\.?~|(?:~|\.(?:bak|old|orig|save|swp|example|disabled))$/i;
 const SETTINGS_NAME = /pi[\W_]*control+er(?!.*\.(?:deb|img|xz|gz|tgz|zip|log)$)/i;
 const YAML_NAME = /\.ya?ml(?:\.\w+)*$/i;

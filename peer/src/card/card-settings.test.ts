@@ -16,7 +16,7 @@ ssh-key: ${KEY} me@laptop
 `;
 
 const read = (text: string) => readCardSettings(Buffer.from(text));
-/** Without places in the text, which differ. */
+/** Omits the positions in the text, which differ. */
 function valuesOf({ settings, problems }: CardReading) {
   const { name, setupCode, joinToken, wifi, timeServers, sshKeys } = settings;
   const password = wifi?.value.password?.value;

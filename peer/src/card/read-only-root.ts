@@ -36,7 +36,7 @@ export async function setReadOnlyRoot(access: RootAccess, place: string, wanted:
   const parameters = kernelParameters(commandLine ?? "");
   const isChosen = parameters.includes(INIT);
   const problem = isChosen ? await access.read(PROTECTION_PROBLEM) : undefined;
-  // Without its init script, the machine would not find its data after that has been repaired.
+  // Keep the init script: without it, the machine would not find its data partition after a repair.
   if (problem !== undefined && (wanted || (await hasDataPartition(access)))) throw new Error(problem.trim());
   if (isChosen === wanted) return;
   if (commandLine === undefined)

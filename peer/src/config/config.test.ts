@@ -116,7 +116,7 @@ describe("loadConfig", () => {
     const dataDir = async () =>
       (await loadConfig({ argv: [], env: { PI_CONTROLLER_DATA_DIR: typed } })).dataDir;
     expect(await dataDir()).toBe(typed.trim());
-    // The later one is where a node is that was set up since.
+    // The second path has the data of a node that was set up more recently.
     for (const place of [typed, typed.trim()]) {
       mkdirSync(place);
       writeFileSync(join(place, "identity.key"), "");

@@ -38,7 +38,7 @@ export function directPins(hardware: PinHardware, sleep: TestPins["sleep"]): Tes
         unsubscribe();
         if (mode.kind === "pwm") await pwm.end(line);
         if (isPwmOnly(line)) return;
-        // Software PWM has let go of the line, and left it as an output.
+        // Software PWM has released the line, and left it as an output.
         await gpio.configure(new Map([[line, idleInput]]));
         await gpio.release(line, "input");
       },

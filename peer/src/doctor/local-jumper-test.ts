@@ -36,7 +36,7 @@ export async function testDirectly(config: Config, board: Board, jumper: Jumper)
   }
 }
 
-/** Has the running peer make the test, as it knows which pins are reserved. @throws MeshError */
+/** Runs the test through the running peer, which knows which pins are reserved. @throws MeshError */
 export async function testThroughPeer(node: NodeId, jumper: Jumper): Promise<readonly Check[]> {
   const sent = request({
     socketPath: process.env["PICTL_SOCKET"] ?? join(RUNTIME_DIRECTORY, "pictl.sock"),

@@ -33,7 +33,7 @@ describe("the root helper", () => {
   afterEach(() => helper.stop());
 
   const open = (): Socket => connect(helper.socket).on("error", () => undefined);
-  /** Writes something and reads until the helper closes. */
+  /** Sends bytes, and reads until the helper closes the connection. */
   const say = (bytes: string | Buffer): Promise<string> => {
     const socket = open();
     socket.write(bytes);
@@ -79,7 +79,7 @@ describe("the root helper", () => {
     slow.write('{"act":');
     expect((await helper.host.k3s()).state).toBe("removed");
     expect(await text(slow)).toBe("");
-    // One that has announced a file and does not send it blocks the others' changes only for so long.
+    // A client that announces a file and never sends it blocks other clients' changes only for a limited time.
     const sending = open();
     const files = { ...helper.files, program: { ...helper.files.program, path: "program" }, images: null };
     sending.write(`${JSON.stringify({ act: "installK3s", arguments: [files] })}\n{"bytes":1000}\n`);

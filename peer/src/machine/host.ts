@@ -58,7 +58,7 @@ type Root = Pick<OwnHost, "describe" | "hasRoot" | "rootClient" | "services">;
 async function simulatedRoot(components: HostComponents, config: HostConfig): Promise<Root> {
   const { SimulatedMachine } = await import("@pi-controller/hosts/simulated");
   const options = { dataDirectory: config.dataDir, version: productVersion(), allowList };
-  // As systemd ends the peer of a real machine.
+  // Mimics how systemd stops the peer on a real machine.
   const onPowerOff = () => void process.kill(process.pid, "SIGTERM");
   const machine = new SimulatedMachine({ ...components, onPowerOff }, options);
   return {

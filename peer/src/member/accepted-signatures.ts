@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ifThere, type Logger, SerialQueue, type Service, writePrivateFile } from "@pi-controller/runtime";
 import { ACCEPTED, ACCEPTED_DEPLOYMENTS, ACCEPTED_FLAGS } from "../storage/data-directory.ts";
 
-/** Earlier releases keep these digests apart. The files are only read, and stay for a node that goes back. */
+/** Earlier releases keep these digests in separate files. The files are only read, and are kept in case of a downgrade. */
 const EARLIER_FILES = [ACCEPTED_FLAGS, ACCEPTED_DEPLOYMENTS];
 /** How many digests are appended before those of replaced records are dropped: 64 KB. */
 const COMPACT_AFTER = 1_000;

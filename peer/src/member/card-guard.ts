@@ -60,7 +60,7 @@ export interface CardGuardComponents {
 }
 
 /**
- * Notices that this node has started from a copy of its card, and sees to it that every feature acts on that, even across
+ * Detects that this node has started from a copy of its card, and ensures that every feature acts on that, even across
  * crashes. Start it after the documents and before the network.
  */
 export class CardGuard implements Service, KeptCopy {

@@ -50,7 +50,7 @@ export interface MemberCoreOptions extends MeshStateOptions {
 /** The parts of a member that security depends on. */
 export type CoreParts = Pick<MeshState, "documents" | "events" | "membership" | "news" | "nodes" | "roster">;
 
-/** What the core needs from security. */
+/** The parts of security that the core depends on. */
 export interface CoreSecurity {
   readonly evidence: UserEvidence;
   /** Records the calls that other nodes forward to this one. */

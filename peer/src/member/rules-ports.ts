@@ -5,7 +5,7 @@ import type { RulesPorts } from "@pi-controller/rules";
 import { eventTypesOf } from "@pi-controller/schema";
 import type { Member } from "./feature-context.ts";
 
-/** What rules need to know about all other features: their events, and the rights that their actions take. */
+/** The data that rules need about all other features: their events, and the rights that their actions require. */
 export function rulesPorts({ eventLog }: Pick<Member, "eventLog">): Pick<RulesPorts, "eventLog" | "rights"> {
   return {
     eventLog: {

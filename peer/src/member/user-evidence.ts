@@ -4,9 +4,9 @@ import type { Feature } from "@pi-controller/feature";
 import type { CallAudit, Requester, UserEvidence } from "@pi-controller/procedures";
 
 /**
- * Who asks, and what they may, by what security knows of them.
+ * Verifies a caller's identity and rights, using the security use cases.
  *
- * @param features some verify evidence of those who are no users
+ * @param features some of them verify the evidence of callers that are not users
  */
 export function userEvidence(
   { authorize, evidence, intents }: Pick<SecurityUseCases, "authorize" | "evidence" | "intents">,
@@ -36,11 +36,11 @@ export function userEvidence(
   };
 }
 
-/** Records in this node's audit log what users of other nodes have asked of it. */
+/** Records calls from users on other nodes in this node's audit log. */
 export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit {
   return {
     record({ code, correlationId, from, outcome, procedure, requester, target }) {
-      // As it always was for the log itself.
+      // Refused reads of the audit log keep the record format of earlier releases.
       const refused = procedure === listAuditRecords.name && {
         action: earlierAuditMethod.name,
         target: "audit log",

@@ -20,7 +20,10 @@ export async function nextBootEpoch(dataDirectory: string, nowMs: number): Promi
   return epoch;
 }
 
-/** Stores the epoch above which the next start continues. Pins raise it to the first part of their tokens. */
+/**
+ * Stores the epoch above which the next start continues. The pins feature raises it to the first part of its fencing
+ * tokens.
+ */
 export function saveBootEpoch(dataDirectory: string, epoch: number): Promise<void> {
   return writePrivateFile(join(dataDirectory, BOOT_EPOCH), `${epoch}\n`);
 }

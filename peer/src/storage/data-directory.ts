@@ -39,7 +39,7 @@ const CORE_FILES: readonly StateFile[] = [
   { name: IDENTITY },
   { name: BOOT_EPOCH, ifLost: "the boot counter continues from a higher number" },
   { name: DOCUMENTS, kind: "directory" },
-  // Older releases keep their write counters for the documents here. It stays, so that a node can go back to them.
+  // Older releases keep their write counters for the documents here. It is kept in case of a downgrade.
   { name: "document-clocks", ifLost: "nothing changes, because only older releases use it" },
   { name: TRUST },
   { name: "sessions.db", ifLost: "all users have to log in on this node again" },

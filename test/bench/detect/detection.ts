@@ -9,7 +9,7 @@ import { median } from "../../support/statistics.ts";
 import { waitFor } from "../../support/wait.ts";
 import type { Waits } from "./lateness.ts";
 
-/** `stop`: its process stands still. `cut`: nothing comes from its machine any more, as without power. */
+/** `stop`: its process is paused. `cut`: its machine goes silent, as in a power cut. */
 export type Loss = "stop" | "cut";
 
 /**
@@ -36,7 +36,7 @@ export interface RealMember {
 
 const DETECT_WITHIN_MS = 20_000;
 const BACK_WITHIN_MS = 30_000;
-/** Probes go on at their own times: a loss comes at none of them. */
+/** Randomizes the moment of the failure relative to the probe schedule. */
 const PHASE_MS = 1_000;
 /** Until the news of the last loss has spread, and probing has slowed down again. */
 const CALM_MS = 1_000;
@@ -46,10 +46,10 @@ const POLL_MS = 500;
 const LATE_FACTOR = 3;
 
 /**
- * Loses one real peer, waits until all others hold it dead, and takes it back.
+ * Fails one real peer, waits until all others declare it down, and restores it.
  *
- * @param delayMs 0 to `PHASE_MS`, so that the loss comes at any time
- * @returns one an observer, by the times in their logs
+ * @param delayMs 0 to `PHASE_MS`, to vary the moment of the failure
+ * @returns one result per observer, from the times in their logs
  */
 export async function detectReal(
   members: readonly RealMember[],
@@ -90,7 +90,7 @@ function changesIn(log: string, id: NodeId): Changes {
   return changes.filter(({ node }) => node === id);
 }
 
-/** @returns undefined until all observers hold the member dead */
+/** @returns undefined until all observers have declared the member down */
 function detectionsIn(observed: readonly Changes[], lostAtMs: number): Detection[] | undefined {
   const first = (changes: Changes, state: string) =>
     changes.find((change) => change.state === state && change.atMs >= lostAtMs);
@@ -103,7 +103,7 @@ function detectionsIn(observed: readonly Changes[], lostAtMs: number): Detection
       .find((verdict) => verdict !== null) ?? [];
   return deaths.map(({ atMs }, index) => {
     const deadMs = atMs - lostAtMs - Number(graceMs);
-    // An observer that is told of the death first has suspected nothing.
+    // An observer that first hears from others that it is down never suspected it.
     const suspectedAtMs = first(observed[index] ?? [], "suspect")?.atMs;
     const suspectMs = suspectedAtMs === undefined ? deadMs : suspectedAtMs - lostAtMs;
     return { suspectMs, deadMs, silenceMs: Number(silentMs) - Number(graceMs) };
@@ -124,7 +124,7 @@ export async function roundTripsOf(members: readonly RealMember[], durationMs: n
         const connection = `${peer.name} ${node} ${address}`;
         const before = known.get(connection);
         known.set(connection, roundTripMs);
-        // What was there at first may be of the time when all were starting.
+        // The first value may date from the busy start-up period.
         if (before !== undefined && before !== roundTripMs && roundTripMs !== null)
           roundTripsMs.push(roundTripMs);
       }
@@ -137,7 +137,7 @@ export async function roundTripsOf(members: readonly RealMember[], durationMs: n
 /** A link on which round trips take as long as those. */
 export function linkOf(roundTripsMs: readonly number[]): Partial<LinkConditions> {
   const medianMs = median(roundTripsMs);
-  // What takes much longer than most waits for a processor, not for the wire.
+  // Outliers were waiting for a CPU, not for the network.
   const late = roundTripsMs.filter((roundTripMs) => roundTripMs > LATE_FACTOR * medianMs);
   const excessMs = late.map((roundTripMs) => roundTripMs - medianMs);
   const meanExcessMs = excessMs.reduce((sum, ms) => sum + ms, 0) / Math.max(1, late.length);
@@ -146,7 +146,7 @@ export function linkOf(roundTripsMs: readonly number[]): Partial<LinkConditions>
     latencySpreadMs: medianMs / 2,
     // Either of the two messages of a round trip may be the late one.
     reorderFraction: late.length / roundTripsMs.length / 2,
-    // Evenly from nothing to this.
+    // Uniformly distributed from 0 to this.
     reorderDelayMs: 2 * meanExcessMs,
   };
 }
@@ -155,11 +155,11 @@ export interface SimulationOptions {
   readonly members: number;
   readonly seed: number;
   readonly link: Partial<LinkConditions>;
-  /** What each process waits for a processor. */
+  /** The CPU waits of each process. */
   readonly waits: Waits;
 }
 
-/** Loses one member of a simulated mesh. @returns one an observer */
+/** Fails one member of a simulated mesh. @returns one result per observer */
 export async function detectSimulated(options: SimulationOptions, loss: Loss): Promise<Detection[]> {
   const mesh = await SimulatedMesh.of(options.members, options.seed, options.link);
   const victim = mesh.get(0);
@@ -183,7 +183,7 @@ export async function detectSimulated(options: SimulationOptions, loss: Loss): P
   return detectionsIn(observed, lostAtMs) ?? [];
 }
 
-/** Has a simulated process stand still as often, and for as long, as a real one waits for a processor. */
+/** Pauses a simulated process as often, and for as long, as a real one waits for a CPU. */
 function haveWait(
   mesh: SimulatedMesh,
   id: NodeId,

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
 const INTERVAL_MS = 5;
-/** Timers of Node are of whole milliseconds, and now and then one later. */
+/** Node's timers have millisecond resolution, and sometimes fire one millisecond late. */
 const LEAST_MS = 4;
 
 /** Wakes every few milliseconds and prints by how much it was late. */
@@ -23,7 +23,7 @@ export interface Waits {
   readonly durationMs: number;
 }
 
-/** Measures how late a process is that wants to run: machines that tests share with others are busy. */
+/** Measures the scheduling delay of a process, since shared test machines are busy. */
 export class LatenessProbe {
   readonly #child: ChildProcess;
   readonly #lateMs: number[] = [];

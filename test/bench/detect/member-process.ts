@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { run } from "../../../scripts/processes.ts";
 
-/** One member's word about another. */
+/** One member's report about another. */
 export interface Sighting {
   /** Who was seen, by id. */
   readonly member: string;
@@ -18,7 +18,7 @@ export interface Sighting {
  */
 export class MemberProcess {
   readonly name: string;
-  /** What the others call it. */
+  /** Its id in other members' output. */
   id: string;
   readonly sightings: Sighting[] = [];
   readonly #child: ChildProcess;
@@ -54,7 +54,7 @@ export class MemberProcess {
     }
   }
 
-  /** The end of what it wrote, for when something goes wrong. */
+  /** The tail of its output, for error reports. */
   get output(): string {
     return this.#lastLines.join("\n");
   }
@@ -67,7 +67,7 @@ export class MemberProcess {
     this.#child.kill(signal);
   }
 
-  /** SIGSTOP, and SIGCONT so much later, by a shell: this process, busy reading, would be late. */
+  /** Sends SIGSTOP and later SIGCONT from a shell, because this process is busy reading and would be late. */
   async stall(seconds: number): Promise<void> {
     const script = 'kill -STOP "$1" && sleep "$2" && kill -CONT "$1"';
     const code = await run(["sh", "-c", script, "sh", String(this.#child.pid), String(seconds)]);
@@ -79,7 +79,7 @@ export class MemberProcess {
     await this.#exited;
   }
 
-  /** What it believes of a member now. */
+  /** Its current view of a member. */
   believes({ id }: MemberProcess): "alive" | "dead" | undefined {
     return this.sightings.findLast(({ member }) => member === id)?.state;
   }

@@ -19,7 +19,7 @@ interface Joined {
   readonly meshAddress: string;
 }
 
-/** Peers as they are: the first one makes a mesh, the others join it with a token. */
+/** Real peers: the first one founds a mesh, and the others join with a token. */
 export class PeerCluster extends Cluster {
   readonly name = "peer";
   readonly #program: string;

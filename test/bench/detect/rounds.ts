@@ -6,7 +6,7 @@ import type { MemberProcess } from "./member-process.ts";
 
 const DETECT_WITHIN_MS = 60_000;
 const STALL_SECONDS = 2;
-/** A verdict that comes later than this after a stall does not come because of it. */
+/** A verdict this long after a stall is not caused by it. */
 const AFTER_STALL_MS = 3_000;
 
 /** SIGKILL until all others know. @returns ms; the member runs again afterwards */
@@ -18,7 +18,7 @@ export async function timeKill(cluster: Cluster, random: Random): Promise<number
   return tookMs;
 }
 
-/** SIGSTOP until all others hold it dead. @returns ms; the member goes on afterwards */
+/** Sends SIGSTOP and waits until all others declare it down. @returns ms; the member is resumed afterwards */
 export async function timeStop(cluster: Cluster, random: Random): Promise<number> {
   const victim = cluster.nextVictim();
   const tookMs = await timeSignal(cluster, victim, "SIGSTOP", random);
@@ -40,7 +40,7 @@ async function timeSignal(
   signal: NodeJS.Signals,
   random: Random,
 ): Promise<number> {
-  // Probes go on at their own times: start at none of them.
+  // Randomize the start relative to the probe schedule.
   await sleep(random.next() * 1_000);
   const others = cluster.othersThan(victim);
   const startMs = performance.now();

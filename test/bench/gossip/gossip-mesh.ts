@@ -3,7 +3,7 @@ export interface GossipMesh {
   readonly name: string;
   /** Starts peers and connects each one to its neighbours in the overlay that the connector keeps. */
   start(count: number): Promise<void>;
-  /** @param author which peer says it, from 0 */
+  /** @param author the publishing peer's index, from 0 */
   publish(author: number, payload: Uint8Array): Promise<void>;
   /** Called for every message that a peer gets from another one. */
   onDelivery(listener: (peer: number, payload: Uint8Array) => void): void;

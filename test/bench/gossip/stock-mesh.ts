@@ -10,8 +10,8 @@ import { type GossipMesh, inTurns, TOPIC } from "./gossip-mesh.ts";
 type Node = Libp2p<{ identify: Identify; gossipsub: GossipSub }>;
 
 /**
- * libp2p with gossipsub as it comes. What differs is only what a hundred peers behind one address need to
- * work at all: the score for that (with it on, all is dropped), and the limit on connections a second.
+ * libp2p with stock gossipsub. The only changes are those that a hundred peers on one address need: no score penalty for
+ * the shared address, which would drop everything, and a different connection rate limit.
  */
 export class StockMesh implements GossipMesh {
   readonly name = "stock";

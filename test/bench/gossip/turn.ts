@@ -52,7 +52,7 @@ async function runTurn(mesh: GossipMesh, options: TurnOptions): Promise<TurnResu
     events.set(number, { publishedMs: performance.now(), deliveredMs: [] });
     await mesh.publish(randomInteger(random, options.peers), payload);
   };
-  /** At a fixed rate, whatever the mesh makes of it. */
+  /** At a fixed rate, even if the mesh falls behind. */
   const publishMany = async (first: number, count: number) => {
     const beganMs = performance.now();
     for (let index = 0; index < count; index++) {

@@ -28,7 +28,7 @@ const USER = {
   rules: accessModelOf(Object.values(manifests)).builtInRoles.operator.rules,
 };
 
-/** The owner of the pins of a board as a peer has it: LevelDB with synced writes, and the board's driver. */
+/** A pin owner set up as in a peer: LevelDB with synced writes, and the board's driver. */
 export async function benchOwner(
   board: Board,
   driver: PinHardwareOptions["driver"],

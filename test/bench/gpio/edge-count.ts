@@ -1,11 +1,11 @@
 import type { GpioChange } from "@pi-controller/pins/contract";
 
 /**
- * Counts what is missing between changes of a square wave, by the kernel's times of those that came: two that follow
- * each other are half a period apart.
+ * Counts the missing edges of a square wave from the kernel timestamps of those received, which should be half a period
+ * apart.
  *
  * @param halfPeriodMs of the wave at each pin
- * @returns changes that came, and how many between the first and the last of each pin did not
+ * @returns the edges received, and how many are missing between each pin's first and last
  */
 export function countEdges(
   changes: readonly GpioChange[],
@@ -24,7 +24,7 @@ export function countEdges(
     received += times.length;
     const [first = 0] = times;
     const last = times.at(-1) ?? first;
-    // By the whole time, so that one edge that the simulation made late counts for nothing.
+    // Uses the total time, so that a single late edge from the simulation is not counted.
     missing += Math.max(0, Math.round((last - first) / halfPeriodMs) + 1 - times.length);
   }
   return { received, missing };

@@ -28,7 +28,7 @@ const WRITES = 1_000;
 const PINS = { held: 17, unguarded: 27 } as const;
 const LEVELS: readonly Level[] = ["high", "low"];
 
-/** Times writes with and without the checks of holder, right, token, term and value that stand before each. */
+/** Times writes with and without the preceding checks of holder, right, token, term and value. */
 export async function guardCost(driver: "gpiod" | "simulated", times?: Times): Promise<GuardCost> {
   const machine = linuxMachine({ clock: systemClock(), logger: silentLogger });
   const board: Board = { ...(await machine.detect()), family: "pi-4" };
@@ -48,8 +48,8 @@ export async function guardCost(driver: "gpiod" | "simulated", times?: Times): P
 
   const valueAt = (index: number) => ({ level: LEVELS[index % 2] ?? "low" });
   const unguarded = (index: number) => hardware.gpio.write([{ line: PINS.unguarded, ...valueAt(index) }]);
-  // The same line of the same driver, with what stands before each call of it in the owner; but for the look whether
-  // an emergency stop stands, which is one field.
+  // The same line and driver, with the owner's checks before each call, except the emergency stop check, which reads one
+  // field.
   const time = times?.machineTime ?? machineTime();
   const registry = new Registry();
   const reservation = new Reservation(record, [], "held");
@@ -71,7 +71,7 @@ export async function guardCost(driver: "gpiod" | "simulated", times?: Times): P
   const names = ["unguarded", "guarded", "owner"] as const;
   const rounds = { unguarded: [] as number[], guarded: [] as number[], owner: [] as number[] };
   for (let round = 0; round < ROUNDS; round++) {
-    // Each goes first, second and third as often: what one leaves to be collected slows down the next.
+    // Rotate the order, because each one's garbage slows down the next.
     for (let place = 0; place < names.length; place++) {
       const name = names[(round + place * (1 + (round % 2))) % names.length] ?? "owner";
       rounds[name].push(await timeOf(ways[name]));
@@ -79,7 +79,7 @@ export async function guardCost(driver: "gpiod" | "simulated", times?: Times): P
   }
   await hardware.gpio.release(PINS.unguarded, "input");
   await bench.stop();
-  // The first rounds are of code that is not compiled yet.
+  // The first rounds run code that is not compiled yet.
   const warm = (all: readonly number[]) => median(all.slice(WARM_UP));
   return {
     driver,

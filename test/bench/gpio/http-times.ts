@@ -1,4 +1,4 @@
-// How long requests to an API take over one connection, measured in a process of its own: nothing of the peer's.
+// Times API requests over one connection, from a separate process that shares nothing with the peer.
 import { fork } from "node:child_process";
 import { Agent, request } from "node:http";
 import { fileURLToPath } from "node:url";
@@ -12,7 +12,7 @@ export interface HttpTask {
   /** Bodies, taken in turns. */
   readonly bodies: readonly string[];
   readonly count: number;
-  /** Between two requests: a peer limits what one user may ask in a second. */
+  /** The pause between requests, to stay within the per-user rate limit. */
   readonly pauseMs: number;
 }
 
@@ -24,7 +24,7 @@ export interface HttpTimes {
 
 const WARM_UP = 200;
 
-/** @returns times in ms, once warmed up. @throws Error when an answer is no success */
+/** @returns times in ms, after a warm-up @throws Error if a request fails */
 export function httpTimes(task: HttpTask): Promise<HttpTimes> {
   const child = fork(fileURLToPath(import.meta.url), ["--client"], {
     execArgv: ["--disable-warning=ExperimentalWarning"],

@@ -2,7 +2,7 @@ import { isMainThread, Worker, workerData } from "node:worker_threads";
 import type { MachineTime } from "@pi-controller/pins";
 import { type Clock, systemClock } from "@pi-controller/runtime";
 
-/** What reads the time, for a bench's owner. */
+/** The time sources of a benchmark's pin owner. */
 export interface Times {
   readonly clock: Clock;
   readonly machineTime: MachineTime;
@@ -11,10 +11,9 @@ export interface Times {
 const EVERY_MS = 1;
 
 /**
- * Clocks for a guest under User Mode Linux. There every read of the time is a system call that the host traps, 20 to
- * 50 us; a Pi's kernel answers it in the vDSO, without a system call (vdso(7)). So a thread of its own reads the time
- * once a millisecond and keeps it in shared memory, and all others read that: what this hides of a Pi's read is to be
- * measured on the host.
+ * Clocks for a User Mode Linux guest, where every time read is a trapped system call of 20 to 50 us. A Pi's kernel serves
+ * it from the vDSO, without a system call (vdso(7)). So a separate thread reads the time every millisecond into shared
+ * memory, and everything else reads that. The cost of a Pi's read, which this hides, must be measured on the host.
  */
 export function sharedTimes(): { readonly times: Times; readonly stop: () => Promise<number> } {
   const memory = new SharedArrayBuffer(2 * Float64Array.BYTES_PER_ELEMENT);

@@ -10,7 +10,10 @@ import { waitFor } from "../../support/wait.ts";
 
 const MEMBERS = 3;
 
-/** A three-member etcd on loopback, with its data where ours is, and a lock service client as its documents say. */
+/**
+ * A three-member etcd on loopback, with its data on the same disk as ours, and a lock client that follows its
+ * documentation.
+ */
 export class EtcdCluster {
   readonly #directory = mkdtempSync(join(tmpdir(), "pi-controller-etcd-"));
   #members: readonly ChildProcess[] = [];
@@ -40,7 +43,7 @@ export class EtcdCluster {
     });
   }
 
-  /** Takes and gives back one lock. @returns how long the taking took, in ms */
+  /** Acquires and releases one lock. @returns how long acquiring took, in ms */
   async lock(name: string): Promise<number> {
     const startedMs = performance.now();
     // LockRequest { bytes name = 1; int64 lease = 2; }, LockResponse { header = 1; bytes key = 2; }

@@ -22,7 +22,7 @@ const peers = Number(process.argv[2]);
 const plan = planFor(peers);
 const determinism = beDeterministic();
 const signatures = countSignatures();
-// One more, which is off at first, and has nothing.
+// One extra machine, which starts off and empty.
 const conditions = { latencyMs: 1, latencySpreadMs: 1 };
 const world = await World.create({ seed: SEED, members: peers + 1, strangers: 0, conditions }, determinism);
 const machines = world.machines.slice(0, peers);
@@ -30,7 +30,7 @@ const newcomer = world.machines[peers] as SimulatedMachine;
 const documents = await determinism.work.finish(prepareDisks(world, machines));
 say(`disks are prepared: the mesh document has ${documents.meshBytes} bytes`);
 
-// Until nothing waits for anything that made the disks.
+// Let the timers left from preparing the disks expire.
 await world.clock.advance(120_000);
 const ownTrustMb = trustMb(world, heapMb);
 const sharedValues = shareRecords();
@@ -93,10 +93,10 @@ console.log(JSON.stringify(result));
 process.exit(0);
 
 /**
- * Begins at its own moment within 3 s. As everybody knew everybody before, nobody hears of its start: a thousand that
- * are switched on at once are no steady state.
+ * Starts the machines staggered over 3 s. All peers already know each other, so the start is not announced: a thousand
+ * simultaneous starts are not a steady state.
  *
- * @returns lets it tell others again
+ * @returns a function that enables its announcements again
  */
 function start(machine: SimulatedMachine, index: number): () => void {
   let restore = () => {};
@@ -177,7 +177,7 @@ async function timeDeath(victim: SimulatedMachine, end: () => void): Promise<num
   );
 }
 
-/** Until all take it for alive, and it has all documents and takes all for alive. */
+/** Time until all see it as alive, and it has all documents and sees all as alive. */
 async function timeBirth(machine: SimulatedMachine, others: number): Promise<number> {
   machine.start();
   return timeUntil(`${machine.name} is one of all`, () => {
@@ -191,7 +191,7 @@ async function timeBirth(machine: SimulatedMachine, others: number): Promise<num
   });
 }
 
-/** What one peer writes in the mesh document, until all have it; looked at each 10 ms. */
+/** Time until one peer's write to the mesh document has reached all, polled every 10 ms. */
 async function timeChange(): Promise<number> {
   const writer = machines[0]?.peer?.core.documents;
   const id = (machines[0] as SimulatedMachine).id;

@@ -8,7 +8,7 @@ export interface Measurements extends TrafficRates {
   /** Total size of all node documents. */
   readonly nodeBytes: number;
   readonly steadySeconds: number;
-  /** Until everybody took everybody for alive, when all were switched on within 3 s. */
+  /** Time until all peers saw each other as alive, after being switched on within 3 s. */
   readonly startMs: number;
   readonly startCpuSeconds: number;
   /** With `trustMb`. */

@@ -8,13 +8,13 @@ const WATCH_MS = 20 * 60_000;
 const SECOND_MS = 1_000;
 
 export interface MulticastLoad {
-  /** Packets that everybody hears, a second. */
+  /** Multicast packets per second. */
   readonly mean: number;
   /** In the worst second. */
   readonly most: number;
 }
 
-/** What members of one local network multicast to find each other, long after they were switched on within a second. */
+/** Discovery traffic of the members on one local network, long after they were switched on within a second. */
 export async function measureMulticast(members: number): Promise<MulticastLoad> {
   const clock = new VirtualClock();
   const random = seededRandom(members);

@@ -4,10 +4,10 @@ import { SimulatedTrustDisk } from "@pi-controller/trust/testing";
 import type { World } from "../../simulation/world/world.ts";
 
 /**
- * What a peer keeps of who belongs to the mesh. A simulation reads each statement once for all peers, which is not part
- * of what they take; so it is read once more here, as by a process of its own.
+ * The memory that a peer uses for trust statements. A simulation parses each statement once for all peers, which leaves it
+ * out of their memory use, so it is parsed again here as a separate process would.
  *
- * @param heapMb collects garbage and says what is left
+ * @param heapMb collects garbage and returns the heap size
  */
 export function trustMb({ clock, founding }: World, heapMb: () => number): number {
   const before = heapMb();

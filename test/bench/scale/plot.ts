@@ -13,7 +13,7 @@ const MARGIN = { left: 60, right: 190, top: 20, bottom: 45 };
 const LOWEST = -1;
 const HIGHEST = 3;
 
-/** Draws lines over the number of peers, both axes logarithmic: what grows as N does rises as steeply as the dashed one. */
+/** Plots against the number of peers on logarithmic axes. Linear growth has the slope of the dashed line. */
 export function plotOf(measured: readonly Measurements[], lines: readonly Line[]): string {
   const sizes = measured.map(({ peers }) => Math.log10(peers));
   const [first = 0, last = 1] = [sizes[0], sizes.at(-1)];
@@ -60,7 +60,7 @@ function text(left: number, top: number, content: string, attributes: string): s
   return `<text x="${left.toFixed(1)}" y="${top.toFixed(1)}" ${attributes}>${content}</text>`;
 }
 
-/** Moves labels apart that would lie on each other. */
+/** Spreads out labels that would overlap. */
 function spread(tops: readonly number[]): readonly number[] {
   const order = tops.map((top, index) => ({ top, index })).sort((a, b) => a.top - b.top);
   const places: number[] = [];

@@ -14,21 +14,21 @@ import type { World } from "../../simulation/world/world.ts";
 
 type Content = DiskSnapshot["content"];
 
-/** The log of the mesh document, and that of what a store knows of itself. */
+/** The logs of the mesh document and of a store's own metadata. */
 const MESH = "mesh";
 const STORAGE = "storage";
 
-/** What the trust of one of them says is what that of all others says. */
+/** Trust state that is the same for all machines. */
 interface Common {
   readonly trust: Trust;
   readonly secrets: MeshSecrets;
 }
 
 /**
- * Writes to the disks of machines what they would hold if all of them had run and met: each, alone, registers itself and
- * says which mesh secret it has, the first one enters who belongs to the mesh, and then all get what all wrote.
+ * Writes to the machines' disks what they would hold after all had run and met. Each one registers itself and its mesh
+ * secret in isolation, the first one records the members, and then all receive everyone's writes.
  *
- * @returns bytes of the mesh document and of all others
+ * @returns the size in bytes of the mesh document and of all others
  */
 export async function prepareDisks(
   world: World,
@@ -103,7 +103,7 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
       ...common,
       network,
       documents,
-      // The last that it does is to tell that it has started.
+      // Its last action is to announce that it has started.
       events: { emit: (type: string) => type === "cluster.node.started" && done.resolve() } as never,
       board: () => simulatedPi(common, machine.boardSeed).detect(),
     },
@@ -125,7 +125,7 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
   await new OperationStore(documents).takePart(machine.id);
   await new EnforcedSettings({ own: documents.own, seal: sealOf(machine.node.privateKey) }).mark();
   await rollover.start(new AbortController().signal);
-  // It enters all that is missing, though it waits a little before it does.
+  // It records all missing entries, after a short delay.
   if (machine.index === 0) await replicator.start();
   if (machine.index === 0) await clock.advance(60_000);
   for (const service of [rollover, registration]) await service.stop();

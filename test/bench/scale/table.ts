@@ -5,7 +5,7 @@ interface Row {
   readonly label: string;
   readonly digits: number;
   readonly valueOf: (measured: Measurements) => number;
-  /** Whether it is told how it grows. */
+  /** Whether the table shows its growth. */
   readonly grows: boolean;
 }
 
@@ -27,7 +27,7 @@ const row = (label: string, digits: number, valueOf: Row["valueOf"], grows = tru
   grows,
 });
 
-/** Bytes a peer and second of all protocols, sent and received. */
+/** Bytes per peer and second over all protocols, sent and received. */
 export function bytesOf({ rates }: Pick<Measurements, "rates">): number {
   return protocols.reduce((sum, protocol) => sum + rates[protocol].bytes, 0);
 }
@@ -56,7 +56,7 @@ const rows: readonly Row[] = [
   row("a newcomer: until it has everything and all know it, ms", 0, (m) => m.joinedMs, false),
 ];
 
-/** What was measured, one column a mesh, and how it grows from each to the next beside the logarithm of its size. */
+/** The measurements, one column per mesh, with the growth from each to the next relative to the logarithm of its size. */
 export function tableOf(measured: readonly Measurements[]): string {
   const steps = measured.slice(1).map((larger, index) => [measured[index] as Measurements, larger] as const);
   const header = [
@@ -73,7 +73,7 @@ export function tableOf(measured: readonly Measurements[]): string {
     .filter(({ valueOf }) => measured.some((one) => valueOf(one) !== 0))
     .map(({ digits, grows, label, valueOf }) => [
       label,
-      // JSON has no NaN: null is what was waited for in vain.
+      // JSON has no NaN, so null means that the wait timed out.
       ...measured.map((one) => ((valueOf(one) as number | null) ?? Number.NaN).toFixed(digits)),
       ...steps.map(([smaller, larger]) => (grows ? growth(valueOf(smaller), valueOf(larger)) : "")),
     ]);

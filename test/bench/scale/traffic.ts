@@ -15,9 +15,9 @@ export const protocols = [
 export type Protocol = (typeof protocols)[number];
 
 export interface Rate {
-  /** Sent and received, a peer and second. */
+  /** Sent and received, per peer and second. */
   readonly messages: number;
-  /** Also sent and received, a peer and second, with what transport adds. */
+  /** Sent and received, per peer and second, including transport overhead. */
   readonly bytes: number;
 }
 
@@ -27,12 +27,12 @@ export interface TrafficRates {
 }
 
 /**
- * What requests and answers take besides their payloads was measured over libp2p, both together: see the budget of
- * metrics in packages/core/telemetry. The simulated network reckons with less.
+ * The overhead of a request and its response together, as measured over libp2p: see the metrics budget in
+ * packages/core/telemetry. The simulated network assumes less.
  */
 const MEASURED_OVERHEAD_BYTES = 450;
 const SIMULATED_OVERHEAD_BYTES = 90;
-/** What a byte of payload takes, with headers of packets and acknowledgements. */
+/** Bytes on the wire per payload byte, including packet headers and acknowledgements. */
 const BYTES_PER_BYTE = 1.1;
 
 /** What machines have sent and received until a moment. */

@@ -2,24 +2,24 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 
-/** Sparse: it takes what is written to it. */
+/** The file is sparse, so it only uses the space that is written. */
 const BYTES = 1_000_000_000;
 /** /sys/block/*\/stat counts these. */
 const SECTOR_BYTES = 512;
 
-/** A disk of its own with ext4, as on a Pi's card, of which the kernel counts all that is written. Needs root. */
+/** A dedicated ext4 disk, like a Pi's card, whose writes the kernel counts. Needs root. */
 export class LoopDisk {
   readonly path: string;
   readonly #device: string;
 
-  /** @param path of the folder at which it is mounted, which is made; its contents are kept beside it */
+  /** @param path the mount point, which is created; the backing file is kept next to it */
   constructor(path: string) {
     this.path = path;
     const image = `${path}.img`;
     writeFileSync(image, "");
     truncateSync(image, BYTES);
     mkdirSync(path);
-    // Else the kernel goes on making the file system for minutes after.
+    // Otherwise the kernel keeps initializing the file system for minutes.
     const atOnce = ["-E", "lazy_itable_init=0,lazy_journal_init=0"];
     execFileSync("mkfs.ext4", ["-q", ...atOnce, image]);
     this.#device = execFileSync("losetup", ["--find", "--show", image], { encoding: "utf8" }).trim();
@@ -31,7 +31,7 @@ export class LoopDisk {
     }
   }
 
-  /** What has reached the disk, the file system's own journal with it. */
+  /** Bytes written to the disk, including the file system's journal. */
   writtenBytes(): number {
     const fields = readFileSync(`/sys/block/${basename(this.#device)}/stat`, "utf8")
       .trim()
@@ -39,7 +39,7 @@ export class LoopDisk {
     return Number(fields[6]) * SECTOR_BYTES;
   }
 
-  /** The same, with what still waits in memory. */
+  /** The same, including data that is still cached in memory. */
   syncedBytes(): number {
     execFileSync("sync", ["--file-system", this.path]);
     return this.writtenBytes();

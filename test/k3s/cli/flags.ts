@@ -106,7 +106,7 @@ export const serverFlags: readonly Flag[] = [
   list("kube-controller-manager-arg"),
   list("kube-scheduler-arg"),
   list("kube-cloud-controller-manager-arg"),
-  // Old names that still do.
+  // Old names that still work.
   list("kube-controller-arg"),
   list("kube-cloud-controller-arg"),
   list("etcd-arg"),
@@ -161,7 +161,7 @@ export const serverFlags: readonly Flag[] = [
   ),
 ];
 
-/** Flags that earlier releases had, with what to use now: a start with one of them ends at once. */
+/** Flags removed in earlier releases, with their replacements. Using one makes the start fail. */
 export const retiredFlags: Readonly<Record<string, string>> = {
   "no-deploy": "--disable",
   "no-flannel": "--flannel-backend=none",

@@ -7,10 +7,10 @@ import { type Flag, retiredFlags } from "./flags.ts";
 
 const CONFIG_FILE = "/etc/rancher/k3s/config.yaml";
 
-/** What a command was told, by its arguments, K3s' configuration files and the environment, in this order. */
+/** A command's options, from its arguments, K3s' configuration files and the environment, in that order. */
 export class Options {
   readonly #values: ReadonlyMap<string, readonly string[]>;
-  /** What is no flag. */
+  /** The positional arguments. */
   readonly operands: readonly string[];
 
   constructor(values: ReadonlyMap<string, readonly string[]>, operands: readonly string[]) {
@@ -51,7 +51,7 @@ export function readOptions(
     const isGiven = [...given, ...fromFile].some(([it]) => it === flag);
     if (value !== undefined && !isGiven) values.set(flag.name, [value]);
   }
-  // The file's come first: what is said last counts, and lists get longer.
+  // The file's flags come first: the last value wins, and lists accumulate.
   for (const [flag, value] of [...fromFile, ...given])
     values.set(flag.name, [...(values.get(flag.name) ?? []), value]);
   return new Options(values, operands);
@@ -91,7 +91,7 @@ function findFlag(flags: readonly Flag[], name: string): Flag | undefined {
   return flags.find((flag) => flag.name === name || flag.short === name);
 }
 
-/** Keys that are no flags of the command are skipped with a warning, as K3s does: a typing error goes unnoticed. */
+/** Unknown keys are skipped with a warning, as in K3s, so a typo goes unnoticed. */
 function readConfiguration(machine: Machine, explicit: string | undefined, flags: readonly Flag[]): Given[] {
   const file = machine.path(explicit ?? CONFIG_FILE);
   const folder = `${file}.d`;

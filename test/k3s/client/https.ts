@@ -11,7 +11,7 @@ export interface HttpsAnswer {
 export interface Credentials extends SecureContextOptions {
   /** Value of the `Authorization` header. */
   readonly authorization?: string | undefined;
-  /** Only to read the certificate that the others are then checked against. */
+  /** Only for fetching the certificate that later connections are verified against. */
   readonly trustsAnybody?: boolean;
   readonly ALPNProtocols?: string[];
 }
@@ -25,7 +25,7 @@ export interface Ask {
 
 const TIMEOUT_MS = 10_000;
 
-/** Asks servers over TLS, with connections that stay open between requests. */
+/** An HTTPS client with persistent connections. */
 export class HttpsClient {
   readonly #agent: Agent;
   readonly #authorization: string | undefined;
@@ -35,7 +35,7 @@ export class HttpsClient {
     this.#authorization = authorization;
   }
 
-  /** @throws Error when there is no answer; one that says no is an answer */
+  /** @throws Error if there is no response; an error status does not throw */
   async ask(url: string, ask: Ask = {}): Promise<HttpsAnswer> {
     const response = await this.open(url, { ...ask, timeoutMs: ask.timeoutMs ?? TIMEOUT_MS });
     const chunks: Buffer[] = [];
@@ -48,7 +48,7 @@ export class HttpsClient {
     };
   }
 
-  /** Asks, and hands over the answer as soon as it begins. */
+  /** Sends a request, and returns the response as soon as it starts. */
   open(url: string, { method = "GET", headers = {}, body, timeoutMs }: Ask): Promise<IncomingMessage> {
     const authorization = this.#authorization === undefined ? {} : { authorization: this.#authorization };
     const options: RequestOptions = {

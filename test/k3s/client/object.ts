@@ -27,7 +27,7 @@ export interface Metadata extends JsonObject {
   ownerReferences?: OwnerReference[];
 }
 
-/** What all objects of the API have in common. */
+/** The fields common to all API objects. */
 export interface KubeObject extends JsonObject {
   apiVersion?: string;
   kind?: string;
@@ -40,7 +40,7 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** @returns the value at a path of field names; undefined where something on the way is missing or no object */
+/** @returns the value at a path of field names; undefined if a step is missing or is not an object */
 export function valueAt(value: Json | undefined, ...path: readonly string[]): Json | undefined {
   let at: Json | undefined = value;
   for (const field of path) at = isObject(at) ? at[field] : undefined;
@@ -52,7 +52,7 @@ export function textAt(value: Json | undefined, ...path: readonly string[]): str
   return typeof found === "string" ? found : undefined;
 }
 
-/** @returns a text, number or truth value at a path as text; undefined for anything else */
+/** @returns the string, number or boolean at a path, as text; undefined for anything else */
 export function scalarAt(value: Json | undefined, ...path: readonly string[]): string | undefined {
   const found = valueAt(value, ...path);
   return found === undefined || found === null || typeof found === "object" ? undefined : String(found);

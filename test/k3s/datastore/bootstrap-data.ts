@@ -7,11 +7,11 @@ const PREFIX = "/bootstrap/";
 const COST = 2 ** 12;
 
 /**
- * The cluster's keys lie in its own data, sealed with the server token: who restores a snapshot on new hardware needs that
- * token, and has the same cluster again.
+ * The cluster's keys are stored in its datastore, encrypted with the server token. Restoring a snapshot on new hardware
+ * needs that token, and gives the same cluster.
  *
- * @returns the files that the data has; undefined when it has none yet
- * @throws FatalError when they are sealed with another token
+ * @returns the stored files; undefined if there are none yet
+ * @throws FatalError if they were encrypted with another token
  */
 export async function readBootstrapData(store: Store, token: string): Promise<SharedFiles | undefined> {
   const values = await store.list(PREFIX);

@@ -8,7 +8,7 @@ import { StoreUnavailableError } from "./store.ts";
 /** etcd gives up on a request that most members don't answer after 7 s. */
 const TIMEOUT_MS = 10_000;
 
-/** Speaks to one member of etcd, by the JSON form of its API (`/v3`), which needs no gRPC. */
+/** A client for one etcd member, using the JSON API (`/v3`), which needs no gRPC. */
 export class EtcdClient {
   readonly #https: HttpsClient;
   readonly #url: string;
@@ -19,7 +19,7 @@ export class EtcdClient {
     this.#url = url;
   }
 
-  /** @throws StoreUnavailableError with etcd's words */
+  /** @throws StoreUnavailableError with etcd's message */
   async call(name: string, request: JsonObject): Promise<JsonObject> {
     const body = JSON.stringify(request);
     const answer = await this.#https
@@ -33,7 +33,7 @@ export class EtcdClient {
     return result;
   }
 
-  /** Calls what answers with one line for each message. */
+  /** Calls a streaming method, which returns one line per message. */
   async stream(name: string, request: JsonObject, onMessage: (result: JsonObject) => void): Promise<void> {
     const options = { method: "POST", body: JSON.stringify(request) };
     const response: IncomingMessage = await this.#https.open(`${this.#url}/v3/${name}`, options);
@@ -49,7 +49,7 @@ export class EtcdClient {
     return toMembers(await this.call("cluster/member/list", { linearizable: false }));
   }
 
-  /** Adds one that gets all data before it counts for the majority. @returns all members */
+  /** Adds a learner, which receives all data before it counts towards the majority. @returns all members */
   async addLearner(peerUrl: string): Promise<Member[]> {
     return toMembers(await this.call("cluster/member/add", { peerURLs: [peerUrl], isLearner: true }));
   }

@@ -94,7 +94,7 @@ export class EtcdMember implements Etcd {
     if (other === undefined) throw new FatalError("the cluster has no member of etcd that answers");
     const client = this.#clientOf(other.clientUrls[0] as string);
     const own = peerUrl(this.#address);
-    // What an earlier try of this machine has left would count for the majority and never answer.
+    // A member left by this machine's earlier attempt would count towards the majority, but never answer.
     for (const { id } of members.filter(({ peerUrls }) => peerUrls.includes(own))) await client.remove(id);
     this.#makeName();
     // One at a time, and only while all others answer.
@@ -108,7 +108,7 @@ export class EtcdMember implements Etcd {
     await this.#untilHealthy();
   }
 
-  /** What was there is kept beside it. */
+  /** The existing data is moved aside. */
   async restore(snapshot: string): Promise<void> {
     const directory = this.#files.path(ETCD_DIRECTORY);
     if (existsSync(directory)) renameSync(directory, `${directory}-old-${Math.floor(Date.now() / 1000)}`);

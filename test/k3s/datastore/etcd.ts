@@ -14,19 +14,19 @@ export interface Member {
   readonly isLearner: boolean;
 }
 
-/** Port: this server's member of etcd. K3s has it inside, so it ends with this process. */
+/** Port: this server's etcd member. K3s embeds it, so it stops with this process. */
 export interface Etcd {
   /** The name by which other members know this one. */
   readonly name: string;
-  /** Goes on with the data that is there; resolves when a majority is. */
+  /** Starts with the existing data; resolves when a majority is up. */
   restart(): Promise<void>;
-  /** Begins a cluster of one. */
+  /** Creates a single-member cluster. */
   createCluster(): Promise<void>;
-  /** Becomes a member beside others. */
+  /** Joins existing members. */
   join(members: readonly Member[]): Promise<void>;
-  /** Begins a cluster of one with the data of a snapshot. @param snapshot path of a file */
+  /** Creates a single-member cluster from a snapshot. @param snapshot path of a file */
   restore(snapshot: string): Promise<void>;
-  /** Goes on alone, with the data that is there: the other members are forgotten. */
+  /** Continues as the only member, with the existing data. */
   forgetOthers(): Promise<void>;
   openStore(): Store;
   members(): Promise<readonly Member[]>;
@@ -35,11 +35,11 @@ export interface Etcd {
   snapshot(): Promise<Buffer>;
 }
 
-/** What a member keeps, below `server/`. */
+/** A member's data directory, below `server/`. */
 export const ETCD_DIRECTORY = "db/etcd";
 export const MEMBER_LOG = `${ETCD_DIRECTORY}/member/wal`;
 export const MEMBER_NAME = `${ETCD_DIRECTORY}/name`;
-/** Left by one that was removed from the cluster: at its next start it joins anew, with no data. */
+/** Marks a member that was removed from the cluster. At its next start it rejoins with no data. */
 const TOMBSTONE = `${ETCD_DIRECTORY}/tombstone`;
 
 /** A node gets a new member name each time that it joins. */
@@ -47,7 +47,7 @@ export function newMemberName(node: NodeIdentity): string {
   return `${node.name}-${randomBytes(4).toString("hex")}`;
 }
 
-/** Whether this machine has data of etcd already: then it needs nobody to join. */
+/** Whether this machine already has etcd data, and so need not join through another server. */
 export function isInitialised(files: ClusterFiles): boolean {
   return existsSync(files.path(MEMBER_LOG));
 }
@@ -59,7 +59,7 @@ export function dropRemoved(files: ClusterFiles): void {
   rmSync(files.path(ETCD_DIRECTORY), { recursive: true });
 }
 
-/** Ends this server, which the others have removed. */
+/** Exits, because the other members have removed this server. */
 export function endRemoved(files: ClusterFiles): never {
   files.write(TOMBSTONE, "");
   throw new FatalError("this server has been removed from the cluster; restart k3s to rejoin it");

@@ -23,11 +23,11 @@ export interface Leaf {
   readonly organizations?: readonly string[];
   readonly dnsNames?: readonly string[];
   readonly ipAddresses?: readonly string[];
-  /** Without one it is good for both sides, as members of etcd need. */
+  /** If omitted, it is valid for both uses, as etcd members need. */
   readonly usage?: "server" | "client";
 }
 
-/** An authority that signs itself, for ten years. K3s never renews these. */
+/** A self-signed CA, valid for ten years. K3s never renews these. */
 export function makeAuthority(commonName: string): KeyPair {
   const { privateKey, publicKey } = makeKey();
   const now = Date.now();
@@ -44,13 +44,13 @@ export function makeAuthority(commonName: string): KeyPair {
   };
 }
 
-/** A certificate for a year, with a new key. It begins when its authority does, so a clock behind that refuses both. */
+/** Issues a one-year certificate with a new key. Its validity starts with the CA's, so an earlier clock rejects both. */
 export function issue(authority: KeyPair, leaf: Leaf): KeyPair {
   const { privateKey, publicKey } = makeKey();
   return { certificate: certify(authority, leaf, publicKey), key: toPem(privateKey) };
 }
 
-/** A certificate for a key that somebody else keeps. */
+/** Issues a certificate for someone else's key. */
 export function certify(authority: KeyPair, leaf: Leaf, subjectKey: KeyObject): string {
   const { dnsNames = [], ipAddresses = [], ...rest } = leaf;
   const own = new X509Certificate(authority.certificate);

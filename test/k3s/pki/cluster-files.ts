@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "n
 import { dirname, join } from "node:path";
 import { DAY_MS, issue, type KeyPair, type Leaf, makeAuthority } from "./authority.ts";
 
-/** A start renews what ends sooner than that. */
+/** Certificates that expire within this time are renewed at start. */
 const RENEW_WITHIN_DAYS = 120;
 
 const AUTHORITIES = {
@@ -16,7 +16,7 @@ const AUTHORITIES = {
 
 export type AuthorityName = keyof typeof AUTHORITIES;
 
-/** What all servers of a cluster share: path below `server/`, and content. */
+/** The files that all servers of a cluster share: contents by path below `server/`. */
 export type SharedFiles = Readonly<Record<string, string>>;
 
 /** The keys and certificates of a server, where K3s keeps them: `server/tls`. */
@@ -55,7 +55,7 @@ export class ClusterFiles {
     return this.#readPair(name);
   }
 
-  /** A certificate of this server; made anew when it has other names, or when its end is near. */
+  /** A certificate of this server, reissued if its names change or it expires soon. */
   leaf(file: string, authority: AuthorityName, wanted: Leaf): KeyPair {
     if (existsSync(this.path(`tls/${file}.crt`))) {
       const pair = this.#readPair(file);

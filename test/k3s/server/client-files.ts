@@ -13,7 +13,7 @@ export function adminCertificate(files: ClusterFiles): KeyPair {
   return files.leaf("client-admin", "client-ca", admin);
 }
 
-/** Writes what people and other machines reach the cluster with: kubeconfig and join tokens. */
+/** Writes the kubeconfig and join tokens that users and other machines need. */
 export function writeClientFiles(
   options: Options,
   machine: Machine,

@@ -13,8 +13,8 @@ export function allowReset(files: ClusterFiles): void {
 }
 
 /**
- * `k3s server --cluster-reset`: makes this server's etcd a cluster of one, with its own data or a snapshot's, and ends. On
- * other hardware the cluster's keys come out of the snapshot, by the token that it was made with.
+ * `k3s server --cluster-reset`: makes this server's etcd a single-member cluster, from its own data or a snapshot, and
+ * exits. On other hardware, the cluster's keys are decrypted from the snapshot with the original token.
  */
 export async function resetCluster(context: ServerContext): Promise<void> {
   const { options, machine, files } = context;

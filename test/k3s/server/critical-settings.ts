@@ -1,6 +1,6 @@
 import type { Options } from "../cli/options.ts";
 
-/** What must be the same on all servers, by the names that K3s complains of. */
+/** Settings that must match on all servers, by the names in K3s' error messages. */
 export type CriticalSettings = Readonly<Record<string, string>>;
 
 export function criticalSettings(options: Options): CriticalSettings {

@@ -6,10 +6,11 @@ import type { ClusterFiles, SharedFiles } from "../pki/cluster-files.ts";
 import { type CriticalSettings, differingSettings } from "./critical-settings.ts";
 
 /**
- * Gets from another server what all servers share. Unlike an agent, a server that is refused ends, and systemd starts it again.
+ * Fetches the shared cluster data from another server. Unlike an agent, a server that is refused exits, and systemd
+ * restarts it.
  *
- * @returns the members of etcd that it is to join
- * @throws FatalError in K3s' words
+ * @returns the etcd members to join
+ * @throws FatalError with K3s' message
  */
 export async function joinCluster(
   url: string,

@@ -2,7 +2,7 @@ import type { KeyPair } from "../pki/authority.ts";
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-/** What kubectl reads: where the cluster is, and a certificate that may do all. */
+/** A kubeconfig with the cluster's address and an admin certificate. */
 export function kubeconfig(server: string, serverCa: string, admin: KeyPair): string {
   return `apiVersion: v1
 clusters:

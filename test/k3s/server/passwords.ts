@@ -13,7 +13,7 @@ export interface Passwords {
   readonly agent: string | undefined;
 }
 
-/** The cluster's passwords: what was given, what an earlier start has made, or new ones. */
+/** The cluster's passwords: the configured ones, those from an earlier start, or new ones. */
 export function passwordsOf(options: Options, machine: Machine, files: ClusterFiles): Passwords {
   const kept = existsSync(files.path("token")) ? files.read("token").trim() : undefined;
   const given = tokenOf(options, machine) ?? kept;

@@ -133,14 +133,14 @@ export class SimulatedEtcd implements Etcd {
     return this.#opened;
   }
 
-  /** @returns path of a file that is the caller's */
+  /** @returns the path of a copy that the caller owns */
   #copy(): string {
     const path = join(this.#directory, `${randomBytes(4).toString("hex")}.copy`);
     this.#database.prepare("VACUUM INTO ?").run(path);
     return path;
   }
 
-  /** Begins data of its own, or goes on with a copy, and is its only member. */
+  /** Starts a single-member cluster, with empty data or from a copy. */
   #begin(copyOf?: string): void {
     this.#opened?.close();
     this.#opened = undefined;
@@ -152,7 +152,7 @@ export class SimulatedEtcd implements Etcd {
     this.#enter(file);
   }
 
-  /** In the place of what an earlier try of this machine has left. */
+  /** Replaces any entry left by this machine's earlier attempt. */
   #enter(file: string): void {
     const [address] = this.#node.addresses;
     const name = newMemberName(this.#node);
@@ -160,7 +160,7 @@ export class SimulatedEtcd implements Etcd {
     this.#database
       .prepare("INSERT OR REPLACE INTO member (name, address, pid, home) VALUES (?, ?, ?, ?)")
       .run(name, address, process.pid, this.#files.path(MEMBER_NAME));
-    // Last: from now on it needs nobody to join.
+    // Last, because from then on it no longer joins through another server.
     this.#files.write(MEMBER_DATA, file);
   }
 

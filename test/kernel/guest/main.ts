@@ -20,7 +20,7 @@ child.stderr.pipe(process.stdout, { end: false });
 child.on("error", (error) => end(`could not be started: ${error.message}`));
 child.on("close", (code, signal) => end(String(code ?? signal)));
 
-/** The host ends the guest when it reads this; the first process of a machine must not end by itself. */
+/** The host stops the guest when it reads this, because init must not exit. */
 function end(how: string): void {
   process.stdout.write(`\n${request.endMark} ${how}\n`);
   setInterval(() => undefined, 60_000);

@@ -8,7 +8,7 @@ export interface GuestRequest {
   readonly env: Readonly<Record<string, string>>;
   /** Made before the program starts. */
   readonly chips: readonly ChipOptions[];
-  /** Begins the line that tells the exit code, so that no output of the program is taken for it. */
+  /** The prefix of the line with the exit code, so that program output cannot be mistaken for it. */
   readonly endMark: string;
 }
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** Where the kernel shows what the mock PWM chip was told; its sysfs interface is below it, in `pwm/`. */
+/** Where the kernel shows the mock PWM chip's settings. Its sysfs interface is in `pwm/` below. */
 export const MOCK_PWM_DEVICE = "/sys/devices/platform/fe20c000.pwm";
 
 /** What a channel's registers would hold. */
@@ -9,12 +9,12 @@ export interface PwmChannel {
   readonly dutyCycleNs: number;
   readonly polarity: "normal" | "inversed";
   readonly enabled: boolean;
-  /** How often the kernel told the chip anything of this channel, since the guest started. */
+  /** How often the kernel has configured this channel since the guest started. */
   readonly timesTold: number;
 }
 
 /**
- * What the kernel told the mock PWM chip of a channel. Only in the guest of the kernel tests.
+ * Reads the settings that the kernel gave a channel of the mock PWM chip. Works only in the kernel tests' guest.
  *
  * @throws Error when the chip has no such channel
  */

@@ -10,7 +10,7 @@ export const HEADER_LABELS = { pi4: "pinctrl-bcm2711", pi5: "pinctrl-rp1" } as c
 export interface ChipOptions {
   /** Name of the chip's configfs directory; must be unique. */
   readonly name: string;
-  /** What programs see: they find the chip by it. */
+  /** The label by which programs find the chip. */
   readonly label: string;
   readonly lines: number;
   /** Names of the first lines, in their order. */
@@ -62,12 +62,12 @@ export class SimulatedChip {
     return new SimulatedChip(name);
   }
 
-  /** Moves the wire of an input: what pulls it from outside. Without effect on what an output drives. */
+  /** Sets the external pull on an input. It has no effect on a driven output. */
   setPull(line: number, pull: "pull-up" | "pull-down"): void {
     writeFileSync(this.#attribute(line, "pull"), pull);
   }
 
-  /** The level of the wire: of an output what it drives, of an input what pulls it. */
+  /** The wire's level: the driven value for an output, or the pull for an input. */
   readValue(line: number): 0 | 1 {
     return readText(this.#attribute(line, "value")) === "1" ? 1 : 0;
   }

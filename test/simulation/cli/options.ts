@@ -3,26 +3,26 @@ import { parseArgs } from "node:util";
 import { MeshError } from "@pi-controller/schema";
 import { type ScenarioName, scenarioNames } from "../scenario-names.ts";
 
-/** What `npm run simulate` was asked for. */
+/** The options of `npm run simulate`. */
 export interface SimulateOptions {
   readonly scenario: ScenarioName;
   /** The first seed, and how many. */
   readonly seed: number;
   readonly seeds: number;
   readonly peers: number;
-  /** Simulated time in which things go wrong. */
+  /** Simulated time during which faults occur. */
   readonly minutes: number;
   /** Indexes of the plan's faults to keep; undefined keeps all. */
   readonly keep: readonly number[] | undefined;
   /** Processes that simulate at the same time. */
   readonly workers: number;
-  /** Print all that happens; one seed alone. */
+  /** Print a full trace; for a single seed only. */
   readonly trace: boolean;
   /** Look for the faults that a failing run needs. */
   readonly shrink: boolean;
   /** Name of a planted bug. */
   readonly mutation: string | undefined;
-  /** See whether planted bugs are found: those whose names begin with one of `names`, all of them without. */
+  /** Check that planted bugs are found: those whose names start with one of `names`, or all if it is empty. */
   readonly hunt: boolean;
   readonly names: readonly string[];
 }

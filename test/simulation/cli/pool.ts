@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import type { SeedReport } from "./simulate-seed.ts";
 
 const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
-/** A process is exchanged after so many seeds: what a thousand runs leave behind adds up. */
+/** A worker is replaced after this many seeds, because leftovers accumulate over many runs. */
 const SEEDS_PER_PROCESS = 20;
 /** Peers allocate much that is soon garbage, and a hundred of them can outgrow Node's default heap. */
 const NODE_OPTIONS = [
@@ -22,9 +22,9 @@ export interface PoolOptions {
 }
 
 /**
- * Has several processes run seeds.
+ * Runs seeds in several processes.
  *
- * @throws Error when one of them ends by itself
+ * @throws Error if one of them exits unexpectedly
  */
 export async function runPool({ argv, onReport, seeds, workers }: PoolOptions): Promise<void> {
   const waiting = seeds[Symbol.iterator]();

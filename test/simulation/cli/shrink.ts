@@ -2,21 +2,21 @@ import type { Plan } from "../plan/fault.ts";
 import type { RunResult } from "../run.ts";
 
 export interface Shrunk {
-  /** Places, in the plan's list, of the faults that are needed. */
+  /** Indexes of the required faults in the plan. */
   readonly keep: readonly number[];
   /** How many runs that took. */
   readonly runs: number;
-  /** What came out of the last plan that failed. */
+  /** The result of the last failing plan. */
   readonly result: RunResult;
 }
 
 /**
- * Leaves faults out of a plan for as long as the same rule is broken without them: halves of them first, then smaller
- * parts (delta debugging: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002).
+ * Removes faults from a plan while the same invariant still fails: halves first, then smaller parts (delta debugging:
+ * Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002).
  *
- * @param failed what the whole plan came to: at least one violation
+ * @param failed the result of the whole plan, with at least one violation
  * @param run runs a plan
- * @param maxRuns gives up then, with what it has
+ * @param maxRuns after this many runs, returns the best result so far
  */
 export async function shrink(
   failed: RunResult,
@@ -52,7 +52,7 @@ export async function shrink(
   return { keep, runs, result };
 }
 
-/** The plan with the faults at these places of its list alone. */
+/** The plan with only the faults at these indexes. */
 export function withOnly(plan: Plan, keep: readonly number[]): Plan {
   const kept = new Set(keep);
   return { ...plan, faults: plan.faults.filter((_, place) => kept.has(place)) };

@@ -4,19 +4,19 @@ import { scenarioPlan, scenarios } from "../scenarios.ts";
 import type { SimulateOptions } from "./options.ts";
 import { shrink, withOnly } from "./shrink.ts";
 
-/** Shrinking is for people who wait: not for ever. */
+/** Bounded, because a person is waiting for the result. */
 const MAX_SHRINKING_RUNS = 40;
 
-/** What became of one seed. */
+/** The result of one seed. */
 export interface SeedReport extends Pick<RunResult, "violations" | "digest" | "nodeSeconds" | "tookMs"> {
   readonly seed: number;
   /** How many faults there were. */
   readonly faults: number;
-  /** Those of them that a run needs to fail, as far as they were looked for. */
+  /** The faults needed to reproduce the failure, if shrinking was done. */
   readonly keep: readonly number[] | undefined;
 }
 
-/** The plan of a seed, with the faults alone that are asked for. */
+/** The plan for a seed, with only the requested faults. */
 export function planFor(seed: number, { keep, minutes, peers, scenario }: SimulateOptions): Plan {
   const plan = scenarioPlan(scenario, seed, { peers, minutes });
   return keep === undefined ? plan : withOnly(plan, keep);

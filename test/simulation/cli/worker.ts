@@ -6,7 +6,7 @@ import { parseOptions } from "./options.ts";
 const options = parseOptions(process.argv.slice(2));
 if (options === "help") throw new Error("A worker helps nobody");
 if (options.mutation !== undefined) applyMutation(mutationNamed(options.mutation));
-// Only now: what is loaded before a mutation is applied has no bug planted in it.
+// Imported late, because modules loaded before the mutation is applied are not mutated.
 const { simulateSeed } = await import("./simulate-seed.ts");
 
 process.on("message", (seed: number) => {

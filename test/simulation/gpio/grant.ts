@@ -18,7 +18,7 @@ export interface GrantTerms {
   readonly preemptAskedMs?: number | undefined;
 }
 
-/** Between what somebody asked and what they were told, ms of the world's monotonic clock. */
+/** The interval between a request and its response, in ms on the world's monotonic clock. */
 export interface Told {
   readonly sentMs: number;
   readonly answeredMs: number;
@@ -26,27 +26,24 @@ export interface Told {
   readonly life: Life;
 }
 
-/** An answer that comes late still counts from the moment in which its lease began: rounding and the way there. */
+/** Allowance for rounding and transit time; a lease counts from its start even if the response is late. */
 const ROUNDING_MS = 50;
-/** How long an owner takes after a start until it looks at its leases. */
+/** How long an owner may take after a start to check its leases. */
 const START_MS = 15_000;
 
-/**
- * One grant, as far as clients were told of it: from when until when it is held for certain, and when it is over for
- * certain. Between the two nobody outside of the owner knows.
- */
+/** One grant as clients saw it: when it is certainly held, and when it is certainly over. In between, only the owner knows. */
 export class Grant {
   readonly terms: GrantTerms;
   readonly owner: SimulatedMachine;
-  /** It did not begin before. */
+  /** The earliest time at which it can have begun. */
   readonly begunMs: number;
-  /** When somebody was first told of it. */
+  /** When a client first learned of it. */
   readonly toldMs: number;
-  /** Somebody has asked for something that may end it. */
+  /** When a request that may end it was sent. */
   endAskedMs = Number.POSITIVE_INFINITY;
-  /** Somebody was told that it has ended. */
+  /** When a client learned that it had ended. */
   endToldMs = Number.POSITIVE_INFINITY;
-  /** What was last acknowledged of values that are kept; undefined when it is not certain. */
+  /** The last acknowledged value, for values that are kept; undefined if uncertain. */
   kept: GpioValue | undefined;
   readonly #world: World;
   #life: Life;
@@ -54,7 +51,7 @@ export class Grant {
   #overByMs: number;
   #writtenMs: number;
 
-  /** @param isNew whether it cannot have begun before the request that told of it */
+  /** @param isNew whether it cannot predate the request that reported it */
   constructor(world: World, owner: SimulatedMachine, terms: GrantTerms, told: Told, isNew: boolean) {
     this.#world = world;
     this.owner = owner;
@@ -75,13 +72,13 @@ export class Grant {
   renewed(told: Told): void {
     this.#overByMs = Math.max(this.#overByMs, this.#overFrom(told.answeredMs));
     if (!told.life.isStillOn(this.owner)) return;
-    // Where the disk refuses it a restart may end it early.
+    // If the disk rejects the write, a restart may end the lease early.
     if (this.owner.disk.isFull || this.owner.disk.isBroken) return;
     this.#heldUntilMs = Math.max(this.#heldUntilMs, this.#heldFrom(told));
     this.#life = told.life;
   }
 
-  /** A renewal that nobody was told of may still be made until then. */
+  /** An unacknowledged renewal may still take effect until then. */
   mayBeRenewedUntil(latestMs: number): void {
     this.#overByMs = Math.max(this.#overByMs, this.#overFrom(latestMs));
   }
@@ -90,7 +87,7 @@ export class Grant {
     this.#writtenMs = Math.max(this.#writtenMs, sentMs);
   }
 
-  /** It is held for certain before this moment, by all that is known by now. */
+  /** It is certainly held before this time, as far as is known now. */
   get heldUntilMs(): number {
     const { ttlMs, watchdogMs } = this.terms;
     if (this.owner.gone !== undefined) return 0;
@@ -106,12 +103,12 @@ export class Grant {
     const { owner, terms } = this;
     if (terms.ttlMs === null || !this.#life.isRebooted(owner))
       return Math.min(this.#overByMs, this.endToldMs);
-    // By the wall clock, which may say anything: at most one term from each start.
+    // The wall clock may be arbitrarily wrong, so allow one term from each start.
     const beganMs = owner.peer?.beganMs ?? Number.POSITIVE_INFINITY;
     return Math.min(Math.max(this.#overByMs, this.#overFrom(beganMs + START_MS)), this.endToldMs);
   }
 
-  /** The owner may have lost what it had written down, and may take it back from others at any time. */
+  /** The owner may have lost its stored record, and may recover it from other nodes at any time. */
   get #mayBeForgotten(): boolean {
     return (
       this.#life.isRebooted(this.owner) && (this.#life.wasAtRisk || this.#world.forgetful.has(this.owner))

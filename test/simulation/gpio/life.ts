@@ -1,10 +1,10 @@
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 
-/** No clock of the simulation goes this much faster or slower than the world's. */
+/** Upper bound on the drift of any simulated clock, relative to the world's. */
 export const FASTEST_CLOCK = 1.002;
 
-/** A machine between two losses of its power. */
+/** A machine's lifetime between two power cuts. */
 export class Life {
   readonly #bootId: string;
   readonly #disk: SimulatedMachine["disk"];
@@ -24,16 +24,16 @@ export class Life {
     return !this.isRebooted(machine);
   }
 
-  /** Whether its disk lied in it, or does now. */
+  /** Whether its disk has acknowledged writes without storing them in this lifetime, or does now. */
   get wasAtRisk(): boolean {
     return this.#wasAtRisk || this.#disk.lastWritesAtRisk > 0;
   }
 }
 
-/** Clocks that nobody has set wrong differ by less. */
+/** Clocks without an injected fault differ by less than this. */
 export const RIGHT_WITHIN_MS = 500;
 
-/** Whether a process takes it to be as late as it is; one whose clock was ahead once may not. */
+/** Whether a process has the correct time. One whose clock was once ahead may not. */
 export function isRight(world: World, { peer }: SimulatedMachine): boolean {
   const nowMs = peer?.core.trust.now() ?? Number.NaN;
   return Math.abs(nowMs - world.clock.now()) < RIGHT_WITHIN_MS;

@@ -10,7 +10,7 @@ import type { World } from "../world/world.ts";
 import type { Told } from "./grant.ts";
 import { Life } from "./life.ts";
 
-/** A request that has no end yet. */
+/** A pending request. */
 export interface OpenRequest {
   readonly what: string;
   /** The machine that was asked. */
@@ -23,7 +23,7 @@ export interface OpenRequest {
 
 export type Outcome<T> =
   | { readonly kind: "done"; readonly value: T; readonly told: Told }
-  /** Nothing of it was done, nor will be. */
+  /** It had no effect, and never will. */
   | { readonly kind: "refused"; readonly code: ErrorCode; readonly told: Told }
   /** It may have been done, or be done later. */
   | { readonly kind: "unsure"; readonly why: string };
@@ -31,7 +31,7 @@ export type Outcome<T> =
 export type PinCallOf<T> = (pins: GpioClient["gpio"]) => Promise<T>;
 
 export interface PinRequest {
-  /** Short, for people. */
+  /** A short description. */
   readonly what: string;
   readonly user: string;
   /** The machine whose pins it is about. */
@@ -40,7 +40,7 @@ export interface PinRequest {
 }
 
 const TIMEOUT_MS = 5_000;
-/** A caller waits this long after all should be over: the process that they asked may have died. */
+/** Extra wait after the deadline before a caller gives up, since the process it called may have died. */
 const GIVES_UP_AFTER_MS = 3_000;
 const REFUSALS: readonly ErrorCode[] = [
   "NOT_FOUND",
@@ -51,7 +51,7 @@ const REFUSALS: readonly ErrorCode[] = [
   "FAILED_PRECONDITION",
 ];
 
-/** Asks peers something for somebody, and remembers which of it has no end yet. */
+/** Sends requests to peers for a user, and tracks the pending ones. */
 export class PinAsker {
   readonly open = new Set<OpenRequest>();
   readonly #world: World;
@@ -63,7 +63,7 @@ export class PinAsker {
     this.#random = random;
   }
 
-  /** @returns somebody to talk to: the usual one, if it runs; undefined while nobody does */
+  /** @returns a machine to call, preferably the usual one; undefined if none is running */
   machine(usual: SimulatedMachine | undefined): SimulatedMachine | undefined {
     if (usual?.isRunning === true) return usual;
     return pick(
@@ -72,7 +72,7 @@ export class PinAsker {
     );
   }
 
-  /** @param call is made once, of the peer that runs on the machine */
+  /** @param call invoked once, with the machine's running peer */
   async ask<T>(
     machine: SimulatedMachine,
     { what, user, owner, given }: PinRequest,
@@ -96,9 +96,9 @@ export class PinAsker {
       (error: unknown): Outcome<T> => {
         if (!(error instanceof MeshError)) throw error;
         const { code } = error;
-        // Nobody else was asked in no time at all.
+        // If no time has passed, the request was not forwarded.
         const isUnsent = machine !== owner && clock.monotonic() === sentMs;
-        // What a node held that was revoked, or has left, is nobody's any more.
+        // A node that was revoked or has left no longer holds anything.
         const isMember = peer.core.trust.view.members.has(owner.id);
         return isMember && (isUnsent || REFUSALS.includes(code))
           ? { kind: "refused", code, told: told() }
@@ -116,7 +116,7 @@ export class PinAsker {
   }
 }
 
-/** What programs have of a peer, without HTTP in between. */
+/** A peer's pin API, called directly without HTTP. */
 export function pinsOf({ core }: RunningPeer, context: CallContext): GpioClient["gpio"] {
   const call: ProcedureCalls["call"] = (definition, input) =>
     core.procedures.call(definition, input, context);

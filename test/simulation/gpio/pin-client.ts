@@ -11,7 +11,7 @@ import { PinIntruder } from "./pin-intruder.ts";
 import { MAX_WAIT_MS, somePinRequest } from "./pin-requests.ts";
 import { someValue, valueText } from "./pin-values.ts";
 
-/** A place in line, or a grant that it may be the holder of. */
+/** A place in the queue, or a grant that the client may hold. */
 interface Holding {
   /** When the request for it was answered. */
   readonly toldMs?: number;
@@ -35,27 +35,27 @@ export interface PinClientOptions {
   readonly user: string;
   /** The peer that it talks to, as long as that runs. */
   readonly home: SimulatedMachine;
-  /** Where pins are. */
+  /** The machines that own the pins. */
   readonly owners: readonly SimulatedMachine[];
-  /** Gives what was transferred to its new holder. */
+  /** Hands a transferred grant to its new holder. */
   readonly onTransferred: (user: string, holding: Holding) => void;
 }
 
 const MAX_HOLDINGS = 2;
 const MAX_RETRIES = 3;
-/** Nobody who is asked over the mesh is given up in this time. */
+/** No request over the mesh times out this quickly. */
 const AT_ONCE_MS = 100;
 /** The roll, out of 100, at which the "leave a value" action starts. */
 const LEAVES_A_VALUE = 80;
-/** What nobody was told the end of may be done for so long after its time: disks stall, processes stand still. */
+/** An unanswered request may still take effect this long after its deadline, because disks stall and processes pause. */
 const MAY_BE_DONE_WITHIN_MS = 45_000;
 
-/** A program that wants pins: it reserves, renews, writes, lets go, forgets, and sleeps through ends of leases. */
+/** A client that reserves, renews, writes, releases and abandons pins, and sleeps past the end of leases. */
 export class PinClient {
   readonly #components: PinClientComponents;
   readonly #options: PinClientOptions;
   readonly #holdings: Holding[] = [];
-  /** What it held once, for coming too late. */
+  /** A former grant, used for late requests. */
   #former: Grant | undefined;
   readonly #intruder: PinIntruder;
   #isBusy = false;
@@ -75,7 +75,7 @@ export class PinClient {
     this.#holdings.push(holding);
   }
 
-  /** Does the next thing, unless it is at one or sleeps. */
+  /** Starts the next action, unless it is busy or asleep. */
   step(): void {
     const { world } = this.#components;
     if (this.#isBusy || world.clock.monotonic() < this.#sleepsUntilMs) return;
@@ -249,7 +249,7 @@ export class PinClient {
     const outcome = await this.#ask(machine, story, what, {}, (pins) =>
       pins.release(id, grant === undefined ? {} : { token: grant.terms.token }),
     );
-    // A place in line may have become a grant meanwhile, which needs its token.
+    // A queued request may have been granted meanwhile, and then needs its token.
     if (outcome.kind === "done" && grant !== undefined) grant.endToldMs = outcome.told.answeredMs;
     if (outcome.kind === "done" && holding.maybe !== undefined)
       this.#components.history.neverKnown(story, holding.maybe);
@@ -295,7 +295,7 @@ export class PinClient {
     this.#options.onTransferred(to, { ...holding, terms, grant: given, maybe: undefined });
   }
 
-  /** A write for whose owner it does not matter whether it is there. */
+  /** A write that works even while the owner is down. */
   async #leaveValue(machine: SimulatedMachine, holding: Holding, grant: Grant): Promise<void> {
     const { id, token } = grant.terms;
     const applyWithinMs = pick(this.#components.random, [2_000, 20_000]) ?? 20_000;
@@ -309,7 +309,7 @@ export class PinClient {
     if (outcome.kind !== "done") return;
     if (outcome.value.pending !== null) {
       const { answeredMs, sentMs } = outcome.told;
-      // Where the owner was asked first, and has not answered, it may still do what it was asked.
+      // If the owner was tried first and did not answer, it may still carry out the request.
       const wasAsked = answeredMs - sentMs > AT_ONCE_MS;
       const isOnTime = isRight(this.#components.world, machine);
       if ("dutyCycle" in value && signal !== undefined && isOnTime && !wasAsked)
@@ -344,7 +344,7 @@ export class PinClient {
     if (index >= 0) this.#holdings.splice(index, 1);
     this.#former = holding.grant ?? this.#former;
     if (holding.maybe === undefined) return;
-    // It may still wait, and be granted to somebody who has stopped looking.
+    // It may still be queued, and be granted after the client has stopped checking.
     const { world } = this.#components;
     const { ttlMs } = holding.terms;
     const endsMs = MAX_WAIT_MS + MAY_BE_DONE_WITHIN_MS + (ttlMs ?? Number.POSITIVE_INFINITY);

@@ -4,29 +4,29 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import { Grant, type GrantTerms, type Told } from "./grant.ts";
 
-/** A request that nobody was told the end of: it may have been granted, and may be until then. */
+/** A request with an unknown outcome: it may have been granted, or may still be until its time is up. */
 export interface Maybe {
   untilMs: number;
   /** Whether it takes the pin from a holder who has agreed to that. */
   readonly preempts?: boolean;
 }
 
-/** What was acknowledged of one pin. */
+/** The acknowledged history of one pin. */
 export interface PinStory {
   readonly owner: SimulatedMachine;
   readonly line: number;
   /** In the order of their tokens; those that are long over are left out. */
   grants: readonly Grant[];
   readonly maybes: Set<Maybe>;
-  /** Before this there may have been a grant that nobody was told of. */
+  /** Before this time there may have been an unreported grant. */
   doubtMs: number;
 }
 
-/** Something that is seen at a pin when it comes there. */
+/** A signal that can be recognized when it reaches a pin. */
 export interface Signal {
-  /** By which it was asked for. */
+  /** The grant under which it was requested. */
   readonly grant: Grant;
-  /** It does not come there later. */
+  /** The latest time at which it can reach the pin. */
   untilMs: number;
   /** When it was seen there first. */
   seenMs?: number;
@@ -40,18 +40,18 @@ export interface Write {
 }
 
 export interface PinWatcher {
-  /** Somebody was told of a grant for the first time. */
+  /** Called when a client first learns of a grant. */
   onGranted?(grant: Grant, story: PinStory, told: Told): void;
   onWritten?(write: Write): void;
-  /** Somebody was told what they must not be. */
+  /** Called when a client gets an incorrect response. */
   onWrong?(what: string): void;
 }
 
-/** What is longer over than this has no part in anything. */
+/** Anything that ended longer ago than this is irrelevant. */
 const REMEMBERED_MS = 180_000;
 const MAX_GRANTS = 64;
 
-/** All that clients of pins were told, in the order in which they were. */
+/** All responses to pin clients, in order. */
 export class PinHistory {
   readonly watchers = new Set<PinWatcher>();
   readonly #world: World;
@@ -87,12 +87,12 @@ export class PinHistory {
     );
   }
 
-  /** What may have come of it is over; nobody knows whether there was anything. */
+  /** Any grant from this request is over, and it is unknown whether there was one. */
   neverKnown(story: PinStory, maybe: Maybe): void {
     if (story.maybes.delete(maybe)) story.doubtMs = this.#world.clock.monotonic();
   }
 
-  /** From now on nobody can be certain of these any more. */
+  /** From now on, these grants are no longer certain to be held. */
   endAsked({ grants }: PinStory, which: (grant: Grant) => boolean): void {
     const nowMs = this.#world.clock.monotonic();
     for (const grant of grants) {
@@ -105,7 +105,7 @@ export class PinHistory {
   }
 
   /**
-   * Somebody was told that there is this grant.
+   * Records that a client learned of this grant.
    *
    * @param isNew whether it cannot be older than the request
    */

@@ -11,7 +11,7 @@ export interface PinIntruderComponents {
   readonly random: Random;
 }
 
-/** What nobody may do: write and release what is over, or somebody else's. */
+/** Makes forbidden requests: writes and releases with expired grants, or with another user's. */
 export class PinIntruder {
   readonly #components: PinIntruderComponents;
   readonly #user: string;
@@ -21,7 +21,7 @@ export class PinIntruder {
     this.#user = options.user;
   }
 
-  /** As a program does that slept for longer than its lease. */
+  /** Acts like a program that slept past the end of its lease. */
   async comeTooLate(machine: SimulatedMachine, grant: Grant): Promise<void> {
     const { asker, random, history } = this.#components;
     const { id, token } = grant.terms;
@@ -43,7 +43,7 @@ export class PinIntruder {
     if (outcome.kind === "done") history.written(grant, outcome.told);
   }
 
-  /** Tokens are no secret: shows that of somebody else's grant. */
+  /** Presents the token of another user's grant, since tokens are not secret. */
   async meddle(machine: SimulatedMachine): Promise<void> {
     const { asker, random, history } = this.#components;
     const grant = pick(
@@ -59,7 +59,7 @@ export class PinIntruder {
     const outcome = await asker.ask<unknown>(machine, request, (pins) =>
       isWrite ? pins.write(id, { token, value: { level: "high" } }) : pins.release(id, { token }),
     );
-    // To release what is over is no error.
+    // Releasing an ended grant is not an error.
     const wasHeld = outcome.kind === "done" && outcome.told.answeredMs < grant.heldUntilMs;
     if (outcome.kind === "done" && (isWrite || wasHeld)) history.wrong(`${this.#user} ${what}, and may`);
   }

@@ -25,7 +25,7 @@ const MOST_STOPPED_MS = 30_000;
 export class PinOperator {
   readonly #components: PinOperatorComponents;
   readonly #options: PinOperatorOptions;
-  /** Nodes whose outputs are stopped for certain, since this life of theirs. */
+  /** Nodes whose outputs are certainly stopped, with the lifetime in which the stop was set. */
   readonly #stopped = new Map<SimulatedMachine, Life>();
   #isBusy = false;
 
@@ -34,7 +34,7 @@ export class PinOperator {
     this.#options = options;
   }
 
-  /** Whether a stop stands there for certain: somebody was told so, and nobody has asked for its end. */
+  /** Whether a stop is certainly in force there: it was acknowledged, and nobody has asked to clear it. */
   isStopped(machine: SimulatedMachine): boolean {
     const { world } = this.#components;
     const life = this.#stopped.get(machine);
@@ -71,13 +71,13 @@ export class PinOperator {
       }
     }
     await sleep(world.clock, 1_000 + MOST_STOPPED_MS * random.next() ** 3);
-    // An operator who sees that it is away does not clear what stops it.
+    // An operator does not clear the stop of a node that is down.
     while (!owner.isRunning && owner.gone === undefined) await sleep(world.clock, RETRY_MS);
     await sleep(world.clock, RETRY_MS * 3 * random.next());
     await this.#clear(node, owner);
   }
 
-  /** Until it was done, asking somebody else each time; a node that is no member any more has nothing to clear. */
+  /** Retries through a different peer until it succeeds. A former member has nothing to clear. */
   async #clear(node: SimulatedMachine["id"] | null, owner: SimulatedMachine): Promise<void> {
     const { asker, world } = this.#components;
     for (let isDone = false; !isDone && (node === null || owner.gone === undefined); ) {

@@ -2,18 +2,18 @@ import { type ReservationRequest, reservationRequestSchema } from "@pi-controlle
 import { pick, type Random, randomInteger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 
-/** Few, so that there are several for each. The last one has PWM by hardware. */
+/** Few, so that clients compete for each. The last one has hardware PWM. */
 const OUTPUTS = [17, 27];
 const SIGNALS = [18];
 const TTLS_MS = [500, 1_000, 2_000, 5_000, 10_000, 20_000] as const;
-/** Whatever the frequency is: one in which all signals are exact. */
+/** Any frequency at which all signals are exact. */
 const FREQUENCY_HZ = 1_000;
 const STEPS = 50_000;
 
-/** Nobody waits in line for longer. */
+/** The longest wait in the queue. */
 export const MAX_WAIT_MS = 16_000;
 
-/** A claim on one of few pins, with terms of all kinds. */
+/** A request for one of a few pins, with random terms. */
 export function somePinRequest(
   random: Random,
   node: NodeId,
@@ -38,18 +38,18 @@ export function somePinRequest(
   return { line, request };
 }
 
-/** Duty cycle of the signal of this number; none of them stands still. */
+/** The duty cycle of the signal with this number; never a constant level. */
 export function signalOf(number: number): number {
   return number / STEPS;
 }
 
-/** Number of a signal; 0 and the last one are those that stand still. */
+/** The number of a signal; 0 and the highest number are constant levels. */
 export function numberOf(dutyCycle: number): number | undefined {
   const number = Math.round(dutyCycle * STEPS);
   return number === 0 || number === STEPS ? undefined : number;
 }
 
-/** The number of the next signal, of which there were so many. */
+/** The number of the next signal, given how many came before. */
 export function signalNumber(before: number): number {
   return 1 + (before % (STEPS - 1));
 }

@@ -4,7 +4,7 @@ import type { Grant } from "./grant.ts";
 import type { PinHistory } from "./pin-history.ts";
 import { signalNumber, signalOf } from "./pin-requests.ts";
 
-/** A value to write, of its own where it can be told from others. */
+/** A value to write, unique where values can be told apart. */
 export function someValue(
   { history, random }: { readonly history: PinHistory; readonly random: Random },
   grant: Grant,

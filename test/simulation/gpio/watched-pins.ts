@@ -8,10 +8,7 @@ export type PinCall = { readonly line: number } & (
   | { readonly kind: "input" | "let-go" | "no-signal" }
 );
 
-/**
- * Hardware that tells of each call that changes what is at a pin, in the moment in which it is made: simulated pins do
- * what they are told at once.
- */
+/** Wraps hardware to report each call that changes a pin as it is made, since simulated pins respond instantly. */
 export function watchedPins<Hardware extends PinHardware>(
   hardware: Hardware,
   tell: (call: PinCall) => void,
@@ -52,7 +49,7 @@ export function watchedPins<Hardware extends PinHardware>(
   });
 }
 
-/** The same, with some members exchanged. */
+/** The target with some members overridden. */
 function over<Target extends object>(target: Target, exchanged: Partial<Target>): Target {
   return new Proxy(target, {
     get(_target, name) {

@@ -7,19 +7,19 @@ import type { Invariant } from "./invariant.ts";
 /** Limits per node and across all nodes; see `metrics-budget.ts`. */
 const MAX_POINTS_OF_NODE = 720;
 const MAX_POINTS = 12_000;
-/** A peer asks each other one a few things at a time. */
+/** A peer has only a few concurrent requests to each other peer. */
 const MAX_REQUESTS_TO_EACH = 50;
-/** The same event or sample in so many messages: it is told once, and a request may arrive twice. */
+/** The most messages that may carry the same event or sample: it is sent once, and a request may arrive twice. */
 const MAX_TELLINGS = 3;
-/** Whose metrics are looked at in one turn. */
+/** The number of nodes whose metrics are checked per turn. */
 const LOOKED_AT = 4;
 
-/** What a peer remembers and waits for is bounded, and what it has told it does not tell again. */
+/** A peer's retained state and pending requests are bounded, and it does not resend what it has sent. */
 export class NothingGrows implements Invariant {
   readonly name = "bounds";
   /** Processes whose gossip is listened to. */
   readonly #heard = new WeakSet<RunningPeer>();
-  /** Ids of the events in a message, which many hear. */
+  /** The event ids in each message, cached because many peers receive it. */
   readonly #idsIn = new WeakMap<Uint8Array, readonly string[]>();
   #turn = 0;
 

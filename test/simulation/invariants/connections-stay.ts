@@ -2,9 +2,9 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Up to so many members each is connected to all others. */
+/** Up to this many members, each is connected to all others. */
 const FULL_MESH = 32;
-/** What broke a connection of two that reach each other shows within this long. */
+/** A fault that broke a connection between two reachable peers shows within this time. */
 const UNDISTURBED_MS = 45_000;
 
 interface Pair {
@@ -15,7 +15,7 @@ interface Pair {
   readonly openedAtMs: number | undefined;
 }
 
-/** In a mesh where each is connected to all, connections between two that reach each other stay; in the end all are there. */
+/** In a full mesh, connections between reachable peers stay open, and eventually all exist. */
 export class ConnectionsStay implements Invariant {
   readonly name = "connections";
   #pairs = new Map<string, Pair>();

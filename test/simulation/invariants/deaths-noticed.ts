@@ -3,11 +3,11 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Where nothing else goes wrong a death is known to all 2.7 s after it, and it was up to a second ago when it is seen. */
+/** Without other faults, all peers detect an exit within 2.7 s, and this check sees the exit up to a second late. */
 const NOTICED_WITHIN_MS = 3_000;
-/** A process that lagged shortly before its end is granted a longer silence, and so is any by a lagging witness. */
+/** The timeout is longer if the process lagged shortly before it exited, or if the witness lags. */
 const NOTICED_IF_BUSY_WITHIN_MS = 16_000;
-/** Fewer may have nobody to confirm what they see. */
+/** With fewer, there may be nobody to confirm a suspicion. */
 const MIN_WITNESSES = 4;
 
 /** A process that has ended, and those who ought to notice. */
@@ -62,7 +62,7 @@ export class DeathsAreNoticed implements Invariant {
   }
 }
 
-/** Those that run; none where one of them does not reach another, or doubts itself. */
+/** The running peers; none if any of them cannot reach another, or doubts its own health. */
 function wellOf(world: World): Death["witnesses"] {
   const running = world.machines.filter(({ state }) => state !== "off");
   const isWell = running.every(

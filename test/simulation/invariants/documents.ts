@@ -5,7 +5,7 @@ import type { RunningPeer } from "../world/compose-peer.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** No acknowledged write is lost, and all peers come to hold the same. */
+/** No acknowledged write is lost, and all peers converge. */
 export class DocumentsAgree implements Invariant {
   readonly name = "documents";
   readonly #writes: DocumentWrites;

@@ -4,7 +4,7 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Every machine ends as a member for everybody, itself included, or as none for anybody. */
+/** Eventually everyone, including the machine itself, agrees on whether it is a member. */
 export class EnrolmentsEnd implements Invariant {
   readonly name = "enrolment";
 
@@ -30,7 +30,7 @@ export class EnrolmentsEnd implements Invariant {
   }
 }
 
-/** Whether nobody has heard that it was admitted, as the member that admitted it is gone, or has lost what it knew. */
+/** Whether its admission is unknown to everyone, because its sponsor is gone or has lost its data. */
 function isOrphan(world: World, machine: SimulatedMachine): boolean {
   const others = world.machines.filter((other) => other !== machine && other.gone === undefined);
   if (others.some(({ trustDisk }) => trustDisk.content?.envelopes.has(`member/${machine.id}`))) return false;

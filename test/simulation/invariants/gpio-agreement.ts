@@ -7,11 +7,11 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** In the end all peers say the same of who holds what, nobody waits any more, and what was kept is still there. */
+/** Eventually all peers agree on who holds each pin, no request is queued, and kept values are intact. */
 export class PinsAgree implements Invariant {
   readonly name = "reservations";
   readonly #clients: GpioClients;
-  /** What owners answer when they are asked themselves. */
+  /** The owners' own responses. */
   readonly #answers = new Map<SimulatedMachine, string>();
 
   constructor(components: { readonly clients: GpioClients }) {

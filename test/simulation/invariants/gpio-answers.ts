@@ -3,7 +3,7 @@ import type { GpioClients } from "../workload/gpio-clients.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Answers are on their way for so long, and it is looked once a second. */
+/** Covers the transit time of responses, and the one-second interval between checks. */
 const MARGIN_MS = 3_000;
 
 /** Every caller gets an answer within their deadline, as long as the process that they asked lives. */

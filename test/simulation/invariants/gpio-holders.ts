@@ -7,8 +7,8 @@ import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
 /**
- * One holder a pin; tokens rise; no write with a token that is over; no lease is lost before its time. By what clients
- * were told alone, and only where that leaves no doubt.
+ * One holder per pin, tokens only rise, no write with an expired token, and no lease ends early. Judged only by responses
+ * to clients, and only where they leave no doubt.
  */
 export class PinsHaveOneHolder implements Invariant, PinWatcher {
   readonly name = "holders of pins";
@@ -39,7 +39,7 @@ export class PinsHaveOneHolder implements Invariant, PinWatcher {
           `${pin} is granted as ${after.name} to ${after.terms.user} at ${Math.round(after.toldMs)}, while it is held as ${before.name} by ${before.terms.user} until ${Math.round(before.heldUntilMs)} at least`,
         );
       }
-      // What may come of an old copy of the disk counts its starts anew.
+      // A node restored from an old copy of its disk may count its starts again.
       const isKnown = told.life.isStillOn(owner) && other.overByMs < Number.POSITIVE_INFINITY;
       if (order === 0) this.#violation(`${pin} was granted twice with the token ${grant.name}`);
       if (order > 0 && isKnown && other.toldMs < told.sentMs) {

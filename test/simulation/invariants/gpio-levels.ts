@@ -11,27 +11,24 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** What a pin was last made to do by a process. */
+/** The last state to which a process set a pin. */
 interface PinState {
   readonly peer: RunningPeer | undefined;
   last: Exclude<PinCall["kind"], "let-go">;
   level: string | undefined;
 }
 
-/** A pin is in its safe state so long after the end of a lease, while its owner runs. */
+/** While its owner runs, a pin reaches its safe state within this time after a lease ends. */
 const SAFE_WITHIN_MS = 2_000;
-/** A process that has run for so long has looked at what was over when it began. */
+/** After running this long, a process has handled the leases that had expired before it started. */
 const STARTED_WITHIN_MS = 5_000;
 
-/**
- * What is at the pins is what their holders asked for: nobody else drives them, safe states come in time, and a stop
- * stops. Seen at the calls of drivers.
- */
+/** Checks driver calls: only holders drive their pins, safe states are applied in time, and emergency stops take effect. */
 export class PinsDoAsToldByHolders implements Invariant {
   readonly name = "levels of pins";
   readonly #clients: GpioClients;
   readonly #states = new Map<PinStory, PinState>();
-  /** For how long a process was seen to run at a stretch. */
+  /** How long each process has been seen running without interruption. */
   readonly #runningMs = new Map<SimulatedMachine, { readonly peer: RunningPeer; sinceMs: number }>();
   readonly #told = new Set<string>();
 
@@ -78,7 +75,7 @@ export class PinsDoAsToldByHolders implements Invariant {
     }
   }
 
-  /** Each signal but those that stand still was asked for by one write. */
+  /** Each signal other than a constant level was requested by one write. */
   #checkSignal(world: World, { owner, line, grants }: PinStory, dutyCycle: number, nowMs: number): void {
     const number = numberOf(dutyCycle);
     if (number === undefined) return;
@@ -104,7 +101,7 @@ export class PinsDoAsToldByHolders implements Invariant {
         `${pin} is driven as ${grant.name} left for it until ${Math.round(signal.untilMs)}`,
       );
     }
-    // What is kept is driven again after a restart by the holder that it was transferred to.
+    // After a restart, a kept value is driven again for the holder that it was transferred to.
     const isGiven = grants.some(({ terms }) => terms.id === id && terms.token !== token);
     if (later !== undefined) {
       world.violation(this.name, `${pin} is driven as ${grant.name} wrote, after ${later.name} was granted`);
@@ -133,7 +130,7 @@ export class PinsDoAsToldByHolders implements Invariant {
     );
   }
 
-  /** What it may be driven to by those whose leases end; undefined when that is not known. */
+  /** The levels that the pin may be driven to when leases end; undefined if unknown. */
   #safeLevels({ grants, maybes }: PinStory, nowMs: number): ReadonlySet<string> | undefined {
     for (const { untilMs } of maybes) if (untilMs >= nowMs) return undefined;
     return new Set(grants.map(({ terms }) => terms.onExpire));
@@ -161,7 +158,7 @@ function mayBeHeld({ grants, maybes }: PinStory, nowMs: number): boolean {
 function isAs(onExpire: OnExpire, { last, level }: PinState): boolean {
   if (onExpire === "hold") return true;
   if (onExpire === "input") return last === "input";
-  // Under a stop a pin is as its holder agreed to; a pin that was never set up is not driven.
+  // During a stop, a pin is in the state that its holder agreed to. A pin that was never set up is not driven.
   return last === "drive" && level === onExpire;
 }
 

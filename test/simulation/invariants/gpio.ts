@@ -5,7 +5,7 @@ import { PinsHaveOneHolder } from "./gpio-holders.ts";
 import { PinsDoAsToldByHolders } from "./gpio-levels.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** All rules about pins, by what clients were told and what is seen at drivers. */
+/** All pin invariants, checked against client responses and driver calls. */
 export function gpioInvariants(clients: GpioClients): readonly Invariant[] {
   return [
     new PinsHaveOneHolder({ clients }),

@@ -1,12 +1,12 @@
 import type { World } from "../world/world.ts";
 
-/** A rule of the product, watched from outside. It calls `world.violation` for what it sees broken. */
+/** A rule of the product, checked from outside. It reports breaches with `world.violation`. */
 export interface Invariant {
   readonly name: string;
   /** Once before machines start. */
   begin?(world: World): void;
-  /** Every simulated second, whatever goes wrong at the moment. */
+  /** Called every simulated second, even during faults. */
   check?(world: World): void;
-  /** After everything has healed: what does not hold yet, as sentences. All of it has to hold within a bound. */
+  /** Called after all faults have healed. Describes the conditions that do not hold yet; all must hold within a time limit. */
   settled?(world: World): Iterable<string>;
 }

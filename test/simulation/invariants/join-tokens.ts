@@ -3,8 +3,8 @@ import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
 /**
- * A sponsor admits nobody with a join token that has admitted as many nodes as it may, as far as the sponsor knows:
- * members that do not reach each other may admit more with it together.
+ * A sponsor admits no node with a join token that it knows to be used up. Partitioned members may together exceed the
+ * limit.
  */
 export class TokensAreCounted implements Invariant {
   readonly name = "join tokens";

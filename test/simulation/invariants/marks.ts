@@ -2,7 +2,7 @@ import { type Marks, marksCollection } from "../workload/marks.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** What was put or taken out last stands, with all peers. */
+/** The latest put or delete wins on all peers. */
 export class MarksStand implements Invariant {
   readonly name = "marks";
   readonly #workload: Marks;

@@ -6,10 +6,10 @@ import type { Invariant } from "./invariant.ts";
 
 type MemberView = MembershipChange["member"];
 
-/** Peers whose beliefs are looked at in one turn: in a large world the others have theirs later. */
+/** The number of peers whose membership state is checked per turn. In a large world, the rest are checked later. */
 const LOOKED_AT = 20;
 
-/** What a process believes of a member never goes back to an older version; in the end it is of the life that it leads. */
+/** A process's view of a member never returns to an older version, and eventually matches the member's current run. */
 export class MemberVersionsRise implements Invariant {
   readonly name = "member versions";
   readonly #known = new WeakMap<RunningPeer, Map<NodeId, MemberView>>();
@@ -51,7 +51,7 @@ export class MemberVersionsRise implements Invariant {
   *settled(world: World): Iterable<string> {
     const members = world.machines.filter(({ gone, peer }) => peer !== undefined && gone === undefined);
     for (const other of members) {
-      // A node whose count of starts was set back goes on from the highest that others know.
+      // A node whose boot epoch was rolled back continues from the highest one that others know.
       if (world.forgetful.has(other)) continue;
       for (const one of members) {
         const believed = one.peer?.core.membership.member(other.id)?.bootEpoch;

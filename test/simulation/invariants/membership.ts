@@ -1,13 +1,13 @@
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Two that can reach each other must not take each other for dead for longer. */
+/** The longest that two mutually reachable peers may consider each other down. */
 const MAX_FALSELY_DEAD_MS = 30_000;
 
-/** Nobody who can be reached is taken for dead for long; in the end everybody is known to be alive. */
+/** No reachable node is considered down for long, and eventually all are known to be alive. */
 export class MembershipIsTrue implements Invariant {
   readonly name = "membership";
-  /** Since when one could reach another and took it for dead, by the two and their starts. */
+  /** Since when a peer has considered a reachable one down, keyed by both peers and their starts. */
   readonly #falselyDead = new Map<string, number>();
 
   check(world: World): void {

@@ -2,7 +2,7 @@ import type { OperationStarts, StartedOperation } from "../workload/operations.t
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Every operation ends, the same way for all, and what its end says is so on the machines. */
+/** Every operation ends, all peers agree on its outcome, and the machines match that outcome. */
 export class OperationsEnd implements Invariant {
   readonly name = "operations";
   readonly #workload: OperationStarts;
@@ -16,7 +16,7 @@ export class OperationsEnd implements Invariant {
   }
 
   *#open(world: World, { by, id, things }: StartedOperation): Iterable<string> {
-    // The peer that took it may have lost it before anybody else had it.
+    // The peer that accepted it may have lost it before it was replicated.
     if (by.gone !== undefined || world.forgetful.size > 0) return;
     const states = new Set<string>();
     for (const { gone, name, peer } of world.machines) {

@@ -4,7 +4,7 @@ import type { Invariant } from "./invariant.ts";
 /** Nothing takes this long, whatever goes wrong: a start, or a stop once it was asked for. */
 const MAX_TRANSITION_MS = 60_000;
 
-/** Processes start and stop within a bound, and none ends by itself but for its disk. */
+/** Processes start and stop within a time limit, and none exits by itself except for a disk failure. */
 export class ProcessesEnd implements Invariant {
   readonly name = "processes";
   readonly #sinceMs = new Map<object, { readonly state: string; readonly atMs: number }>();

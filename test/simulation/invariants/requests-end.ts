@@ -2,14 +2,14 @@ import type { Requests } from "../workload/requests.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** A process that stood still takes up what fell due meanwhile within this long, by its own clock. */
+/** A paused process catches up on overdue timers within this time, on its own clock. */
 const LATE_MS = 2_000;
 
 /** Each request ends at its deadline, as long as its process runs. */
 export class RequestsEnd implements Invariant {
   readonly name = "requests";
   readonly #workload: Requests;
-  /** How long each process was seen to run since it last stood still, in looks. */
+  /** The number of checks for which each process has been running since its last pause. */
   readonly #awake = new WeakMap<object, number>();
 
   constructor(components: { readonly workload: Requests }) {

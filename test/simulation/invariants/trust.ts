@@ -6,22 +6,22 @@ import { rogueRecordOf } from "../workload/revocations.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Who is found to be no member is cut off within this. */
+/** A node found not to be a member is disconnected within this time. */
 const CUT_OFF_WITHIN_MS = 2_000;
 /** What was passed on just before everybody knew may still arrive. */
 const IN_FLIGHT_MS = 3_000;
 
 /**
- * A revoked node is out: it is connected to no peer that knows, nothing that it writes once all know reaches
- * anybody, and in the end all know, and nobody lists it. All members hold the same statements and the same secret.
+ * A revoked node is excluded: no peer that knows of the revocation is connected to it, and once all know, its writes reach
+ * nobody. Eventually all know, and none lists it. All members hold the same statements and secret.
  */
 export class TrustHolds implements Invariant {
   readonly name = "trust";
-  /** Since when a member is connected to a peer that it does not take for a member, by the two. */
+  /** Since when a member has been connected to a peer that it considers a non-member, by pair. */
   readonly #connected = new Map<string, number>();
   /** The nodes that a process knows to be revoked. */
   readonly #known = new Map<object, Set<NodeId>>();
-  /** When somebody who is a member, and runs, did not know last that a node was revoked. */
+  /** The last time that a running member was unaware of a node's revocation. */
   readonly #lastUnawareMs = new Map<NodeId, number>();
 
   check(world: World): void {
@@ -48,7 +48,7 @@ export class TrustHolds implements Invariant {
     for (const pair of this.#connected.keys()) if (!seen.has(pair)) this.#connected.delete(pair);
   }
 
-  /** What a machine has on its disk it does not forget, unless the disk is set back. */
+  /** A machine never forgets what is on its disk, unless the disk is rolled back. */
   #checkMemory(world: World): void {
     for (const machine of world.machines) {
       const { peer } = machine;
@@ -103,7 +103,7 @@ export class TrustHolds implements Invariant {
       const roster = documents.mesh.collection(nodesCollection);
       for (const other of world.machines) {
         if (other.gone === undefined) continue;
-        // A node that left unheard is a member that is away.
+        // A node whose leaving nobody heard of counts as a member that is down.
         const isUnheard = members.every((member) => member.peer.core.trust.view.members.has(other.id));
         if (isUnheard && other.gone === "left") continue;
         const problem = trust.view.members.has(other.id)
@@ -119,7 +119,7 @@ export class TrustHolds implements Invariant {
   }
 }
 
-/** Where members do not hold the same. */
+/** Describes where members disagree. */
 function* differences(
   world: World,
   first: RunningMember,

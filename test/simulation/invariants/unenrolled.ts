@@ -3,7 +3,7 @@ import { runningMembers } from "../workload/people.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** Members know of nobody who never was one: not in what they believe of others, and in no document. */
+/** A node that was never a member appears in no member's membership state or documents. */
 export class UnenrolledAreOut implements Invariant {
   readonly name = "unenrolled";
 

@@ -3,7 +3,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Mutation } from "./mutation.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
-/** Exit code of a process that never loaded the file that it was to change: what it found out says nothing. */
+/** Exit code of a process that never loaded the file to mutate, so that its results are meaningless. */
 const NOT_LOADED = 70;
 
 /** Where the file of a mutation is. */
@@ -11,19 +11,19 @@ export function fileOf({ file }: Pick<Mutation, "file">): URL {
   return pathToFileURL(`${ROOT}${file}`);
 }
 
-/** @throws Error when the text is not there exactly once: then nothing would be changed, or who knows what */
+/** @throws Error unless the text occurs exactly once, since the change would be missing or ambiguous */
 export function mutate({ name, file, find, replace }: Mutation, source: string): string {
   const count = source.split(find).length - 1;
   if (count !== 1) {
     throw new Error(`The mutation ${name} does not fit: its text is in ${file} ${count} times, not once`);
   }
-  // Not as a pattern: `$` means nothing here.
+  // A function, so that `$` is not treated as a replacement pattern.
   return source.replace(find, () => replace);
 }
 
 /**
- * Has every import of a mutation's file, from now on, get the changed source; types are stripped after that. To be
- * called before anything of the product is imported. A process that ends without having loaded it fails.
+ * Makes later imports of the mutation's file load the mutated source, before types are stripped. Call it before importing
+ * any product code. A process that exits without loading the file fails.
  */
 export function applyMutation(mutation: Mutation): void {
   const target = fileOf(mutation).href;

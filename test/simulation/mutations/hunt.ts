@@ -1,7 +1,7 @@
 import { mutations } from "./planted/index.ts";
 import { hunt } from "./trials.ts";
 
-/** No planted bug is looked for longer, however many seeds are left. */
+/** Time limit for each planted bug, however many seeds are left. */
 const WITHIN_MS = 600_000;
 
 /**

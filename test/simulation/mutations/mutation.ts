@@ -7,7 +7,7 @@ export interface Mutation {
   readonly name: string;
   /** Path from the root of the repository. */
   readonly file: string;
-  /** What is in that file exactly once. */
+  /** Text that occurs exactly once in that file. */
   readonly find: string;
   readonly replace: string;
   /** The rule that it breaks. */

@@ -20,10 +20,10 @@ export interface TrialOptions {
 }
 
 /**
- * Runs worlds in a process of their own, seed after seed, until one has a violation.
+ * Runs one seed after another in a separate process, until one has a violation.
  *
- * @returns what was run; a process that broke down counts as a violation of the seed that it was at
- * @throws Error when it could not even begin, as with a mutation that nothing imports
+ * @returns the runs; a crash counts as a violation of the current seed
+ * @throws Error if it could not start, as with a mutation that nothing imports
  */
 export async function tryMutation({ name }: Mutation, options: TrialOptions): Promise<readonly Trial[]> {
   const { from, seeds, isClean = false, withinMs } = options;

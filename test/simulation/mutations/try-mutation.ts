@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { applyMutation } from "./apply.ts";
 import { mutationNamed } from "./planted/index.ts";
 
-/** What one run came to, as a line of JSON. */
+/** The result of one run, printed as a line of JSON. */
 export interface Trial {
   readonly seed: number;
   readonly violation: { readonly invariant: string; readonly atMs: number; readonly text: string } | null;
@@ -24,7 +24,7 @@ const mutation = mutationNamed(positionals[0] ?? "");
 enableCompileCache();
 if (!values.clean) applyMutation(mutation);
 
-// Only now: what is imported before the mutation is applied stays as it is.
+// Imported late, because modules loaded before the mutation is applied are not mutated.
 const { run } = await import("../run.ts");
 const { scenarioPlan, scenarios } = await import("../scenarios.ts");
 
@@ -38,5 +38,5 @@ for (let seed = first; seed < first + Number(values.seeds); seed++) {
   process.stdout.write(`${JSON.stringify(trial)}\n`);
   if (violations.length > 0) break;
 }
-// What ran in the world may still hold the process.
+// Leftovers from the simulation may keep the process alive.
 process.exit();

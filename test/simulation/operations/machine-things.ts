@@ -5,7 +5,7 @@ import * as z from "zod";
 /** How long it takes to make one, or to take it away. */
 const TAKES_MS = 2_000;
 
-/** What steps of operations make on one machine: it is there also when no process runs. */
+/** The things that operation steps create on one machine. They persist while no process runs. */
 export class MachineThings {
   readonly #things = new Map<string, "half" | "whole">();
   readonly #acting = new Set<string>();

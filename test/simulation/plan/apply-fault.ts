@@ -3,12 +3,12 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Fault } from "./fault.ts";
 
-/** A link that takes so long carries little, too. */
+/** A link with at least this latency also has low bandwidth. */
 const NARROW_FROM_MS = 100;
 /** About as a Pi at the end of the garden. */
 const NARROW_BYTES_PER_SECOND = 100_000;
 
-/** Lets a fault begin. @returns ends it; everything is called once at most */
+/** Starts a fault. @returns a function that ends it; each is called at most once */
 export function applyFault(world: World, fault: Fault): () => void {
   const { links } = world.hub;
   if (fault.kind === "partition") return partition(world, fault.machines);
@@ -121,7 +121,7 @@ function applyToMachine(
   }
 }
 
-/** What is bad in one way is bad in others, too: an air full of other people's networks, or a cable that is broken. */
+/** A link that is bad in one way is bad in others too, as with congested Wi-Fi or a damaged cable. */
 function badLink({ lossFraction, latencyMs }: Fault & { kind: "bad-link" }): Partial<LinkConditions> {
   const isNarrow = latencyMs > NARROW_FROM_MS;
   return {

@@ -9,11 +9,11 @@ interface OfMachine extends Timed {
   readonly machine: number;
 }
 
-/** Something that goes wrong. Each one stands for itself: a plan without it still makes sense. */
+/** Faults are independent: a plan remains valid if any one is removed. */
 export type Fault =
-  /** The process ends; it begins again after the duration. */
+  /** The process exits, and restarts after the duration. */
   | (OfMachine & { readonly kind: "kill" | "stop" | "power-off" })
-  /** The process stands still. */
+  /** The process is paused. */
   | (OfMachine & { readonly kind: "pause" })
   /** All links between these machines and the others are cut. */
   | (Timed & { readonly kind: "partition"; readonly machines: readonly number[] })
@@ -22,13 +22,13 @@ export type Fault =
       readonly kind: "cut-links";
       readonly links: readonly { readonly from: number; readonly to: number; readonly bothWays: boolean }[];
     })
-  /** Everything that goes to and from a machine is lost this often, and takes so long. */
+  /** All traffic to and from a machine has this loss rate and latency. */
   | (OfMachine & { readonly kind: "bad-link"; readonly lossFraction: number; readonly latencyMs: number })
   | (OfMachine & { readonly kind: "disk-full" | "disk-broken" | "disk-stall" })
   | (OfMachine & { readonly kind: "disk-slow"; readonly writeMs: number })
-  /** The card acknowledges what it has not kept; the power goes at the end of it. */
+  /** The card acknowledges writes without storing them, and the power is cut at the end. */
   | (OfMachine & { readonly kind: "lying-disk"; readonly writes: number })
-  /** The power goes, and the card is found damaged, put back to an older copy, or exchanged for an empty one. */
+  /** The power is cut, and the card is damaged, rolled back to an older copy, or replaced with an empty one. */
   | (OfMachine & { readonly kind: "bit-flip" | "old-disk" })
   /** The wall clock is set to something else, and right again after the duration. */
   | (OfMachine & { readonly kind: "clock-jump"; readonly byMs: number })
@@ -40,17 +40,17 @@ export type Fault =
 
 export type FaultKind = Fault["kind"];
 
-/** What is to happen in a run: all of it is drawn from the seed, faults aside, which are drawn from it by `planOf`. */
+/** The plan of a run. Everything is derived from the seed; the faults are drawn from it by `planOf`. */
 export interface Plan {
   readonly seed: number;
   readonly peers: number;
   /** Machines that belong to no mesh at first. */
   readonly strangers: number;
-  /** `founded`: nobody knows more than who is a member; `grown`: the power comes back to a mesh that has run before. */
+  /** `founded`: peers know only who is a member; `grown`: power returns to a mesh that has run before. */
   readonly beginning: "founded" | "grown";
   /** The true time when the run begins, in ms since 1970. Defaults to `START_MS`. */
   readonly startMs?: number | undefined;
-  /** How long things go wrong; then everything heals, and has to be right within a bound. */
+  /** How long faults occur. Then everything heals, and must recover within a time limit. */
   readonly durationMs: number;
   /** How much longer faults that are under way may last, after the workloads have ended. Defaults to 0. */
   readonly lingerMs?: number | undefined;

@@ -5,9 +5,9 @@ export interface PlanOptions {
   readonly peers: number;
   readonly strangers: number;
   readonly durationMs: number;
-  /** Faults that begin a minute and peer. */
+  /** New faults per minute and peer. */
   readonly faultsPerPeerMinute: number;
-  /** Which kinds there are, and how often each next to the others; all of them when left out. */
+  /** The kinds of fault and their relative frequencies; all kinds by default. */
   readonly weights: Partial<Record<FaultKind, number>>;
   /** The time before the first fault. By default, all peers have started by then. */
   readonly quietMs?: number;
@@ -19,7 +19,7 @@ export interface PlanOptions {
   readonly beginning?: Plan["beginning"];
 }
 
-/** How often each kind comes next to the others. */
+/** The relative frequency of each kind. */
 export const usualWeights: Readonly<Record<FaultKind, number>> = {
   kill: 6,
   stop: 3,
@@ -49,7 +49,7 @@ export const usualPlan: Omit<PlanOptions, "peers"> = {
   weights: usualWeights,
 };
 
-/** At most so many faults begin a minute in the whole mesh: in a large one nothing would ever be quiet. */
+/** Cap on new faults per minute in the whole mesh; otherwise a large one would never be quiet. */
 const MOST_FAULTS_PER_MINUTE = 10;
 /** Nothing goes wrong before everybody has started. */
 const QUIET_MS = 15_000;
@@ -57,7 +57,7 @@ const DAY_MS = 24 * 3_600_000;
 const SMALL_MESH = 30;
 const FOUNDED_EVERY = 20;
 
-/** Draws from a seed what goes wrong in a run. */
+/** Draws a run's faults from a seed. */
 export function planOf(seed: number, options: PlanOptions): Plan {
   const random = seededRandom(seed);
   const { peers, strangers, durationMs, faultsPerPeerMinute, beginning = beginningOf(seed, peers) } = options;
@@ -72,7 +72,7 @@ export function planOf(seed: number, options: PlanOptions): Plan {
   return { seed, peers, strangers, beginning, startMs, durationMs, lingerMs, faults };
 }
 
-/** To begin from nothing costs as the square of a mesh's size: large ones do so now and then. */
+/** The cost of starting from scratch is quadratic in the mesh's size, so large meshes do it only occasionally. */
 function beginningOf(seed: number, peers: number): Plan["beginning"] {
   return peers <= SMALL_MESH || seed % FOUNDED_EVERY === 0 ? "founded" : "grown";
 }

@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import type { FileStore, StoredFile } from "@pi-controller/files";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
-/** Large files that every node has as soon as one has them: how they get there is tested by `packages/core/files`. */
+/** Large files that are instantly available on every node. `packages/core/files` tests their transfer. */
 export class SharedFiles {
   readonly #texts = new Map<string, string>();
 

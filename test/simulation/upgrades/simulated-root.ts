@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { InstalledPeer, PeerUpgrade, UpgradeClient } from "@pi-controller/upgrades/root";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 
-/** What a version does that does not work: its peer does not start, or starts and never joins the others. */
+/** How a broken version fails: its peer does not start, or starts and never joins the others. */
 export type Defect = "does not start" | "does not rejoin";
 
 type Upgrade = NonNullable<InstalledPeer["upgrade"]>;
@@ -12,8 +12,8 @@ const INSTALL_MS = 8_000;
 const LOOK_MS = 1_000;
 
 /**
- * root's part of a machine whose peer is upgraded, with time that passes in it: as `UPGRADE_SCRIPT` does it. It goes on when no
- * peer runs, and begins again where it was after a power cut.
+ * Simulates the root side of a peer upgrade, as `UPGRADE_SCRIPT` does it, in simulated time. It continues while no peer
+ * runs, and resumes after a power cut.
  */
 export class SimulatedRoot
   implements Pick<UpgradeClient, "installedPeer" | "upgradePeer" | "keepPeer" | "returnPeer">
@@ -73,7 +73,7 @@ export class SimulatedRoot
     if (this.#upgrade.stage === "kept") this.#start();
   }
 
-  /** The power goes, in the middle of whatever is done. */
+  /** Cuts the power, interrupting any work. */
   powerOff(): void {
     this.#run++;
     this.#machine.powerOff();

@@ -22,9 +22,9 @@ const facts = {
 export class UpgradeWorld {
   readonly world: World;
   readonly roots: ReadonlyMap<SimulatedMachine, SimulatedRoot>;
-  /** What does not work of a version on a machine, by their names. */
+  /** Defects, by the names of the version and the machine. */
   readonly defects = new Map<string, Defect>();
-  /** Told every second. */
+  /** Called every second. */
   onSecond: () => void = () => {};
   readonly #determinism: Determinism;
   readonly #upgrades = new Map<SimulatedMachine, Feature>();
@@ -55,7 +55,7 @@ export class UpgradeWorld {
           watchPackages: () => () => {},
           packages: {
             installed: async () => ({ path: "", sha256: "0".repeat(64) }),
-            // What is in such a file is its version.
+            // A simulated package file contains only its version.
             read: async (path) => ({ version: files.text(path), architecture: "arm64" }),
           },
           files: files.of(machine.id),
@@ -117,7 +117,7 @@ export class UpgradeWorld {
     }
   }
 
-  /** Puts a version into the mesh at a machine, and has it installed everywhere. */
+  /** Uploads a version at one machine, and installs it everywhere. */
   async upgradeTo(version: string, at: SimulatedMachine): Promise<string> {
     const context: CallContext = contextOf("ada");
     const content = (async function* () {
@@ -132,7 +132,7 @@ export class UpgradeWorld {
     return (await this.#finish(started ?? Promise.reject())).id;
   }
 
-  /** The operation as somebody sees it who is there. */
+  /** The operation as a running peer sees it. */
   view(id: string): OperationView | undefined {
     const someone = this.machines.find(({ isRunning }) => isRunning);
     return someone?.peer?.core.operations.list({ limit: 10 }).items.find((each) => each.id === id);

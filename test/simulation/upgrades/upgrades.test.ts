@@ -10,7 +10,7 @@ const SEED = 7;
 let mesh: UpgradeWorld;
 afterEach(() => mesh.end());
 
-/** A program that holds a pin, and writes it whenever it is told to, by whichever peer answers. */
+/** A program that holds a pin and writes it on demand, through any peer that answers. */
 class PinHolder {
   /** In seconds, if it writes every second. */
   longestRefusal = 0;
@@ -85,7 +85,7 @@ it("upgrades five nodes under load, one of which loses power midway", async () =
   await mesh.until("it is over", () => mesh.view(id)?.endedAt !== null);
   expect(mesh.view(id)).toMatchObject({ state: "done", problem: null });
   expect(mesh.versions).toEqual(Array(5).fill("2.0.0"));
-  // Old and new ones were one mesh meanwhile, and most of them always there.
+  // Old and new versions formed one mesh throughout, and most nodes were always up.
   expect(seen.size).toBeGreaterThanOrEqual(5);
   expect(fewest).toBeGreaterThanOrEqual(3);
   expect(program).toMatchObject({ isLost: false });

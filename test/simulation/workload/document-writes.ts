@@ -17,7 +17,7 @@ export interface Counter {
   readonly machine: SimulatedMachine;
   readonly kind: CounterKind;
   readonly id: string;
-  /** The highest number that was ever tried to write. */
+  /** The highest number that a write has attempted. */
   attempted: number;
   /** The highest number whose write was acknowledged. */
   acknowledged: number;
@@ -35,14 +35,14 @@ const COUNTERS = 3;
 /** Several at once share a write to the disk. */
 const MAX_BURST = 8;
 
-/** Machines count in documents, and it is remembered how far each write got. */
+/** Machines increment counters in documents, and the progress of each write is recorded. */
 export class DocumentWrites implements Workload {
   readonly name = "document writes";
   readonly counters = new Map<string, Counter>();
   readonly #options: DocumentWritesOptions;
   #random: Random | undefined;
   #timer: Timer | undefined;
-  /** Begun and neither acknowledged nor refused, by the process that does them. */
+  /** Pending writes, by process. */
   readonly #open = new Map<object, number>();
 
   constructor(options: DocumentWritesOptions) {
@@ -62,7 +62,7 @@ export class DocumentWrites implements Workload {
     this.#timer?.cancel();
   }
 
-  /** How many writes a process has begun that have not ended. */
+  /** The number of pending writes of a process. */
   openOf(peer: object): number {
     return this.#open.get(peer) ?? 0;
   }
@@ -98,7 +98,7 @@ export class DocumentWrites implements Workload {
           counter.acknowledgedBy = peer;
           world.trace.add(world.clock.monotonic(), `${machine.name} wrote ${kind} ${number} = ${count}`);
         },
-        // Refused, as by a process that stops: nothing was promised, and nothing is to be seen of it.
+        // Refused, for example by a stopping process. Nothing was promised, and the write must not be visible.
         () => {
           over();
           const shown = peer.core.documents[kind].collection(countersCollection).get(id)?.count;

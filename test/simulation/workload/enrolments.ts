@@ -6,16 +6,16 @@ import { admin, anyMember, logIn, outcomeOf, PASSWORD } from "./people.ts";
 import type { Workload } from "./workload.ts";
 
 export interface EnrolmentsOptions {
-  /** Between two things that somebody begins. */
+  /** Interval between new enrolments. */
   readonly intervalMs: number;
 }
 
-/** What was begun is seen to so often, also when nothing new is begun any more. */
+/** Interval between follow-ups on unfinished enrolments, which continue after new ones have stopped. */
 const CARE_INTERVAL_MS = 5_000;
 const LOGIN_INTERVAL_MS = 20_000;
 const MAX_USES = 3;
 const TOKEN_HOURS = 1;
-/** In which a machine that is being enrolled loses its power, sometimes. */
+/** The window in which an enrolling machine sometimes loses power. */
 const ENROLLED_WITHIN_MS = 6_000;
 
 /** People enrol machines: with join tokens, and by entering their codes. */
@@ -103,7 +103,7 @@ export class Enrolments implements Workload {
     }, ENROLLED_WITHIN_MS * random.next());
   }
 
-  /** Sees to what was begun: a person tries again, and at another member. */
+  /** Follows up on unfinished enrolments: a user retries, at another member. */
   #care(world: World): void {
     const random = this.#random as Random;
     for (const machine of this.#toApprove) {

@@ -53,7 +53,7 @@ export class GpioClients implements Workload {
     return this.#begun.operator;
   }
 
-  /** What watches it begins before it does. */
+  /** Separate, because its invariants start before the workload does. */
   prepare(world: World): void {
     const random = world.random("pins");
     const asker = new PinAsker({ world, random });

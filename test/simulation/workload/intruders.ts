@@ -22,8 +22,8 @@ interface Intruder {
 }
 
 /**
- * Somebody on the local network who is no member dials members, asks them for everything and tells them things: one who
- * knows nothing, and one who has learned the secret of the mesh. None of it may come to anything.
+ * Non-members on the local network dial members and send them requests and messages. One knows nothing, and one has the
+ * mesh secret. None of it may have any effect.
  */
 export class Intruders implements Workload {
   readonly name = "intruders";

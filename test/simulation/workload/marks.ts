@@ -21,7 +21,7 @@ interface Mark {
   readonly machine: SimulatedMachine;
   readonly kind: "mesh" | "own";
   readonly id: string;
-  /** What it was last set to, or null when it was taken out; undefined while it is not known how that ended. */
+  /** Its latest value, or null if it was deleted; undefined while the outcome is unknown. */
   stands: string | null | undefined;
 }
 
@@ -65,7 +65,7 @@ export class Marks implements Workload {
     if (machine?.peer === undefined) return;
     const id = `${machine.id}-${number}`;
     const mark: Mark = { machine, kind, id, stands: undefined };
-    // One that is still under way when the next one begins may come after it: both are forgotten then.
+    // A pending change may take effect after the next one, so neither is tracked in that case.
     this.marks.set(`${kind}/${id}`, mark);
     const marks = machine.peer.core.documents[kind].collection(marksCollection);
     const text = isPut ? `${++this.#count} `.padEnd(length, ".") : null;
@@ -74,7 +74,7 @@ export class Marks implements Workload {
       () => {
         mark.stands = text;
       },
-      // Refused, as by a process that stops: nothing was promised, and the one before it may stand.
+      // Refused, for example by a stopping process. Nothing was promised, and the previous value may remain.
       () => undefined,
     );
   }

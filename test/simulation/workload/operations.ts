@@ -4,7 +4,7 @@ import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import type { Workload } from "./workload.ts";
 
-/** An operation that a peer has taken, with the machines of its steps by the names of what they make. */
+/** An accepted operation, with the machine of each step, keyed by the name of the thing that it creates. */
 export interface StartedOperation {
   readonly id: string;
   readonly by: SimulatedMachine;

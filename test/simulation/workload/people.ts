@@ -5,7 +5,7 @@ import type { RunningPeer } from "../world/compose-peer.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 
-/** Keyrings of a simulation open with any. */
+/** Simulated keyrings accept any password. */
 export const PASSWORD = "any";
 
 /** A member whose process runs, and that process. */
@@ -20,7 +20,7 @@ export function runningMembers(world: World): RunningMember[] {
   );
 }
 
-/** The member at whose page somebody sits. */
+/** A random member for a user to work through. */
 export function anyMember(world: World, random: Random): RunningMember | undefined {
   return pick(random, runningMembers(world));
 }
@@ -46,7 +46,7 @@ export function admin(world: World): Acting {
   };
 }
 
-/** What a login of an admin does: it signs what has waited for the authority. Rejects as publishing does. */
+/** Like an admin's login, signs whatever is waiting for the authority. Rejects if publishing fails. */
 export async function logIn(world: World, { peer }: RunningMember): Promise<number> {
   const { core, secrets } = peer;
   const { contested, newest } = secrets;

@@ -20,10 +20,10 @@ export interface OpenRequest {
 
 const METHOD = "simulation.echo";
 const MAX_TIMEOUT_MS = 2_000;
-/** Answers come as late as this: some after the end of their request. */
+/** The longest delay of a response; some arrive after their request has timed out. */
 const MAX_DELAY_MS = 2_500;
 
-/** Machines ask each other for what they have said, some of them slow to answer. */
+/** Machines send each other echo requests, and some answer slowly. */
 export class Requests implements Workload {
   readonly name = "requests";
   readonly open = new Set<OpenRequest>();

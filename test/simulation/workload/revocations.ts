@@ -6,25 +6,25 @@ import { admin, outcomeOf, PASSWORD, runningMembers } from "./people.ts";
 import type { Workload } from "./workload.ts";
 
 export interface RevocationsOptions {
-  /** Between two members that go. */
+  /** Interval between departures. */
   readonly intervalMs: number;
 }
 
 /** A mesh of fewer is left alone. */
 const MIN_MEMBERS = 3;
-/** How many of those who were members at first may go. */
+/** The largest share of the original members that may depart. */
 const MAX_GOING = 0.4;
 const ROGUE_INTERVAL_MS = 1_500;
 
 /** Which of the documents that a rogue writes. */
 const KINDS = ["mesh", "own"] as const;
 
-/** The record that a machine writes that was taken over: what counts is when. */
+/** The record that a compromised machine writes; only its time matters. */
 export function rogueRecordOf(machine: SimulatedMachine): string {
   return `rogue-${machine.id}`;
 }
 
-/** Members are revoked or leave; some of those that are revoked were stolen, and do not care. */
+/** Members leave or are revoked. Some revoked ones were stolen, and ignore the revocation. */
 export class Revocations implements Workload {
   readonly name = "revocations";
   readonly #options: RevocationsOptions;
@@ -82,7 +82,7 @@ export class Revocations implements Workload {
     if (isStolen) machine.isRogue = true;
     const what = `${machine.name}${isStolen ? ", which is stolen," : ""}`;
     this.#trace(world, `${by.machine.name} revokes ${what}`);
-    // It goes on running, or its card is put in another machine that nobody has told anything.
+    // It keeps running, or its card is moved to another machine that is unaware of the revocation.
     if (isStolen && random.next() < 0.5) this.#setBackLater(world, machine, image);
     try {
       await by.peer.enrolment.revoke(machine.id, { password: PASSWORD, reason: "simulated" }, admin(world));
@@ -106,7 +106,7 @@ export class Revocations implements Workload {
   }
 }
 
-/** Writes when it is, into each of its documents. */
+/** Writes the current time into each of its documents. */
 function writeAsRogue(world: World, machine: SimulatedMachine): void {
   const { peer, state } = machine;
   if (peer === undefined || state !== "running") return;

@@ -1,10 +1,10 @@
 import type { World } from "../world/world.ts";
 
-/** What people and programs do with a mesh while things go wrong. */
+/** The activity of users and programs in a mesh during faults. */
 export interface Workload {
   readonly name: string;
-  /** Begins to make work, on the world's clock. */
+  /** Starts generating work, on the world's clock. */
   begin(world: World): void;
-  /** Makes no more. What is under way goes on. */
+  /** Stops generating work. Work in progress continues. */
   end(): void;
 }

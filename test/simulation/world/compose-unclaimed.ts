@@ -73,7 +73,7 @@ export function composeUnclaimed(machine: UnclaimedMachine, context: UnclaimedCo
     node: unclaimed,
     services,
     network,
-    /** Announces nothing more: with a good-bye when it ends by itself. */
+    /** Stops announcing, with a goodbye if the process exits cleanly. */
     silence: (isGoodbye: boolean) => silence?.(isGoodbye),
   };
 }

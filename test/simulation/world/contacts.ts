@@ -12,8 +12,8 @@ interface ContactWorld {
 }
 
 /**
- * Networks of their own with which members speak to peers that are no members. Each has an id of its own; what cuts its
- * machine off cuts it off, too, as of when it was opened, and it ends with the process that opened it.
+ * Separate networks through which members talk to non-members. Each has its own id, inherits its machine's link cuts as of
+ * when it was opened, and closes with the process that opened it.
  */
 export class PendingContacts {
   readonly #world: ContactWorld;
@@ -57,7 +57,7 @@ export class PendingContacts {
     };
   }
 
-  /** The process is gone, and all that it had open. */
+  /** Closes everything that the machine's process had open. */
   close(machine: SimulatedMachine): void {
     for (const id of this.#open.get(machine) ?? []) this.#world.hub.kill(id);
     this.#open.delete(machine);

@@ -5,12 +5,12 @@ import { type Random, randomInteger, seededRandom } from "@pi-controller/runtime
 import { createPublicKey, verify } from "./known-signatures.ts";
 import { RealWork } from "./real-work.ts";
 
-/** Private keys of X25519 in PKCS #8 (RFC 8410, section 7) begin so. */
+/** The prefix of X25519 private keys in PKCS #8 (RFC 8410, section 7). */
 const X25519_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 const KEY_BYTES = 32;
-/** What a simulated process takes of its machine's memory. */
+/** The memory use of a simulated process. */
 const PROCESS_BYTES = 100 * 2 ** 20;
-/** What of the Web Cryptography API works in other threads and is used by the product or its libraries. */
+/** The Web Cryptography methods that run in other threads and that the product or its libraries use. */
 const THREADED = [
   "decrypt",
   "deriveBits",
@@ -23,24 +23,24 @@ const THREADED = [
   "verify",
 ] as const;
 
-/** What a process has instead of chance and of threads while it simulates. */
+/** Replaces a process's randomness and threads during a simulation. */
 export interface Determinism {
   readonly work: RealWork;
-  /** Begins the numbers anew. */
+  /** Restarts the random sequence. */
   seed(seed: number): void;
-  /** Gives the process its own chance back. */
+  /** Restores real randomness. */
   restore(): void;
 }
 
 /**
- * Makes all that happens in this process follow from a seed: product code and libraries draw keys, ids and nonces where
- * they like, and have ciphers worked out by other threads. Time they take from the clock that they are given.
+ * Makes this process deterministic for a seed. Product code and libraries generate keys, ids and nonces anywhere, and run
+ * ciphers in other threads. Time already comes from an injected clock.
  */
 export function beDeterministic(): Determinism {
   let random = seededRandom(0);
   const work = new RealWork();
   const undo = [
-    // All peers are one process; asking the kernel takes longer than all else of a sample of metrics.
+    // All peers share one process, and asking the kernel takes longer than the rest of a metrics sample.
     replace(process.memoryUsage, "rss", () => PROCESS_BYTES),
     // Code that yields to the event loop must take turns with the simulated timers.
     replace(timers, "setImmediate", (() => work.turns.next()) as never),
@@ -102,7 +102,7 @@ function uuid(random: Random): string {
   return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");
 }
 
-/** A key pair of X25519 out of the seed: the only kind that simulated peers make for one use. */
+/** Derives an X25519 key pair from the seed. Simulated peers generate no other kind of ephemeral key. */
 async function generateKey(random: Random, algorithm: unknown, rest: unknown[]): Promise<unknown> {
   const name = typeof algorithm === "string" ? algorithm : (algorithm as { name: string }).name;
   if (name !== "X25519") throw new TypeError(`A simulation has no keys of ${name}`);

@@ -2,7 +2,7 @@ import type { Determinism } from "./determinism.ts";
 import type { CardImage } from "./simulated-machine.ts";
 import { START_MS, World } from "./world.ts";
 
-/** Switched on one after the other, each finds a mesh; then they have time to tell each other everything. */
+/** Machines are switched on one by one, so that each finds a mesh, and then have time to synchronize. */
 const SWITCHED_ON_WITHIN_MS = 20_000;
 const GROWN_AFTER_MS = 60_000;
 const BEFORE_MS = 1_800_000;
@@ -11,8 +11,8 @@ const BEFORE_MS = 1_800_000;
 const grown = new Map<number, readonly CardImage[]>();
 
 /**
- * What the cards of a mesh hold that was founded, has run undisturbed until everybody knew everything, and lost its
- * power. The same for the same number of members, whatever seed asks for it; made once in a process.
+ * The card images of a mesh that was founded, ran without faults until it converged, and then lost power. They depend only
+ * on the number of members, not on the seed, and are made once per process.
  */
 export async function grownMesh(members: number, determinism: Determinism): Promise<readonly CardImage[]> {
   const known = grown.get(members);

@@ -5,7 +5,7 @@ import { createPublicKey, verify } from "./known-signatures.ts";
 
 it("returns the same results as Node's crypto, also for repeated calls", () => {
   const pairs = [generateKeyPairSync("ed25519"), generateKeyPairSync("ed25519")];
-  // The same bytes, divided otherwise between signature and text, are another question.
+  // The same bytes, split differently between signature and text, must not share a cache entry.
   const texts = ["", "a", "ab"].map((text) => Buffer.from(text));
   const signatures = pairs.flatMap(({ privateKey }) =>
     texts.flatMap((text) => {

@@ -5,15 +5,13 @@ const MAX_KNOWN = 200_000;
 
 /** Public keys that were read, by their bytes. */
 const keys = new Map<string, KeyObject>();
-/** Whether a signature is good, by its key, and by what was signed and the signature. */
+/** Cached verification results, by key, and then by text and signature. */
 let verdicts = new WeakMap<KeyObject, Map<string, boolean>>();
 let verdictCount = 0;
 
 const original = { createPublicKey: nodeCrypto.createPublicKey, verify: nodeCrypto.verify };
 
-/**
- * As that of node:crypto, but each key is read once in this process: in a simulation all peers read the same ones.
- */
+/** Like node:crypto's, but parses each key only once per process, since all simulated peers read the same keys. */
 export function createPublicKey(input: Parameters<typeof nodeCrypto.createPublicKey>[0]): KeyObject {
   const bytes = derOf(input);
   if (bytes === undefined) return original.createPublicKey(input);
@@ -27,8 +25,8 @@ export function createPublicKey(input: Parameters<typeof nodeCrypto.createPublic
 }
 
 /**
- * As that of node:crypto, but each signature is verified once in this process: a pure function, and a hundred peers
- * verify the same statements.
+ * Like node:crypto's, but verifies each signature only once per process: the function is pure, and a hundred peers verify
+ * the same statements.
  */
 export function verify(...args: readonly unknown[]): unknown {
   const [algorithm, data, key, signature] = args;

@@ -4,7 +4,7 @@ import { Emitter, jitter, type Random, type Timer, type Unsubscribe } from "@pi-
 import type { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 
-/** Between two times that a machine says on the local network that it waits. */
+/** Interval between an unclaimed peer's announcements on the local network. */
 const INTERVAL_MS = 10_000;
 /** A peer that was not heard of for this long counts as gone. */
 const HOLDS_MS = 35_000;
@@ -15,7 +15,7 @@ export interface LocalNetworkComponents {
   readonly hub: SimulatedNetwork;
 }
 
-/** What machines hear of each other by multicast, as far as the links between them let it through. */
+/** Multicast discovery between machines, subject to the state of their links. */
 export class LocalNetwork {
   readonly #components: LocalNetworkComponents;
   readonly #listeners = new Map<NodeId, Listener>();
@@ -31,12 +31,12 @@ export class LocalNetwork {
     return listener;
   }
 
-  /** The process on this machine is gone: it hears nothing more. */
+  /** Stops delivering to this machine, because its process has exited. */
   deafen(member: NodeId): void {
     this.#listeners.delete(member);
   }
 
-  /** Says again and again that a peer waits. @returns ends it, with a good-bye or without */
+  /** Announces an unclaimed peer repeatedly. @returns a function that stops, with or without a goodbye */
   announce(peer: PendingPeer): (isGoodbye: boolean) => void {
     const { clock, random } = this.#components;
     let timer: Timer | undefined;

@@ -1,21 +1,21 @@
 import { Turns } from "./turns.ts";
 
-/** What was handed to threads of this process, as ciphers are, and has not been taken back. */
+/** Work, such as a cipher, that was handed to a thread and whose result has not been delivered. */
 interface Handed {
   isDone: boolean;
-  /** Lets the caller that waits for it go on. */
+  /** Resumes the waiting caller. */
   release: () => void;
 }
 
 /**
- * Work that takes real time in a simulation. It is taken back one by one, in the order in which it was handed out, so
- * that a run is the same however fast the threads are.
+ * Work that takes real time in a simulation. Results are delivered one by one, in submission order, so that a run does not
+ * depend on the threads' speed.
  */
 export class RealWork {
   readonly turns = new Turns();
   readonly #handed: Handed[] = [];
 
-  /** What `work` comes to, once its turn has come. */
+  /** The result of `work`, delivered in its turn. */
   follow<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const handed: Handed = { isDone: false, release: () => undefined };
@@ -33,7 +33,7 @@ export class RealWork {
     });
   }
 
-  /** Runs something to its end that happens outside of simulated time. */
+  /** Runs work to completion outside simulated time. */
   async finish<T>(doing: Promise<T>): Promise<T> {
     let isOver = false;
     const over = () => {
@@ -44,11 +44,11 @@ export class RealWork {
     return doing;
   }
 
-  /** Resolves when all promises have settled that wait for nothing but promises and work that was followed. */
+  /** Resolves when all promises have settled that depend only on other promises and on tracked work. */
   readonly settle = (): Promise<void> =>
     new Promise((resolve) => this.turns.add(() => this.#afterTurn(resolve)));
 
-  /** Between two timers nothing was handed out, mostly: it should cost no more than the turn. */
+  /** Usually no work was submitted between two timers, so that case should cost only the turn. */
   #afterTurn(settled: () => void): void {
     if (this.#handed.length === 0) settled();
     else void this.#takeBack().then(settled);

@@ -19,7 +19,7 @@ type Machine = { readonly id: NodeId };
 const ROUND_TRIP_MS = 10;
 const TIMEOUT_MS = 4_000;
 
-/** Members' HTTP APIs, where peers that the mesh lets in no more, or not yet, can say something. */
+/** Members' HTTP APIs, through which peers that are not, or no longer, admitted can contact the mesh. */
 export class SimulatedApis {
   readonly #world: ApiWorld;
 
@@ -31,7 +31,7 @@ export class SimulatedApis {
     return originOf(this.#world.hub.addressOf(machine.id));
   }
 
-  /** @throws MeshError UNAVAILABLE when no member answers there, and what it answers with */
+  /** @throws MeshError UNAVAILABLE if no member answers there, or the member's own error */
   async ask<Answer>(
     from: Machine,
     origin: string,

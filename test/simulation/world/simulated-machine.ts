@@ -52,12 +52,12 @@ export interface CardImage {
 }
 
 /**
- * `unclaimed`: a process runs that belongs to no mesh. `stopping`: it tells the others and closes what it has; the
- * others of them are as their names say, of a process that is a member.
+ * `unclaimed`: the running process belongs to no mesh. `stopping`: it is notifying the others and shutting down. The
+ * remaining states apply to a member's process.
  */
 export type MachineState = "off" | "unclaimed" | "starting" | "running" | "paused" | "stopping";
 
-/** A machine of the world, as long as it is the same peer: what is in it outlives the processes that run on it. */
+/** A simulated machine with one peer identity. Its state outlives the processes that run on it. */
 export class SimulatedMachine {
   readonly id: NodeId;
   readonly index: number;
@@ -67,14 +67,14 @@ export class SimulatedMachine {
   readonly trustDisk: SimulatedTrustDisk;
   /** What operations have made here. */
   readonly things: MachineThings;
-  /** What it is enrolled with. */
+  /** Its enrolment secrets. */
   readonly card: EnrolmentCard;
-  /** The process of a member that runs; undefined while none does. Also while it starts or stands still. */
+  /** The member's process, even while it is starting or paused; undefined if there is none. */
   peer: RunningPeer | undefined;
   /** The process that runs while the machine belongs to no mesh. */
   unclaimed: RunningUnclaimed | undefined;
   state: MachineState = "off";
-  /** What its peers have beside the features that all simulated ones have. */
+  /** Features in addition to those of every simulated peer. */
   moreFeatures: PeerFeatures = () => [];
   /** Called when the power is cut, to end whatever outlives the peer. */
   onPowerOff: () => void = () => {};
@@ -85,16 +85,15 @@ export class SimulatedMachine {
   /** The serial number of its card, which no image includes. Change it while the machine is off; null for a disk without one. */
   cardSerial: string | null = "first card";
   /**
-   * Why it belongs to the mesh no more: as soon as that is on anybody's disk, whether it has heard of it or not.
-   * Nothing is expected of it then. An orphan was admitted on the word of somebody who was revoked, or by one who was
-   * gone before they could tell anybody.
+   * Why it is no longer a member. Set as soon as that is on any disk, whether or not the machine knows; nothing is expected
+   * of it then. An orphan's sponsor was revoked, or was gone before it could tell anyone.
    */
   gone: "left" | "revoked" | "orphaned" | undefined;
-  /** It was taken over: whatever it hears, it forgets nothing, and goes on. */
+  /** It is compromised: it never forgets its mesh, and keeps running whatever it hears. */
   isRogue = false;
-  /** It has forgotten its mesh and who it was: the machine goes on as another one of the world. */
+  /** It has forgotten its mesh and identity, and continues as a new machine in the world. */
   isForgotten = false;
-  /** What the process could not go on after; it ended then. */
+  /** The fatal error that ended the process. */
   failure: unknown;
   readonly #world: MachineWorld;
   readonly #context: SimulatedPeerContext<SimulatedMachine>;
@@ -115,22 +114,22 @@ export class SimulatedMachine {
     this.#context = context;
   }
 
-  /** Short, for people: `m07`. */
+  /** A short name, such as `m07`. */
   get name(): string {
     return `m${String(this.index).padStart(2, "0")}`;
   }
 
-  /** Whether its card says that it belongs to a mesh, and not that it is to forget it. */
+  /** Whether its card records a mesh membership, with no wipe pending. */
   get isMember(): boolean {
     return this.trustDisk.content !== undefined && !this.#isForgetting;
   }
 
-  /** Whether its card says that all is to be forgotten before anything else is done. */
+  /** Whether its card records a pending wipe, which must happen before anything else. */
   get isForgetting(): boolean {
     return this.#isForgetting;
   }
 
-  /** Whether a process runs that does what a member should, and is one. */
+  /** Whether it is a member with a normally running process. */
   get isRunning(): boolean {
     return this.state === "running" && this.gone === undefined && !this.isRogue;
   }
@@ -156,8 +155,8 @@ export class SimulatedMachine {
   }
 
   /**
-   * Begins the process that the disk says: of a member, or of a peer that belongs to no mesh. That of a member is
-   * `running` once all of its services are; one whose start fails is over at once, and `failure` says why.
+   * Starts a member or an unclaimed peer, depending on the disk. A member is `running` once all its services are. If the
+   * start fails, the process exits at once and `failure` says why.
    */
   start(): void {
     if (this.state !== "off" || this.isForgotten) return;
@@ -210,7 +209,7 @@ export class SimulatedMachine {
     });
   }
 
-  /** As on SIGTERM: it is off when it has told the others and closed everything. */
+  /** Like SIGTERM: it is off once it has notified the others and closed everything. */
   stop(): void {
     const { peer } = this;
     if (peer === undefined || this.state !== "running") return;
@@ -228,14 +227,14 @@ export class SimulatedMachine {
       });
   }
 
-  /** As on SIGKILL: nothing is told, and nothing closed but what the kernel closes. */
+  /** Like SIGKILL: it notifies nobody, and only the kernel closes anything. */
   kill(): void {
     this.#world.hub.kill(this.id);
     this.disk.kill();
     this.#end();
   }
 
-  /** The power is gone: nobody is told anything. */
+  /** Cuts the power, without notifying anyone. */
   powerOff(): void {
     this.#world.hub.powerOff(this.id);
     this.disk.cutPower();
@@ -257,7 +256,7 @@ export class SimulatedMachine {
     this.#world.hub.resume(this.id);
   }
 
-  /** An image of all that is kept. */
+  /** An image of all persistent state. */
   image(): CardImage {
     return {
       disk: this.disk.snapshot(),
@@ -275,7 +274,7 @@ export class SimulatedMachine {
     this.#bootEpoch = image.bootEpoch;
   }
 
-  /** What a peer does that is no member any more. */
+  /** Wipes its data, as a peer does when it is no longer a member. */
   wipe(): void {
     if (!this.isRogue) this.#isForgetting = true;
   }

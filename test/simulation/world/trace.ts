@@ -6,7 +6,7 @@ export class Trace {
   readonly #write: ((line: string) => void) | undefined;
   #lines = 0;
 
-  /** @param write told of each line, as to keep them in a file; without it they only count in the digest */
+  /** @param write called with each line, for example to save it in a file; without it, lines only go into the digest */
   constructor(write?: (line: string) => void) {
     this.#write = write;
   }

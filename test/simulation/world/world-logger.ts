@@ -3,9 +3,9 @@ import type { Logger } from "@pi-controller/runtime";
 const nothing = () => undefined;
 
 /**
- * The log of a simulated peer: errors are what matters.
+ * A simulated peer's logger, which reports only errors.
  *
- * @param onError told of each one
+ * @param onError called for each one
  */
 export function worldLogger(onError: (message: string, fields: object) => void): Logger {
   return {

@@ -21,14 +21,14 @@ export interface WorldOptions {
   readonly seed: number;
   /** Machines that are members from the beginning. */
   readonly members: number;
-  /** Machines more that belong to no mesh yet. */
+  /** Additional machines that belong to no mesh yet. */
   readonly strangers: number;
   readonly conditions: Partial<LinkConditions>;
-  /** What the members' cards hold when it begins; freshly founded without. See `grownMesh`. */
+  /** The members' initial card images; a freshly founded mesh by default. See `grownMesh`. */
   readonly images?: readonly CardImage[] | undefined;
   /** When it begins, in ms since 1970. */
   readonly startMs?: number | undefined;
-  /** Told of each line of the trace. */
+  /** Called with each line of the trace. */
   readonly trace?: ((line: string) => void) | undefined;
 }
 
@@ -49,18 +49,18 @@ export interface Entered {
 
 /** When a simulation begins. */
 export const START_MS = Date.UTC(2026, 5, 1);
-/** Machines whose addresses everybody is given to join by. */
+/** The number of machines whose addresses all peers get for joining. */
 const JOINED = 3;
-/** More of one kind say nothing more. */
+/** More violations of one kind add no information. */
 const MAX_VIOLATIONS = 50;
 
-/** Machines, what connects them, and time; all that happens in it follows from its seed. */
+/** Machines, their network, and time. Everything in it is determined by its seed. */
 export class World {
   readonly clock: VirtualClock;
   readonly hub: SimulatedNetwork;
   readonly trace: Trace;
   readonly founding: Founding;
-  /** More of them come: a machine that has forgotten its mesh goes on as another one. */
+  /** The list grows, because a machine that has forgotten its mesh continues as a new one. */
   readonly machines: readonly SimulatedMachine[];
   readonly localNetwork: LocalNetwork;
   readonly apis: SimulatedApis;
@@ -69,9 +69,9 @@ export class World {
   readonly violations: Violation[] = [];
   /** Machines whose disk has lost, or may have lost, what it had acknowledged. */
   readonly forgetful = new Set<SimulatedMachine>();
-  /** Told of what drivers of pins are told to do, in that moment. */
+  /** Called synchronously for each call of a pin driver. */
   readonly pinWatchers = new Set<(machine: SimulatedMachine, call: PinCall) => void>();
-  /** Told when a machine's process has ended. */
+  /** Called when a machine's process has exited. */
   readonly exitWatchers = new Set<(machine: SimulatedMachine) => void>();
   /** By node: all entries that any machine ever had on its disk, the one that had it first, and when. */
   readonly entries = new Map<NodeId, readonly Entered[]>();
@@ -136,7 +136,7 @@ export class World {
     return new World(options, founding, determinism);
   }
 
-  /** A machine more, which belongs to no mesh, and is off. */
+  /** Adds a machine that is off and belongs to no mesh. */
   addMachine(): SimulatedMachine {
     return this.#add(testNode(`stranger ${this.#machines.length}`));
   }
@@ -154,7 +154,7 @@ export class World {
     return machine;
   }
 
-  /** Statements are on the disk of a machine: what they say of members is so from now on. */
+  /** Called when statements reach a machine's disk. What they say about members counts from then on. */
   trustChanged(writer: SimulatedMachine, changed: readonly SignedStatement[]): void {
     let isNews = false;
     for (const { statement } of changed) {
@@ -181,7 +181,7 @@ export class World {
       return this.#revoked.get(admittedBy.sponsor)?.why === "revoked" ? "orphaned" : undefined;
     };
     const isOut = entries.length > 0 && entries.every((entered) => gone(entered) !== undefined);
-    // Founders' entries are nobody's to see.
+    // The founders' entries are never observed.
     const why = entries.length === 0 ? revoked?.why : isOut ? gone(entries.at(-1) as Entered) : undefined;
     if (machine.gone === why || (machine.gone === "orphaned" && why === undefined && entries.length === 0))
       return;
@@ -203,7 +203,7 @@ export class World {
     return true;
   }
 
-  /** A process of a machine is over: what it had open ends with it. */
+  /** Closes whatever a machine's process had open when it exited. */
   processEnded(machine: SimulatedMachine): void {
     this.#contacts.close(machine);
     this.localNetwork.deafen(machine.id);
@@ -214,13 +214,13 @@ export class World {
     return this.#byId.get(id);
   }
 
-  /** Chance for one purpose: what another purpose draws does not change it. */
+  /** A random generator for one purpose, independent of those for other purposes. */
   random(purpose: string): Random {
     const digest = createHash("sha256").update(`${this.seed} ${purpose}`).digest();
     return seededRandom(digest.readInt32LE());
   }
 
-  /** Something does not hold that must. */
+  /** Reports a broken invariant. */
   violation(invariant: string, text: string): void {
     const atMs = this.clock.monotonic();
     this.trace.add(atMs, `VIOLATION ${invariant}: ${text}`);
@@ -228,8 +228,8 @@ export class World {
   }
 
   /**
-   * Whether two processes could speak with each other now, as far as they and what connects them go, and both have
-   * heard that the other is a member: one that was just admitted is known to nobody on the other side of a partition.
+   * Whether two processes could communicate now, given their state and links, and each knows that the other is a member. A
+   * newly admitted node is unknown on the other side of a partition.
    */
   reach(one: SimulatedMachine, other: SimulatedMachine): boolean {
     const { links } = this.hub;

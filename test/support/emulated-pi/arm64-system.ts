@@ -8,14 +8,14 @@ import { cardOffsets, makeCardImage } from "../card-image.ts";
 import { debianSystem, RELEASE } from "../machines/system.ts";
 
 const SCRIPT = fileURLToPath(new URL("system.sh", import.meta.url));
-/** As much as the system takes, and room for a peer and its data. */
+/** Enough for the system, a peer and its data. */
 const ROOT_MEBIBYTES = 1024;
 
 /**
- * Makes an image of a card as one downloads it: laid out as Raspberry Pi OS, with a Debian for arm64 whose kernel and
- * initramfs are on the boot partition.
+ * Creates a card image like a downloaded one: Raspberry Pi OS's layout, with Debian for arm64 and its kernel and initramfs
+ * on the boot partition.
  *
- * @param address that the machine has on its network, where nobody gives one out
+ * @param address the machine's static address, since its network has no DHCP
  */
 export async function makeArm64Image(image: string, address: string): Promise<void> {
   const system = await arm64System();

@@ -17,12 +17,11 @@ const KERNEL_ARGUMENTS = [
 ];
 
 /**
- * Starts a machine for arm64 from a card's image, all of it emulated: a second of its time takes this computer several. It can
- * restart itself.
+ * Boots a fully emulated arm64 machine from a card image, several times slower than real time. It can reboot itself.
  *
- * @param image of `makeArm64Image`, and changed since
- * @param host whose place on the network it gets
- * @returns what its console has shown until now
+ * @param image from `makeArm64Image`, with later changes
+ * @param host whose place on the network it takes
+ * @returns its console output so far
  */
 export async function startEmulatedPi(cleanup: Cleanup, image: string, host: Host): Promise<() => string> {
   const directory = cleanup.temporaryDirectory("pi-controller-emulated-");
@@ -33,7 +32,7 @@ export async function startEmulatedPi(cleanup: Cleanup, image: string, host: Hos
   let machine: ChildProcess | undefined;
   let isOn = true;
   const start = async () => {
-    // What a Pi's firmware does: it takes these from the boot partition.
+    // Like a Pi's firmware, load these from the boot partition.
     for (const name of ["kernel8.img", "initramfs8", "cmdline.txt"]) {
       writeFileSync(join(directory, name), (await boot.read(name)) ?? "");
     }

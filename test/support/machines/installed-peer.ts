@@ -9,7 +9,7 @@ import type { Machine } from "./machine.ts";
 
 export const PORT = 8080;
 
-/** Installs a package of this computer as people do; nothing is fetched. */
+/** Installs a local package as users do, without downloading anything. */
 export async function install(machine: Machine, packageFile: string): Promise<string> {
   await machine.copy(packageFile, "/root/pi-controller.deb");
   return machine.run(["apt-get", "install", "--yes", "--quiet", "/root/pi-controller.deb"]);
@@ -38,7 +38,7 @@ export function askItself({ host }: Machine): AskApi {
   return (path, request) => host.fetchJson(`http://127.0.0.1:${PORT}${path}`, request);
 }
 
-/** Asks for a path below `/api/v1/` as the mesh's admin. Throws an Error with what the peer says against it. */
+/** Requests a path below `/api/v1/` as the mesh's admin. Throws an Error with the peer's message on failure. */
 export type Command = <Answer>(
   method: string,
   path: string,

@@ -8,7 +8,7 @@ export interface LaterPackageOptions {
   readonly suffix?: string;
   /** Changes the unpacked files, which are in this directory. */
   readonly change?: (directory: string) => void;
-  /** Takes some seconds, and makes a file that is quickly sent. */
+  /** Compresses the package, which takes a few seconds but makes it quick to send. */
   readonly isPacked?: boolean;
 }
 

@@ -11,7 +11,7 @@ import { removeControlGroups } from "./control-groups.ts";
 const BOOT = fileURLToPath(new URL("boot.sh", import.meta.url));
 /** Booting includes the start of the peer, which systemd allows three minutes. */
 const BOOT_WITHIN_MS = 240_000;
-/** With which systemd-nspawn ends when the machine wants to start again. */
+/** The exit code of systemd-nspawn when the machine requests a reboot. */
 const REBOOT = 133;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
@@ -40,7 +40,7 @@ export class Machine {
   readonly #directory: string;
   readonly #model: MachineModel;
   #container: ChildProcess | undefined;
-  /** Its systemd, as this computer numbers processes. */
+  /** The pid of its systemd, as seen from this computer. */
   #init = 0;
 
   constructor(options: {
@@ -65,7 +65,7 @@ export class Machine {
     await this.waitUntilRunning();
   }
 
-  /** Takes its power away. What it had written stays: the disk is this computer's. */
+  /** Cuts its power. Written data survives, because the disk is this computer's. */
   async pullPlug(): Promise<void> {
     const container = this.#container;
     if (container === undefined) return;
@@ -73,7 +73,7 @@ export class Machine {
     await waitFor(`${this.name} is dead`, () => this.#container === undefined);
   }
 
-  /** Restarts it in good order. Resolves when its units have started. */
+  /** Reboots it cleanly. Resolves when its units have started. */
   async reboot(): Promise<void> {
     const before = this.#init;
     await this.attempt(["systemctl", "reboot"]);
@@ -109,7 +109,7 @@ export class Machine {
     });
   }
 
-  /** Put before a command, runs it on the machine as it is now, as root. */
+  /** A command prefix that runs the command as root on the running machine. */
   get wrapper(): readonly string[] {
     const path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     const enter = ["nsenter", `--target=${this.#init}`, "--all", "--root", "--wd"];
@@ -169,19 +169,19 @@ export class Machine {
   }
 }
 
-/** The process that is number 1 in the container of a systemd-nspawn; 0 while there is none. */
+/** The pid of the init process in a systemd-nspawn container; 0 while there is none. */
 function initOf(container: number): number {
   try {
     const children = readFileSync(`/proc/${container}/task/${container}/children`, "utf8").trim().split(" ");
     const init = children.find((pid) =>
       /^NSpid:\t\d+(\t\d+)*\t1$/m.test(readFileSync(`/proc/${pid}/status`, "utf8")),
     );
-    // Until it is systemd, it still makes its file systems.
+    // Until it has become systemd, it is still setting up its file systems.
     return init !== undefined && readFileSync(`/proc/${init}/comm`, "utf8") === "systemd\n"
       ? Number(init)
       : 0;
   } catch {
-    // It ended meanwhile, or has not begun.
+    // It has exited meanwhile, or has not started.
     return 0;
   }
 }

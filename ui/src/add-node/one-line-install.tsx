@@ -12,7 +12,7 @@ import { useNodes } from "../session/session-context.ts";
 import type { MethodProperties } from "./method.ts";
 
 interface Properties extends MethodProperties {
-  /** Kept by the dialog, so that it survives a look at the other methods. */
+  /** Kept by the dialog, so that it survives switching to another method. */
   readonly command: string | null;
   readonly onCreated: (command: string) => void;
 }

@@ -1,7 +1,7 @@
 import type { ChannelKind, DestinationFields } from "@pi-controller/alerts/contract";
 import { filledIn } from "../forms/filled-in.ts";
 
-/** A destination as it is typed. */
+/** The form values of a destination. */
 export interface DestinationDraft {
   readonly url: string;
   readonly accessToken: string;
@@ -15,7 +15,7 @@ export interface DestinationDraft {
   readonly to: string;
 }
 
-/** It comes with a random signing secret. */
+/** The draft starts with a random signing secret. */
 export function newDestinationDraft(to: readonly string[]): DestinationDraft {
   const bytes = crypto.getRandomValues(new Uint8Array(20));
   return {

@@ -44,7 +44,7 @@ export function deploymentPath(id: string): string {
   return `apps/${encodeURIComponent(id)}`;
 }
 
-/** The changes for `usePolled`. Replica counts change without an event, so it also polls. */
+/** The `changes` argument for `usePolled`. Replica counts change without an event, so it also polls. */
 export function useAppChanges(everyRefreshes = 1): string {
   return useChanges(({ type }) => type.startsWith("deployments."), everyRefreshes);
 }

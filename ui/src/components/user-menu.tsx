@@ -12,7 +12,7 @@ import { DoneDialog } from "./dialog.tsx";
 import { Icon } from "./icon.tsx";
 import { usePopup } from "./use-popup.ts";
 
-/** Who is logged in, and what they can do with their own account. */
+/** Shows the logged-in user, and the actions for their own account. */
 export function UserMenu() {
   const identity = useIdentity();
   const principal = usePrincipal();

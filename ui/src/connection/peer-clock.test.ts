@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ageOf } from "./peer-clock.ts";
 
 describe("ageOf", () => {
-  // A Pi that started in 1970 because it has not heard from a time server yet.
+  // A Pi whose clock started in 1970 because it has not synced with a time server yet.
   const clock = { reportedMs: 60_000, receivedAt: 1000 };
 
   it("uses the peer's clock, and keeps counting between responses", () => {

@@ -39,7 +39,7 @@ function mainValue({ channels: [main] }: DeviceInfo, state: DeviceState): number
   return state.status === "ok" && main !== undefined ? state.values[main.name] : undefined;
 }
 
-/** What an output's controls show: its value, or the one that it is about to have. */
+/** The value that an output's controls show: its current one, or the one that it is about to have. */
 export function chosenValue(device: DeviceInfo, state: DeviceState): number | undefined {
   return pendingOn(state)?.value ?? mainValue(device, state);
 }
@@ -88,7 +88,7 @@ function actorText({ type, name }: Actor): string {
   return texts[type];
 }
 
-/** A part of the note below a device's value. The page words the times, because they depend on the current one. */
+/** A part of the note below a device's value. The page formats the times, because they depend on the current time. */
 export type NotePart =
   | string
   | { readonly time: "ago" | "since" | "until" | "on-in" | "off-in"; readonly at: string };

@@ -13,7 +13,7 @@ import { eventTypeChoices } from "./event-text.ts";
 
 const PAGE_SIZE = 100;
 
-/** What the list showed when it was paused. */
+/** A snapshot of the list when it was paused. */
 interface Paused {
   readonly items: readonly FeedItem[];
   readonly arrived: number;

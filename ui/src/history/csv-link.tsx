@@ -5,7 +5,7 @@ interface Properties {
   readonly download: { readonly http: { readonly path: string } };
   /** The fields of the path and the query. */
   readonly input: Readonly<Record<string, string>>;
-  /** What it downloads. Screen readers read it after the text. */
+  /** The name of the download. Screen readers read it after the text. */
   readonly of: string;
 }
 

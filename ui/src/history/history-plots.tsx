@@ -22,7 +22,7 @@ export function useHistory(
     async (client, call) => ({ key, history: await load(client, call) }),
     [key, round],
   );
-  // The previous chart must not pass for the one that was chosen.
+  // The previous chart must not be mistaken for the newly chosen one.
   const value = loaded.value?.key === key ? loaded.value.history : null;
   return { ...loaded, value, replace: (history) => loaded.replace({ key, history }) };
 }

@@ -111,7 +111,7 @@ export function variablesOf(field: string, text: string): Record<string, string>
 const QUOTED = /'([^']*)'|"([^"]*)"/g;
 const WORD = /(?:'[^']*'|"[^"]*"|[^\s'"])+/g;
 
-/** Splits at spaces outside of quotes. What only a shell understands is refused, since it would silently become an argument. */
+/** Splits at spaces outside of quotes. Shell syntax is refused, since it would silently become an argument. */
 function splitWords(line: string): string[] {
   const unquoted = line.replace(QUOTED, "");
   if (/['"]/.test(unquoted)) throw invalid("command", "a quote is not closed");

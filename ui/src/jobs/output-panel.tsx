@@ -18,7 +18,7 @@ interface Properties {
   readonly onShowLatest: () => void;
 }
 
-/** Live output, as text. Node names have a column of their own, so no output can pass for another node's. */
+/** Live output, as text. Node names have their own column, so no output can be mistaken for another node's. */
 export function OutputPanel({ job, onShowLatest, run }: Properties) {
   const { dropped, isDone, lines, problem } = useOutput(job, run);
   const view = useRef<HTMLDivElement>(null);

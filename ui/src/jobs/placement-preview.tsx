@@ -31,7 +31,7 @@ export function PlacementPreview({ draft }: { readonly draft: JobDraft }) {
   );
 }
 
-/** A form that is still being filled in is no error. */
+/** An incomplete form is not an error. */
 function hintOf(error: MeshError): string {
   const [problem] = problemsOf(error);
   return problem === undefined ? error.message : `No preview yet. ${sentence(problem)} (${problem.field}).`;

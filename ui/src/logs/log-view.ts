@@ -11,14 +11,14 @@ export interface LogLine extends NodeEntry<AnyEntry> {
   readonly key: number;
 }
 
-/** What a page shows of the logs that it follows. */
+/** A page's view of the logs that it follows. */
 export interface LogView {
   /** Oldest first. */
   readonly lines: readonly LogLine[];
   readonly isLoading: boolean;
   /** The nodes whose last request failed. */
   readonly problems: readonly { readonly name: string; readonly message: string }[];
-  /** What each node has left out since the view was opened, by its name. */
+  /** The entries that each node has omitted since the view was opened, by node name. */
   readonly omissions: ReadonlyMap<
     string,
     { readonly skipped: number | null; readonly isIncomplete: boolean }
@@ -68,7 +68,7 @@ export interface EntryParts {
   readonly details: string;
 }
 
-/** What is shown of an entry of either kind, besides its time and message. */
+/** The displayed parts of an entry of either kind, besides its time and message. */
 export function partsOf(entry: AnyEntry): EntryParts {
   const parts =
     "level" in entry

@@ -41,7 +41,7 @@ export function useLog(options: LogOptions): LogView {
         if (signal.aborted) return;
         shown = withPage(shown, page);
       }
-      // What arrives just after a pause is held back until it ends.
+      // Entries that arrive just after pausing are held back until the pause ends.
       if (!latest.current.isPaused || isFirst) setView(shown);
       timer = setTimeout(() => void read(), Math.max(EVERY_MS, nodes.length * MS_PER_NODE));
     };

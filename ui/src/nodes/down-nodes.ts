@@ -12,7 +12,7 @@ export function downNodes(
   nodes: readonly NodeView[],
   mesh: Pick<MeshView, "startedAt" | "asOf"> | undefined,
 ): readonly NodeView[] {
-  // A node that died before the serving peer started stays `unknown`.
+  // A node that went down before the serving peer started stays `unknown`.
   const isOverdue = ({ createdAt }: NodeView) =>
     mesh !== undefined &&
     Date.parse(mesh.asOf) - Math.max(Date.parse(mesh.startedAt), Date.parse(createdAt)) > FIRST_CONTACT_MS;

@@ -178,7 +178,7 @@ function PwmFields({ field, pwm }: FormPart & { readonly pwm: NodeGpio["pwm"] })
   );
 }
 
-/** What the node sends to a device on a bus, where it would put a pin into its safe state. */
+/** The transaction that a node sends to a bus device whenever it would put a pin into its safe state. */
 function SafeTransactionFields({ field, isSpi }: FormPart & { readonly isSpi: boolean }) {
   const format = isSpi ? "such as 40 12 00" : "with a semicolon between writes, such as 12 00; 13 00";
   return (

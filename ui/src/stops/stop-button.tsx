@@ -39,7 +39,7 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
   const stops = useStops();
   const [{ reason }, field] = useDraft({ reason: "" });
   const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
-  // A pass is not forwarded between nodes, so the stop of a single node must be sent to that node.
+  // Stop passes are not forwarded between nodes, so a single-node stop must be sent to that node.
   const others = node === null ? there : there.filter(({ id }) => id === node.id);
   const outputs = outputsOf(node?.name ?? null);
   return (

@@ -1,6 +1,6 @@
 import type { MeshEvent, MetricsSample, NodeView } from "@pi-controller/schema";
 
-/** A plausible sample for tests, with what the test is about changed. */
+/** A plausible sample for tests, with overrides. */
 export function sampleOf(changes: Partial<MetricsSample>): MetricsSample {
   return {
     time: "2026-11-21T05:00:00.000Z",

@@ -19,7 +19,7 @@ const glyphs: Readonly<Record<MembershipState, string>> = {
 };
 /** The smallest radius at which a glyph is legible. A node with a problem is never smaller. */
 const GLYPH_RADIUS = 8;
-/** With this much room between nodes, in px, their labels need not be turned. */
+/** With this much room between nodes, in px, their labels need not be rotated. */
 const LEVEL_LABEL_SPACING = 90;
 /** An average for the labels' font, in px. */
 const LETTER_WIDTH = 7.5;

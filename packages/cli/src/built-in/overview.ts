@@ -62,7 +62,7 @@ export const versionCommand: CustomCommand = {
     const { values } = readArguments(args, flags, 0);
     const mesh = await withMesh(env, values.context, (session) => session.call(getMesh, {})).catch(
       (error: unknown) => {
-        // The version of pictl is worth knowing without a mesh too.
+        // The version of pictl is useful even without a mesh.
         if (!(error instanceof MeshError || error instanceof UsageError)) throw error;
         terminal.note(`The node's version is unknown: ${plainText(error.message)}\n`);
         return undefined;

@@ -6,11 +6,11 @@ import type * as z from "zod";
 import { patientCaller } from "./patient-caller.ts";
 import { devices, type Item, jobs, rules, type Section } from "./sections.ts";
 
-/** Text that no reader could take for anything else. */
+/** Text that no parser could read as anything but a string. */
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 
-/** The mesh's devices, rules, schedules and services, as a file that `applyHome` finds nothing to change in. */
+/** Exports the mesh's devices, rules, schedules and services, as a file for which `applyHome` would change nothing. */
 export async function exportHome(mesh: Pick<Mesh, "call" | "names">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const home: Record<string, unknown> = {};

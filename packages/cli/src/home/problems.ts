@@ -43,7 +43,7 @@ export class Problems {
       const [, line, rest] = /^, line (\d+): (.*)$/s.exec(error.message.replace(this.file, "")) ?? [];
       const fields = error instanceof MeshError ? error.details.fields : undefined;
       if (line !== undefined) this.add(Number(line), `${place.label}: ${rest}`);
-      // The readers of values are shared with the command line, and speak of flags.
+      // The value parsers are shared with the command line, so their messages refer to flags.
       else
         for (const problem of fields ?? [{ field, message: error.message.replace(/^--\S+ /, "") }])
           this.addField(place, problem);

@@ -16,7 +16,7 @@ import type { Field, ValueType } from "./fields.ts";
 type Values = Record<string, unknown>;
 
 const PASSWORD = /password$|passphrase$/i;
-/** YAML takes no notice of the quotes that word processors make. */
+/** YAML does not recognise the curly quotes that word processors insert. */
 const IN_CURLY_QUOTES = /^[\u2018-\u201e\xab][^\u2018-\u201e\xab\xbb]*[\u2018-\u201e\xbb]$/;
 
 /**
@@ -117,7 +117,7 @@ class FileReader {
     if (value === null) return null;
     if (type.kind === "switch") return yesOrNo(textOf(node)) ?? value;
     if (typeof value === "string") return textOf(node);
-    // A list's schema judges its items only as a list.
+    // A list's schema can only validate an item inside a list.
     const isMeant = accepts(field, type === field.type ? value : [value]);
     return isMeant || type.kind === "number" || type.kind === "duration" ? value : node.text;
   }

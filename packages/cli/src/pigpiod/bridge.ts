@@ -18,7 +18,7 @@ import { Ticks } from "./ticks.ts";
 export interface BridgeComponents {
   readonly node: RemoteNode;
   readonly clock: Clock;
-  /** Tells the user one line. */
+  /** Shows the user a one-line warning. */
   readonly warn: (message: string) => void;
 }
 

@@ -1,6 +1,6 @@
 import type { GpioMode, GpioValue, Level, NodeGpio, Pull } from "@pi-controller/hardware/schemas";
 
-/** What a pin does, in pigpio's units. */
+/** A pin's function, in pigpio's units. */
 export type Signal =
   | { readonly kind: "input" | "output" }
   /** `duty` is out of the pin's `range`. */
@@ -22,7 +22,7 @@ export interface PinState {
   readonly isHalted: boolean;
 }
 
-/** What the board offers at a pin. */
+/** The board's capabilities for a pin. */
 export interface PinFeatures {
   readonly powerUpPull: Pull;
   readonly pwm: NodeGpio["pwm"];

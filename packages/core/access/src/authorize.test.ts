@@ -28,7 +28,7 @@ const rule: fc.Arbitrary<Rule> = fc.record(
 );
 const rules = fc.array(rule, { maxLength: 5 });
 
-/** Every access that the rules above could tell apart. */
+/** Every access that the rules above could distinguish. */
 const allAccesses: Access[] = someVerbs.flatMap((verb) =>
   someResources.flatMap((resource) =>
     [undefined, "plant", "home", "other"].flatMap((namespace) =>
@@ -42,7 +42,7 @@ const allAccesses: Access[] = someVerbs.flatMap((verb) =>
   ),
 );
 
-/** RBAC spelled out: expands a rule to all that it allows, and looks whether the access is among it. */
+/** A naive RBAC reference: expands each rule to everything that it allows, and looks for the access in the result. */
 function naivelyAllowed(list: readonly Rule[], access: Access): boolean {
   return list.some((one) => {
     const expanded = (one.verbs.includes("*") ? [...verbs] : one.verbs).flatMap((verb) =>

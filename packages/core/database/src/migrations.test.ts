@@ -33,7 +33,7 @@ function open(migrations: readonly Migration[], changed: Partial<Tables> = {}): 
   return openDatabase(file, { ...tables, migrations, ...changed }, (database) => database);
 }
 
-/** What `openDatabase` does in release ca314f6b, which has no migrations. */
+/** The behaviour of `openDatabase` in release ca314f6b, which has no migrations. */
 function openAsReleased(): DatabaseSync {
   const database = new DatabaseSync(file.path);
   database.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL");

@@ -17,7 +17,7 @@ export function readPage<Row extends Counted>(
   read: (before: number, limit: number) => readonly Row[],
 ): { readonly rows: readonly Row[]; readonly nextCursor: string | null } {
   const before = page.cursor === undefined ? Number.MAX_SAFE_INTEGER : placeOf(page.cursor);
-  // One more than asked for tells whether there is a next page.
+  // Read one extra row to find out whether there is a next page.
   const found = read(before, page.limit + 1);
   const rows = found.slice(0, page.limit);
   return { rows, nextCursor: found.length > rows.length ? String(rows.at(-1)?.sequence ?? before) : null };

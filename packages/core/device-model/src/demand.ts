@@ -1,10 +1,11 @@
-// What rules want of an output for as long as something holds. The output's controller weighs this against commands and limits.
+// The output state that a rule requests while a condition holds. The output's controller weighs this against commands and
+// limits.
 
 export interface ThermostatDemand {
   readonly type: "thermostat";
   /** `keep` leaves the output as it is, as within the band around the target. */
   readonly value: "on" | "off" | "keep";
-  /** Why it cannot regulate, such as a lost sensor. Switching off then does not wait for the shortest time on. */
+  /** Why it cannot regulate, such as a lost sensor. Switching off then ignores the minimum on-time. */
   readonly problem?: string | undefined;
   readonly minOnSeconds: number;
   readonly minOffSeconds: number;

@@ -84,9 +84,12 @@ export const reasonSchema = z.object({
   source: z.string().max(32),
   /** Completes "On: " or "Off: ", as in "set by ann". */
   text: reasonTextSchema,
-  /** When the reason runs out. */
+  /** When the reason expires. */
   until: timestampSchema.optional(),
-  /** What would otherwise decide. During an emergency stop: what will switch the output on once the stop is cleared. */
+  /**
+   * The reason that would otherwise apply. During an emergency stop, the one that will switch the output on once the stop
+   * is cleared.
+   */
   overruled: z.object({ text: reasonTextSchema, value: z.number() }).optional(),
 });
 export type Reason = z.infer<typeof reasonSchema>;
@@ -107,7 +110,7 @@ export const deviceStateSchema = z.object({
   changedBy: actorSchema.optional(),
   /** When an output, contact or button last changed, if that is known. */
   changedAt: timestampSchema.optional(),
-  /** When a timed command or the longest time on ends. */
+  /** When a timed command or the maximum on-time ends. */
   until: timestampSchema.optional(),
   /** Only for an output that has values. Nodes of earlier releases give none. */
   reason: reasonSchema.optional(),

@@ -29,11 +29,11 @@ export interface DeviceDirectory {
    */
   operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState>;
   /**
-   * Makes up for an "off" that was missed. It ends a command from before that time, and otherwise changes nothing.
+   * Applies an "off" that was missed. It ends a command from before that time, and otherwise changes nothing.
    *
    * @param dueAtMs in ms since 1970
    */
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void;
-  /** Replaces what a rule wants of an output of this node, which need not exist. Undefined withdraws it. */
+  /** Replaces a rule's demand on an output of this node, which need not exist. Undefined withdraws it. */
   demand(name: string, rule: string, demand: Demand | undefined): void;
 }

@@ -159,7 +159,7 @@ describe("peers", () => {
     await fixture.connect(one, other);
     await fixture.run(1_000);
     await fixture.finish(put(passing, "x", 1));
-    // Until gossip offers it no more.
+    // Wait until gossip no longer advertises it.
     await fixture.run(3_000);
     await fixture.connect(one, passing);
     await fixture.run(1_000);

@@ -11,11 +11,11 @@ import { levelStore } from "./store/level-store.ts";
 import { Fixture, type Peer, things, thingsOf } from "./testing/documents-fixture.ts";
 import { levelFile } from "./testing/level-files.ts";
 
-/** Below the package, where its dependencies are found. */
+/** Inside the package, so that its dependencies resolve. */
 const CHILD = join(import.meta.dirname, "../node_modules/.cache/durability-child.mjs");
 const KILLS = 50;
 
-// The same program fifty times: most of its time would go into finding and compiling its hundreds of modules.
+// The same program runs fifty times, and would spend most of its time resolving and compiling hundreds of modules.
 beforeAll(() =>
   build({
     entryPoints: [join(import.meta.dirname, "testing/durability-child.ts")],
@@ -64,7 +64,7 @@ async function nextLine(lines: AsyncIterator<string>): Promise<string> {
   return line.done === true ? "" : line.value;
 }
 
-/** The counters of the mesh document and of the own one. */
+/** The counters of the mesh document and of the node's own document. */
 type State = readonly (readonly { readonly id: string; readonly n: number }[])[];
 
 describe("documents on a real disk", () => {
@@ -82,7 +82,7 @@ describe("documents on a real disk", () => {
         const stored = state[Number(kind)]?.find((counter) => counter.id === id)?.n ?? 0;
         expect(stored, `${key} with SEED=${seed}`).toBeGreaterThanOrEqual(n);
       }
-      // Somewhere in the middle of its writing, compactions and replacements.
+      // Kill the child at a random point among its writes, compactions and replacements.
       let remaining = 1 + randomInteger(random, 150);
       for (let line = await nextLine(lines); line !== ""; line = await nextLine(lines)) {
         const [kind, id, n] = line.split(" ");
@@ -138,7 +138,7 @@ describe("documents on a real disk", () => {
       const put = (id: string, n: number) =>
         peer.documents.mesh.collection(things).put(id, { id, n, note: "x".repeat(20_000) });
       await put("first", 1);
-      // Filled by somebody else, to the last byte.
+      // Another program fills the disk completely.
       await fill(join(disk.path, "ballast"));
       const written = await fillUp(peer, put);
       const kept = thingsOf(peer);
@@ -167,7 +167,7 @@ async function fill(path: string): Promise<void> {
   }
 }
 
-/** Writes until it is refused. */
+/** Writes until a write is rejected. */
 async function fillUp(peer: Peer, put: (id: string, n: number) => Promise<void>): Promise<number> {
   for (let n = 0; n < 200; n++) {
     try {

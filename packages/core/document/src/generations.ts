@@ -7,7 +7,7 @@ import { type AnnouncedDocument, generationOf, guidSchema } from "./names.ts";
  */
 const MAX_FOLLOWED = 1e14;
 
-/** How far a copy of a node's document has come. */
+/** The version of a copy of a node's document. */
 export const versionSchema = z.object({
   guid: guidSchema,
   /** The generation's Yjs client id. Only older releases read it. */

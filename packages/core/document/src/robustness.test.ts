@@ -9,7 +9,7 @@ import { authorsOf, Fixture, type Peer, put, putOwn, things, thingsOf } from "./
 import type { SimulatedDisk } from "./testing/simulated-disk.ts";
 import { SimulatedStore } from "./testing/simulated-store.ts";
 
-/** What something else than a peer does to a disk. */
+/** Modifies a disk directly, bypassing the peer. */
 async function interfere(disk: SimulatedDisk, changes: readonly LogChange[]): Promise<void> {
   const store = new SimulatedStore({ disk });
   await store.open();
@@ -176,7 +176,7 @@ describe("a node's own document", () => {
     expect(thingsOf(one, one).length).toBeGreaterThan(10);
     expect([...other.disk.logs.keys()].filter((log) => log.includes(one.id))).toHaveLength(1);
     expect([...one.disk.logs.keys()].filter((log) => log.includes(one.id))).toHaveLength(1);
-    // A switch of documents by itself is no change of any record.
+    // Replacing a document does not by itself count as a change of any record.
     expect(changes.length).toBeLessThanOrEqual(2000);
     expect(changes.at(-1)).toBe("r19=1999");
   });

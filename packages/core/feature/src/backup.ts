@@ -11,7 +11,7 @@ import {
 import * as z from "zod";
 import type { NewerCopy } from "./old-card.ts";
 
-/** Data that a feature saves in every backup of the mesh, and the two ways in which it comes back. */
+/** Data that a feature saves in every backup of the mesh, and the two ways to restore it. */
 export interface BackupPart<Saved = unknown> {
   /** Identifies the data in backup files and in `pictl backups restore-part`, so it must never change. */
   readonly name: string;

@@ -1,4 +1,4 @@
-// What a feature is, and what the peer gives it. Types only.
+// Types for a feature, and for the context that the peer gives it.
 import type { Documents } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
 import type { HardwareEventType } from "@pi-controller/hardware";
@@ -40,7 +40,7 @@ import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 
 export type * from "./signatures.ts";
 
-/** What a feature adds to a peer. */
+/** The parts that a feature adds to a peer. */
 export interface Feature {
   readonly procedures?: readonly Implementation[];
   /** Translates its procedures to and from the request methods of earlier releases. */
@@ -53,9 +53,9 @@ export interface Feature {
   readonly relays?: readonly RelayImplementation[];
   /** The steps that its operations run on a node. */
   readonly actions?: readonly StepAction[];
-  /** What it saves in backups of the mesh, and how that is restored. */
+  /** The data that it saves in backups of the mesh, and how that is restored. */
   readonly backupParts?: readonly BackupPart[];
-  /** What it does when this node has started from an old copy of its card. */
+  /** Its handling of a start from an old copy of this node's card. */
   readonly oldCardPart?: OldCardPart;
   /** The records that users sign for it. */
   readonly signedRecords?: readonly SignedRecordSource[];
@@ -135,7 +135,7 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly events: EventBus<EventsOf<Declared>>;
   /** Calls procedures on a user's behalf, here or at another node. */
   readonly calls: Pick<Procedures, "call">;
-  /** Follows the changes that a procedure yields. */
+  /** Subscribes to the changes that a procedure streams. */
   readonly feeds: Pick<Procedures, "follow">;
   readonly operations: Operations;
 
@@ -148,8 +148,8 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
 }
 
 /**
- * What the peer offers to every feature. A feature picks the members that it uses, and declares a port for anything that it
- * needs from another feature.
+ * The services that the peer offers to every feature. A feature picks the members that it uses, and declares a port for
+ * anything that it needs from another feature.
  *
  * @typeParam Declared `typeof manifest`, which gives `settings`, `events`, `paths` and `vault` their types
  */

@@ -1,4 +1,4 @@
-// What a feature adds to `/metrics`, in the terms of Prometheus. Types only.
+// Types for the Prometheus metrics that a feature adds to `/metrics`.
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 
 export interface MetricSample {
@@ -18,7 +18,7 @@ export interface MetricFamily {
 
 /** Figures that only the edges know. */
 export interface EdgeStatistics {
-  /** The number of clients that are following a procedure that yields. */
+  /** The number of clients that are subscribed to a streaming procedure. */
   streamsOf(definition: ProcedureDefinition): number;
 }
 

@@ -282,7 +282,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
 
   async #isInEffect(entry: Entry<Stored, Value>): Promise<boolean> {
     const { whenLapsed } = this.#options;
-    // Asking first also spares a start the verification of every record.
+    // Checking this first also avoids verifying every record at startup.
     if (whenLapsed !== "ends" && (await this.#components.signatures.wasAccepted(entry.digest))) return true;
     return (await this.#verify(entry)) === undefined || whenLapsed === "restricts";
   }

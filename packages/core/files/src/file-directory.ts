@@ -277,7 +277,7 @@ export class FileDirectory {
     const path = join(this.#path, name);
     const [, sha256, suffix] = NAME.exec(name) ?? [];
     if (sha256 === undefined) {
-      // Was being added when the process was killed.
+      // Left over from a file that was being added when the process was killed.
       if (name.endsWith(".new")) await rm(path, { force: true });
       return undefined;
     }

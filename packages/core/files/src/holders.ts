@@ -12,7 +12,7 @@ import {
 import type { MeshFileStoreComponents, StoredFile } from "./file-store.ts";
 
 interface Heard extends HeldList {
-  /** From the node itself. */
+  /** Whether the list came from the node itself. */
   readonly isFirstHand: boolean;
 }
 

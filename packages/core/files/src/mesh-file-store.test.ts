@@ -120,7 +120,7 @@ describe("meshFileStore", () => {
     const [a, b] = (await mesh.startMany(2)) as [FilesNode, FilesNode];
     const file = await a.store.add(chunksOf(content), anySize, patiently());
     await expect.poll(() => b.store.holders(file.sha256).length).toBe(1);
-    // As if half of it had come when the process was killed.
+    // Simulates a kill halfway through the download.
     await b.store.stop();
     await writeFile(join(b.path, `${file.sha256}.part`), content.subarray(0, 15 * MEGABYTE + 5));
     mesh.sentBytes.clear();

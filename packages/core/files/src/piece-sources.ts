@@ -62,7 +62,7 @@ export class PieceSources {
     return this.#excluded.size > 0 && this.#holders().every((node) => this.#excluded.has(node));
   }
 
-  /** @returns undefined when nobody can be asked just now */
+  /** @returns undefined if no node can be asked right now */
   next(nowMs: number): { readonly wanted: WantedPiece; readonly node: NodeId } | undefined {
     const isFree = (node: NodeId) => this.#isFree(node, nowMs);
     const holders = this.#holders().filter(isFree);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { type AlarmState, nextAlarms, noAlarms } from "./alarms.ts";
 import { decodeThrottling } from "./linux/sensors.ts";
 
-/** Feeds readings, one a second, and gives the types of the events with the second they came at. */
+/** Feeds one reading per second, and returns the type of each event with the second at which it occurred. */
 function play(readings: readonly { celsius?: number | null; bits?: number | null }[]) {
   let state: AlarmState = noAlarms;
   return readings.flatMap(({ celsius = 50, bits = 0 }, second) => {

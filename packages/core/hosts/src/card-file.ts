@@ -11,7 +11,7 @@ export const CARD_PROBLEMS_FILE = "pi-controller-errors.txt";
 
 const BLANKS = "[^\\S\\r\\n]*";
 
-/** A regular expression for a setting's name in every spelling that the card's reader accepts, to be used without case. */
+/** A regular expression for a setting's name in every spelling that the card's reader accepts. Match it case-insensitively. */
 export function cardKeyPattern(name: string): string {
   const gap = "[-_ \u00A0\u200B\u2010-\u2015]*";
   return `["']?(?:--)?${name.replaceAll("-", "").split("").join(gap)}["']?`;

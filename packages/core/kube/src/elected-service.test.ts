@@ -10,7 +10,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ElectedService } from "./elected-service.ts";
 
-/** One that stands for election at an API which is there, and no more than that. */
+/** A candidate for election at an API server that only accepts connections. */
 async function controllerAt(onConnection: (socket: Socket) => void, onLook = () => undefined as void) {
   const server = createServer(onConnection).listen(0, "127.0.0.1");
   await once(server, "listening");

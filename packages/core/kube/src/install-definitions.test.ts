@@ -30,7 +30,7 @@ it("installs the definitions that a cluster supports, and the rest after an upgr
   expect(before).not.toContain("pin.pi-controller.io");
   hasDevices = true;
   expect(await install(2_000)).toContain("pin.pi-controller.io");
-  // Those of a program that was built later stay.
+  // Definitions installed by a later build are kept.
   objects.forEach((object, path) => void objects.set(path, { ...(object as object), isKept: true }));
   await install(1_000);
   expect([...objects.values()]).toEqual(

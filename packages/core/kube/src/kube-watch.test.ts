@@ -30,7 +30,7 @@ it.each([
   await watching.stop();
   expect(lists).toBe(1);
   expect(askedMs.length).toBeLessThan(30);
-  // It is found again soon after it is back.
+  // The watch reconnects soon after the server is back.
   const pauses = askedMs.slice(1).map((atMs, index) => atMs - (askedMs[index] ?? 0));
   expect(Math.max(...pauses)).toBeLessThan(6_000);
   expect(lines.length).toBeLessThanOrEqual(1);

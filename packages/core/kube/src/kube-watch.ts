@@ -70,7 +70,7 @@ export class KubeWatch<T extends KubeObject> implements Service {
 
   /** Takes in the response to a write, so that the writer need not wait for the watch to see its own change. */
   remember(object: T): void {
-    // Once the watch has passed that version, it knows better: the object may have been deleted since.
+    // Once the watch has passed that version, its state wins: the object may have been deleted since.
     const isAhead = BigInt(object.metadata.resourceVersion) > BigInt(this.#version ?? 0);
     if (isAhead) this.#keepIfNewer(object);
   }

@@ -5,12 +5,12 @@ import { KubeError } from "./kube-client.ts";
 import type { KubeObject } from "./kube-watch.ts";
 import { LeaderElection } from "./leader-election.ts";
 
-/** A lease as the API server keeps it: who writes has to know its latest version. */
+/** A lease as the API server stores it: a write must name its latest version. */
 class FakeLease {
   #object: KubeObject | undefined;
   #version = 0;
 
-  /** The way of one candidate to it. */
+  /** One candidate's connection to the lease. */
   seenBy(isReachable: () => boolean) {
     const reach = () => {
       if (!isReachable()) throw new KubeError(0, "The Kubernetes API is unreachable");

@@ -138,7 +138,7 @@ function containerFailure(container: ContainerStatus): Finding | undefined {
   return { reason: reason === "ErrImagePull" ? "ImagePullBackOff" : reason, message: waiting?.message };
 }
 
-/** The kubelet reports a crash loop only between attempts, so its word alone would make a state flap. */
+/** The kubelet reports a crash loop only between attempts, so relying on that alone would make the state flap. */
 function exitsRepeatedly({ restartCount, state }: ContainerStatus, exit: Termination | undefined): boolean {
   const runMs = Date.parse(exit?.finishedAt ?? "") - Date.parse(exit?.startedAt ?? "");
   const exits = restartCount + (state?.terminated === undefined ? 0 : 1);

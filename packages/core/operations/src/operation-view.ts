@@ -64,7 +64,7 @@ function standing(
   return { ...run, problem: null, end: { ...end, state: "done" } };
 }
 
-/** Pure: see `operationStates`. */
+/** A pure function; see `operationStates`. */
 export function operationState(
   { onFailure }: Pick<OperationPlan, "onFailure">,
   facts: Pick<ViewFacts, "run" | "cancellation">,

@@ -34,7 +34,7 @@ const paintBoth = procedure({
   effect: "write",
 });
 
-/** Ada may do everything, everybody else nothing. */
+/** Ada has all rights, and nobody else has any. */
 const requesterOf = (userName: string): Requester => ({
   userName,
   userId: `user-${userName}`,
@@ -140,7 +140,7 @@ describe("a call", () => {
     expect(forwarded).toEqual({ colour: "blue", by: "ada", node: THERE });
     expect(painted.map(({ node }) => node)).toEqual([HERE, THERE]);
     expect(painted[1]?.context).toMatchObject({ correlationId: "painting" });
-    // Who has borrowed somebody's word cannot lend it.
+    // A node that received a forwarded call cannot create evidence for the caller.
     await expect(painted[1]?.context.evidence(HERE)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
     expect(records).toMatchObject([
       { from: HERE, procedure: "walls.paint", target: THERE, outcome: "allowed" },
@@ -152,7 +152,7 @@ describe("a call", () => {
     const refused = { code: "PERMISSION_DENIED", message: `bob may not paint ${THERE}` };
     const bad = { node: THERE, colour: "green" } as unknown as { node: string; colour: "red" };
     await expect(finish(dispatcher.call(paint, bad, contextOf("bob")))).rejects.toMatchObject(refused);
-    // A node that lets everybody ask is not believed.
+    // The receiving node checks rights itself, even if the sending node allows everything.
     const message = {
       procedure: "walls.paint",
       input: bad,
@@ -172,7 +172,7 @@ describe("a call", () => {
     const elsewhere = { evidence: `ada to ${THERE}`, input: { node: HERE, colour: "red" } };
     await expect(ask(elsewhere)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     there.dispatcher.add([implement(paintBoth, async () => null)]);
-    // What any node does is done at the one that the user talks to.
+    // A procedure that can run on any node runs on the one that the user is connected to.
     const anywhere = { procedure: "walls.paint-both", evidence: `ada to ${THERE}`, input: {} };
     await expect(ask(anywhere)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     await expect(ask({ procedure: "walls.burn" })).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
@@ -303,7 +303,7 @@ describe("a part of a call", () => {
       }),
     ]);
     await finish(dispatcher.call(paintBoth, {}, contextOf("ada", { idempotencyKey: "key-00001" })));
-    // The procedure itself has to see that it is done once.
+    // The procedure itself must ensure that it runs only once.
     expect(keys).toEqual(["key-00001", "key-00001"]);
     expect(records).toEqual([]);
   });
@@ -334,7 +334,7 @@ describe("a node that runs an earlier release", () => {
     });
     expect(await paintIt()).toMatchObject({ by: "hand" });
     expect(asked).toEqual([earlier.name, earlier.name]);
-    // What it never knew it is still asked for in the only way that there is.
+    // A procedure that has no earlier method is still sent in the current format.
     const other = procedure({ ...paint, name: "walls.wash" });
     const washIt = dispatcher.call(other, { node: THERE, colour: "red" }, contextOf("ada"));
     await expect(finish(washIt)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });

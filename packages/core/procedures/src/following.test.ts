@@ -8,7 +8,7 @@ import { Follower, type FollowingComponents, type StreamMessage } from "./follow
 const NODE = "node-with-feed";
 const CAPACITY = 4_096;
 
-/** Numbers, of which the last ones are kept. */
+/** A feed of numbers that keeps only the most recent ones. */
 class Numbers implements Feed<number> {
   readonly #life: string;
   readonly #kept: number[] = [];
@@ -44,7 +44,7 @@ class Numbers implements Feed<number> {
   }
 }
 
-/** Somebody who follows it already. */
+/** Sets up a reader that is already subscribed. */
 async function fixture() {
   const clock = new VirtualClock();
   const state = {
@@ -179,7 +179,7 @@ describe("Follower", () => {
       interrupted: true,
       reason: "No connection",
     });
-    // Asked ever less often.
+    // Polling backs off.
     expect(state.polls).toBeLessThan(30);
     state.failure = undefined;
     await clock.advance(7_000);

@@ -157,7 +157,7 @@ export class Follower<Change> {
     const { nodes } = this.#components;
     return nodes.observe((changed) => {
       if (changed !== this.#node || nodes.stateOf(changed) !== "alive") return;
-      // It may not answer at once, so retry as often as for a node that has just gone.
+      // It may not answer at once, so retry as often as for a node that has just gone down.
       this.#attempts = 0;
       wake();
     });

@@ -37,7 +37,7 @@ describe("repeated requests", () => {
   it("run again if the result says that nothing was done", async () => {
     const { idempotency, run } = make();
     const once = () => idempotency.once(contextOf("ada", "key-00001"), {}, run, (count) => count > 1);
-    // At the same time they are one all the same.
+    // Concurrent requests still run only once.
     expect(await Promise.all([once(), once()])).toEqual([1, 1]);
     expect([await once(), await once()]).toEqual([2, 2]);
   });

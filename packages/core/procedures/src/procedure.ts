@@ -64,7 +64,7 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
 /** A WebSocket on which a client sends requests, and gets one `ChannelAnswer` for each, in order. */
 export interface ChannelBinding {
   readonly path: string;
-  /** By the field `op` of a request: the procedure as which it is audited. */
+  /** Maps a request's `op` field to the procedure that the audit log records. */
   readonly equivalents: Readonly<Record<string, ProcedureDefinition>>;
 }
 

@@ -25,7 +25,7 @@ describe("a restarted peer", () => {
     expect(again.nodes.mesh()).toMatchObject({ counts: { alive: 2, dead: 2 }, partition: null });
     expect(again.told("mesh.partition.suspected")).toEqual([]);
     expect(again.told("cluster.node.failed").filter(({ source }) => source === again.id)).toEqual([]);
-    // It does report a death that it sees itself.
+    // It does report a failure that it observes itself.
     fixture.hub.kill(IDS[1]);
     await fixture.run(10_000);
     const told = again.told("cluster.node.failed").filter(({ source }) => source === again.id);

@@ -73,7 +73,7 @@ export function createMeshWatch(
   const { membership, documents, events, clock, logger, nameOf } = components;
   /** Uses monotonic time, since the wall clock may be adjusted. */
   let partition: Partition | undefined;
-  /** Members that died while this peer knew of them; those that were dead when it started do not count. */
+  /** Members that went down while this peer knew of them; those that were already down when it started do not count. */
   const died = new Set<NodeId>();
   /** The current offset of the wall clock from the monotonic clock. */
   const wallClockOffsetMs = () => clock.now() - clock.monotonic();
@@ -108,7 +108,7 @@ export function createMeshWatch(
   function updatePartition(): void {
     const before = partition;
     const offsetMs = wallClockOffsetMs();
-    // Check only the dead members: this runs on every membership change, and a large mesh has many.
+    // Check only the members that are down: this runs on every membership change, and a large mesh has many.
     const lost: MemberState[] = [];
     for (const id of died) {
       const member = membership.member(id);

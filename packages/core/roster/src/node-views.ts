@@ -26,7 +26,7 @@ export interface NodeViewsComponents {
   readonly membership: Pick<Membership, "member">;
   readonly metrics: Pick<MetricsExchange, "last" | "staleAfterMs">;
   readonly clock: Clock;
-  /** By how many ms a node's own clock is behind, negative when ahead; 0 when it is right or not known. */
+  /** How far a node's clock is behind, in ms; negative if it is ahead, and 0 if it is correct or unknown. */
   readonly clockBehindByMs: (id: NodeId) => number;
   /** The machines that share a node's identity, if there are several. */
   readonly machinesOf?: ((id: NodeId) => readonly NodeMachine[]) | undefined;

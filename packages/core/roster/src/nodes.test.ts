@@ -91,7 +91,7 @@ describe("a node", () => {
 
   it("is renamed if an older node has the same name when two sides merge", async () => {
     const fixture = new Fixture();
-    // Alone for longer than they wait for a roster.
+    // Each peer stays alone for longer than it waits for a roster.
     const one = await fixture.add(IDS[1]);
     await fixture.run(10_000);
     const two = await fixture.add(IDS[0]);

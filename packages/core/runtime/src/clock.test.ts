@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { type Clock, sleepUntilWoken, unlessLate } from "./clock.ts";
 
-/** A clock whose one timer the test fires. */
+/** A clock with a single timer, which the test fires manually. */
 function handClock() {
   const timer = { fire: () => {}, cancel: vi.fn() };
   const setTimer: Clock["setTimer"] = (callback) => Object.assign(timer, { fire: callback });

@@ -41,7 +41,10 @@ export function ruleSchemaWith(resource: z.ZodType<Resource, Resource>) {
     resources: z.array(z.union([z.literal("*"), resource])).min(1),
     /** Limits the rule to these namespaces. It then does not apply to objects outside any namespace. */
     namespaces: z.array(namespaceSchema).min(1).max(64).optional(),
-    /** Limits the rule to the objects with these ids. It then applies only to lists that leave out the others, as that of devices does. */
+    /**
+     * Limits the rule to the objects with these ids. It then applies only to lists that filter out other objects, such as
+     * the device list.
+     */
     names: z.array(z.string().min(1).max(256)).min(1).max(64).optional(),
   });
 }

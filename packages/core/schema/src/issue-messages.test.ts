@@ -3,7 +3,7 @@ import * as z from "zod";
 import { parseInput } from "./errors.ts";
 import { MeshError } from "./mesh-error.ts";
 
-/** What a person is told who has typed `input` where `schema` is asked for. */
+/** The message that a user sees if `input` fails `schema`. */
 function told(schema: z.ZodType, input: unknown): string {
   try {
     parseInput(z.object({ field: schema }), { field: input }, "form");

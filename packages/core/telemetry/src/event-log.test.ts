@@ -31,7 +31,7 @@ afterEach(async () => {
 
 function make(options: Partial<EventLogOptions> = {}) {
   const clock = new VirtualClock();
-  // Another process, another chance: a log that is begun anew has another id.
+  // Each process gets its own seed, so that a recreated log has a different id.
   const random = seededRandom(100 + logs.length);
   const messages: string[] = [];
   const note = (_fields: object, message: string) => void messages.push(message);
@@ -117,7 +117,7 @@ describe("EventLog", () => {
     expect(types({ correlationId: "request-1" })).toHaveLength(1);
     expect(types({ sinceMs: clock.now() })).toEqual(["cluster.node.removed"]);
     expect(types({ untilMs: clock.now() })).toHaveLength(4);
-    // What is special in SQL is not special in a filter.
+    // Characters that are special in SQL have no special meaning in a filter.
     expect(types({ types: ["%", "'; DROP TABLE events; --", "_*"] })).toEqual([]);
   });
 
@@ -278,7 +278,7 @@ describe("EventLog", () => {
     first.add(600);
     const { logId } = first.log;
     await first.log.stop();
-    // A bad block somewhere behind the tables' first pages: nobody notices until it is read.
+    // Corrupt a block after the tables' first pages, which goes unnoticed until it is read.
     const descriptor = openSync(join(folder, "events.db"), "r+");
     writeSync(descriptor, Buffer.alloc(30 * 4096, 0xff), 0, 30 * 4096, 8 * 4096);
     closeSync(descriptor);

@@ -95,7 +95,7 @@ export class Call {
     });
   }
 
-  /** Tells that the request has arrived. @throws MeshError UNAUTHENTICATED if the login has ended in the meantime */
+  /** Signals that the request has arrived. @throws MeshError UNAUTHENTICATED if the login has ended in the meantime */
   onStarted(): void {
     this.#messageTimer?.cancel();
     this.#messageTimer = undefined;
@@ -105,12 +105,12 @@ export class Call {
     throw objection;
   }
 
-  /** Tells that the method's handler has returned. */
+  /** Signals that the method's handler has returned. */
   onHandled(): void {
     this.#landed.resolve();
   }
 
-  /** Tells that the HTTP/2 stream has closed. A handler that has started keeps its place in flight until it returns. */
+  /** Signals that the HTTP/2 stream has closed. A handler that has started still counts as in flight until it returns. */
   onClosed(): void {
     this.#end(CLOSED);
   }
@@ -239,7 +239,7 @@ export class Call {
 
   /** @throws MeshError INVALID_ARGUMENT for a malformed idempotency key */
   #clientOptions(definition: ProcedureDefinition): { idempotencyKey?: string; timeoutMs?: number } {
-    // grpc-js counts by the system's clock, and has Infinity for no deadline.
+    // grpc-js uses the system clock, and returns Infinity if there is no deadline.
     const leftMs = Number(this.#request.transport.getDeadline()) - Date.now();
     const key = takesKey(definition) ? this.idempotencyKey : undefined;
     if (key !== undefined) parseInput(keySchema, { "idempotency-key": key }, "metadata");

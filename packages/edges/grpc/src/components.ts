@@ -4,7 +4,7 @@ import type { Procedures } from "@pi-controller/procedures";
 import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
 import type { Health, NodeId } from "@pi-controller/schema";
 
-/** What the edge needs from the peer. */
+/** The edge's dependencies, supplied by the peer. */
 export interface GrpcComponents {
   readonly port: SharedPort;
   readonly gateway: Gateway;

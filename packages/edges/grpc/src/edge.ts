@@ -35,9 +35,9 @@ export class GrpcEdge implements Http2Edge {
   readonly #server: Server;
   readonly #injector: ConnectionInjector;
   readonly #unsubscribe: Unsubscribe;
-  /** By addresses and ports, because grpc-js does not expose the socket of a call. */
+  /** Keyed by addresses and ports, because grpc-js does not expose the socket of a call. */
   readonly #sockets = new Map<string, Socket>();
-  /** By their metadata, which is all that grpc-js passes from an interceptor to a handler. */
+  /** Keyed by metadata, which is all that grpc-js passes from an interceptor to a handler. */
   readonly #calls = new WeakMap<Metadata, Call>();
   #isStopped = false;
 

@@ -32,7 +32,7 @@ async function expectResults(
       () => status.OK,
       (error: { code: status }) => error.code,
     );
-    // Writes the counts of frequent calls, and keeps the audit log from taking the walk for a flood.
+    // Flushes the counts of frequent calls, and keeps the audit log from treating these requests as a flood.
     await edge.clock.advance(60_000);
     const audited = edge.security.records.splice(0).map(({ actor, detail, outcome }) => {
       expect(detail).toMatch(/^via grpc\b/);

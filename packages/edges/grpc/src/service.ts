@@ -17,7 +17,7 @@ type Handler<M extends Method> = M["methodKind"] extends "unary"
 
 export interface Service {
   readonly descriptor: DescService;
-  /** By the methods' names in lower camel case. */
+  /** Keyed by method name, in lower camel case. */
   readonly handlers: Readonly<Record<string, unknown>>;
 }
 

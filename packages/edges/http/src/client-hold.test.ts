@@ -15,7 +15,7 @@ class OnePin {
   readonly #ttlMs: number | null;
   readonly calls: string[] = [];
   readonly keys: (string | undefined)[] = [];
-  /** What the link or the owner answers instead. */
+  /** If set, requests fail with this error from the link or the owner. */
   failure: ErrorCode | undefined;
   view: GpioView;
   #endsMs = 0;

@@ -114,13 +114,13 @@ describe("the client's security API", () => {
       "GET /healthz",
       "GET /readyz",
       "GET /api/v1/oidc/callback",
-      // Nodes that carry a join token knock, and have no client.
+      // Called by nodes that have a join token, which do not use the client.
       "POST /api/v1/enrolment/knock",
-      // Nor have those that nobody lets in any more.
+      // The same goes for revoked nodes.
       "GET /api/v1/enrolment/revocation",
-      // Nor have two machines with one identity.
+      // And for two machines with the same identity.
       "GET /api/v1/enrolment/sign-of-life",
-      // Nor have machines that install themselves.
+      // And for machines that install themselves.
       "POST /api/v1/installation/script",
       "POST /api/v1/installation/package",
       "GET /api/v1/certificates/root",

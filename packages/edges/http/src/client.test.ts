@@ -94,7 +94,7 @@ describe("the client", () => {
   });
 });
 
-/** A client's stream with all that it told. */
+/** A client's stream, with everything that it has reported. */
 function followed(
   url: string,
   options: Partial<EventStreamOptions> & { clock?: VirtualClock; credentials?: ClientCredentials } = {},
@@ -236,7 +236,7 @@ describe("the client's event stream", () => {
   });
 
   it("reconnects after an idle timeout", async () => {
-    // Shakes hands, says hello and nothing more, as behind a cable that was cut.
+    // Completes the handshake, sends the hello, and then goes silent, as if the cable had been cut.
     const server = createServer();
     const sockets = new WebSocketServer({ server });
     onTestFinished(() => sockets.clients.forEach((socket) => socket.terminate()));

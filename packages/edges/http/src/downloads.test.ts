@@ -23,7 +23,7 @@ const downloadThing = downloadProcedure({
   mediaType: "application/octet-stream",
 });
 
-/** Things of some chunks, which may end early. */
+/** A download of several chunks, which can fail partway. */
 function giving({ chunks = 10, failsAt = Number.POSITIVE_INFINITY } = {}) {
   const signals: AbortSignal[] = [];
   const given = vi.fn<() => void>();

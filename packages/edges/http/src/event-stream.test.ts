@@ -166,7 +166,7 @@ describe("the event stream", () => {
       const pinged = once(lively.socket, "ping");
       await clock.advance(15_000);
       await pinged;
-      // The pong is under way: a round trip later the server has it.
+      // The pong is in flight, so the server has it after one more round trip.
       lively.socket.ping();
       await once(lively.socket, "pong");
     }

@@ -75,7 +75,7 @@ async function expectResults(
         .splice(0)
         .map(({ actor, outcome, detail }) => ({ actor, outcome, detail })),
     };
-    // Otherwise the audit log would take this many requests for a flood, and only count them.
+    // Otherwise the audit log would treat this many requests as a flood, and only count them.
     await api.clock.advance(60_000);
   }
   expect(results).toEqual(Object.fromEntries(definitions.map((each) => [each.name, expected(each)])));

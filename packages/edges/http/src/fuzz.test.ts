@@ -11,7 +11,7 @@ const limits = { requestBurst: 1e6, requestBurstOfUser: 1e6 };
 const RUNS = 150;
 const RUNS_OF_A_ROUTE = 60;
 
-/** Text that breaks things, beside any text at all. */
+/** Known troublesome strings, plus arbitrary ones. */
 const nasty = fc.oneof(
   fc.string({ unit: "binary", maxLength: 100 }),
   fc.constantFrom(
@@ -38,7 +38,7 @@ const nasty = fc.oneof(
   fc.integer().map(String),
 );
 
-/** Never a failure of ours, and what is refused says why in the one form of errors. */
+/** Expects no server error, and that every rejection gives its reason in the standard error format. */
 async function expectSensible(response: Response): Promise<void> {
   const text = await response.text();
   // There is no UI in these tests, and its page says so.
@@ -95,7 +95,7 @@ describe("fuzzing", () => {
     const proper = routeRequests[name]?.body as Record<string, unknown>;
     const { path = "" } = routeRequests[name] ?? {};
     const value = fc.oneof(nasty, fc.jsonValue({ maxDepth: 3 }));
-    // Near what is proper, so that what is wrong is found at every depth of the checks.
+    // Almost valid input, so that errors occur at every depth of the validation.
     const bent = fc
       .tuple(fc.constantFrom(...Object.keys(proper)), fc.option(value, { nil: undefined }))
       .map(([field, other]) => JSON.stringify({ ...proper, [field]: other }));

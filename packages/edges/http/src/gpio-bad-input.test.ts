@@ -37,7 +37,7 @@ const terms = {
   preempt: false,
 };
 
-/** Proper bodies that between them have every field of their routes, and every form that a field can have. */
+/** Valid bodies that together cover every field of their routes, and every variant of each field. */
 const bodies: Readonly<Record<string, readonly Body[]>> = {
   "POST /api/v1/gpio": [
     {
@@ -75,7 +75,7 @@ const bodies: Readonly<Record<string, readonly Body[]>> = {
 };
 const bodiesOf = (name: string) => bodies[name] ?? [routeRequests[name]?.body as Body];
 
-/** Wrong values of everything that stands in a path or a query, by route. */
+/** Invalid values for every path and query parameter, by route. */
 const badTargets: readonly (readonly [route: string, target: string, field: string])[] = [
   ...["GET", "PUT", "DELETE"].map(
     (method) => [`${method} /api/v1/gpio/{id}`, "/api/v1/gpio/GPIO18", "id"] as const,
@@ -163,7 +163,7 @@ describe("invalid input to the GPIO routes", () => {
           tried += 1;
         }
         expect(gpio.changes).toEqual([]);
-        // It was the one thing that was wrong: without it the same request is taken.
+        // That was the only error: without it, the same request is accepted.
         const taken = await fetch(url + path, { method, headers, body: JSON.stringify(proper) });
         expect([200, 201, 202]).toContain(taken.status);
         gpio.changes.length = 0;

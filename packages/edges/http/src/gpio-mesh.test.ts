@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "v
 import { bearerOf, type UserName } from "./testing/memory-security.ts";
 import { startApi } from "./testing/start-api.ts";
 
-/** Peers with real owners of simulated pins, routing and documents; here somebody talks to one of them over HTTP. */
+/** Peers with real owners of simulated pins, routing and documents. The tests talk to one of them over HTTP. */
 describe("the pins of a mesh, through one peer's API", () => {
   let mesh: GpioMesh;
   beforeAll(async () => {
@@ -121,7 +121,7 @@ describe("the pins of a mesh, through one peer's API", () => {
     await expect(client.gpio.write(held.id, write)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     expect((await client.gpio.clear(null)).mesh).toEqual([]);
     expect(pins.level(25)).toBe("low");
-    // The other node hears of it by the document.
+    // The other node learns of it through the document.
     await vi.waitFor(() => client.gpio.write(held.id, write));
     expect(pins.level(25)).toBe("high");
     await client.gpio.release(held.id, { token: write.token });
@@ -164,7 +164,7 @@ describe("the pins of a mesh, through one peer's API", () => {
     const { pins } = mesh.peer(0).simulation;
     let made = 0;
     const startedMs = performance.now();
-    // As many as are due by now: a busy machine is late, and makes up for it.
+    // Makes all changes that are due by now, so that a busy machine catches up.
     await vi.waitUntil(
       () => {
         for (; made < performance.now() - startedMs && made < 1_000; made++) {

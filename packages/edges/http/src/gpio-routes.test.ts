@@ -124,7 +124,7 @@ describe("the GPIO routes", () => {
     expect(context?.timeoutMs).toBeLessThanOrEqual(8_000);
     expect(await context?.evidence("node-b")).toBe("proof-of-ada");
     expect(await context?.signIntent("ab".repeat(32), 1_000)).toContain("ab".repeat(32));
-    // As draft-ietf-httpapi-idempotency-key-header writes it, the same key.
+    // The same key, quoted as in draft-ietf-httpapi-idempotency-key-header.
     const quoted = { ...headers, "idempotency-key": '"key-0001"' };
     await send(api, "PUT", pin, { token: TOKEN, value: { level: "high" } }, quoted);
     expect(api.gpio.changes[1]?.context.idempotencyKey).toBe("key-0001");

@@ -73,7 +73,7 @@ describe("the GPIO change stream", () => {
     });
     let sent = 0;
     const hundred = () => message(...Array.from({ length: 100 }, () => sent++));
-    // More than the sockets' buffers and the bound hold.
+    // More than the socket buffers and the send limit can hold.
     while (follower.tell(hundred())) {
       if (sent > 1_000_000) throw new Error("It was never too slow");
       await new Promise((resolve) => setImmediate(resolve));

@@ -21,7 +21,7 @@ function routes(): readonly Route[] {
 
 type Json = { readonly [key: string]: Json | undefined };
 
-/** What the document says is wrong with an answer. */
+/** Creates a function that validates a response against the OpenAPI document. */
 function documentCheck() {
   const ajv = new Ajv2020({ strict: false, allErrors: true });
   addFormats.default(ajv);
@@ -105,7 +105,7 @@ describe("the OpenAPI document", () => {
     const { url, events, security } = await startApi();
     events.append(meshEvent(1), meshEvent(2, "vendor.new-thing.happened"));
     const { session: cookie } = cookieNames(nodeId(0), false);
-    // Logging out takes a session, of which the request before may have ended the last one.
+    // Logging out needs a session, and the previous request may have ended the last one.
     const headersOf = (route: string): Record<string, string> =>
       route === "DELETE /api/v1/session"
         ? { cookie: `${cookie}=${security.openSession("ada").secret}` }

@@ -81,7 +81,7 @@ describe("a procedure's route", () => {
     expect(await problemOf("GET", "things?colour=red")).toEqual(["colour"]);
     expect(await problemOf("PUT", "things/jar", '{"size":0}')).toEqual(["size"]);
     expect(await problemOf("PUT", "things/jar", '{"size":1,"__proto__":1}')).toEqual(["__proto__"]);
-    // Otherwise the path would say one thing to the rules on who may, and the body another to the procedure.
+    // Otherwise authorization would check the object in the path, while the procedure acts on the one in the body.
     expect(await problemOf("PUT", "things/jar", '{"size":1,"id":"box"}')).toEqual(["id"]);
     expect(await problemOf("PUT", "things/J%20", '{"size":1}')).toEqual(["id"]);
     expect(await problemOf("PUT", "things/jar", "[]")).toEqual([""]);

@@ -32,7 +32,7 @@ describe("the REST API", () => {
     });
     expect(second.status).toBe(304);
     expect(await second.text()).toBe("");
-    // What was measured is no part of the record, and is shown.
+    // Measurements are not part of the record, but they are part of the response.
     nodes.measure(nodeId(1), 61);
     const third = await fetch(`${url}/api/v1/nodes/${nodeId(1)}`, { headers: { "if-none-match": etag } });
     expect(third.status).toBe(200);
@@ -62,7 +62,7 @@ describe("the REST API", () => {
     nodes.measure(nodeId(1), 62);
     expect((await put(`W/${current}`, "roof")).status).toBe(412);
     expect((await put(`"a,b",, ${current}`, "roof")).status).toBe(200);
-    // Programs of the first release know the revision alone.
+    // Clients of the first release know only the revision.
     const revision = `"${nodes.get(nodeId(1)).revision}"`;
     expect((await put(revision, "cellar")).status).toBe(200);
   });

@@ -22,7 +22,7 @@ const uploadThing = uploadProcedure({
   maxBytes: 20 * MEGABYTE,
 });
 
-/** Reads all and says what it was. */
+/** An upload that reads the whole body and reports what it received. */
 function taking() {
   const began = vi.fn<(name: string) => void>();
   const failed = vi.fn<(error: unknown) => void>();
@@ -70,7 +70,7 @@ describe("an upload", () => {
     ] as const) {
       const socket = rawSocket(url);
       socket.write(head(headers));
-      // Never asked for the body: 100 would come first.
+      // The body was never requested, or a 100 response would come first.
       expect(await untilClosed(socket)).toMatch(new RegExp(`^HTTP/1\\.1 ${status} `));
     }
     const wrong = await fetch(`${url}/api/v1/things/JAR/file`, { method: "PUT", body: "x" });

@@ -9,7 +9,7 @@ const infoSchema = z.object({ name: nameSchema, version: nameSchema });
 const capabilitiesSchema = z.object({ elicitation: z.record(z.string(), z.unknown()).optional() });
 const clientSchema = infoSchema.extend({ canAskUser: z.boolean() });
 
-/** What a client says about itself. Nothing verifies it. */
+/** A client's description of itself. It is not verified. */
 export type Client = z.output<typeof clientSchema>;
 
 const envelopeSchema = z.object({

@@ -11,7 +11,7 @@ import { type ErrorCode, MeshError, rulesAllow } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Client } from "./client.ts";
 
-/** All that a tool can do: call procedures as the user. It lasts for one request. */
+/** A tool's only capability: calling procedures as the user. It lasts for one request. */
 export interface Mesh {
   readonly userName: string;
   /** Tools add a sentence here for each thing that they leave out of the answer. */
@@ -133,7 +133,7 @@ export async function optional<Part>(
   needs: ProcedureDefinition,
   read: () => Promise<Part>,
 ): Promise<Part | undefined> {
-  // Not trying keeps refusals that nobody asked for out of the audit log.
+  // Skipping the call keeps denials that the user did not cause out of the audit log.
   if (!mesh.allows(needs)) {
     mesh.omitted.push(`${part}: no permission`);
     return undefined;

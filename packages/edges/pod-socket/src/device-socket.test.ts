@@ -72,7 +72,7 @@ describe("a container's device socket", () => {
         demand();
       },
     };
-    // On which no time passes, so that no request is granted anew.
+    // The clock never advances, so the rate limit never refills.
     const clock = new VirtualClock();
     const gateway = new Gateway({ security, procedures: memoryProcedures(), clock });
     const components = { clock, gateway, random: seededRandom(1), logger: silentLogger };

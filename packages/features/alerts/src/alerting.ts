@@ -21,7 +21,7 @@ import { Outages } from "./sources/outages.ts";
 import { AlertViews } from "./views.ts";
 
 const TICK_MS = 2_000;
-/** How often holders are topped up, and records that could not be verified are tried again. */
+/** How often missing holders are added, and unverified records are retried. */
 const UPKEEP_MS = 10_000;
 
 export interface AlertingComponents extends AlertsContext, AlertsPorts {

@@ -49,7 +49,7 @@ export type Ask = <M extends Method>(
 ) => Promise<Output<M> | undefined>;
 
 const TIMEOUT_MS = 8_000;
-/** A node that is believed to be down is still asked, briefly, because the belief lags when a network heals. */
+/** A node that is marked down is still asked, briefly, because membership lags when a partition heals. */
 const ABSENT_TIMEOUT_MS = 2_000;
 
 /** @param signal cancels the requests in flight */

@@ -22,7 +22,7 @@ export interface BackupWatchComponents {
   /** Its changes include those of `nodes`. */
   readonly trust: Pick<Trust, "observe">;
   readonly clock: Clock;
-  /** Until then, an outdated schedule would delete backups that are to be kept. */
+  /** Until this resolves, an outdated schedule could delete backups that should be kept. */
   readonly caughtUp: Promise<void>;
   /** Called soon after any node has created, adopted or deleted a backup. */
   readonly onChange: () => void;

@@ -39,8 +39,8 @@ const witnessedCollection = defineCollection({ name: "witnessed-deletions", sche
 /** The domain separator for a witness's signature. */
 const DOMAIN = "pi-controller deletion of a backup v1\0";
 /**
- * How many must vouch for a deletion whose signature is no longer valid: two other nodes, or one node and the revoked token. So
- * neither a hostile member nor a stolen token is enough.
+ * The witnesses required for a deletion whose signature is no longer valid: two other nodes, or one node and the revoked
+ * token. So neither a hostile member nor a stolen token is enough.
  */
 const WITNESSES = 2;
 

@@ -7,11 +7,11 @@ import type { Listed } from "./directory.ts";
 const HOUR_MS = 3_600_000;
 /** How long each node in line has to make a due backup before the next one steps in. */
 const TURN_MS = 30 * 60_000;
-/** The memory that leaves room for a trial's second peer. */
+/** Enough memory to run a second peer for a trial restore. */
 const ROOMY_BYTES = 900 * 1024 ** 2;
 /** The number of nodes that keep a copy, besides the one that made the backup. */
 const COPIES = 2;
-/** For this many nodes the last good backup is kept, however many newer ones other nodes make. */
+/** The last good backup is kept for up to this many nodes, however many newer ones other nodes make. */
 const MAKERS = 8;
 
 export interface Maker {
@@ -90,8 +90,9 @@ export function isDue(
 }
 
 /**
- * The backups to keep: the newest ones, and the last one that passed its trial, however old. Nobody can check a node's claims about
- * its backups, so each node's last proved one is kept too. That way a hostile node cannot push out all others.
+ * The backups to keep: the newest ones, and the last one that passed its trial, however old. Nobody can check a node's
+ * claims about its backups, so each node's last backup that passed is kept too. That way a hostile node cannot push out all
+ * others.
  *
  * @param all newest first
  * @param options.recipient the current kit's; backups for an earlier kit get no such extension

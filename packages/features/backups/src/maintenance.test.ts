@@ -109,7 +109,7 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
 
 const idOf = (number: number) => `01JAAAAAAAAAAAAAAAAAAAA${String(number).padStart(3, "0")}`;
 
-/** As if a node had made a backup, and tried it. */
+/** Simulates a node making a backup and running its trial restore. */
 async function make(index: number, number: number, given: Partial<BackupRecord> = {}): Promise<BackupRecord> {
   const node = nodes[index];
   if (node === undefined) throw new Error("There are three");
@@ -221,11 +221,11 @@ it("accepts a deletion signed with a revoked token only if a node witnessed it e
   if (first !== undefined) await maker.deleted.delete(first, byAda);
   await expect.poll(() => left(maker), SOON).toEqual([1]);
   users.setProblem("ada", "credential-revoked");
-  // It was off: of what is listed no more it has the file alone.
+  // This node was offline, so it has only the file of a backup that is no longer listed.
   const back = { ...late, maintenance: late.startMaintenance() };
   await expect.poll(() => late.directory.all().map(({ id }) => id), SOON).toEqual([idOf(2)]);
   await expect.poll(() => left(back), SOON).toEqual([1]);
-  // A thief of it can date it back.
+  // Someone who steals the token can backdate the deletion.
   const files = second?.files ?? [];
   const digest = hash("sha256", canonicalJson({ kind: "deletion of a backup", id: idOf(2), files }));
   const claim = { deletedAt: new Date().toISOString(), deletedBy: "ada", signature: `ada/${digest}` };

@@ -15,7 +15,7 @@ export const manifest = defineManifest({
     "backup.failed": meshEvent({ backup: z.string(), problem: z.string() }, ({ problem }) =>
       bad(`failed the backup’s trial restore: ${problem}`),
     ),
-    /** Emitted for the first of several failures in a row, like the next one. */
+    /** Like the next event, emitted only for the first of several failures in a row. */
     "backup.creation.failed": meshEvent({ problem: z.string() }, ({ problem }) =>
       bad(`could not make the scheduled backup: ${problem}`),
     ),
@@ -24,7 +24,7 @@ export const manifest = defineManifest({
     ),
   },
   stateFiles: {
-    /** What remains to be applied from the backup that this node was restored from. */
+    /** The data that remains to be applied from the backup that this node was restored from. */
     restored: {
       name: "restored.json",
       kind: "json",

@@ -1,4 +1,4 @@
-// The newer copy that a node keeps after a start from an old card is restored like a part of a backup.
+// After a node starts from an old SD card, it keeps the newer copy of its data, which is restored like a backup part.
 import type { MeshContext } from "@pi-controller/feature";
 import { type Difference, successorsAmong } from "@pi-controller/feature/backup";
 import { type KeptCopy, OLD_CARD_NOTICE, oldCardNotices } from "@pi-controller/feature/old-card";
@@ -20,7 +20,7 @@ export interface OldCardsComponents
   readonly keptCopy: KeptCopy;
 }
 
-/** The restore itself runs on the user's node, because only that can sign rules for them. */
+/** The restore itself runs on the user's node, because only that node can sign rules for the user. */
 const readNewerCopy = procedure({
   name: "old-card-owner.read",
   summary: "Read this node's newer copy of its devices and rules, as backup parts",

@@ -103,7 +103,7 @@ export const targetRecordSchema = z.object({
   ...copiesSchema.shape,
   /** Where a folder's drive is mounted. Nothing is written unless a drive is mounted there. */
   mountPoint: z.string().max(4_096).exactOptional(),
-  /** Copies that once vanished from a folder. They count, and expire, again if their drive comes back. */
+  /** Copies that have vanished from a folder. If their drive comes back, they are counted and expire as usual. */
   lost: copiesSchema.exactOptional(),
 });
 export type TargetRecord = z.infer<typeof targetRecordSchema>;

@@ -33,7 +33,7 @@ export async function adoptRestoreSource(
   const backups = own.collection(backupsCollection);
   if (backups.all().some(({ sha256 }) => sha256 === stored.sha256)) return;
   const id = newId();
-  // The restore itself has proved it.
+  // The restore itself counts as a passed trial.
   const trial = { state: "passed", at: new Date(now()).toISOString(), problem: null } as const;
   await backups.put(id, { id, ...details, ...stored, trial });
 }

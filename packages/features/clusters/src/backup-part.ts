@@ -20,7 +20,7 @@ export function clustersBackupPart(mesh: WritableDocument): BackupPart<readonly 
   };
 }
 
-/** Whether a node is the one live server that backs up a cluster's data. All servers agree on that without talking. */
+/** Whether a node is the one live server that backs up a cluster's data. All servers agree on that without communicating. */
 export function isBackupServer(directory: ClusterDirectory, cluster: ClusterRecord, node: NodeId): boolean {
   const alive = directory.serversOf(cluster).filter(({ isAlive }) => isAlive);
   const [first] = rendezvousOrder(

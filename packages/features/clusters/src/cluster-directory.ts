@@ -107,7 +107,7 @@ export class ClusterDirectory {
     throw new MeshError("NOT_FOUND", `Node ${node} is not in cluster ${cluster.id}`);
   }
 
-  /** Oldest first, because that one wins if two have the same name. */
+  /** Oldest first, because the oldest wins if two have the same name. */
   #beingCreated(): readonly ClusterRecord[] {
     return this.#components.operations
       .plans(CREATE)

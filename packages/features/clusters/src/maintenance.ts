@@ -9,7 +9,7 @@ interface MaintenanceComponents extends Pick<ClustersComponents, "host" | "nodes
   readonly directory: ClusterDirectory;
 }
 
-/** For other features that take nodes down: what their clusters need before and after. */
+/** Plans the cluster steps needed before and after another feature takes a node down. */
 export class ClusterMaintenance {
   readonly #components: MaintenanceComponents;
 

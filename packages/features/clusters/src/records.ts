@@ -5,7 +5,7 @@ import * as z from "zod";
 import { clusterIdSchema, clusterNetworkSchema, clusterRoleSchema } from "./contract/index.ts";
 import { k3sComponents } from "./contract/k3s-schemas.ts";
 
-/** Identifies a cluster permanently. A later cluster with the same id has another `uid`. */
+/** Identifies a cluster permanently. A later cluster with the same id has a different `uid`. */
 export const clusterKeySchema = z.object({ id: clusterIdSchema, uid: ulidSchema });
 export type ClusterKey = z.infer<typeof clusterKeySchema>;
 
@@ -47,7 +47,10 @@ const kubeNodeRecordSchema = z.object({
   dataIdentity: z.string().max(64).nullable(),
   /** Names and addresses in the certificate of its API; none for agents. */
   tlsNames: z.array(z.string().max(253)).max(64),
-  /** The operation that added the node; it tells this membership from a later one. Earlier releases did not store it. */
+  /**
+   * The operation that added the node; it distinguishes this membership from a later one. Earlier releases did not store
+   * it.
+   */
   addedBy: z.string().max(64).optional(),
   /** Whether that operation has rebooted the node to enable the memory cgroup. */
   hasRebooted: z.boolean().optional(),

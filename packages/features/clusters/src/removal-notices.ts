@@ -36,7 +36,7 @@ export async function signRemovalNotice(
   return { ...removed, signature: await signRecord(signer, digestOf(removed)) };
 }
 
-/** @returns the notice that ends this membership, whoever has written it; undefined when there is none */
+/** @returns the notice that ends this membership, regardless of who wrote it; undefined when there is none */
 export function findRemovalNotice(
   documents: Pick<ClustersComponents["documents"], "mesh">,
   { node, cluster, addedBy }: Membership,

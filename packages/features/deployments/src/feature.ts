@@ -12,7 +12,7 @@ import type { Registry } from "./registry/registry.ts";
 import { createSignedRegistry } from "./registry/signed-registry.ts";
 
 export interface DeploymentsFeature extends Feature {
-  /** The images that deployments run, or may go back to. */
+  /** The images that deployments run, or may roll back to. */
   readonly imageUsers: () => Promise<ImageUser[]>;
 }
 

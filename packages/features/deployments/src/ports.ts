@@ -1,4 +1,4 @@
-// What deployments need from the peer and from other features. `peer/src/features.ts` connects them.
+// This feature's dependencies on the peer and on other features. `peer/src/features.ts` connects them.
 import type { FeatureContext } from "@pi-controller/feature";
 import type { NodeGpio } from "@pi-controller/hardware/schemas";
 import type { ClusterAccess } from "@pi-controller/kube";
@@ -49,7 +49,7 @@ export interface DeploymentsPorts {
   readonly buildDateMs: number;
   /** Reads the admin kubeconfig, which only a server has. */
   readonly kubeconfig: () => Promise<string>;
-  /** This node's place in its cluster. */
+  /** This node's membership in its cluster. */
   readonly ownNode: {
     /** Undefined while the node is in no cluster. */
     get(): OwnKubeNode | undefined;
@@ -58,7 +58,7 @@ export interface DeploymentsPorts {
   };
 }
 
-/** What the lazily loaded parts of the feature are built from. Each picks the members that it uses. */
+/** Dependencies of the feature's lazily loaded parts. Each picks the members that it uses. */
 export interface DeploymentsComponents extends DeploymentsContext, DeploymentsPorts {
   readonly deployments: Deployments;
   /** The counters of the calls that this node has delivered. */

@@ -11,7 +11,7 @@ export interface CatalogEntry {
   readonly info: DeviceInfo;
 }
 
-/** The devices of one name. There are several only if the name was given twice while the mesh was split. */
+/** The devices with the same name. There are several only if the name was used twice during a partition. */
 export type Namesakes = readonly [preferred: CatalogEntry, ...duplicates: CatalogEntry[]];
 
 type Index = ReadonlyMap<string, Namesakes>;

@@ -4,7 +4,10 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 
 type Listener = (rule: string, demand: Demand | undefined) => void;
 
-/** What this node's rules want of its outputs. It is kept by name, because a rule outlives an output that is deleted and added again. */
+/**
+ * The demands of this node's rules on its outputs. Keyed by name, because a rule outlives an output that is deleted and
+ * added again.
+ */
 export class Demands {
   readonly #byOutput = new Map<string, Map<string, Demand>>();
   readonly #listeners = new Map<string, Listener>();
@@ -24,7 +27,7 @@ export class Demands {
   follow(output: string, listener: Listener): Unsubscribe {
     this.#listeners.set(output, listener);
     const demands = [...(this.#byOutput.get(output) ?? [])];
-    // The thermostat goes first, as when rules start, because it ends what came before it.
+    // The thermostat goes first, as when rules start, because it ends all earlier commands.
     for (const [rule, demand] of demands) if (demand.type === "thermostat") listener(rule, demand);
     for (const [rule, demand] of demands) if (demand.type !== "thermostat") listener(rule, demand);
     return () => void this.#listeners.delete(output);

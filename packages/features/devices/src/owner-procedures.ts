@@ -1,4 +1,4 @@
-// What a node asks of the node that a device is wired to. The public procedures find that node by the device's name.
+// Internal requests to the node that a device is wired to. The public procedures find that node by the device's name.
 import { deviceStateSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";

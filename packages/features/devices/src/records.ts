@@ -6,7 +6,7 @@ import { deviceSchema } from "./contract/index.ts";
 
 /** A device as its node stores and publishes it: the user's settings, and what follows from them. */
 export const deviceRecordSchema = z.object({
-  /** Tells a device from an earlier one of the same name. The older device has the lower id. */
+  /** Distinguishes a device from an earlier one of the same name. The older device has the lower id. */
   id: ulidSchema,
   name: deviceNameSchema,
   revision: z.int().min(1),

@@ -1,4 +1,4 @@
-// How devices get into a backup, and out of it again.
+// Backup and restore of devices.
 import { isDeepStrictEqual } from "node:util";
 import { defineCollection } from "@pi-controller/document";
 import {

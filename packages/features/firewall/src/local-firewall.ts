@@ -27,7 +27,7 @@ export interface LocalFirewallComponents extends ReconcilerComponents {
   /** Whether the root helper is available. */
   readonly hasRoot: () => boolean;
   readonly documents: Pick<Documents, "own">;
-  /** What this node uses now. */
+  /** The ports and protocols that this node uses now. */
   readonly network: () => UsedNetwork;
   readonly newId: () => string;
 }
@@ -42,7 +42,7 @@ export class LocalFirewall implements Service {
   readonly #self: NodeId;
   readonly #updater: RulesUpdater;
   #keeping: Promise<FirewallResult["state"]> | undefined;
-  /** When the last trial started, by the monotonic clock. */
+  /** When the last trial started, on the monotonic clock. */
   triedMs = 0;
 
   constructor(components: LocalFirewallComponents, self: NodeId) {

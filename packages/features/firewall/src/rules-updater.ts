@@ -86,7 +86,7 @@ export class RulesUpdater implements Service {
     if (kept !== null && trying === null) await this.#apply(kept);
     await onChecked();
     if (kept !== null || trying !== null) this.#schedule(FOLLOW_MS);
-    // The mesh is told that the helper is missing, so it must also be told when it appears.
+    // The mesh is told that the helper is missing, so it must also be told when the helper appears.
     else if (!hasRoot()) this.#schedule(HELPER_CHECK_MS);
   }
 

@@ -21,7 +21,7 @@ const cluster: ClusterPlace = {
 };
 const none: FirewallSettings = { ports: [], nodePorts: false };
 
-/** As `tcp 22-22`, with who may. */
+/** Formats each opening as `tcp 22-22`, followed by the allowed addresses. */
 const opened = (network: UsedNetwork, settings = none, sshPorts: readonly number[] = []) =>
   rulesFor(settings, network, sshPorts).openings.map(
     ({ from, ports, protocol }) => `${protocol} ${ports?.join("-")} ${from?.join(" ") ?? "all"}`,

@@ -1,4 +1,4 @@
-// What the API shows of the stored revisions.
+// API views of the stored revisions.
 import { hash } from "node:crypto";
 import { MeshError } from "@pi-controller/schema";
 import type { Flag, FlagDefinition, FlagValues, HistoryEntry } from "./contract/index.ts";

@@ -4,7 +4,7 @@ export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 
-/** What one channel measured in one interval. */
+/** One channel's measurements in one interval. */
 export interface Bucket {
   readonly min: number;
   /** The time-weighted mean, or the increase of a total. */

@@ -1,4 +1,4 @@
-// What the procedures do. Loaded on first use.
+// The procedure handlers. Loaded on first use.
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import type { FileToDownload } from "@pi-controller/procedures/download";

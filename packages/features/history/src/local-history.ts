@@ -27,7 +27,7 @@ export interface LocalHistoryComponents {
   readonly logger: Logger;
 }
 
-/** This node's history: what is being recorded, and what is in the file. */
+/** This node's history: the values being recorded, and those in the file. */
 export class LocalHistory implements Service {
   readonly name = "history";
   readonly recorder: Recorder;

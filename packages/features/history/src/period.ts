@@ -38,7 +38,7 @@ export function stepsOf(period: Period, nowMs: number, wantedPoints: number = CH
   if (startMs >= endMs) throw invalid("since", `must be before ${until === undefined ? "now" : "until"}`);
   const clamp = (ms: number) => Math.min(Math.max(ms, nowMs - DAYS_KEPT * DAY_MS), nowMs);
   const [firstMs, lastMs] = [clamp(startMs), clamp(endMs)];
-  // The hour to spare lets "2 days ago", by the caller's clock, still get minutes.
+  // The extra hour lets "2 days ago", by the caller's clock, still get minute resolution.
   const hasMinutes = firstMs >= nowMs - MINUTES_KEPT_MS - HOUR_MS;
   const suits = (each: Step) =>
     (hasMinutes || stepMsOf(each) >= HOUR_MS) && (lastMs - firstMs) / stepMsOf(each) <= wantedPoints;

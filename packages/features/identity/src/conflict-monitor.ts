@@ -39,7 +39,7 @@ export interface IdentityConflictMonitorComponents {
    */
   readonly ask: (url: string, question: SignOfLifeQuestion, signal: AbortSignal) => Promise<unknown>;
   /**
-   * From now on, nothing may be driven or acknowledged.
+   * Called when a conflict is found. From then on, nothing may be driven or acknowledged.
    *
    * @param others the other machines with this identity
    */
@@ -118,7 +118,7 @@ export class IdentityConflictMonitor implements Service {
       );
       const other = readSign(signer, run.node, answer.sign);
       if (other === undefined || other.machine.run === run.id) return;
-      // Before the proof: it may have been decided already.
+      // Adopt decisions before reporting the proof, because the conflict may have been resolved already.
       await duplicates.adopt(answer.dismissals);
       duplicates.report(run.node, [first.sign, other.sign, run.answer(other.digest)]);
     } catch (error) {
@@ -212,9 +212,9 @@ const contestSchema = z.object({
 type Contest = z.infer<typeof contestSchema>;
 
 /**
- * The conflict is kept in a file, so that a restarted node drives no pins from its first moment.
+ * The conflict is kept in a file, so that a restarted node drives no pins even during startup.
  *
- * @returns undefined when there is none, or none that can be read: then the other machine is found again
+ * @returns undefined if there is no readable conflict; the other machine is then detected again
  */
 function readContest(path: string): Contest | undefined {
   try {

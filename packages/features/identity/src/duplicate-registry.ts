@@ -50,7 +50,10 @@ export class DuplicateRegistry implements Service {
   readonly #components: DuplicateRegistryComponents;
   readonly #changes: Emitter<void>;
   readonly #duplicates = new Map<NodeId, Duplicate>();
-  /** The decisions that have been applied, by the run that has to give up the identity. A lapse does not reopen the conflict. */
+  /**
+   * The decisions that have been applied, by the run that has to give up the identity. A lapsed signature does not reopen
+   * the conflict.
+   */
   readonly #dismissals = new Map<string, Dismissal>();
   /** Records are immutable, so each is verified only once. */
   readonly #seenProofs = new WeakSet<object>();
@@ -131,7 +134,8 @@ export class DuplicateRegistry implements Service {
   /**
    * Keeps one machine as the node.
    *
-   * @throws MeshError FAILED_PRECONDITION when the node runs once, INVALID_ARGUMENT for a run that is none of the machines'
+   * @throws MeshError FAILED_PRECONDITION if the node runs on only one machine, INVALID_ARGUMENT for a run that belongs to
+   *   none of the machines
    */
   async keep(node: NodeId, run: string, signer: Signer): Promise<void> {
     const { now } = this.#components;

@@ -13,7 +13,7 @@ const MAX_URLS = 16;
 export interface IdentityPorts {
   /** The handshake with which members open a connection. This feature extends it. */
   readonly introduction: Introduction;
-  /** Called before the API listens, too. */
+  /** May be called before the API is listening. */
   readonly apiUrls: () => readonly string[];
   /** Puts this node's outputs into their safe states, and refuses all requests for them with `reason`. */
   readonly suspendPins: (reason: MeshError) => Promise<void>;

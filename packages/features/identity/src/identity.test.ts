@@ -121,7 +121,7 @@ describe("a proof that a node runs on two machines", () => {
       [first, second, third, third],
       [third, second, first],
       [first, second, first],
-      // A restart, and one more.
+      // Two restarts in a row.
       [first, second, answerOf("c", second)],
       [first, answerOf("a", first), third],
       // Signed by another node, or describing another node.

@@ -204,7 +204,7 @@ describe("deleting an image", () => {
 
   it("removes nothing without a user's signature", async () => {
     await forge(image.digest, null);
-    // Removals come before imports, so this one shows that the deletion has been seen.
+    // Removals come before imports, so this import shows that the deletion has been seen.
     await first.upload([{ names: ["other:1"], layer: "two" }]);
     await statesBecome("ready", "ready");
     expect(second.k3s.imported.get(TAG)).toBe(image.digest);

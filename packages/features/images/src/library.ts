@@ -28,12 +28,12 @@ export type ImageCaller = Pick<CallContext, "signal" | "signIntent"> & {
   readonly requester: Pick<CallContext["requester"], "userName">;
 };
 
-/** What users do with images: upload, list, renew and delete them. */
+/** The use cases for images: upload, list, renew and delete. */
 export class ImageLibrary implements UploadedImages {
   readonly #components: ImagesComponents;
   readonly #options: ImagesOptions;
   readonly #catalog: ImageCatalog;
-  /** One at a time, so that each sees the disk space and the sequence numbers that the one before has left. */
+  /** One upload at a time, so that each sees the disk space and sequence numbers left by the previous one. */
   readonly #uploads = new SerialQueue({
     maxWaiting: MAX_WAITING_UPLOADS,
     refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many images are being uploaded to this node"),
@@ -91,7 +91,7 @@ export class ImageLibrary implements UploadedImages {
     return { items: items.filter((image) => image.current && uploaded.includes(image.name)) };
   }
 
-  /** Signs the images in the caller's name, for nodes that came after an uploader's signature became invalid. */
+  /** Re-signs the images as the caller, for nodes that joined after an uploader's signature became invalid. */
   async renew(caller: ImageCaller): Promise<void> {
     await this.#catalog.renew(caller);
     const { images } = await this.#catalog.read();
@@ -143,7 +143,7 @@ export class ImageLibrary implements UploadedImages {
   ): Promise<void> {
     const earlier = (await this.#catalog.read()).images.filter((image) => image.name === name);
     const upload = {
-      // Unconfirmed uploads count too, because other nodes may have accepted them. The cap defeats a forged number.
+      // Unconfirmed uploads count too, because other nodes may have accepted them. The cap guards against a forged number.
       sequence:
         1 + Math.max(0, ...earlier.map(({ sequence }) => sequence).filter((value) => value < 2 ** 48)),
       file: { sha256: file.sha256, bytes: file.bytes },

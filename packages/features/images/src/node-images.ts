@@ -12,7 +12,7 @@ const RECHECK_MS = 10 * 60_000;
 const FIRST_RETRY_MS = 1_000;
 /** The longest pause after a failure that costs little to repeat: no holder is online, or K3s is not running. */
 const CHEAP_RETRY_MS = 15_000;
-/** The first attempts may fail only because the news of who has the file has not arrived yet. */
+/** The first attempts may fail only because this node has not learned yet which nodes have the file. */
 const QUIET_ATTEMPTS = 3;
 
 /** K3s' uploaded images: the digest of each name. Undefined on a node that is in no cluster. */
@@ -96,7 +96,7 @@ export class NodeImages {
     }
   }
 
-  /** If K3s does not answer, the files are fetched all the same, so that the mesh has its copies. */
+  /** If K3s does not answer, the files are fetched anyway, so that the mesh has its copies. */
   async #listPresent(wanted: readonly CatalogImage[]): Promise<Present> {
     try {
       return new Map((await this.#root.listImages()).map(({ digest, name }) => [name, digest]));

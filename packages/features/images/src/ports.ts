@@ -4,13 +4,13 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { SignedImages } from "./signed-images.ts";
 
-/** A deployment, and an image that it runs or can go back to. */
+/** A deployment, and an image that it runs or can roll back to. */
 export interface ImageUser {
   readonly image: string;
   readonly deployment: string;
 }
 
-/** What this feature needs from others. */
+/** This feature's external dependencies. */
 export interface ImagesPorts {
   readonly isInCluster: (node: NodeId) => boolean;
   /** This node's membership: defined from when its K3s has first been ready. */

@@ -1,4 +1,4 @@
-// What a member that does not follow the protocol, or a user without the right, can and cannot make a node do.
+// Tests what a misbehaving member, or a user without the right, can and cannot make a node do.
 import { describe, expect, it, vi } from "vitest";
 import { cancelJob, deleteJob, followJob, getJob, listJobs, resumeJob, submitJob } from "./contract/index.ts";
 import { digestOf, parseJob, type SignedJob, summaryOf } from "./model/definition.ts";

@@ -33,7 +33,7 @@ export interface AdmissionComponents extends ConfirmationComponents, DelegationC
   readonly onAccepted: (job: AcceptedJob, duties: readonly Duty[]) => void;
 }
 
-/** The only way in which a job enters this node's store. It trusts nothing but the user's signature. */
+/** The only path by which a job enters this node's store. It trusts only the user's signature. */
 export class Admission {
   readonly #components: AdmissionComponents;
 

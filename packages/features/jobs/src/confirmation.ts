@@ -12,8 +12,8 @@ export interface ConfirmationComponents extends Pick<SchedulerContext, "nodes" |
 }
 
 /**
- * Checks with the other members that a standing job has not been deleted, paused or replaced. More than half of them must answer,
- * so that a stolen node's word is not enough.
+ * Checks with the other members that a standing job has not been deleted, paused or replaced. More than half of them must
+ * answer, so that a stolen node cannot confirm it alone.
  *
  * @throws MeshError FAILED_PRECONDITION if one has a newer revision; UNAVAILABLE if too few answer
  */

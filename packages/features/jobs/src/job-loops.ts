@@ -1,7 +1,7 @@
 // The scheduler runs one asynchronous loop for each job that needs attention, and none for any other.
 import { type Clock, type Logger, sleep, sleepUntilWoken } from "@pi-controller/runtime";
 
-/** Long enough for a passing fault of the disk or the root helper to clear. */
+/** Long enough for a transient fault of the disk or the root helper to clear. */
 const RETRY_MS = 5_000;
 
 /** Lets one loop sleep until something changes. A change that comes while the loop is busy ends its next sleep at once. */

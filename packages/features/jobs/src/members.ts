@@ -20,7 +20,7 @@ export class Members {
     return { id, name: this.#context.nodes.nameOf(id) };
   }
 
-  /** A suspect counts as present, so that a short silence moves nothing. */
+  /** A suspect node counts as present, so that a brief outage moves no jobs. */
   isPresent(node: NodeId): boolean {
     const state = this.#context.membership.stateOf(node);
     return state === "alive" || state === "suspect";
@@ -67,7 +67,7 @@ export class Members {
     return rendezvousOrder(`${jobId}/witnesses/${nodes.self}/`, others);
   }
 
-  /** The nodes that see to it that a job runs. The targets of a standing job need none. */
+  /** The nodes that ensure that a job runs. The targets of a standing job need none. */
   custodiansOf(job: JobDefinition): readonly NodeId[] {
     if (!isStanding(job)) return job.custodians;
     return job.spec.placement.kind === "anywhere" ? this.inOrderFor(job.id).slice(0, MAX_CUSTODIANS) : [];

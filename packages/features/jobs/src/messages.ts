@@ -1,4 +1,4 @@
-// What peers say to each other about jobs; see docs/protocol/jobs.md. The feature loads this file even when it is unused.
+// Peer-to-peer messages about jobs; see docs/protocol/jobs.md. The feature loads this file even when it is unused.
 import { type PeerInput, type PeerOutput, peerMethods } from "@pi-controller/mesh";
 import { pollSchema, procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
@@ -12,7 +12,7 @@ import { runRecordsSchema } from "./model/runs.ts";
 
 const reasonSchema = z.string().max(MAX_REASON_LENGTH);
 
-/** What a node has done about a job. */
+/** A job's status on one node. */
 export const statusSchema = z.object({
   /** The revision of the node's copy of the job; 0 if it has none. */
   revision: z.int().nonnegative(),
@@ -37,7 +37,7 @@ export type OfferAnswer = z.infer<typeof offerAnswerSchema>;
 
 const MAX_MESSAGE_BYTES = 512 * 1024;
 
-/** Requests that no user is behind. Only a job's signature gives them authority. */
+/** Requests made without a user. Only a job's signature authorizes them. */
 export const requests = peerMethods(
   {
     "jobs.deliver": { input: signedJobSchema, output: statusSchema },

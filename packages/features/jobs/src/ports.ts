@@ -1,4 +1,4 @@
-// What the scheduler needs from the peer and from other features. `peer/src/features.ts` connects them.
+// The scheduler's dependencies on the peer and on other features. `peer/src/features.ts` connects them.
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeClock } from "@pi-controller/runtime";

@@ -9,7 +9,7 @@ export function serveScheduler(
   { network }: Pick<SchedulerContext, "network">,
   loader: Pick<SchedulerLoader, "hasJobs" | "load">,
 ): Required<Feature>["procedures"] {
-  // Registered for good. Without a handler, a peer that is starting or stopping would look like a version without jobs.
+  // Never unregistered. Without a handler, a peer that is starting or stopping would look like a version without jobs.
   for (const method of Object.keys(requests) as Method[]) {
     network.handle(method, async (request) => (await loader.load()).answer(method, request));
   }

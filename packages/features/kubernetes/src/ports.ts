@@ -28,7 +28,7 @@ export interface ServiceAccount {
   readonly name: string;
 }
 
-/** Port: this node's place in its cluster. */
+/** Port: this node's membership in its cluster. */
 export interface OwnKubeNodePort {
   /** Undefined while the node is in no cluster. */
   get(): OwnKubeNode | undefined;

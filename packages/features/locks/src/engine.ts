@@ -43,7 +43,7 @@ export interface EngineComponents
 /** Changes within this time share one announcement. */
 const ANNOUNCE_AFTER_MS = 250;
 
-/** The lock protocol on one peer: connects its proposer, its voter, and the upkeep of the voter set. */
+/** The lock protocol on one peer: connects its proposer, its voter, and the voter set reconciler. */
 export class LockEngine {
   readonly acquirer: Acquirer;
   readonly leases: Leases;
@@ -89,7 +89,7 @@ export class LockEngine {
     this.#voter = new Voter({ ...shared, listener }, timing);
   }
 
-  /** The set that this peer takes for the current one; undefined before the first use of locks. */
+  /** The set that this peer considers current; undefined before the first use of locks. */
   get set(): VoterSet | undefined {
     return this.#known.current;
   }
@@ -120,7 +120,7 @@ export class LockEngine {
     return answerRequest(locksMethod, payload, (request) => this.#answer(request, from));
   }
 
-  /** Asks the voters how they are. Forms no set. */
+  /** Queries the voters' status, without forming a set. */
   async voters(): Promise<Voters> {
     const { membership } = this.#components;
     const set = this.set;

@@ -85,7 +85,7 @@ export function locksFeature(
     return loading;
   }
 
-  /** A voter has to look after its set even if nobody asks it anything. */
+  /** A voter has to maintain its set even if it gets no requests. */
   function wakeIfVoter(): void {
     if (!sets.all().some(({ voters }) => voters.some(({ node }) => node === network.self))) return;
     engine().catch((error: unknown) => logger.warn({ error }, "Could not start the lock voter"));

@@ -1,4 +1,4 @@
-// Single messages, as a proposer would leave them that crashed halfway, or a peer that sends nonsense.
+// Tests single messages, as sent by a proposer that crashed halfway or by a misbehaving peer.
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { describe, expect, it } from "vitest";
 import type { ReplyEnvelope, RequestEnvelope } from "./protocol/messages.ts";

@@ -2,7 +2,7 @@ import { adminOnly, defineManifest } from "@pi-controller/schema";
 
 export const manifest = defineManifest({
   name: "logs",
-  // `journal` is apart from `logs`, because the logs of other programs can hold anybody's secrets.
+  // `journal` is separate from `logs`, because the logs of other programs can hold anybody's secrets.
   resources: { logs: adminOnly, journal: adminOnly, "log-forwarding": adminOnly },
   stateFiles: {
     /** How far the journal was forwarded to syslog. */

@@ -1,4 +1,4 @@
-// What nodes store in the mesh document, and what they ask each other.
+// Records in the mesh document, and requests between nodes.
 
 import { defineCollection } from "@pi-controller/document";
 import { peerMethod } from "@pi-controller/mesh";

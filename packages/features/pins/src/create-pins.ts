@@ -27,7 +27,7 @@ import { pinProcedures } from "./procedures.ts";
 import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";
 
-/** What pins need from the machine. */
+/** The pin feature's dependencies on the machine. */
 export interface PinMachine {
   /** Creates the drivers for a board, without starting them. */
   readonly openHardware: (board: Board) => PinHardware;

@@ -1,4 +1,4 @@
-// What other features can do with pins. The peer passes these objects to their ports.
+// Pin access for other features. The peer passes these objects to their ports.
 import type { ReadonlyDocument } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext, StreamReader } from "@pi-controller/procedures";

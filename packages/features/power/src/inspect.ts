@@ -4,7 +4,7 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ClustersPort, PinsPort } from "./ports.ts";
 
-/** What a plan needs to know from the node itself. It has no route, so only other procedures can call it. */
+/** Returns the facts that a plan needs from the node itself. It has no route, so only other procedures can call it. */
 export const inspectNode = procedure({
   name: "power.inspect",
   summary: "Report this node's boot id, pins and pods",

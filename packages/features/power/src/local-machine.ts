@@ -49,7 +49,7 @@ export class LocalMachine implements Service {
   /**
    * Makes the outputs safe, then begins the restart or shutdown. Resolves once systemd has accepted it.
    *
-   * @throws MeshError if a pin does not obey or systemd refuses; the node then carries on
+   * @throws MeshError if a pin cannot be made safe or systemd refuses; the node then keeps running
    */
   async goDownSafely(action: PowerAction): Promise<void> {
     const { pins } = this.#components;

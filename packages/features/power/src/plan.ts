@@ -91,7 +91,7 @@ export function toOperation({ action, remarks, skipped, steps, title }: Plan): O
     // These are the limits of an operation's record.
     remarks: [...remarks, ...describeSkipped(skipped)].slice(0, 200).map((remark) => remark.slice(0, 500)),
     access: { verb: "create", resource: "power" },
-    // Uncordons a node that was drained in vain.
+    // Uncordons a node that was drained but did not go down.
     onFailure: "undo",
   };
 }

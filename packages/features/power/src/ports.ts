@@ -1,4 +1,4 @@
-// What this feature needs from other features. The peer connects them in `peer/src/features.ts`.
+// This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
 import type { PlannedStep } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
 
@@ -10,7 +10,7 @@ export interface PowerPorts {
 /** This node's pins. */
 export interface PinsPort {
   countReserved(): number;
-  /** Puts outputs into their safe states, and refuses writes with `reason`. @throws MeshError if a pin does not obey */
+  /** Puts outputs into their safe states, and refuses writes with `reason`. @throws MeshError if a pin cannot be made safe */
   pause(reason: string): Promise<void>;
   resume(): void;
 }
@@ -26,7 +26,7 @@ export interface ClustersPort {
   planShutdown(node: NodeId, goingOff: ReadonlySet<NodeId>): ClusterSteps | undefined;
 }
 
-/** What a cluster needs before and after one of its nodes goes down. */
+/** The steps that a cluster needs before and after one of its nodes goes down. */
 export interface ClusterSteps {
   readonly before: readonly Step[];
   readonly after: readonly Step[];

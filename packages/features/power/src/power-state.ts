@@ -9,7 +9,7 @@ export type Downtime = z.infer<typeof downtimeSchema>;
 /** In a node's own document, under its id: written before it goes down, and deleted when it is back. */
 export const downtimeCollection = defineCollection({ name: "power-downtime", schema: downtimeSchema });
 
-/** As long as an operation waits for a node. */
+/** The same as the time that an operation waits for a node. */
 const RESTART_WITHIN_MS = 10 * 60_000;
 
 /** Derives a node's state from the downtime that it has announced, and from whether it responds. */

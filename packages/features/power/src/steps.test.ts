@@ -8,7 +8,7 @@ import { DOWN_WITHIN_MS, LocalMachine } from "./local-machine.ts";
 import type { Downtime } from "./power-state.ts";
 import { powerSteps } from "./steps.ts";
 
-/** A node in its boot `first`, with everything that is done to it in `calls`. */
+/** A fake node with the boot id `first`, which records every call in `calls`. */
 function createNode() {
   const clock = new VirtualClock();
   const calls: string[] = [];

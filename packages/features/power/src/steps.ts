@@ -11,7 +11,10 @@ export interface StepComponents {
   readonly nodeName: () => string;
 }
 
-/** A step names the boot that the user has confirmed to end. It never ends another one, however often it is repeated. */
+/**
+ * A step carries the id of the boot for which the user confirmed it, so it never takes down a later boot, however often it
+ * is repeated.
+ */
 const inputSchema = z.object({ bootId: z.string() });
 
 /** The actions that the steps of a plan name. Each runs on the node that goes down. */

@@ -4,7 +4,7 @@ import { installPeer } from "./install-peer.ts";
 
 const done = { exitCode: 0, stdout: "", stderr: "" };
 
-/** A Debian machine that keeps what it was given, and runs nothing. */
+/** A fake Debian machine that records files and commands, and runs nothing. */
 function machine(answers: Readonly<Record<string, Partial<typeof done>>> = {}) {
   const files = new Map<string, string>();
   const commands: string[] = [];

@@ -111,7 +111,10 @@ async function checkMachine(
   return { architecture, isInterrupted: state !== undefined };
 }
 
-/** The package's state in dpkg's words; undefined if dpkg does not know it. Unexpected states mean an interrupted installation. */
+/**
+ * The package's state as dpkg reports it; undefined if dpkg does not know it. Unexpected states mean an interrupted
+ * installation.
+ */
 async function packageState(access: RootAccess): Promise<string | undefined> {
   const { stdout } = await access.run("dpkg-query", ["--show", "--showformat=${db:Status-Status}", PACKAGE]);
   return stdout === "" || stdout === "not-installed" ? undefined : stdout;

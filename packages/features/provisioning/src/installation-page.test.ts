@@ -7,7 +7,7 @@ it("returns the key pin in curl's format and an externally reachable URL", () =>
   const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const leaf = { parsed: { publicKey } } as Parameters<typeof installationPage>[1];
   const pem = publicKey.export({ type: "spki", format: "pem" });
-  // As curl(1) says how to make one.
+  // Computed as described in curl(1).
   const expected = execFileSync(
     "sh",
     ["-c", "openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | openssl base64"],

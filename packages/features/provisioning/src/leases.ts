@@ -33,7 +33,7 @@ const DNSMASQ_FILES = ["/var/lib/misc/dnsmasq.leases", "/etc/pihole/dhcp.leases"
 const NETWORK_MANAGER = "/var/lib/NetworkManager";
 const ISC_FILE = "/var/lib/dhcp/dhcpd.leases";
 const KEA_FILE = "/var/lib/kea/kea-leases4.csv";
-/** Below this, dnsmasq's first column is no date: 0 means forever, and builds without a real-time clock store a duration. */
+/** Below this, dnsmasq's first column is not a date: 0 means forever, and builds without a real-time clock store a duration. */
 const EARLIEST_DATE_S = 1_000_000_000;
 
 /**
@@ -143,7 +143,7 @@ function keaRecords(text: string): LeaseRecord[] {
   });
 }
 
-/** The last record of each address, if it is still in force. Lines that are no IPv4 lease are left out. */
+/** The last record of each address, if it is still valid. Lines that are not IPv4 leases are left out. */
 function currentLeases(records: readonly LeaseRecord[], nowMs: number): Lease[] {
   const latest = new Map(records.map((record) => [record.address, record]));
   return [...latest.values()].flatMap(({ address = "", macAddress = "", name, isActive, expiresMs }) => {

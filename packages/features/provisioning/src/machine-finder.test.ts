@@ -18,7 +18,7 @@ const HEADER = "IP address       HW type     Flags       HW address            M
 const neighbour = (address: string, macAddress: string, flags = "0x2") =>
   `${address}      0x1         ${flags}         ${macAddress}     *        eth0\n`;
 
-/** As dnsmasq 2.90, ISC dhcpd 4.4.3 and Kea 2.2 have written them. */
+/** Lease files as written by dnsmasq 2.90, ISC dhcpd 4.4.3 and Kea 2.2. */
 const DNSMASQ = `1766600000 dc:a6:32:00:00:20 192.168.1.20 shed 01:dc:a6:32:00:00:20
 1766600000 3c:22:fb:00:00:21 192.168.1.21 laptop *
 duid 00:01:00:01:2c

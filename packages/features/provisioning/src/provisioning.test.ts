@@ -35,7 +35,7 @@ const context: CallContext = {
   signIntent: async () => "",
 };
 
-/** A mesh of one node and a Debian machine that keeps what is done to it. */
+/** A mesh of one node, and a fake Debian machine that records its commands. */
 function world({ status = "" } = {}) {
   const clock = new VirtualClock();
   const plans: OperationPlan[] = [];
@@ -85,7 +85,7 @@ function world({ status = "" } = {}) {
   const none = async () => {
     throw new Error("no cluster");
   };
-  /** A peer's process: what it keeps in memory ends with it. */
+  /** Simulates a peer process, whose in-memory state is lost on restart. */
   const start = () => {
     const logins = new SshLoginStore({ clock: systemClock() });
     const provisioning: ProvisioningParts = {

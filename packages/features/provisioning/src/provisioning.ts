@@ -1,4 +1,4 @@
-// The use cases of provisioning. Whatever takes long runs as an operation.
+// The use cases of provisioning. Long-running work runs as an operation.
 import type { FeatureContext } from "@pi-controller/feature";
 import { decodePrivateKey, type fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { OperationPlan, Operations, PlannedStep } from "@pi-controller/operations";

@@ -1,4 +1,4 @@
-// What the page and pictl say about rules when a device is edited.
+// Messages about rules that the web UI and pictl show when a device is edited.
 import { MeshError } from "@pi-controller/schema";
 import { inputOf, outputsOf, type Rule } from "./contract/index.ts";
 

@@ -84,7 +84,7 @@ function* triggerProblems({ eventLog }: Components, when: Trigger): Problems {
     yield { field: "when.job", message: "applies only to events about jobs" };
 }
 
-/** How a rule and its devices do not fit. Devices can change after the rule was saved. */
+/** Mismatches between a rule and its devices. Devices can change after the rule was saved. */
 export function* deviceProblems(
   { devices, nodes }: Pick<Components, "devices" | "nodes">,
   spec: RuleSpec,

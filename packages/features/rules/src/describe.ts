@@ -46,7 +46,7 @@ export function describeRule({ actions = [], thermostat, when }: RuleSpec, names
   return `${describeTrigger(when, names)}, ${list(actions.map((action) => describeAction(action, names)))}.`;
 }
 
-/** What a rule does without its input. Undefined if it lacks an input or outputs. */
+/** Describes a rule's behaviour without its input. Undefined if it lacks an input or outputs. */
 export function describeFallback(spec: RuleSpec, names: Names = {}): string | undefined {
   const input = inputOf(spec);
   const outputs = outputsOf(spec).map((name) => labelOf(name, names));

@@ -1,4 +1,4 @@
-// What the node that a user is connected to asks of the node that runs a rule.
+// Requests from the node that a user is connected to, to the node that runs a rule.
 import { procedure, type Right } from "@pi-controller/procedures/contract";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";

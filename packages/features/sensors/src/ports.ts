@@ -1,6 +1,6 @@
 import type { CallContext } from "@pi-controller/procedures";
 
-/** What sensors need from the owner of this node's pins. */
+/** Port: the owner of this node's pins, as sensors use it. */
 export interface PinsPort {
   describe(): Promise<{
     readonly i2cBuses: readonly number[];

@@ -6,7 +6,7 @@ import type { RingMember } from "./contract/index.ts";
 
 /**
  * Virtual nodes for a weight of 1. A node's share then varies by 1/sqrt(1024), or 3 %, and the chance that it gets 1.25
- * times its due is below 1e-11.
+ * times its fair share is below 1e-11.
  */
 export const VIRTUAL_NODES = 1_024;
 

@@ -1,4 +1,4 @@
-// What this feature needs from other features and from the network. The peer connects them in `peer/src/features.ts`.
+// This feature's dependencies on other features and on the network. The peer connects them in `peer/src/features.ts`.
 import type { Connector, Network } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Sections } from "./contract/index.ts";

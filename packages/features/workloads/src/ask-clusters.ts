@@ -8,9 +8,10 @@ interface Answers<T> {
 }
 
 /**
- * Asks a server of one cluster, or of every cluster if `only` is undefined. In that case a cluster that fails does not hide the others.
+ * Asks a server of one cluster, or of every cluster if `only` is undefined. In that case a cluster that fails does not hide
+ * the others.
  *
- * @throws MeshError as `ClusterAccess.askServer`; of several clusters, only if none answers and one refuses the request
+ * @throws MeshError as `ClusterAccess.askServer`; with several clusters, only if none answers and one refuses the request
  */
 export async function askClusters<T extends object>(
   clusters: Pick<ClusterAccess, "askServer" | "names">,

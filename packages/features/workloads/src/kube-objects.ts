@@ -69,7 +69,7 @@ export interface Identity {
   readonly namespace: string;
 }
 
-/** For each list. It bounds a server's memory, and keeps the answer within the size of a message between nodes. */
+/** The limit for each list. It bounds a server's memory, and keeps the response within the size of a message between nodes. */
 export const MAX_OBJECTS = 1_000;
 
 /** The path of a list, in one namespace or in all. @param api such as `/apis/apps/v1` */

@@ -37,7 +37,7 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
   const add = async (): Promise<void> => {
     const added = await client.call(createDevice, parseInput(createDevice.input, input, "device"));
     store.include(added);
-    // That is where the user can try the wiring.
+    // The device's page is where the user can test the wiring.
     navigate(devicePath(added.name));
   };
   const save = ({ settings: { chip, calibration, startCount } }: ListedDevice): Promise<void> => {

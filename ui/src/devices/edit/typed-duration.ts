@@ -14,7 +14,7 @@ export function typedSeconds(text: string): number | string {
 /** Milliseconds, typed as a number or with a unit, such as `500ms` or `1,5 s`. Anything else stays text. */
 export function typedMilliseconds(text: string): number | string {
   const amount = text.replace(/ ?ms$/, "");
-  // Whoever writes 1.000 means a second, and must not get a dead time of 1 ms.
+  // A user who types 1.000 means one second, and must not get a dead time of 1 ms.
   if (separatorAdvice(amount) !== undefined) return text;
   const number = numberIn(amount);
   if (typeof number === "number") return number;

@@ -26,7 +26,7 @@ interface DeviceUpdater {
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Saves a device from a dialog, and tells what that does to its rules. @param device its name; undefined for a new one */
+/** Saves a device from a dialog, and reports the effect on its rules. @param device its name; undefined for a new one */
 export function useDeviceUpdate(device: string | undefined, onClose: () => void): DeviceUpdater {
   const client = useClient();
   const mayListRules = useMay()("list", "rules");

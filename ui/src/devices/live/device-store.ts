@@ -115,7 +115,7 @@ export class DeviceStore {
       if (latest !== before && pendingOn(latest) !== undefined) onWaiting?.();
     });
     const after = await this.#components.client.call(setDevice, { name, ...command }).finally(unsubscribe);
-    // What the stream has delivered meanwhile may be newer, such as the end of a short pulse.
+    // A state that the stream has delivered meanwhile may be newer, such as the end of a short pulse.
     if (state.peek() === before) state.value = after;
   }
 

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import { usePrincipal } from "../../context.ts";
 import { toggledIn } from "../../forms/fields.tsx";
 
-/** By storage key. It also keeps the choice for this visit if the browser refuses to store it. */
+/** Keyed by storage key. It also keeps the choice for this visit if the browser refuses to store it. */
 const changed = signal<Readonly<Record<string, readonly string[]>>>({});
 
 /** The devices that this user wants at the top in this browser, and a function that adds or removes one. */

@@ -12,7 +12,7 @@ export interface Hardware {
   readonly problem: string | undefined;
 }
 
-/** What is needed to choose and draw the wiring of a device on a node. */
+/** The data needed to choose and draw the wiring of a device on a node. */
 export function useHardware(node: string, kind: DeviceKind): Hardware {
   const needsPins = usePinRights()("get") && node !== "";
   const needsChips = useMay()("list", "sensors") && kind === "sensor";

@@ -8,13 +8,13 @@ export interface Wire {
   readonly terminal: string;
 }
 
-/** What a device is connected to. */
+/** A device's connections to the header. */
 export interface Connection {
   readonly signals: readonly { readonly gpio: number; readonly terminal: string }[];
   /** Null if the device takes no power from the header. */
   readonly power: "3v3" | "5v" | null;
   readonly ground: boolean;
-  /** What else to know before connecting it, in a sentence or two. */
+  /** Further advice for connecting it, in a sentence or two. */
   readonly advice: string;
 }
 

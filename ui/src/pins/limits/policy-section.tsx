@@ -15,7 +15,7 @@ const clearTexts = {
   "with-the-alarm": "The alarm ends",
 } as const;
 
-/** What nodes do with their outputs when an alarm occurs. */
+/** The policy for nodes' outputs when an alarm occurs. */
 export function PolicySection() {
   const mayChange = useMay()("update", "gpio-policy");
   const loaded = useLoaded((client, call) => client.call(getPinPolicy, {}, call));

@@ -26,7 +26,7 @@ export function UsersSection() {
   };
   const remove = (id: string, password: string) =>
     client.call(removeUser, { id, password }, CONFIRMED).catch((error: unknown) => {
-      // An admin may have been demoted all the same.
+      // An admin may have been demoted despite the error.
       loaded.reload();
       throw error;
     });

@@ -17,7 +17,7 @@ export interface SpiSettings {
   readonly bitsPerWord: 8 | 16;
 }
 
-/** What commands work with. */
+/** The context in which commands run. */
 export interface Context {
   readonly options: BridgeOptions;
   readonly node: RemoteNode;

@@ -34,7 +34,7 @@ type Update = (state: PinState) => PinState;
 /** How long a new output waits for its first level. */
 const FIRST_LEVEL_WAIT_MS = 250;
 
-/** What the node is known to have. It counts only for the same reservation, and until the next outage. */
+/** The state that the node is known to have. It is valid only for the same reservation, and until the next outage. */
 interface Applied {
   readonly mode: GpioMode;
   readonly reservation: string;

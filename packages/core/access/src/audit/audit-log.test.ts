@@ -53,7 +53,7 @@ async function query(
   return page;
 }
 
-/** Writes a log of so many records, and lets somebody at the file. */
+/** Writes a log of `count` records, and then tampers with the file. */
 async function tamperedWith(count: number, statement: string) {
   const file = newFile();
   const { log } = await open(file);
@@ -193,7 +193,7 @@ describe("a tampered audit log", () => {
     const opened = await open(file);
     opened.log.record(entry({ action: "after" }));
     const page = await query(opened).catch((error: { readonly code: string }) => error.code);
-    // What is there of it is read, or said to be lost; it never passes for whole.
+    // The remaining records are either read or reported as lost; the log is never reported as intact.
     if (typeof page === "string") expect(page).toBe("DATA_LOSS");
     else expect(page.chain.intact && page.items.length >= 500).toBe(false);
   });

@@ -14,7 +14,7 @@ import { AuditLog } from "./audit-log.ts";
 
 const [DOOR, GATE, AWAY] = ["node-of-the-door", "node-of-the-gate", "node-that-is-away"];
 
-/** Ada may read logs, nobody else. */
+/** Only Ada may read logs. */
 const requesterOf = (userName: string): Requester => ({
   userName,
   userId: null,
@@ -78,7 +78,7 @@ async function startNodes() {
     return { network, procedures };
   };
   const [door] = [await start(DOOR), await start(GATE)];
-  /** Through the door; messages take virtual time, and so does their loss. */
+  /** Calls through the node `DOOR`. Delivering or losing a message takes virtual time. */
   const ask = async (query: Partial<AuditQuery>, given: Partial<CallContext> = {}) => {
     const context: CallContext = {
       requester: requesterOf("ada"),

@@ -53,7 +53,7 @@ async function start() {
     trust,
     mona: key.user,
     credentials: { clientCertificate: fingerprint, clientCertificateDer: der },
-    /** What `here` knows once the certificate has been presented to it. */
+    /** The data that `here` has once the certificate has been presented to it. */
     source: {
       via: "client-certificate",
       claims,

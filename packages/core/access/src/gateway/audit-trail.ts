@@ -20,7 +20,7 @@ export interface AuditedRequest {
   readonly endpoint: Pick<Endpoint, "name" | "effect" | "isSecret" | "isFrequent" | "isSampled">;
   /** The object that it acted on. Never unchecked input, which could be a token that was pasted by mistake. */
   readonly target: string;
-  /** Undefined for a stranger. */
+  /** Undefined for an unauthenticated caller. */
   readonly actor: AuditedActor | undefined;
   /** The name and version that the client reports. Unverified, so they are shortened and quoted. */
   readonly client?: { readonly name: string; readonly version?: string | undefined } | undefined;
@@ -46,7 +46,10 @@ const REFUSALS: readonly (ErrorCode | undefined)[] = [
 ];
 /** Failures of one address or user that get a record each. The rest of a flood is counted. */
 const SAMPLES_PER_SENDER = { perSecond: 1 / 60, burst: 100, maxSenders: 1_024 };
-/** Shared by all strangers, however many addresses they have: filling a log of 50,000 records takes them weeks. */
+/**
+ * Shared by all unauthenticated callers, however many addresses they have, so filling a log of 50,000 records takes them
+ * weeks.
+ */
 const SAMPLES_OF_STRANGERS = { perSecond: 1 / 30, burst: 1_000, maxSenders: 1 };
 /** These leave room for a count at the end of a record's detail, which has 256 characters. */
 const MAX_NAME_LENGTH = 64;

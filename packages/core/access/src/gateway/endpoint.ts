@@ -7,7 +7,7 @@ import type { ProcedureDefinition, Right } from "@pi-controller/procedures";
 export interface Endpoint {
   /** The action in the audit log. */
   readonly name: string;
-  /** `public`: strangers may call it too. */
+  /** `public`: needs no authentication. */
   readonly right: ProcedureDefinition["right"] | "public";
   readonly effect: ProcedureDefinition["effect"];
   readonly withForce?: Right | undefined;

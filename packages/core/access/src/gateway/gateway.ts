@@ -42,11 +42,11 @@ export interface GatewayLimits {
 export interface GatewayCaller {
   readonly credentials: PresentedCredentials;
   readonly origin: RequestOrigin;
-  /** Undefined for a stranger. */
+  /** Undefined for an unauthenticated caller. */
   readonly principal: Principal | undefined;
 }
 
-/** A caller that needs no credentials, because the peer itself gave it its way in. */
+/** A caller that needs no credentials, because the peer itself set up its access. */
 export interface KnownCaller extends Pick<AuditedRequest, "edge" | "origin"> {
   readonly requester: Requester;
   /** How the caller is identified, for the audit log. */

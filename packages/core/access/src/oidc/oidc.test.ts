@@ -140,7 +140,7 @@ describe("OidcLogins with a real provider", () => {
     const mine = await oidc.begin(origin(), CALLBACK_URL);
     const url = await goThere(mine.location, "ada-monitor");
     const others = await oidc.begin(origin(), CALLBACK_URL);
-    // Somebody lures a browser into the attacker's login: the answer is to another question.
+    // Login CSRF: a browser is lured into the attacker's login, so the response belongs to a different request.
     expect((await failure(oidc.complete({ url, state: others.state }, origin()))).code).toBe(
       "UNAUTHENTICATED",
     );
@@ -160,7 +160,7 @@ describe("OidcLogins with a real provider", () => {
 
   it("works while this node's clock is two years behind", async () => {
     mesh.clock.jumpTo(mesh.clock.now() - 2 * 365 * 86_400_000);
-    // The token is judged by the mesh's time, which is behind the provider's: not yet expired.
+    // Expiry is checked against the mesh's time, which is behind the provider's, so the token is still valid.
     expect((await login(make(), "ada-monitor")).principal.userName).toBe("ada");
   });
 

@@ -23,7 +23,7 @@ export interface OidcLoginsComponents extends ProviderComponents {
 export interface OidcLoginsOptions {
   /** This node. */
   readonly node: NodeId;
-  /** Undefined where there is no provider. */
+  /** Undefined if OIDC is not configured. */
   readonly provider: OidcOptions | undefined;
 }
 

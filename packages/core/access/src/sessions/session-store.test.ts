@@ -185,7 +185,7 @@ describe("SessionStore", () => {
     await store.stop();
     const again = await make(new VirtualClock(clock.now() - 365 * DAY_MS));
     expect(again.store.find(ended.secret)).toBeUndefined();
-    // It was six days old, and is still.
+    // It is still six days old.
     for (let hour = 0; hour < 24; hour += 6) {
       expect(again.store.find(old.secret)).toBeDefined();
       await again.clock.advance(6 * HOUR_MS);
@@ -198,7 +198,7 @@ describe("SessionStore", () => {
     const { secret, session } = store.create(login());
     const kept = store.create(login());
     store.end([session.id]);
-    // What is on disk at this moment, as if the process had died here.
+    // A snapshot of the disk, as if the process had crashed here.
     const copy = mkdtempSync(join(tmpdir(), "sessions-"));
     for (const suffix of ["", "-wal"]) {
       writeFileSync(join(copy, `sessions.db${suffix}`), readFileSync(join(folder, `sessions.db${suffix}`)));

@@ -5,7 +5,7 @@ import * as z from "zod";
 import { principalOf } from "../authentication/principal.ts";
 import type { Principal } from "../caller.ts";
 
-/** What lets this node act for an OpenID login on other nodes. */
+/** Credentials that let this node act for an OpenID login on other nodes. */
 export const oidcGrantSchema = z.object({
   idToken: z.string(),
   /** The seed of the login key to which the ID token is bound, in base64url. */

@@ -45,7 +45,7 @@ describe("Sessions", () => {
     const { secret, principal, keepForMs } = await here.sessions.login(request, origin());
     expect(keepForMs).toBe(30 * DAY_MS);
     expect(await login()).not.toHaveProperty("keepForMs");
-    // This signs the session's delegation anew.
+    // This signs the session's delegation again.
     const change = { password: TEST_PASSWORD, newPassword: "seven violet ferns need water" };
     await here.sessions.changePassword(change, acting(principal));
     await mesh.clock.advance(29 * DAY_MS);
@@ -176,7 +176,7 @@ describe("Sessions", () => {
         "UNAUTHENTICATED",
       );
     }
-    // The session alone is not enough to find the password out.
+    // The session alone is not enough to discover the password.
     const error = await failure(here.sessions.changePassword(change, acting(principal)));
     expect(error.code).toBe("RESOURCE_EXHAUSTED");
     await mesh.clock.advance(1_000);
@@ -207,7 +207,7 @@ describe("Sessions", () => {
     const jwt = await here.sessions.jwt(acting(principal), { session: secret });
     const found = await here.authenticator.authenticate({ bearer: jwt.token }, origin());
     expect(found).toMatchObject({ via: "jwt" });
-    // Time goes on all the same, if at half its speed.
+    // Time still advances, although at half speed.
     await mesh.clock.advance(14 * 60_000);
     expect(
       (await failure(here.authenticator.authenticate({ bearer: jwt.token }, origin()))).message,

@@ -32,14 +32,14 @@ export interface TestLogins {
   readonly limit: AddressLimit;
   /** User names of logins that were locked. */
   readonly locked: string[];
-  /** How often the authority was there for what waited. */
+  /** One entry for each time that the authority was unsealed for pending work. */
   readonly unlocked: AuthorityKey[];
-  /** The valid signatures that a change of password finds. */
+  /** The signatures that count as valid during a password change. */
   readonly signatures: string[];
   dispose(): Promise<void>;
 }
 
-/** All that logins on one node need, put together as a peer does it; with cheap passwords. */
+/** The login components of one node, wired as in a peer, but with cheap password hashing. */
 export async function testLogins(trust: Trust, clock: Clock, nodeKey: NodeKey): Promise<TestLogins> {
   const hasher = new PasswordHasher({ clock }, { cost: testCost });
   const keyring = limitedKeyring({ clock, keyring: passwordKeyring({ trust, hasher }) });

@@ -24,7 +24,7 @@ export interface TestMembers {
   readonly here: TestMember;
   readonly there: TestMember;
   readonly stolen: TestMember;
-  /** Authenticates on `here` and forwards to `there`. @returns who `there` takes the caller for */
+  /** Authenticates on `here` and forwards to `there`. @returns the caller as `there` identifies them */
   readonly forward: (credentials: PresentedCredentials) => Promise<Principal>;
   /** Authenticates on `here` and signs `DIGEST` for a minute. */
   readonly sign: (credentials: PresentedCredentials) => Promise<string>;

@@ -9,9 +9,9 @@ export const TEST_SECRET = "a secret of the client, long enough";
 
 export interface TestProvider {
   readonly issuer: string;
-  /** How many requests it has had. */
+  /** The number of requests received. */
   requests(): number;
-  /** The last `Authorization` header that it got, decoded from base64 alone. */
+  /** The last `Authorization` header received, only base64-decoded. */
   credentials(): string;
   /** While it is down it answers everything with 503. */
   setDown(isDown: boolean): void;
@@ -19,9 +19,9 @@ export interface TestProvider {
 }
 
 /**
- * A real OpenID provider on a loopback port: its login page takes any name without a password.
+ * A real OpenID provider on a loopback port. Its login page accepts any name without a password.
  *
- * @param options.redirectUris to which it sends people back
+ * @param options.redirectUris the allowed callback URLs
  */
 export async function testProvider(
   options: { readonly secret?: string; readonly redirectUris?: readonly string[] } = {},
@@ -54,7 +54,7 @@ export async function testProvider(
     ],
     findAccount: (_context, sub) => ({
       accountId: sub,
-      // As groups of a directory: `ada-monitor` is in `monitor`.
+      // Like directory groups: `ada-monitor` is in `monitor`.
       claims: () => ({ sub, groups: sub.split("-").slice(1) }),
     }),
     claims: { openid: ["sub", "groups"] },
@@ -81,10 +81,10 @@ function closeServer(server: Server): Promise<void> {
 }
 
 /**
- * What a person does in a browser: follows the way to the provider, logs in there, agrees, and is sent back.
+ * Acts as a browser user: follows the redirect to the provider, logs in, consents, and is redirected back.
  *
- * @param name their name there; undefined for somebody who declines
- * @returns the address that they are sent back to
+ * @param name the user's name at the provider; undefined to decline
+ * @returns the callback URL
  */
 export async function goThere(location: string, name: string | undefined): Promise<string> {
   const cookies = new Map<string, string>();

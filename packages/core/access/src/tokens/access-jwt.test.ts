@@ -73,7 +73,7 @@ async function changeAda(fields: Partial<StatementOf<"user">>): Promise<void> {
   await mesh.trust.publish([mesh.trust.sign({ ...user, ...fields }, [mesh.authority])]);
 }
 
-/** Takes a token apart, changes claims and signs it anew. */
+/** Decodes a token, changes its claims and signs it again. */
 function forged(
   token: string,
   change: (claims: Record<string, unknown>) => void,
@@ -129,7 +129,7 @@ describe("a session JWT", () => {
     } as const;
     await mesh.trust.publish([mesh.trust.sign(revocation, [mesh.authority])]);
     expect(await reason(verify(token))).toContain("not issued by a member");
-    // What was verified before does not count any more.
+    // An earlier verification no longer counts.
     expect(await reason(here.authenticator.authenticate({ bearer: token }, origin()))).toContain(
       "not issued by a member",
     );
@@ -141,10 +141,10 @@ describe("a session JWT", () => {
     const thief = await admit(1);
     const token = await sessionJwt();
     const thiefs = { kid: thief.node };
-    // The attacker's node's name over the delegation to another one.
+    // The token names the attacker's node, but carries a delegation to another node.
     const renamed = forged(token, (claims) => void (claims["node"] = thief.node), thief.key, thiefs);
     expect(await reason(verify(renamed))).toContain("has not logged in on the node");
-    // The other node's name under the attacker's signature.
+    // The token names the other node, but is signed by the attacker.
     expect(await reason(verify(forged(token, () => undefined, thief.key, thiefs)))).toContain(
       "not signed by the node",
     );
@@ -236,7 +236,7 @@ describe("a session JWT", () => {
     const after = await here.authenticator.authenticate({ bearer: token }, origin());
     expect(after?.roles).toEqual(["monitor"]);
     if (before === undefined || after === undefined) throw new Error("expected principals");
-    // A stream that was opened with the old ones ends.
+    // A stream that was opened with the old credentials ends.
     expect(here.authenticator.stillValid(before)).toBe(false);
     expect(here.authenticator.stillValid(after)).toBe(true);
   });
@@ -293,7 +293,7 @@ describe("verifyUserJwt", () => {
     let state = seed;
     for (let count = 0; count < 150; count++) {
       state = (state * 48_271) % 2_147_483_647;
-      // Not the last one: it has four bits that mean nothing (RFC 4648 section 3.5).
+      // Skip the last character, which has four unused bits (RFC 4648 section 3.5).
       const at = state % (token.length - 1);
       const other = token[at] === "A" ? "B" : "A";
       const changed = token.slice(0, at) + other + token.slice(at + 1);
@@ -348,7 +348,7 @@ describe("a JWT made from an API token", () => {
     expect(await reason(verify(asOther))).toContain("not signed by the API token");
     const asUser = forged(jwt, (claims) => void (claims["sub"] = "user-0000000000000000"), key);
     expect(await reason(verify(asUser))).toContain("not signed by the API token");
-    // Nor be made into one of a session.
+    // It cannot be turned into a session's JWT either.
     const asSession = forged(jwt, (claims) => Object.assign(claims, { via: "session", del: "x" }), key);
     expect(await reason(verify(asSession))).toContain("not signed by the node");
   });

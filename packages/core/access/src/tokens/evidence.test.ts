@@ -11,7 +11,7 @@ import { makeUserJwt } from "./user-jwt.ts";
 let mesh: TestMesh;
 let here: TestLogins;
 let evidence: Evidence;
-/** Who is to believe it. */
+/** The node that the evidence is meant for. */
 const THERE = testNode(1).key;
 beforeEach(async () => {
   mesh = await testMesh();
@@ -26,7 +26,7 @@ afterEach(async () => {
 
 const others: TestLogins[] = [];
 
-/** Another node of the mesh, with what it is asked. */
+/** Another node of the mesh, which receives the evidence. */
 async function elsewhere(nodeKey: NodeKey) {
   const logins = await testLogins(mesh.another(), mesh.clock, nodeKey);
   others.push(logins);
@@ -40,7 +40,7 @@ describe("Evidence", () => {
     const { secret, principal } = await login();
     const text = await evidence.of(acting(principal), { session: secret }, THERE.node);
     const there = await elsewhere(THERE);
-    // The second time it is known already.
+    // The second time, it is cached.
     for (const _ of [1, 2]) {
       const verified = await there.evidence.verify(text, mesh.node.node);
       expect(verified).toMatchObject({ userName: "ada", via: "jwt" });
@@ -55,7 +55,7 @@ describe("Evidence", () => {
     await expect(third.evidence.verify(text, mesh.node.node)).rejects.toMatchObject(unbelieved);
     const there = await elsewhere(THERE);
     await expect(there.evidence.verify(text, testNode(2).key.node)).rejects.toMatchObject(unbelieved);
-    // Nor is it good at any API.
+    // No API accepts it either.
     for (const { authenticator } of [here, there.logins, third.logins]) {
       await expect(authenticator.authenticate({ bearer: text }, origin())).rejects.toMatchObject(unbelieved);
     }
@@ -115,7 +115,7 @@ describe("Evidence", () => {
         .catch((error: { code: string }) => codes.add(error.code));
     }
     expect([...codes]).toEqual(["UNAUTHENTICATED", "RESOURCE_EXHAUSTED"]);
-    // Nor do its other users wait for long, whose evidence is new there.
+    // Its other users, whose evidence is not cached there yet, do not wait long either.
     const other = await login();
     const fresh = await evidence.of(acting(other.principal), { session: other.secret }, THERE.node);
     const verified = () => there.evidence.verify(fresh, mesh.node.node);

@@ -77,7 +77,7 @@ describe("an intent", () => {
     expect(await refusal(here.authenticator.authenticate({ bearer: text }, origin()))).toContain('"typ"');
     const { token } = await here.sessions.jwt(acting(principal), { session: secret });
     expect(await refusal(intents.verify(token, digest))).toContain('"typ"');
-    // A member who has seen it makes it neither, with a key of their own.
+    // A member that has seen it cannot sign it with its own key either.
     const [, body = ""] = text.split(".");
     const claims = JSON.parse(Buffer.from(body, "base64url").toString()) as object;
     const thief = testNode(1);
@@ -85,7 +85,7 @@ describe("an intent", () => {
     expect(await refusal(here.authenticator.authenticate({ bearer: forged }, origin()))).toContain(
       "not issued by a member",
     );
-    // Nor does its own node make a bearer token of it that lives as long.
+    // The node that signed it cannot turn it into an equally long-lived bearer token either.
     const long = signCompact({ typ: ACCESS_TYPE, kid: mesh.node.node }, claims, mesh.node.key);
     expect(await refusal(here.authenticator.authenticate({ bearer: long }, origin()))).toContain("too long");
   });

@@ -67,7 +67,7 @@ describe("a token created while the clock was wrong", () => {
     const id = await makeToken();
     const rightMs = TEST_START_MS + YEAR_MS;
     clock.jumpTo(rightMs);
-    // A new process knows nothing of when it was made.
+    // A new process does not know when the token was created.
     await redater({ trust, nodeKey: mesh.node.key, clock, logger: silentLogger })();
     expect(expiryOf(trust.view, id)).toBe(rightMs + 30 * DAY_MS);
   });

@@ -40,7 +40,7 @@ export async function as({ logins }: Side, userName: string, password: string): 
   return acting((await logins.sessions.login({ userName, password }, origin())).principal);
 }
 
-/** What one side knows, to the other, and back. */
+/** Exchanges the statements of two sides. */
 export async function meet(one: Side, other: Side): Promise<void> {
   await one.logins.trust.merge(other.logins.trust.envelopes());
   await other.logins.trust.merge(one.logins.trust.envelopes());

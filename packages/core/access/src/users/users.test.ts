@@ -70,7 +70,7 @@ describe("Users", () => {
     const by = await as(here, "bob", BOB_PASSWORD);
     const escalation = { roles: ["admin"], password: BOB_PASSWORD };
     expect((await failure(here.users.change(bob.id, escalation, by))).code).toBe("PERMISSION_DENIED");
-    // Nor by claiming that they can.
+    // Claiming to have that ability does not help either.
     const forged = { ...by, principal: { ...by.principal, canUnseal: true, roles: ["admin"] } };
     expect((await failure(here.users.change(bob.id, escalation, forged))).code).toBe("PERMISSION_DENIED");
   });
@@ -258,7 +258,7 @@ describe("Users, after a partition", () => {
       const authority = await here.logins.keyring.unlockAuthority(last.principal.userId ?? "", password);
       await trust.publish(await overdueStatements(trust, trust.view, authority, undefined));
       await create({ name: "eve", roles: ["admin"], password }, here, last);
-      // In writing: it stands though there is another admin now.
+      // This is now recorded, so it holds even though there is another admin.
       expect(
         here.users
           .list(last)

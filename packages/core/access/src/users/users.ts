@@ -292,7 +292,7 @@ export class Users {
     };
   }
 
-  /** A version above any that counting reaches. */
+  /** A time-based version, higher than any that incrementing can reach. */
   #timeVersion(): number {
     return Math.floor(this.#components.trust.now());
   }

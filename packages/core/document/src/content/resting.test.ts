@@ -84,7 +84,7 @@ describe("a document at rest", () => {
     const cell = () => part.cell("boards", "record-1");
     part.rest();
     const resting = cell();
-    // Needed, and so not at rest any more: what is read is another object.
+    // Using the document ends its hibernation, so the next read returns a different object.
     expect(part.clockOf(11)).toBe(3);
     expect(cell()).not.toBe(resting);
     const opened = cell();

@@ -187,7 +187,7 @@ export class SharedDocument {
     }
     const [update, ...later] = this.#resting.updates;
     if (update !== undefined && later.length === 0) return update;
-    // Merge the log, but go back to sleep: a new peer asks for all documents at once.
+    // Merge the log, then hibernate again, because a new peer asks for all documents at once.
     this.#opened();
     this.rest();
     return this.encode();

@@ -31,7 +31,7 @@ function contentOf(document: SharedDocument): unknown {
   return Object.fromEntries([...document.records()].map(([name, id, record]) => [`${name}/${id}`, record]));
 }
 
-/** What Yjs itself makes of the same writes. */
+/** Applies the same writes with Yjs itself, for comparison. */
 function writeWithYjs(doc: Y.Doc, writes: Record<string, object | undefined>): Uint8Array {
   const updates: Uint8Array[] = [];
   const onUpdate = (update: Uint8Array) => updates.push(update);
@@ -206,7 +206,7 @@ describe("inspectUpdate", () => {
         const inspection = inspect(mangled, reader);
         if (inspection.verdict !== "fit") continue;
         reader.apply(inspection.update);
-        // Still a document of ours, that others can load, and to which the peer itself can write.
+        // The document is still valid: other peers can load it, and this peer can write to it.
         const copy = new SharedDocument();
         const whole = inspect(reader.encode(), copy);
         if (whole.verdict !== "fit") throw new Error(`a copy is not fit: ${JSON.stringify(whole)}`);

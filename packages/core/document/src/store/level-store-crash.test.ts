@@ -8,16 +8,16 @@ import { levelFile } from "../testing/level-files.ts";
 import { contentOf } from "../testing/store-contract.ts";
 import { levelStore } from "./level-store.ts";
 
-/** What a power cut or a bad card can leave of LevelDB's own log, on which the rules of `SimulatedDisk` stand. */
+/** How a power cut or a bad card can damage LevelDB's own log. `SimulatedDisk` models this behaviour. */
 
-/** All of them within one block of 32 kB of LevelDB's log. */
+/** All of these writes fit into one 32 kB block of LevelDB's log. */
 const WRITES = 40;
 const ROUNDS = 15;
 
 let parent: string;
-/** As of a process that was killed after `WRITES` writes: nothing was closed. */
+/** The directory of a process that was killed after `WRITES` writes, without closing the store. */
 let killed: string;
-/** How long LevelDB's log was after each write. */
+/** The length of LevelDB's log after each write. */
 const ends: number[] = [];
 beforeAll(async () => {
   parent = await mkdtemp(join(tmpdir(), "level-crash-"));
@@ -26,7 +26,7 @@ beforeAll(async () => {
   await store.open();
   await contentOf(store);
   for (let number = 0; number < WRITES; number++) {
-    // Two logs in each write: one without the other would be half a write.
+    // Each write changes two logs, so that a partial write would show.
     const entry = Buffer.from(`${number} ${"x".repeat((number * 37) % 300)}`);
     await store.write([
       { kind: "append", log: "a", entry },
@@ -40,7 +40,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(parent, { recursive: true, force: true }));
 
-/** How many writes the next process finds, or how it fails, when the log was changed. */
+/** Modifies the log, and returns how many writes the next process finds, or how it fails. */
 async function found(change: (log: Buffer) => Buffer): Promise<number | string> {
   const directory = await mkdtemp(join(parent, "copy-"));
   await cp(killed, directory, { recursive: true });
@@ -63,7 +63,7 @@ async function found(change: (log: Buffer) => Buffer): Promise<number | string> 
   }
 }
 
-/** What is found when everything up to a byte is as it was: where nothing is left, that there was something. */
+/** The expected result if the log is intact up to a byte: the number of complete writes, or DATA_LOSS if there is none. */
 function wholeBefore(at: number): number | string {
   const count = ends.filter((end) => end <= at).length;
   return count === 0 ? "DATA_LOSS" : count;
@@ -96,7 +96,8 @@ describe("a database whose log ends in the middle of a write", () => {
 });
 
 describe("a database with a flipped bit in the last block of its log", () => {
-  // No DATA_LOSS: nothing is left after it in this block, the last. For the document it is a disk that was set back.
+  // No DATA_LOSS, because this is the last block and nothing after the damage survives. To the document it looks like a
+  // rolled-back disk.
   test("keeps the earlier writes, and silently loses the rest", async () => {
     const seed = Number(process.env["SEED"] ?? 1);
     const random = seededRandom(seed);

@@ -9,13 +9,13 @@ import { contentOf } from "../testing/store-contract.ts";
 import { levelStore } from "./level-store.ts";
 import type { LogChange } from "./store.ts";
 
-/** Several documents over many blocks: what a bad card may do to them is found, or was the end of the history. */
+/** Several documents across many blocks. Damage from a bad card is either detected, or loses only the latest writes. */
 
 const WRITES = 100;
 const MAIN_LOG = "mesh";
-/** One after the other is written to: what each wrote last is in the midst of what all did. */
+/** These are written in turn, so that the last write of each is in the middle of the overall history. */
 const SIDE_LOGS = ["a", "b", "c", "d", "e"] as const;
-/** Of LevelDB's log; what is damaged costs the rest of its block. */
+/** The block size of LevelDB's log. Damage loses the rest of its block. */
 const BLOCK_BYTES = 32_768;
 const SECTOR_BYTES = 512;
 const LOG = /\.log$/;
@@ -24,12 +24,12 @@ const ROUNDS = 25;
 type Content = Record<string, readonly string[]>;
 
 const seed = Number(process.env["SEED"] ?? 1);
-/** All that it ever held, after each write, as text. */
+/** The store's content after each write, as text. */
 const history: string[] = [];
 let parent: string;
-/** As of a process that was killed after its last write: all is in LevelDB's log. */
+/** The directory of a process that was killed after its last write. All data is in LevelDB's log. */
 let logged: string;
-/** The same, opened and closed again: all is in a table. */
+/** The same directory after reopening and closing. All data is in a table. */
 let tabled: string;
 
 beforeAll(async () => {
@@ -79,7 +79,7 @@ function applied(content: Content, changes: readonly LogChange[]): Content {
   return next;
 }
 
-/** What the next process finds, or how it fails. */
+/** The content that the next process finds, or how it fails. */
 async function outcome(directory: string): Promise<Content | string> {
   const store = levelStore({ directory });
   try {
@@ -93,7 +93,7 @@ async function outcome(directory: string): Promise<Content | string> {
   }
 }
 
-/** How long the history is that is found, or how reading fails, when a file was changed. */
+/** Modifies a file, and returns the length of the history that survives, or how reading fails. */
 async function found(
   original: string,
   name: RegExp,
@@ -107,7 +107,7 @@ async function found(
     change(bytes);
     await writeFile(path, bytes);
     const content = await outcome(directory);
-    // LevelDB tidies up when it opens; what it has lost must not be forgotten by that.
+    // LevelDB cleans up when it opens, which must not hide the loss from the next open.
     expect(await outcome(directory)).toEqual(content);
     if (typeof content === "string") return content;
     const length = history.indexOf(textOf(content));
@@ -153,7 +153,7 @@ describe.each(damages)("a database of several documents with $name", ({ damage }
     expect(blocks).toBeGreaterThan(5);
     const outcomes: (number | string)[] = [];
     for (let round = 0; round < ROUNDS; round++) {
-      // Often in the last block, after which nothing is left.
+      // Often damage the last block, which no data follows.
       const start = (round % 5 === 0 ? blocks - 1 : randomInteger(random, blocks)) * BLOCK_BYTES;
       const at = start + randomInteger(random, Math.min(BLOCK_BYTES, length - start));
       const result = await found(logged, LOG, (bytes) => damage(bytes, at, random));
@@ -161,7 +161,7 @@ describe.each(damages)("a database of several documents with $name", ({ damage }
       outcomes.push(result);
     }
     expect(outcomes, `SEED=${seed}`).toContain("DATA_LOSS");
-    // The end of it alone was lost.
+    // In some runs, only the end of the history was lost.
     expect(outcomes.filter((result) => typeof result === "number" && result < WRITES).length).toBeGreaterThan(
       0,
     );

@@ -166,7 +166,7 @@ describe("LevelStore", () => {
     await contentOf(store);
     await store.write([{ kind: "append", log: "a", entry }]);
     await store.close();
-    // Of an earlier format: it is noted anew after what is written next, and cannot be.
+    // An earlier format makes the next write update the marker file, and that update is made to fail.
     await writeFile(join(directory, "format.json"), JSON.stringify({ format: 1 }));
     await mkdir(join(directory, "format.json.new"));
     await store.open();

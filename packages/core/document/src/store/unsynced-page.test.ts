@@ -19,7 +19,7 @@ afterEach(() => {
 
 const textOf = async (page: UnsyncedPage) => Buffer.from(await page.read()).toString();
 
-/** What every page does. `make` gives, one after the other, what the processes of one machine have of it. */
+/** Contract tests for every page. `make` provides the page as successive processes of one machine see it. */
 function describeContract(name: string, make: () => { next(): UnsyncedPage }): void {
   describe(`${name} as an UnsyncedPage`, () => {
     it("is empty when it is new", async () => {

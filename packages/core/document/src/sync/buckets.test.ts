@@ -7,7 +7,7 @@ import { Buckets } from "./buckets.ts";
 
 const NODES = Array.from({ length: 300 }, (_, index) => `node-number-${index}`);
 
-/** A set that is changed at random, in all the ways in which sets change. */
+/** A set that undergoes every kind of change, at random. */
 class ChangingSet {
   readonly set = new DocumentSet({ logger: silentLogger });
   readonly #random = seededRandom(7);

@@ -21,7 +21,7 @@ function responderOf(set: DocumentSet) {
   return { set, buckets: new Buckets({ set }), isHidden: () => false, onOwnGuid: () => undefined };
 }
 
-/** A set in which 1,000 nodes have announced a document; those of `nodes` are there. */
+/** A set in which 1,000 nodes have announced a document. Only the documents of `nodes` are present. */
 function setOf(nodes: readonly string[], padding = ""): DocumentSet {
   const set = new DocumentSet({ logger: silentLogger });
   const { document } = set.mesh;
@@ -41,7 +41,7 @@ function setOf(nodes: readonly string[], padding = ""): DocumentSet {
   return set;
 }
 
-/** Lets one set pull from another one, and says what went over the wire. */
+/** Makes one set pull from another, and returns the traffic. */
 async function pull(here: DocumentSet, there: DocumentSet): Promise<{ requests: number; bytes: number }> {
   const responder = responderOf(there);
   const traffic = { requests: 0, bytes: 0 };
@@ -92,7 +92,7 @@ describe("an exchange", () => {
     const there = setOf(NODES, "x".repeat(20_000));
     const { requests, bytes } = await pull(here, there);
     expect(bytes).toBeLessThan(2e6);
-    // 20 MB by 4 MB.
+    // 20 MB, in responses of 4 MB.
     expect(requests).toBeGreaterThanOrEqual(6);
     expect(here.nodes.size).toBe(1000);
     for (const [node, { replica }] of there.nodes) {

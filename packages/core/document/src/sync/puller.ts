@@ -41,7 +41,7 @@ export interface PullResult {
   readonly follows: boolean;
   /** Whether its mesh document has the same history but other records; undefined if they could not be compared. */
   readonly isForked: boolean | undefined;
-  /** The nodes of whose documents it has another generation with the same number. Only they can settle that. */
+  /** The nodes for which it holds a different generation with the same number. Only those nodes can resolve that. */
   readonly contested: readonly NodeId[];
   /** Its generation of this node's document, if that has writes in this run's name which this run did not make. */
   readonly forged: string | undefined;

@@ -42,7 +42,7 @@ export class Fixture {
     this.network = new SimulatedNetwork({ clock: this.clock, random: this.#random });
   }
 
-  /** A new peer, started, connected to nobody. */
+  /** Starts a new peer with no connections. */
   async add(name: string, options: Partial<DocumentsOptions> = {}, instead: Overrides = {}): Promise<Peer> {
     const peer: Peer = {
       id: `node-${name}-0000`,
@@ -56,7 +56,7 @@ export class Fixture {
     return peer;
   }
 
-  /** A new process for a peer. */
+  /** Starts a new process for a peer. */
   async begin(peer: Peer, options: Partial<DocumentsOptions> = {}, instead: Overrides = {}): Promise<void> {
     const logger = recordingLogger(peer.log);
     const process = this.network.createPeer(peer.id, { addressBook: new AddressBook(), logger });
@@ -80,14 +80,14 @@ export class Fixture {
     this.#stop.set(peer.id, () => process.network.stop());
   }
 
-  /** Ends a peer's process in good order. */
+  /** Stops a peer's process gracefully. */
   async end(peer: Peer): Promise<void> {
     await peer.documents.stop();
     await this.#stop.get(peer.id)?.();
     await this.run(10);
   }
 
-  /** Ends a peer's process at once. */
+  /** Kills a peer's process. */
   kill(peer: Peer): void {
     this.network.kill(peer.id);
     peer.disk.kill();
@@ -104,12 +104,12 @@ export class Fixture {
     }
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   async run(durationMs: number): Promise<void> {
     await this.clock.advance(durationMs);
   }
 
-  /** Runs until something is done. */
+  /** Advances time until `work` settles. */
   async finish<T>(work: Promise<T>): Promise<T> {
     let settled = false;
     const done = work.finally(() => {
@@ -124,7 +124,7 @@ export class Fixture {
   readonly #stop = new Map<string, () => Promise<void>>();
 }
 
-/** What a peer shows of a document, in order. */
+/** The things in a peer's copy of a document, in order. */
 export function thingsOf(peer: Peer, node?: Peer): readonly Thing[] {
   const { documents } = peer;
   return (node === undefined ? documents.mesh : documents.node(node.id)).collection(things).all();
@@ -145,7 +145,7 @@ export function guidOf(peer: Peer, node: Peer = peer): string | undefined {
   return [...peer.disk.logs.keys()].map(parseNodeLog).find((name) => name?.id === node.id)?.guid;
 }
 
-/** Authors that the stored mesh document knows. */
+/** The number of authors in the stored mesh document. */
 export function authorsOf(peer: Peer): number {
   const doc = new Y.Doc();
   for (const entry of peer.disk.logs.get("mesh") ?? []) Y.applyUpdate(doc, entry);

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { SimulatedDisk } from "./simulated-disk.ts";
 import { SimulatedFile } from "./simulated-file.ts";
 
-/** Two sectors of one letter each. */
+/** Two sectors, each filled with one letter. */
 const page = (letter: string) => Buffer.alloc(1_024, letter);
 
 function newFile(seed = 1) {

@@ -19,7 +19,7 @@ async function openedStore(disk: SimulatedDisk): Promise<SimulatedStore> {
   return store;
 }
 
-/** What the next process finds. */
+/** The content that the next process finds. */
 async function found(disk: SimulatedDisk): Promise<Record<string, readonly string[]>> {
   const store = await openedStore(disk);
   const content = await contentOf(store);
@@ -27,7 +27,7 @@ async function found(disk: SimulatedDisk): Promise<Record<string, readonly strin
   return content;
 }
 
-/** Whether a call has ended, and how. */
+/** Tracks whether a call has settled, and how. */
 function watched(call: Promise<unknown>): { outcome: string } {
   const seen = { outcome: "pending" };
   call.then(

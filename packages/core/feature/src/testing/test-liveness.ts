@@ -4,7 +4,7 @@ import type { MembershipState, NodeId } from "@pi-controller/schema";
 export class TestLiveness {
   readonly #onChange: (nodes: readonly NodeId[]) => void;
   readonly #states = new Map<NodeId, MembershipState>();
-  /** By the node that is seen, and then by the observer. The key undefined stands for all observers. */
+  /** Keyed by the observed node, and then by the observer. The key undefined stands for all observers. */
   readonly #overrides = new Map<NodeId, Map<NodeId | undefined, MembershipState | undefined>>();
   #sides: readonly (readonly NodeId[])[] = [];
 

@@ -114,7 +114,7 @@ export class TestMesh<Declared extends Manifest, Each extends Features> {
     return [...this.#nodes.values()];
   }
 
-  /** The peers that run, by the age of their nodes. */
+  /** The running peers, ordered by the age of their nodes. */
   get peers(): readonly TestPeer<Each>[] {
     return this.nodes.flatMap(({ id }) => this.#peers.get(id) ?? []);
   }

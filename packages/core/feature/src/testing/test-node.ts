@@ -49,7 +49,7 @@ export class TestNode {
     this.documents = this.replica.open();
   }
 
-  /** Copies its documents and its data directory. @returns writes the copy back; call it while the node is down */
+  /** Copies its documents and its data directory. @returns a function that restores the copy; call it while the node is down */
   copyCard(): () => void {
     const versions = this.replica.versions();
     const copy = mkdtempSync(`${this.directory}-copy-`);

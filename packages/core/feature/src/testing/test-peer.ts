@@ -38,7 +38,7 @@ export interface StartOptions {
   readonly isCardChanged?: boolean;
 }
 
-/** What a test can use besides the context, to create a peer's features. */
+/** The parts that a test can use, besides the context, to create a peer's features. */
 export type PeerParts = Pick<
   TestPeer<Features>,
   "addressBook" | "contextOf" | "dispatcher" | "eventLog" | "network" | "node" | "signal"

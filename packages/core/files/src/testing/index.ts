@@ -98,7 +98,7 @@ export class FilesMesh {
   }
 }
 
-/** The same bytes for the same seed; no piece is like another. */
+/** Deterministic content for a seed, in which no two pieces are equal. */
 export function contentOf(bytes: number, seed = 1): Buffer {
   const content = Buffer.alloc(bytes, `content ${seed} `);
   for (let offset = 0; offset + 8 <= bytes; offset += 4096) content.writeDoubleLE(offset + seed, offset);

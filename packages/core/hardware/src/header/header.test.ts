@@ -14,7 +14,7 @@ const of = (family: string, labels: readonly string[] = []) =>
     gpioChips: labels.map((label, index) => ({ name: `gpiochip${index}`, label, lines: 54 })),
   });
 
-/** Where a header has a function, as `alt5@18`. */
+/** The pins of a header that have a function, in the form `alt5@18`. */
 function pinsWith(header: Header, name: string): string[] {
   return header.places.flatMap(({ gpio, functions }) =>
     functions

@@ -13,7 +13,7 @@ const cells = (...values: number[]) => {
   return bytes;
 };
 
-/** A node with the pin groups that it names. */
+/** A device tree node with the pin groups that it references. */
 function uart(path: string, status: string, groups: readonly number[] = []): Files {
   return {
     [`${BASE}${path}/compatible`]: "arm,pl011\0",
@@ -33,7 +33,7 @@ const aliases = (names: Readonly<Record<string, string>>): Files =>
 const UART0 = "/soc/serial@7e201000";
 const UART1 = "/soc/serial@7e215040";
 const UART3 = "/soc/serial@7e201600";
-/** Its UART0 serves Bluetooth at GPIO32 and 33; of the mini UART the firmware sets the pins. */
+/** Its UART0 serves Bluetooth on GPIO32 and 33. The firmware sets the pins of the mini UART. */
 const pi4: Files = {
   ...aliases({ uart0: UART0, uart1: UART1, uart3: UART3, serial0: UART1, serial1: UART0 }),
   ...uart(UART0, "okay", [1, 2]),

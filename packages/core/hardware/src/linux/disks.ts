@@ -62,7 +62,10 @@ async function deviceAt(directory: string, mountInfo: string, files: FileTree): 
   return undefined;
 }
 
-/** Where cards, NVMe disks, virtual disks, and USB or SATA disks have it. A USB card reader only gives its own. */
+/**
+ * The serial number files of cards, NVMe disks, virtual disks, and USB or SATA disks. A USB card reader reports only its
+ * own.
+ */
 const SERIAL_FILES = ["device/cid", "device/serial", "serial", "device/wwid"];
 
 /**

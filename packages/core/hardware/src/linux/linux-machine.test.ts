@@ -41,7 +41,7 @@ for (const [name, files] of Object.entries({ "a Pi 5": pi5, "a Pi 4": pi4, "a Pi
 describeMachineContract("linuxMachine on this machine", async () => ({
   machine: linuxMachine({ clock: systemClock(), logger: silentLogger }),
   async work() {
-    // The kernel counts CPU time in ticks of 10 ms: let some pass.
+    // The kernel counts CPU time in ticks of 10 ms, so wait for a few.
     const before = readFileSync("/proc/stat", "utf8").split("\n")[0];
     while (readFileSync("/proc/stat", "utf8").split("\n")[0] === before) {
       await new Promise((resolve) => setImmediate(resolve));
@@ -182,7 +182,7 @@ describe("linuxMachine", () => {
       return [throttling, underVoltage];
     };
 
-    /** Prints what it is told to, and counts how often it was asked. */
+    /** A fake program that prints the given text, and counts its runs. */
     function program(text: string, exitCode = 0) {
       const folder = mkdtempSync(join(tmpdir(), "vcgencmd-"));
       folders.push(folder);
@@ -249,7 +249,7 @@ describe("linuxMachine", () => {
     const { root, machine, write, logged } = machineWith(pi5);
     await machine.sample();
     rmSync(join(root, "sys/class/thermal/thermal_zone0/temp"));
-    // Reading a folder fails as a broken sensor does, with an error and not with "not there".
+    // Reading a folder fails like a broken sensor: with a read error rather than "not found".
     mkdirSync(join(root, "sys/class/thermal/thermal_zone0/temp"));
     for (let round = 0; round < 5; round++) {
       const sample = await machine.sample();

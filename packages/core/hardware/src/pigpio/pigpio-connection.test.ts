@@ -13,7 +13,7 @@ const RANGE = 4_000;
 const output = (level: "low" | "high") =>
   ({ direction: "output", activeLow: false, drive: "push-pull", level }) as const;
 
-/** What pigpiod has of a signal once it is set: the steps that it takes, and the frequency that was asked for. */
+/** Emulates pigpiod's responses once a signal is set: its number of steps, and the requested frequency. */
 function answerTo(asked: number, value: number): number {
   if (asked === command.PRRG) return RANGE;
   if (asked === command.PFG) return 800;
@@ -91,7 +91,7 @@ describe("the connection to pigpiod", () => {
     await subject.pwm.start(AbortSignal.timeout(5_000));
     return subject;
   };
-  /** Lets sockets do their work, and time pass for what waits for it. */
+  /** Lets socket I/O complete, and advances the clock for pending timers. */
   const until = async (what: () => boolean | Promise<boolean>, stepMs = 0) => {
     for (let round = 0; round < 2_000; round++) {
       if (await what()) return;

@@ -3,7 +3,7 @@ import type { PigpioConnection, Request } from "./pigpio-connection.ts";
 import { nearestSteps, pigpioPwm, sampleIntervalOf } from "./pigpio-pwm.ts";
 import { type Command, command } from "./wire.ts";
 
-/** What a daemon does to pins when it is told so; `test/timed/pigpio.test.ts` asks a real one. */
+/** The commands that make the daemon drive pins. `test/timed/pigpio.test.ts` tests a real daemon. */
 const DRIVING: readonly Command[] = [command.PWM, command.HP, command.WRITE, command.MODES, command.PFS];
 
 async function make() {
@@ -52,7 +52,7 @@ describe("pigpio's DMA PWM frequencies", () => {
     [5, 300, 320, 625],
     [5, 9_000, 8_000, 25],
     [5, 50, 50, 4_000],
-    // As near to 1000 as to 2000.
+    // Equally close to 1000 and 2000.
     [5, 1_500, 1_600, 125],
     [5, 650, 800, 250],
     [1, 300, 250, 4_000],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { command, commandError, decodeReport, decodeResponse, encodeCommand, inPieces } from "./wire.ts";
 
-// Bytes as in pigpio's description of its socket interface: numbers of 32 bits, low byte first.
+// The byte layout from the documentation of pigpio's socket interface: 32-bit little-endian numbers.
 describe("pigpiod's protocol", () => {
   it("encodes a command as four numbers", () => {
     expect(encodeCommand(command.WRITE, 18, 1).toString("hex")).toBe("04000000120000000100000000000000");

@@ -19,7 +19,7 @@ function make() {
   return { clock, gpio, driver };
 }
 
-/** Longer than two turns of the slowest signal. */
+/** Longer than two periods of the slowest signal. */
 const LOOK_MS = 30_000;
 
 describePwmDriverContract("software PWM", async () => {
@@ -50,7 +50,7 @@ describePwmDriverContract("software PWM", async () => {
     await clock.advance(LOOK_MS);
     const changes = gpio.since(line, fromMs);
     if (changes.length > 1) return measured(changes, expected?.inverted ?? false);
-    // A steady level is a signal of duty cycle 0 or 1, if there is one at all: only the driver knows.
+    // A steady level may be a duty cycle of 0 or 1, or no signal at all. Only the driver can tell.
     if (expected === null) return null;
     const on = changes[0]?.level === (expected.inverted ? "low" : "high");
     return { ...expected, dutyCycle: on ? 1 : 0 };

@@ -12,7 +12,7 @@ const state: fc.Arbitrary<SysfsPwmState> = fc
   .map(({ duty, ...rest }) => ({ ...rest, dutyNs: Math.floor((rest.periodNs * duty) / 1_000) }));
 const fresh: SysfsPwmState = { periodNs: 0, dutyNs: 0, inverted: false, enabled: false };
 
-/** One write as the kernel takes it; throws what it would refuse. */
+/** Applies one write as the kernel would, and throws if the kernel would reject it. */
 function write(before: SysfsPwmState, { file, value }: SysfsWrite): SysfsPwmState {
   if (file === "polarity" && before.enabled) throw new Error("polarity while it runs");
   const after = {

@@ -8,7 +8,7 @@ import { FileTree } from "../linux/file-tree.ts";
 import { type Files, writeFiles } from "../testing/pi-fixtures.ts";
 import { channelNumber, findHeaderPwmChip, sysfsPwm } from "./sysfs-pwm.ts";
 
-// What needs a kernel runs in one: test/kernel/pwm.kernel.test.ts.
+// Tests that need a kernel are in test/kernel/pwm.kernel.test.ts.
 describe("PWM through sysfs", () => {
   const setting = { frequencyHz: 1_000, dutyCycle: 0.5, inverted: false };
   const pins = [{ gpio: 18, channel: "pwm0" }];

@@ -66,7 +66,7 @@ export const SAFE_TRANSACTION_LIMITS = { steps: 16, bytes: 256 } as const;
 
 const spi = spiTransactionSchema.shape;
 
-/** What switches a device's outputs off: the body of an I2C or SPI transaction, without `token`. */
+/** A transaction that switches a device's outputs off: the body of an I2C or SPI transaction, without `token`. */
 export const safeTransactionSchema = z.strictObject({
   operations: z
     .array(i2cOperationSchema)

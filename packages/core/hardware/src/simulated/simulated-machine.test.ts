@@ -45,7 +45,7 @@ describe("a simulated board", () => {
       expect(sample.temperatureCelsius).toBeLessThan(80);
       expect(sample.throttling).toMatchObject({ underVoltage: false, throttled: false });
     }
-    // It rests most of the time, and works hard now and then.
+    // It is idle most of the time, with occasional bursts of load.
     expect(usages.toSorted((a, b) => a - b)[180]).toBeLessThan(0.5);
     expect(Math.max(...usages)).toBeGreaterThan(0.6);
   });
@@ -59,7 +59,7 @@ describe("a simulated board", () => {
       for (let second = 1; second <= 120; second++) {
         await clock.advance(1_000);
         const { temperatureCelsius, throttling } = await machine.sample();
-        // No jumps: a heat sink takes its time.
+        // No jumps, because a heat sink changes temperature slowly.
         if (second > 1) expect(Math.abs((temperatureCelsius ?? 0) - seen.celsius)).toBeLessThan(5);
         seen.celsius = temperatureCelsius ?? 0;
         if (throttling?.frequencyCapped) seen.cappedAt ||= seen.celsius;

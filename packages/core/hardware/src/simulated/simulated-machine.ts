@@ -39,7 +39,7 @@ const SIMULATED_DISK_USAGE = 0.21;
 /** Typical write rates of an idle Raspberry Pi OS, and the peer's share of that. */
 const DISK_BYTES_PER_SECOND = 8_000;
 const PEER_BYTES_PER_SECOND = 50;
-/** What had been written to the disk before this start. */
+/** The bytes written to the disk before this start. */
 const WRITTEN_BEFORE_BYTES = 40_000_000_000;
 
 /** Creates a simulated Raspberry Pi. Its state follows the clock, and is the same for the same random seed. */

@@ -4,9 +4,9 @@ import { loopbackDevice, type SimulatedSpiDevice, simulatedSpi } from "./simulat
 import type { SpiSettings } from "./spi-driver.ts";
 
 /**
- * Answers what it knows an answer for, and zeros to all else.
+ * Returns the scripted response to known input, and zeros otherwise.
  *
- * @param answers by what is sent, in hexadecimal without spaces: `{ "9f000000": "00ef4018" }`
+ * @param answers keyed by the bytes sent, in hexadecimal without spaces: `{ "9f000000": "00ef4018" }`
  */
 function scriptedDevice(answers: Readonly<Record<string, string>>): SimulatedSpiDevice {
   return {

@@ -102,7 +102,7 @@ async function nearestDataFolder(access: RootAccess): Promise<string> {
 
 async function diskType(access: RootAccess, source: string): Promise<HostFacts["disk"]["type"]> {
   if (!source.startsWith("/dev/")) return "unknown";
-  // The partition and all that it lies on, down to the disk.
+  // The partition and all its parent devices, down to the disk.
   const columns = "--output=NAME,TYPE,TRAN,ROTA";
   const { exitCode, stdout } = await access.run("lsblk", ["--json", "--list", "--inverse", columns, source]);
   if (exitCode !== 0) return "unknown";
@@ -110,7 +110,7 @@ async function diskType(access: RootAccess, source: string): Promise<HostFacts["
   const disk = blockdevices.find(({ type }) => type === "disk");
   if (disk === undefined) return "unknown";
   if (disk.name.startsWith("mmcblk")) {
-    // `SD` or `MMC`, as the card answered (Linux, drivers/mmc/core/bus.c).
+    // `SD` or `MMC`, as reported by the card (Linux, drivers/mmc/core/bus.c).
     const kind = await access.read(`/sys/block/${disk.name}/device/type`);
     return kind?.trim() === "MMC" ? "emmc" : "sd-card";
   }
@@ -134,7 +134,7 @@ async function measureSync(access: RootAccess, testFile: string): Promise<number
   return exitCode !== 0 || seconds === undefined ? null : (Number(seconds) * 1_000) / WRITES;
 }
 
-/** Sets a clock that is behind. One that a time server keeps, or that is ahead, is left alone. */
+/** Sets a clock that is behind. A clock that is synced to a time server, or is ahead, is left alone. */
 export async function setClock(access: RootAccess, nowMs: number): Promise<void> {
   if (await access.exists("/run/systemd/timesync/synchronized")) return;
   if (nowMs <= (await readClock(access))) return;

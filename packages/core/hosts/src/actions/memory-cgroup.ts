@@ -19,7 +19,7 @@ export async function memoryCgroupState(
   if (controllers?.split(/\s+/).includes("memory") || (cgroupVersion === 1 && enabled === "1")) {
     return { memoryCgroup: "on", cgroupVersion };
   }
-  // The firmware of a Pi puts this before what stands in cmdline.txt.
+  // A Pi's firmware prepends this to the contents of cmdline.txt.
   const disabled = (await access.read("/proc/cmdline"))?.includes("cgroup_disable=memory");
   return { memoryCgroup: disabled || enabled === "0" ? "off" : "missing", cgroupVersion };
 }

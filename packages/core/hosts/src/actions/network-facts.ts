@@ -59,7 +59,7 @@ export async function findBusyPorts(
   });
 }
 
-/** Programs that listen for other machines. */
+/** Finds the programs that listen for connections from other machines. */
 export async function findListeners(access: RootAccess): Promise<readonly Listener[]> {
   const found = new Map<string, Listener>();
   for (const { port, program, protocol } of (await listeningLines(access)).filter(isForOthers)) {

@@ -62,7 +62,7 @@ async function findRecord(access: RootAccess): Promise<K3sRecord | "foreign" | u
   return (await k3sDataPaths(access)).length > 0 ? "foreign" : undefined;
 }
 
-/** What K3s itself keeps in its data folder: everything but the volumes, which belong to the user. */
+/** K3s' own paths in its data folder: everything but the volumes, which belong to the user. */
 export async function k3sDataPaths(access: RootAccess): Promise<readonly string[]> {
   const names = (await listFolder(access, DATA_FOLDER)).filter((name) => name !== SYNC_TEST_FILE);
   const paths = names.map((name) => `${DATA_FOLDER}/${name}`);

@@ -17,7 +17,10 @@ export class Authentication {
   readonly #credentials: Credentials;
   readonly #abort: (error: MeshError) => void;
   readonly #tried = new Set<string>();
-  /** What the server offered first, and what it still asks for. They differ once it has accepted one of several factors. */
+  /**
+   * The methods that the server offered first, and those that it still asks for. They differ once it has accepted one of
+   * several factors.
+   */
   #offered: readonly string[] = [];
   #remaining: readonly string[] = [];
   #answeredPrompt: string | undefined;

@@ -49,7 +49,7 @@ function simulation() {
         members: () => roster,
         lookUpHost: async (host) => {
           if (host === "nowhere") throw new Error("ENOTFOUND");
-          // As `peer-0000-peer-0001`, which is the name of both.
+          // A name such as `peer-0000-peer-0001` resolves to both peers.
           return host.split(/-(?=peer)/).map((name) => hub.addressOf(name).split("/")[2] as string);
         },
       },
@@ -266,7 +266,7 @@ describe("Connector", () => {
   });
 });
 
-/** Finds what the test says. */
+/** Discovers the peers that the test specifies. */
 class ScriptedDiscovery implements Discovery {
   readonly name = "discovery";
   announced: readonly string[] = [];

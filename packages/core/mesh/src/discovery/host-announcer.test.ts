@@ -34,7 +34,7 @@ describe("yieldsTo", () => {
   });
 });
 
-/** One local network with peers, and a resolver that keeps what it hears as RFC 6762 has it. */
+/** A local network with peers, and a resolver that caches responses as specified in RFC 6762. */
 function network() {
   const clock = new VirtualClock();
   const random = seededRandom(7);
@@ -48,7 +48,7 @@ function network() {
       else answers.set(answer.data, clock.monotonic() + (answer.ttl ?? 0) * 1_000);
     }
   });
-  /** Members of a mesh, which know of each other at once who is there. */
+  /** Members of one mesh, which learn of each other's presence immediately. */
   const mesh = () => {
     const alive = new Map<NodeId, string>();
     const changes = new Emitter<void>(() => {});
@@ -81,9 +81,9 @@ function network() {
     of?.changes.emit();
     await announcer.start(new AbortController().signal);
     return {
-      /** As with `mdns: false`: the mesh goes on knowing it. */
+      /** As with `mdns: false`: the peer stays known to the mesh. */
       mute: () => talk?.cut(),
-      /** The mesh notices; the local network hears no goodbye. */
+      /** The mesh notices the failure, but no mDNS goodbye is sent. */
       pullPlug: () => {
         talk?.cut();
         of?.alive.delete(id);

@@ -74,7 +74,7 @@ describe("mdnsDiscovery", () => {
     await until(() => one.found.length > 0 && other.found.length > 0);
     expect(one.found[0]).toEqual({ peer: "peer-two", addresses: ["/ip4/127.0.0.1/tcp/4102"] });
     expect(other.found[0]).toEqual({ peer: "peer-one", addresses: ["/ip4/127.0.0.1/tcp/4101"] });
-    // What came before a second announcement came in time to be found, had it been for them.
+    // Once a second announcement is received, the stranger's earlier one has had time to arrive too.
     stranger.discovery.announce(["/ip4/127.0.0.1/tcp/4107"]);
     one.discovery.announce(["/ip4/127.0.0.1/tcp/4103"]);
     await until(() => other.found.some(({ addresses }) => addresses.includes("/ip4/127.0.0.1/tcp/4103")));

@@ -6,7 +6,7 @@ import type { MdnsTopic } from "./mdns-topic.ts";
 
 const SERVICE = "_pic-load._tcp.local";
 
-/** A local network of so many members that know each other, all switched on within a second. */
+/** A local network of `count` members that know each other, all switched on within a second. */
 function switchOn(count: number) {
   const clock = new VirtualClock();
   const random = seededRandom(count);
@@ -51,14 +51,14 @@ describe("mDNS in a large mesh", () => {
     const steady = await watch(30 * 60);
     expect(network.sent.questions - questions).toBeGreaterThan(2);
     expect(steady.aSecond).toBeLessThan(2);
-    // All that are asked answer, and not all at once.
+    // All queried peers respond, but not all at once.
     expect(steady.most).toBeLessThan(150);
   });
 
   it("settles without a query storm when all members start at once", async () => {
     const { network, watch } = switchOn(250);
     await watch(10);
-    // Announcements, of which each makes three, are over.
+    // The three initial announcements of each peer are over by now.
     const { total } = await watch(10 * 60);
     expect(network.sent.questions).toBeLessThan(2 * 250);
     expect(total).toBeLessThan(10 * 250);
@@ -74,7 +74,7 @@ describe("mDNS in a large mesh", () => {
 });
 
 describe("mDNS over IPv4 and IPv6", () => {
-  /** Machines that have IPv6 alone, or both. */
+  /** Machines that are dual-stack or IPv6-only. */
   function switchOnBoth(both: number, ipv6Alone: number) {
     const clock = new VirtualClock();
     const random = seededRandom(both);

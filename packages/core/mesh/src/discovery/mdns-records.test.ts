@@ -9,7 +9,7 @@ const OTHER_SERVICE = serviceOf("9876543210");
 const PEER = "12D3KooWRVwGW9e5JY42xFAUWrD5iUqCzmwMjtq5HrDYJEC2w2mz";
 const ADDRESS = "/ip4/192.168.1.7/tcp/4101";
 
-/** As it comes out at the other end. */
+/** The packet as the receiver decodes it. */
 function sent(packet: Packet): Packet {
   return decode(encode(packet));
 }

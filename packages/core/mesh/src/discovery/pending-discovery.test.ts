@@ -9,7 +9,7 @@ const peer = (more: Partial<PendingPeer> = {}): PendingPeer => ({
   ...more,
 });
 
-/** What is told, as `found pi`. */
+/** The reported changes, in the form `found pi`. */
 const told = (table: PendingTable, nowMs: number) =>
   table.changes(nowMs).map((change) => `${change.kind} ${change.peer.name}`);
 

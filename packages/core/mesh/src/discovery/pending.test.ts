@@ -185,7 +185,7 @@ describe("pendingAnnouncer", () => {
     const stopListening = await eavesdrop(port, (packet) => packets.push(decode(packet)));
     const told = () => packets.filter(({ type }) => type === "response").length;
     await startUnclaimed("peer-new", port);
-    // All announcements that come unasked.
+    // Wait for all unsolicited announcements.
     await until(() => told() === 3);
     const asked = (service: string) => encode({ type: "query", ...question([service]) });
     await multicast(port, [asked(serviceOf(TAG)), asked("_services._dns-sd._udp.local")]);
@@ -193,7 +193,7 @@ describe("pendingAnnouncer", () => {
     await until(() => told() === 4);
     const answered = packets.flatMap(({ answers = [] }) => answers.map(({ name }) => name));
     expect(new Set(answered)).toEqual(new Set([PENDING_SERVICE, `peer-new.${PENDING_SERVICE}`]));
-    // The three questions of this test.
+    // The three queries of this test.
     expect(packets.filter(({ type }) => type === "query")).toHaveLength(3);
     await stopListening();
   });

@@ -44,7 +44,7 @@ beforeEach(async () => {
   await hostile.handle(PROTOCOL, answerOnlyPings);
 });
 
-/** Lets a peer pass for one of the mesh. One that ignored pings would be disconnected in the middle of a slow test. */
+/** Makes a peer look like a mesh member. One that ignored pings would be disconnected in the middle of a slow test. */
 function answerOnlyPings(stream: Stream): void {
   readFrames(stream, {
     onFrame({ id, kind }) {
@@ -61,7 +61,7 @@ afterEach(async () => {
   for (const { network } of [friend, victim]) await network.stop();
 });
 
-/** What all of it must not change: others are answered. */
+/** Checks that other peers are still served despite the attack. */
 async function expectOthersServed(): Promise<void> {
   const answer = await friend.network.request(victim.network.self, "test.echo", new Uint8Array([7]), {
     timeoutMs: 60_000,
@@ -82,7 +82,7 @@ async function openStream(protocol = PROTOCOL): Promise<Stream> {
   return connection.newStream(protocol);
 }
 
-/** Sends as fast as the other side takes it, until all is sent or the stream is cut. */
+/** Sends as fast as the other side accepts data, until all is sent or the stream is closed. */
 async function pour(stream: Stream, chunks: Iterable<Uint8Array>): Promise<"cut" | "sent"> {
   try {
     for (const chunk of chunks) {
@@ -98,17 +98,17 @@ function* repeated(chunk: Uint8Array, count: number): Generator<Uint8Array> {
   for (let index = 0; index < count; index++) yield chunk;
 }
 
-// What is garbage already says nothing about what is kept.
+// Enable forced garbage collection, so that only retained memory is measured.
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
-/** Bytes of buffers that this process really holds. */
+/** The bytes of buffers that this process retains. */
 function heldBytes(): number {
   collectGarbage();
   return process.memoryUsage().arrayBuffers;
 }
 
-/** Looks rarely: each collection blocks the event loop, which the data in transit needs in order to arrive. */
+/** Polls rarely, because each garbage collection blocks the event loop and so delays the data in transit. */
 async function expectHeldBytesBelow(limit: number): Promise<void> {
   await expect.poll(heldBytes, { interval: 500, timeout: 30_000 }).toBeLessThan(limit);
 }
@@ -176,11 +176,11 @@ describe("libp2pNetwork among hostile peers", () => {
       });
     for (let id = 1; id <= 12; id++) {
       stream.send(request(id));
-      // All but the end of it, so that none is ever complete.
+      // Omit the end of each payload, so that none is ever complete.
       const more = encodeFrame({ kind: "more", id, part: new Uint8Array(FRAME_PAYLOAD_BYTES) });
       await pour(stream, repeated(more, (15 * MEGABYTE) / FRAME_PAYLOAD_BYTES));
     }
-    // 180 MB were sent and 32 are the share of one peer; what was on its way comes on top until it has arrived.
+    // 180 MB were sent, and one peer's budget is 32 MB. Data in transit adds to that until it has arrived.
     await expectHeldBytesBelow(before + 64 * MEGABYTE);
     await expectOthersServed();
   });
@@ -190,7 +190,7 @@ describe("libp2pNetwork among hostile peers", () => {
     const stream = await openStream("/meshsub/1.2.0");
     // The length of what follows, as a varint.
     stream.send(Uint8Array.from([0x80, 0x80, 0x80, 0x32]));
-    // gossipsub gives the stream up at its head; what still comes is thrown away.
+    // gossipsub abandons the stream after the length prefix, and the rest is discarded.
     await pour(stream, repeated(new Uint8Array(MEGABYTE), 100));
     await expectHeldBytesBelow(before + 8 * MEGABYTE);
     await expectOthersServed();
@@ -215,7 +215,7 @@ describe("libp2pNetwork among hostile peers", () => {
     const header = new Uint8Array(12);
     new DataView(header.buffer).setUint32(4, 1);
     new DataView(header.buffer).setUint32(8, 2 ** 31);
-    // What lies below the streams is not in libp2p's interface.
+    // The muxer is not part of libp2p's connection interface.
     const { muxer } = connection as unknown as { muxer: { maConn: { send(bytes: Uint8Array): void } } };
     muxer.maConn.send(header);
     await until(() => connection.status !== "open");

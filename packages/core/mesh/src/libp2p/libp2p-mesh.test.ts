@@ -108,7 +108,7 @@ describe("libp2pNetwork", () => {
       pairs.push(pair);
       await Promise.all([dial(...pair), dial(...(pair.toReversed() as typeof pair))]);
     }
-    // For a while: one each is also what they have before the second connection counts.
+    // The count must stay at one for a while, because it is also one before the second connection is registered.
     let sinceMs = performance.now();
     await until(() => {
       const settled = pairs.flat().every(({ network }) => network.status().connections.length === 1);
@@ -155,7 +155,7 @@ describe("libp2pNetwork", () => {
   });
 });
 
-/** A peer in a process of its own, that dials the address it is given. */
+/** A peer in its own process, which dials the given address. */
 function memberProgram(): string {
   const testing = new URL("../testing/libp2p-peer.ts", import.meta.url).href;
   return `

@@ -17,7 +17,7 @@ function randomBytes(random: Random, length: number): Uint8Array {
   return Uint8Array.from({ length }, () => Math.floor(random.next() * 256));
 }
 
-/** Sends some bytes in pieces of any size, and takes as many from the other side. */
+/** Sends bytes in chunks of arbitrary size, and reads the same number from the other side. */
 async function exchange(
   from: MessageStream,
   to: MessageStream,

@@ -55,7 +55,7 @@ describe("FrameReader", () => {
     for (let round = 0; round < 2_000; round++) {
       const length = 9 + Math.floor(random.next() * 40);
       const bytes = Uint8Array.from({ length }, () => Math.floor(random.next() * 256));
-      // Half of them get a length and a kind that pass, to come further.
+      // Give half of them a valid length and kind, so that they get further into the decoder.
       if (round % 2 === 0) {
         new DataView(bytes.buffer).setUint32(0, length - 4);
         bytes[4] = Math.floor(random.next() * 8);

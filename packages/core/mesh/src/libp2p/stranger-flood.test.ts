@@ -7,7 +7,7 @@ import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts
 
 const MEGABYTE = 1024 * 1024;
 
-// What is garbage already says nothing about what is kept.
+// Uses forced garbage collection, so that only retained memory is measured.
 it("libp2pNetwork retains no memory for 2,000 rejected peers", async () => {
   setFlagsFromString("--expose-gc");
   const collectGarbage = runInNewContext("gc") as () => void;
@@ -28,7 +28,7 @@ it("libp2pNetwork retains no memory for 2,000 rejected peers", async () => {
   await expectFriendServed(home);
 }, 600_000);
 
-/** Dials again and again, each time under a new id. */
+/** Dials repeatedly, each time with a new id. */
 function strangersProgram(): string {
   const module = (name: string) => JSON.stringify(new URL(name, import.meta.url).href);
   return `

@@ -4,7 +4,7 @@ import { expect, onTestFinished } from "vitest";
 import type { ConnectionGater, NetworkKeys } from "../gating/ports.ts";
 import { createTestPeer, type TestPeer } from "../testing/libp2p-peer.ts";
 
-/** Allows those on its list, and counts how often it said no. */
+/** Allows the listed peers, and counts its rejections. */
 class Roster implements ConnectionGater {
   readonly #members = new Set<NodeId>();
   readonly #listeners = new Set<() => void>();
@@ -35,7 +35,7 @@ export interface Home {
   readonly victim: TestPeer;
   readonly friend: TestPeer;
   readonly roster: Roster;
-  /** What the victim logged. */
+  /** The victim's log lines. */
   readonly lines: readonly string[];
 }
 

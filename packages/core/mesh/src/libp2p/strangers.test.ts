@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const close of closers.splice(0).toReversed()) await close();
 });
 
-/** A libp2p node with all that there is, whose id nobody knows. */
+/** A libp2p node with all services, and an id that no member knows. */
 async function startStranger(strangerKeys?: NetworkKeys): Promise<Node> {
   const stranger = await createNode(
     {
@@ -36,7 +36,7 @@ async function startStranger(strangerKeys?: NetworkKeys): Promise<Node> {
   return stranger;
 }
 
-/** What comes of trying to speak a protocol. */
+/** The outcome of trying to use a protocol. */
 async function speak(stranger: Node, address: string, protocol: string): Promise<"spoken" | "refused"> {
   try {
     const connection = await stranger.dial(multiaddr(address));
@@ -76,7 +76,7 @@ describe("libp2pNetwork with unknown peers", () => {
       expect(await speak(stranger, addressOf(home.victim), protocol), protocol).toBe("refused");
     }
     await until(() => stranger.getConnections().length === 0);
-    // Once, however often the stranger came; and none of its connections was ever ready.
+    // Logged only once, however often the stranger dialled. None of its connections ever became ready.
     expect(home.lines).toEqual(["Rejected a peer that is not allowed in this mesh"]);
     expect(home.victim.network.status().connections.map(({ peer }) => peer)).toEqual([
       home.friend.network.self,
@@ -145,7 +145,7 @@ describe("libp2pNetwork with unknown peers", () => {
     closers.push(() => clearInterval(drip));
     await expectFriendServed(home);
     await Promise.all(callers.map(({ closed }) => closed));
-    // The bytes count the timer's ticks, of which a busy machine has only fewer. The timeout is 15 ticks.
+    // One byte is written per timer tick, and a busy machine only has fewer ticks. The timeout is 15 ticks.
     for (const { socket } of callers) expect(socket.bytesWritten).toBeLessThan(23);
     await expectFriendServed(home);
   });

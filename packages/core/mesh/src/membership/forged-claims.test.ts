@@ -67,14 +67,14 @@ describe("A forged update about a member", () => {
     const driver = new SwimDriver();
     driver.news(about(VICTIM, "alive", { bootEpoch: 3, incarnation: 2 }));
     driver.news(about(VICTIM, "dead", { bootEpoch: 3, incarnation: 2 }));
-    // What it really said, earlier.
+    // A genuine, earlier update from the victim.
     driver.news(about(VICTIM, "alive", { bootEpoch: 3, incarnation: 1 }));
     driver.news(about(VICTIM, "alive", { bootEpoch: 2, incarnation: 9 }));
     driver.news(about(VICTIM, "left", { bootEpoch: 2, incarnation: 9 }));
     driver.news(about(VICTIM, "alive", { bootEpoch: 3, incarnation: 2 }));
     driver.news(forged("alive", { bootEpoch: 4 }));
     expect(driver.state(VICTIM)).toBe("dead");
-    // Its signature for one state says nothing about another.
+    // A signature for one state is not valid for another.
     const alive = reportOf(VICTIM, "alive", { bootEpoch: 3, incarnation: 2 });
     driver.news({ ...alive, id: VICTIM, state: "left" });
     expect(driver.state(VICTIM)).toBe("dead");
@@ -101,7 +101,7 @@ describe("A forged update about a member", () => {
 
   it("is relayed only with the member's verified signature", () => {
     const driver = new SwimDriver().with(VICTIM, "member-b");
-    // Of a version that is known, the signature is not looked at; what is passed on has the right one.
+    // The signature of a known version is not checked, but the relayed update carries the correct one.
     driver.news({ ...about(VICTIM, "suspect", { by: "member-b" }), signature: NOT_ITS_OWN });
     expect(driver.state(VICTIM)).toBe("suspect");
     const passedOn = driver.swim.updatesFor("member-b").filter(({ id }) => id === VICTIM);
@@ -201,7 +201,7 @@ describe("LocalMember", () => {
 describe("A mesh with a lying member", () => {
   it("keeps the victim alive despite forged updates with extreme versions", async () => {
     const mesh = await SimulatedMesh.of(6, 21);
-    // Until all are connected with all.
+    // Wait until the mesh is fully connected.
     await mesh.clock.advance(3_000);
     const [liar, victim] = [mesh.get(0), mesh.get(3)];
     const claimed = ["alive", "suspect", "dead", "left"] as const;
@@ -219,7 +219,7 @@ describe("A mesh with a lying member", () => {
     for (const one of mesh.others(liar.id, victim.id)) {
       const member = one.membership.member(victim.id);
       expect(member).toMatchObject({ state: "alive", bootEpoch: 1 });
-      // It denied what was said of versions that it has, once each.
+      // It refuted each accusation against a real version only once.
       expect(member?.incarnation).toBeLessThan(100);
       const states = one.changes.filter(({ id }) => id === victim.id).map(({ member: { state } }) => state);
       expect(states).not.toContain("left");

@@ -5,7 +5,7 @@ import { type SimulatedMember, SimulatedMesh, stateOf } from "../testing/simulat
 
 const SEEDS = [1, 2, 3];
 
-/** Who was ever declared dead, and by which peer. */
+/** The members that were ever declared dead, and by which peer. */
 function deaths(observers: readonly SimulatedMember[]) {
   return observers.flatMap(({ id: by, changes }) =>
     changes
@@ -92,7 +92,7 @@ describe.each(SEEDS)("Membership (seed %i)", (seed) => {
     const before = deaths(mesh.all).length;
     await mesh.clock.advance(60_000);
     expect(deaths(mesh.all).length).toBe(before);
-    // Each side lost sight of the other once, and never of its own.
+    // Each peer declared every peer on the other side dead once, and none on its own side.
     expect(before).toBe(2 * left.length * right.length);
   });
 
@@ -202,7 +202,7 @@ describe("Membership", () => {
     await mesh.until(() => mesh.all.every((one) => stateOf(strict, one.id) === "alive"));
     gater.deny(id);
     expect(stateOf(strict, id)).toBeUndefined();
-    // The others still talk to it, and of it.
+    // The others still send it messages, and gossip about it.
     mesh.hub.pause(id);
     await mesh.clock.advance(10_000);
     mesh.hub.resume(id);

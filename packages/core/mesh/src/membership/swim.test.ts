@@ -146,7 +146,7 @@ describe("Swim: silent members", () => {
     expect(two).toBeLessThan(one);
     expect(one).toBeLessThan(alone);
     expect(two).toBeLessThan(2_100);
-    // The same voice again is no second witness.
+    // A repeated accusation from the same member is not a second confirmation.
     expect(timeToDie(["member-a", "member-a"])).toBe(one);
   });
 
@@ -323,7 +323,7 @@ describe("Swim: this peer's own state", () => {
     const driver = new SwimDriver().with("member-a");
     const last = about("member-a", "alive", { bootEpoch: 7 });
     driver.news(last);
-    // Until that is no news any more.
+    // Wait until the update is no longer being spread.
     driver.pass(60_000);
     driver.effects.length = 0;
     driver.do({ kind: "heard", peer: "member-a", report: reportOf("member-a"), updates: [] });
@@ -439,7 +439,7 @@ describe("Swim: large meshes", () => {
     const { driver, probesIn } = meshOf(1_000, 30);
     probesIn(20_000);
     happens(driver);
-    // Until the silence was noticed.
+    // Wait until the silence has been detected.
     probesIn(5_000, answers);
     const after = probesIn(8_000, answers);
     expect(after.strangers).toBeGreaterThanOrEqual(8);

@@ -10,7 +10,7 @@ import { ViewDigest } from "./view-digest.ts";
 
 const ASKER = "asker-000";
 
-/** One member, and somebody who asks it by hand. */
+/** One member, and a peer through which the test sends it requests. */
 async function begin() {
   const mesh = await SimulatedMesh.of(1, 31);
   const member = mesh.get(0);

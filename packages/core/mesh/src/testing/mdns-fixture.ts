@@ -15,19 +15,19 @@ export const LOOPBACK: NetworkInterfaceInfo = {
 
 const started: Service[] = [];
 
-/** Starts something that is stopped after the test. */
+/** Starts a service that is stopped after the test. */
 export async function start<S extends Service>(service: S): Promise<S> {
   started.push(service);
   await service.start(new AbortController().signal);
   return service;
 }
 
-/** To be called after each test. */
+/** Call after each test. */
 export async function stopAllStarted(): Promise<void> {
   for (const service of started.splice(0).toReversed()) await service.stop();
 }
 
-/** A UDP port that nobody uses: mDNS' own may be spoken by others on this machine. */
+/** A free UDP port, because other programs on this machine may use the standard mDNS port. */
 export async function freePort(): Promise<number> {
   const socket = createSocket("udp4");
   await new Promise<void>((resolve) => socket.bind(0, "127.0.0.1", resolve));
@@ -46,7 +46,7 @@ export interface MachineOptions {
   readonly lines?: string[];
 }
 
-/** What every part of discovery on one machine takes; its sockets are open. */
+/** The components that all discovery services on one machine share, with the sockets open. */
 export async function startMachine(port: number, { interfaces, lines = [] }: MachineOptions = {}) {
   const common = { clock: systemClock(), random: seededRandom(1), logger: listeningLogger(lines) };
   const spoken: Mdns = await start(
@@ -62,7 +62,7 @@ export async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-/** Sends datagrams as they are to a port of this machine. */
+/** Sends raw datagrams to a port of this machine. */
 export async function send(port: number, packets: readonly Uint8Array[]): Promise<void> {
   const socket = createSocket("udp4");
   for (const packet of packets) {
@@ -71,20 +71,20 @@ export async function send(port: number, packets: readonly Uint8Array[]): Promis
   await new Promise<void>((resolve) => socket.close(resolve));
 }
 
-/** Multicasts datagrams on loopback, as a program of this machine that speaks mDNS. */
+/** Multicasts datagrams on loopback, like another mDNS program on this machine. */
 export async function multicast(port: number, packets: readonly Uint8Array[]): Promise<void> {
   const socket = createSocket("udp4");
   await new Promise<void>((resolve) => socket.bind(0, resolve));
   socket.setMulticastInterface("127.0.0.1");
   for (const packet of packets) {
     await new Promise<void>((resolve) => socket.send(packet, port, "224.0.0.251", () => resolve()));
-    // A listener in this process reads it before the next one, else its buffer is soon full.
+    // Let a listener in this process read it before the next one is sent, or its buffer soon overflows.
     await new Promise((resolve) => setImmediate(resolve));
   }
   await new Promise<void>((resolve) => socket.close(resolve));
 }
 
-/** Hears all that is multicast on loopback. @returns stops that */
+/** Receives all multicast packets on loopback. @returns a function that stops listening */
 export async function eavesdrop(
   port: number,
   onPacket: (packet: Buffer) => void,

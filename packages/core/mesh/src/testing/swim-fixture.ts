@@ -12,21 +12,21 @@ const VERSION = { bootEpoch: 1, incarnation: 0 };
 /** The whole view. */
 export const ALL_BUCKETS = [...Array(VIEW_BUCKETS).keys()];
 
-/** What a member says of itself. */
+/** A member's report about itself. */
 export const reportOf = (
   id: NodeId,
   state: SelfReport["state"] = "alive",
   version: Version = VERSION,
 ): SelfReport => signSelfReport(simulatedSigner(id), id, version, state);
 
-/** What the machine under test says of itself. */
+/** The self-report of the state machine under test. */
 export const selfReport = (state: SelfReport["state"], incarnation: number) =>
   reportOf("self-0000", state, { bootEpoch: 1, incarnation });
 
-/** A machine with its time, driven by hand. */
+/** A `Swim` state machine and its clock, driven by the test. */
 export class SwimDriver {
   nowMs = 0;
-  /** Signatures that were looked at. */
+  /** The number of signatures verified. */
   verifiedCount = 0;
   readonly disallowed = new Set<NodeId>();
   readonly withoutAddress = new Set<NodeId>();
@@ -69,17 +69,17 @@ export class SwimDriver {
     return this;
   }
 
-  /** Each in a message of its own. */
+  /** Delivers each update in a separate message. */
   news(...updates: MemberUpdate[]): readonly SwimEffect[] {
     return updates.flatMap((update) => this.message(update));
   }
 
-  /** All in one. */
+  /** Delivers all updates in one message. */
   message(...updates: MemberUpdate[]): readonly SwimEffect[] {
     return this.do({ kind: "news", peer: "teller-0000", updates });
   }
 
-  /** Lets time pass, waking when the machine wants it; `answers` says who answers probes. */
+  /** Advances time, ticking whenever the state machine is due. `answers` decides which members answer probes. */
   pass(durationMs: number, answers: (id: NodeId) => boolean = () => true): void {
     const endMs = this.nowMs + durationMs;
     this.#answer(answers);

@@ -19,7 +19,7 @@ export interface CoordinatorsComponents
 
 export type CoordinatorsOptions = Omit<OperationRunnerOptions, "leastTerm">;
 
-/** After its start a peer believes itself alone for a moment, and would take over everything. */
+/** Just after startup a peer sees no other members, and would take over every operation. */
 const START_DELAY_MS = 5_000;
 /** The pause after a failure, or after a node turned out to follow another coordinator, which may become known here soon. */
 const RETRY_MS = 3_000;
@@ -153,7 +153,7 @@ export class Coordinators implements Service {
         if (!abort.signal.aborted) logger.warn({ error, operation: id }, "Failed to coordinate an operation");
       }
       this.#runners.delete(id);
-      // Not at once: what stopped it would stop it again.
+      // Retry after a delay, because an immediate retry would fail the same way.
       if (this.#isRunning) clock.setTimer(() => this.#reconcile(), RETRY_MS);
     };
     // Registered before the work begins, because its first write triggers `#reconcile`, which reads this map.

@@ -48,7 +48,7 @@ const CUT_OFF: StepProblem = {
 
 type Known = Pick<StepOutcome, "state" | "problem">;
 
-/** How an outcome supersedes another one: documents may be behind what a node has answered. */
+/** Which outcome supersedes which, because documents may lag behind a node's responses. */
 const RANK: Readonly<Record<StepOutcome["state"], number>> = {
   running: 0,
   failed: 1,
@@ -146,7 +146,7 @@ export class OperationRunner {
     return isOwnClaim ? undefined : Math.max(run.term, this.#term);
   }
 
-  /** Whether a term can be real: see `highestTerm`. */
+  /** Whether a term is plausible: see `highestTerm`. */
   #isBelievable(term: number): boolean {
     return term <= highestTerm(this.#operation.createdAt, this.#components.now());
   }
@@ -335,8 +335,9 @@ export class OperationRunner {
   }
 
   /**
-   * Whether the operation can skip a node: nothing in use was changed there, or the node was lost during a step that succeeded on others,
-   * who should not be rolled back for a dead machine. At least half of the nodes must be alive, or an isolated peer would skip all others.
+   * Whether the operation can skip a node: nothing in use was changed there, or the node was lost during a step that
+   * succeeded on others, which should not be rolled back because one machine is down. At least half of the nodes must be
+   * alive, or an isolated peer would skip all others.
    */
   #canLeaveOut(node: NodeId, { isLost }: { readonly isLost: boolean }): boolean {
     const { action, alive, store } = this.#components;

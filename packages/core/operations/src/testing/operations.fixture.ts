@@ -57,10 +57,10 @@ export class OperationsWorld {
   readonly broken = new Set<string>();
   /** Machines on the first release, which has no operations. */
   readonly old = new Set<NodeId>();
-  /** The node that a step asks before its thing is deleted again. */
+  /** The node that a step queries before it deletes its thing. */
   releasedBy: NodeId | undefined;
   makingMs = () => 5_000;
-  /** For the peers that start from now on. */
+  /** Applies to peers that start from now on. */
   caughtUp = Promise.resolve();
 
   constructor(count: number, seed = 1) {
@@ -160,7 +160,7 @@ export class OperationsWorld {
     }
   }
 
-  /** SIGKILL: what the peer was doing stops in the middle. */
+  /** Like SIGKILL: interrupts whatever the peer is doing. */
   kill(machine: Machine): void {
     this.hub.kill(machine.id);
     machine.disk.kill();
@@ -252,7 +252,7 @@ function verified(signature: string, digest: string) {
   return contextOf(userName).requester;
 }
 
-/** One thing on each node, in the order given; `after` by index. */
+/** Plans one thing per node, in the given order. `after` refers to steps by index. */
 export function planOf(
   nodes: readonly { readonly id: NodeId; readonly after?: readonly number[] }[],
   given: Partial<OperationPlan> = {},

@@ -40,7 +40,7 @@ interface CallSenderComponents {
 /**
  * Sends a call to another node once, within the caller's deadline and with evidence of the caller.
  *
- * @throws MeshError NOT_FOUND if the node is not a member; UNAVAILABLE, at once, if it is known to be away
+ * @throws MeshError NOT_FOUND if the node is not a member; UNAVAILABLE, at once, if it is known to be down
  */
 export type Forward = <Input extends z.ZodObject, Output extends z.ZodType>(
   definition: ProcedureDefinition<Input, Output>,

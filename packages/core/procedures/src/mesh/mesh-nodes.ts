@@ -18,7 +18,7 @@ export function expectMember(nodes: Pick<MeshNodes, "all">, node: NodeId): void 
   if (!nodes.all().includes(node)) throw new MeshError("NOT_FOUND", "Node not found in the mesh");
 }
 
-/** Whether a node is known to be away, so that calls to it fail at once. */
+/** Whether a node is known to be down, so that calls to it fail at once. */
 export function isGone(nodes: Pick<MeshNodes, "stateOf">, node: NodeId): boolean {
   const state = nodes.stateOf(node);
   return state === "dead" || state === "left";
@@ -60,8 +60,8 @@ export async function whileAlive<T>(
 const UNKNOWN_LOGIN = "The token is not valid: it cannot be read";
 
 /**
- * Translates the error of a forwarded call for the caller. The other node's distrust of the evidence says nothing about the
- * login here, and a cancelled request means that the connection broke.
+ * Translates the error of a forwarded call for the caller. If the other node rejects the evidence, that says nothing about
+ * the login here, and a cancelled request means that the connection broke.
  */
 export function forwardedError(error: unknown, node: NodeId): unknown {
   if (!(error instanceof MeshError)) return error;
@@ -81,9 +81,9 @@ export function forwardedError(error: unknown, node: NodeId): unknown {
 }
 
 /**
- * Whether a request failed because its node is away, starting or stopping, and so will pick up pending work at its next start.
- * An error for a single write does not count, not even the hardware's UNAVAILABLE. A request without a response may have run,
- * so it counts only if nothing shows that the node is there.
+ * Whether a request failed because its node is down, starting or stopping, and so will pick up pending work at its next
+ * start. An error for a single write does not count, not even the hardware's UNAVAILABLE. A request without a response may
+ * have run, so it counts only if nothing shows that the node is up.
  */
 export function isAway(error: unknown, membership: MembershipState): boolean {
   if (!(error instanceof MeshError)) return false;

@@ -202,7 +202,7 @@ export class Fixture {
       finished = true;
     });
     done.catch(() => {
-      // The caller sees it.
+      // The caller gets the error from the returned promise.
     });
     for (let step = 0; !finished && step < 2_000; step++) await this.run(10);
     return done;

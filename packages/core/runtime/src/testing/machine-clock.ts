@@ -14,7 +14,7 @@ export interface MachineClockOptions {
   readonly monotonicMs?: number;
 }
 
-/** A timer that was set; among `waiting` until it has fired or been cancelled. */
+/** A timer that stays in `waiting` until it fires or is cancelled. */
 class Pending implements Timer {
   /** On the machine's monotonic clock. */
   readonly dueMs: number;
@@ -90,13 +90,13 @@ export class MachineClock implements Clock {
     return this.monotonic();
   }
 
-  /** Sets the wall clock, in ms since 1970, as NTP or a user would; monotonic time goes on as it was. */
+  /** Sets the wall clock, in ms since 1970, as NTP or a user would. Monotonic time is unaffected. */
   jumpTo(wallMs: number): void {
     this.#wallOffsetMs = wallMs - this.monotonic();
   }
 
   /**
-   * Runs faster or slower from now on; timers that wait fire when this clock has reached their time.
+   * Changes the clock's speed from now on. Pending timers fire when this clock reaches their time.
    *
    * @throws RangeError when the rate is not above 0
    */

@@ -81,7 +81,7 @@ export class VirtualClock implements Clock {
     this.#nowMs = nowMs;
   }
 
-  /** Moves time on by `durationMs`, firing what falls due, and lets promises settle between timers. */
+  /** Advances time by `durationMs`, firing the timers that fall due, and lets promises settle between them. */
   async advance(durationMs: number): Promise<void> {
     const endMs = this.#monotonicMs + durationMs;
     await this.#settle();

@@ -12,10 +12,10 @@ import {
 } from "./metrics-budget.ts";
 import { MetricsExchange } from "./metrics-exchange.ts";
 
-/** Largest error of an age: what carrying took on the way, rounded up at each hop. */
+/** The maximum error of an age: the transit time, rounded up at each hop. */
 const CARRYING_MS = 250;
 
-/** A large mesh, connected as the connector does it. Each peer measures every `periodMs`. */
+/** A large mesh with the connector's topology. Each peer takes a sample every `periodMs`. */
 async function makeLargeMesh(count: number, seed: number, periodMs: number) {
   const ids = Array.from({ length: count }, (_, index) => `12D3KooW${String(index).padStart(44, "x")}`);
   const mesh = await simulatedMesh(ids, seed);
@@ -41,7 +41,7 @@ async function makeLargeMesh(count: number, seed: number, periodMs: number) {
     const exchange = new MetricsExchange(components, { bootEpoch: 1 });
     return { id: peer.id, network, counted, components, exchange, messages: peer.messages };
   });
-  /** As the process that starts next on its machine. */
+  /** Creates the next process on a peer's machine. */
   const create = ({ components }: (typeof peers)[0], bootEpoch: number) =>
     new MetricsExchange(components, { bootEpoch });
   for (const { exchange } of peers) await exchange.start();
@@ -54,7 +54,7 @@ async function makeLargeMesh(count: number, seed: number, periodMs: number) {
       await clock.advance(Math.min(periodMs, endMs - clock.monotonic()));
     }
   };
-  /** What a peer shows of a node, and how old it is in truth; undefined when it shows nothing. */
+  /** A peer's view of a node's sample, and its true age; undefined if the peer has none. */
   const shown = ({ exchange }: { exchange: MetricsExchange }, id: NodeId) => {
     const last = exchange.last(id);
     return (
@@ -64,7 +64,7 @@ async function makeLargeMesh(count: number, seed: number, periodMs: number) {
       }
     );
   };
-  /** Of all pairs of different peers. */
+  /** The views for all pairs of distinct peers. */
   const allShown = () =>
     peers.flatMap((peer) => ids.filter((id) => id !== peer.id).map((id) => shown(peer, id)));
   return { ...mesh, ids, peers, run, shown, allShown, create };
@@ -81,7 +81,7 @@ function mean(values: readonly number[]): number {
 
 type Shown = ReturnType<Awaited<ReturnType<typeof makeLargeMesh>>["shown"]>;
 
-/** Nothing is missing, nothing seems younger than it is, and nothing much older. */
+/** Checks that no sample is missing, none seems younger than it is, and none seems much older. */
 function expectTrueAges(all: readonly Shown[]): void {
   expect(all.filter((value) => value === undefined)).toEqual([]);
   const errors = all.flatMap((value) => (value === undefined ? [] : [value.ageMs - value.trueAgeMs]));
@@ -93,7 +93,7 @@ describe("metrics in a large mesh", () => {
   it.each([
     { count: 33, measuring: 33, seed: 5 },
     { count: 100, measuring: 100, seed: 6 },
-    // All pass on what some of them have: as many rounds, and a faster test.
+    // Only some peers measure, but all relay. That takes as many rounds, and makes the test faster.
     { count: 500, measuring: 100, seed: 8 },
   ])(
     "spread to all $count peers within the budgeted time after they start (seed $seed)",
@@ -146,14 +146,14 @@ describe("metrics in a large mesh", () => {
     await first.exchange.start();
     const joinedAtMs = clock.monotonic();
     while (first.exchange.last(ids.at(-1) ?? "") === undefined) await clock.advance(100);
-    // The first exchange is within 2.5 s; its samples are judged a few at a time.
+    // The first exchange happens within 2.5 s, and its samples are verified a few at a time.
     await clock.advance(300);
     expect(clock.monotonic() - joinedAtMs).toBeLessThan(3_000);
     expectTrueAges(others.map(({ id }) => shown(first, id)));
 
     await run(spreadTimeMs(count));
     for (const other of others) {
-      // Its sequence began anew, at a later start.
+      // Its sequence number started over, with a later boot epoch.
       expect(shown(other, first.id)?.trueAgeMs).toBeLessThan(spreadTimeMs(count));
     }
   });
@@ -177,7 +177,7 @@ describe("metrics in a large mesh", () => {
         if (last === undefined) throw new Error("Nothing is known of it");
         expect(last.sample.time.startsWith("1970")).toBe(clockIsWrong);
         const ageMs = clock.monotonic() - last.receivedAtMs;
-        // Uptimes are told in whole seconds.
+        // Uptimes are reported in whole seconds.
         expect(Math.abs(clock.monotonic() - 1_000 * last.sample.uptimeSeconds - ageMs)).toBeLessThan(1_000);
         return ageMs;
       });

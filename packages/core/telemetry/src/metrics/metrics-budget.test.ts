@@ -42,9 +42,9 @@ describe("the metrics budget", () => {
   it("limits bandwidth and signature checks at every mesh size", () => {
     for (let members = 1; members <= 32; members++) expect(bytesPerSecond(members)).toBeLessThan(30_000);
     for (let members = 33; members < 5_000; members += 7) {
-      // A fifth is left for what comes twice, and for peers that join.
+      // A fifth is reserved for duplicates, and for joining peers.
       expect(bytesPerSecond(members)).toBeLessThanOrEqual(0.8 * BUDGET_OF_LARGE_MESH + 1e-6);
-      // At 1 ms each on a Pi Zero less than 2 % of a core.
+      // At 1 ms each on a Pi Zero, that is less than 2 % of a core.
       expect(members / (publishIntervalMs(members) / 1_000)).toBeLessThan(20);
     }
     expect(BUDGET_OF_LARGE_MESH).toBeLessThanOrEqual(20_000);
@@ -60,7 +60,7 @@ describe("the metrics budget", () => {
     const history = new MetricsHistory();
     const packed = packSample(largeSample);
     const nodes = Array.from({ length: MAX_NODES + 50 }, (_, index) => `node-${index}`);
-    // The worst order: each one fills up as long as few are there, and is silent then.
+    // The worst case: each node fills its share while there are few nodes, and then goes silent.
     for (const node of nodes) for (let point = 0; point < 20; point++) history.add(node, [packed], point);
     const points = nodes.reduce((sum, node) => sum + history.list(node, -1, 1e9).length, 0);
     expect(points).toBeLessThanOrEqual(12_000);
@@ -94,7 +94,7 @@ describe("the metrics codec", () => {
   it("throws only INVALID_ARGUMENT for random input", () => {
     const refused = (payload: Uint8Array) => {
       try {
-        // And what passes is a good sample.
+        // Anything that is accepted is a valid sample.
         for (const packed of decodeMetrics(payload).samples) metricsSampleSchema.parse(unpackSample(packed));
       } catch (error) {
         expect(error).toMatchObject({ code: "INVALID_ARGUMENT" });

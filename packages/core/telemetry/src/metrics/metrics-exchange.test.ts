@@ -109,7 +109,7 @@ describe("MetricsExchange", () => {
 
   it("measures ages on the local monotonic clock, not the sender's", async () => {
     const { clock, two, measure } = await make();
-    // The measuring machine lives in 1999.
+    // The measuring machine's clock is set to 1999.
     await measure(10, (round) => ({ time: new Date(Date.UTC(1999, 0, 1) + round * 2_000).toISOString() }));
     const heard = two.exchange.last("peer-aaaa");
     expect(heard?.sample.time.startsWith("1999")).toBe(true);
@@ -117,7 +117,7 @@ describe("MetricsExchange", () => {
     const recent = two.exchange.history("peer-aaaa", { sinceMs: clock.now() - 10_000, limit: 100 });
     expect(recent.length).toBeGreaterThanOrEqual(4);
     expect(recent.length).toBeLessThanOrEqual(5);
-    // And when the own clock is set, ages stay what they were.
+    // Setting the local clock does not change the ages either.
     clock.jumpTo(Date.UTC(2040, 0, 1));
     expect(two.exchange.history("peer-aaaa", { sinceMs: clock.now() - 10_000, limit: 100 })).toEqual(recent);
   });
@@ -146,7 +146,7 @@ describe("MetricsExchange", () => {
       expect(ageMs()).toBeLessThan(20_000);
     }
     expect(one.gossip.published.length).toBeLessThan(6);
-    // What is due next is counted by the mesh's present size.
+    // The next due time depends on the mesh's current size.
     size.members = 1_000;
     await measure(5);
     size.members = 32;

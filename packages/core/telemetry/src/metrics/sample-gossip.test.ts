@@ -29,7 +29,7 @@ const MEMBERS: readonly NodeId[] = [SELF, HOSTILE, VICTIM, "node-other"];
 const EXPECTED_WAIT_MS = 2_500;
 const NOTHING = encodeAnswer({ wanted: [], samples: [] });
 
-/** A sample as its node signs it; `fields` is what somebody changes after that. */
+/** A sample signed by its node. `fields` holds changes made after signing. */
 function carried(
   node: NodeId,
   bootEpoch: number,
@@ -42,7 +42,7 @@ function carried(
   return { ...signed, signature: new Uint8Array(signed.signature), ageMs: 0, ...changed };
 }
 
-/** One peer, whose only connection is to somebody who does as the test says. */
+/** One peer, whose only connection is to a scripted peer. */
 function make({ bootEpoch = 5 }: { bootEpoch?: number } = {}) {
   const clock = new VirtualClock();
   const handlers = new Map<string, RequestHandler>();
@@ -51,7 +51,7 @@ function make({ bootEpoch = 5 }: { bootEpoch?: number } = {}) {
   const warnings: string[] = [];
   const counted = { verifications: 0 };
   const hostile = {
-    /** What it answers to a comparison. */
+    /** The scripted response to a comparison. */
     answer: async (): Promise<Uint8Array> => NOTHING,
   };
   const connection: ConnectionStatus = {
@@ -98,7 +98,7 @@ function make({ bootEpoch = 5 }: { bootEpoch?: number } = {}) {
     { bootEpoch },
   );
   sampleGossip.start();
-  /** The peer asks once more, and gets this. */
+  /** Makes the peer's next exchange return these samples. */
   const answerWith = async (samples: readonly CarriedSample[], wanted: readonly number[] = []) => {
     hostile.answer = async () => {
       hostile.answer = async () => NOTHING;
@@ -106,7 +106,7 @@ function make({ bootEpoch = 5 }: { bootEpoch?: number } = {}) {
     };
     await clock.advance(2 * EXPECTED_WAIT_MS);
   };
-  /** Somebody asks the peer, or gives it something. */
+  /** Delivers a request or a push to the peer. */
   const receive = async (method: string, payload: Uint8Array, from = HOSTILE) => {
     const handler = handlers.get(method);
     if (handler === undefined) throw new Error(`${method} has no handler`);
@@ -131,7 +131,7 @@ describe("SampleGossip", () => {
       version: { bootEpoch: 1, sequence: 7 },
       ageMs: before + 10_000,
     });
-    // Nothing, once it is there.
+    // Nothing is sent once the requester has that version.
     expect(await compare([{ short: shortIdOf(VICTIM), version: { bootEpoch: 1, sequence: 7 } }])).toEqual({
       wanted: [],
       samples: [],
@@ -198,7 +198,7 @@ describe("SampleGossip", () => {
     expect(taken).toEqual([]);
     expect(warnings).toEqual(["Skipped invalid metrics relayed by a peer"]);
     expect(counted.verifications).toBeLessThanOrEqual(1);
-    // It is neither asked nor answered.
+    // The peer neither sends it requests nor answers it.
     const questions = asked.length;
     await expect(compare([])).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
     await clock.advance(30_000);
@@ -242,7 +242,7 @@ describe("SampleGossip", () => {
     for (const old of [first, second, carried(VICTIM, 2, 1_000_000)]) await answerWith([old]);
     expect(taken).toHaveLength(1);
     expect(counted.verifications).toBe(1);
-    // Its next start begins the sequence anew.
+    // After a restart, its sequence number starts over.
     await answerWith([carried(VICTIM, 4, 1, { cpuUsage: 0.75 })]);
     expect(taken.at(-1)).toMatchObject({ node: VICTIM, cpuUsage: 0.75 });
   });
@@ -296,7 +296,7 @@ describe("SampleGossip", () => {
     }
     expect(refused).toBeGreaterThan(500);
     expect(given).toBeLessThan(MAX_NODES + 60 * 30 + 1);
-    // Another one gets all of it.
+    // Another peer still gets all samples.
     expect((await compare([], VICTIM)).samples.length).toBe(900);
   });
 
@@ -311,7 +311,7 @@ describe("SampleGossip", () => {
     }
     expect(most).toBe(10);
     expect(counted.verifications).toBe(500);
-    // Waiting made nothing younger.
+    // The wait did not make any sample appear younger.
     expect(Math.max(...taken.map(({ ageMs }) => ageMs))).toBeGreaterThan(3_000);
     expect(Math.min(...taken.map(({ ageMs }) => ageMs))).toBe(1_000);
   });

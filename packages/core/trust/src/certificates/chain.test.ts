@@ -14,7 +14,7 @@ import { buildCertificate } from "./x509-builder.ts";
 const NOW_MS = Date.now();
 const ADDRESSES = ["192.168.1.20", "fd00::20", "127.0.0.1"];
 
-/** What a client of TLS 1.3 says to a server with this certificate: `OK`, or why not. */
+/** Verifies a server's certificate with a TLS 1.3 client. @returns `OK`, or the reason for rejecting it */
 async function nodeVerify(
   context: { readonly key: string; readonly cert: string },
   ca: string,
@@ -119,7 +119,7 @@ describe("a node's certificate chain", () => {
   });
 });
 
-/** A leaf that is made with the stolen key of a node's authority. */
+/** Forges a leaf with the stolen key of a node's CA. */
 function forge(
   certified: Certified,
   names: CertificateNames,

@@ -160,7 +160,7 @@ describe("NodeCertificates of a member", () => {
 });
 
 describe("renewal over a year", () => {
-  /** Whether what is served now is valid now, with a third of its life left but for the time between checks. */
+  /** Checks that the served certificate is valid, and has a third of its lifetime left, less the check interval. */
   function expectFresh(mesh: CertificateMesh, { certificates }: Pick<Certified, "certificates">): void {
     const { leaf, authority } = certificates.served();
     const nowMs = mesh.clock.now();
@@ -187,7 +187,7 @@ describe("renewal over a year", () => {
         served.add(certificates.served().leaf.fingerprint);
       }
       await certificates.stop();
-      // Off: for hours, or for months.
+      // The node is switched off for hours, or for months.
       await mesh.clock.advance(random.next() ** 3 * 100 * DAY_MS);
     }
     expect(served.size, `seed 20261121, ${served.size} certificates`).toBeGreaterThan(8);
@@ -201,7 +201,8 @@ describe("renewal over a year", () => {
     mesh.clock.jumpTo(START_MS + 200 * DAY_MS);
     await pass(mesh, certificates, HOUR_MS);
     expectFresh(mesh, certified);
-    // The trust never goes back behind what was stated, but it was stated at the start: 150 days are believed.
+    // Trust never goes back before its statements' times, but those date from the start, so it accepts this jump of 150
+    // days.
     mesh.clock.jumpTo(START_MS + 50 * DAY_MS);
     await pass(mesh, certificates, HOUR_MS);
     const { leaf } = certificates.served();

@@ -9,7 +9,7 @@ import { newKeyPair } from "./certificate-files.ts";
 import { readRequest } from "./read-certificate.ts";
 import { buildRequest } from "./x509-builder.ts";
 
-/** A request as OpenSSL makes it. */
+/** Creates a certificate request with OpenSSL. */
 function opensslRequest(newKey: readonly string[], options: readonly string[] = []): string {
   const keyout = join(temporaryDirectory(), "key.pem");
   const parameters = [
@@ -83,7 +83,7 @@ describe("readRequest", () => {
     }
     for (const text of texts) {
       const result = await readRequest(text).catch((error: unknown) => error);
-      // Damage outside of what is signed may pass: the key in it is proven all the same.
+      // Corruption outside the signed part may be accepted, because possession of the key is still proven.
       const isFine = result instanceof MeshError || (result as KeyObject).equals(keys.publicKey);
       expect(isFine, `seed ${seed}: ${text}`).toBe(true);
     }

@@ -184,7 +184,7 @@ describe("tokens", () => {
       expect(parseApiToken(`${text.slice(0, at)}.${text.slice(at)}`), `seed ${seed}`).toBeUndefined();
     }
     expect(parseJoinToken(text)).toBeUndefined();
-    // The last digit of 32 bytes has two bits that mean nothing: only zeros are taken there.
+    // The last digit of 32 bytes has two unused bits, which must be zero.
     expect(fromBase64Url(`${"A".repeat(42)}B`, 32)).toBeUndefined();
   });
 });

@@ -96,7 +96,7 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(await fixture.outcome(stranger.enrolment.approve(id, approval, stranger.acting))).toBe(
       "FAILED_PRECONDITION",
     );
-    // Approving it again where it is a member already is no error.
+    // Approving a node that is already a member of this mesh is not an error.
     expect(await fixture.outcome(member.enrolment.approve(id, approval, member.acting))).toBe("done");
     expect(mesh.trust.view.members.get(id)?.version).toBe(1);
     other.dispose();
@@ -310,7 +310,7 @@ describe("a revoked member", () => {
               const { kind, node: about } = JSON.parse(statement) as { kind: string; node: string };
               told.push([kind, about]);
             }
-            // A node that hears no more than that cuts nobody else off.
+            // A node that receives only these statements disconnects no other member.
             const other = mesh.another();
             await other.merge(envelopes);
             expect(other.view.members.has(third.node.node)).toBe(true);

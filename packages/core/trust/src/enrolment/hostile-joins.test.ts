@@ -30,7 +30,7 @@ import { createEnrolment } from "./member/enrolment.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
 
 const SEED = 3;
-/** Together 100,000. */
+/** 100,000 in total. */
 const IN_PROCESS = 99_600;
 const OVER_LIBP2P = 400;
 const MEGABYTE = 1024 * 1024;
@@ -56,18 +56,18 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-// What is garbage already says nothing about what is kept.
+// Collect garbage first, so that only retained memory is measured.
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
-/** Bytes that this process really holds. */
+/** The bytes that this process retains. */
 function heldBytes(): number {
   collectGarbage();
   const { arrayBuffers, heapUsed } = process.memoryUsage();
   return heapUsed + arrayBuffers;
 }
 
-/** Buffers are given back a moment after they were found to be garbage. */
+/** Buffers are freed shortly after they are garbage collected. */
 async function expectHeld(limit: number): Promise<void> {
   for (let tries = 0; tries < 50 && heldBytes() > limit; tries++) await delay(20);
   expect(heldBytes(), `seed ${SEED}`).toBeLessThanOrEqual(limit);
@@ -106,7 +106,7 @@ function unclaimedNode(network: DirectNetwork | Network, clock: VirtualClock, to
 
 type Token = { readonly id: string; readonly seed: Uint8Array; readonly meshId: string };
 
-/** A member's side that reaches the victim through networks that `open` gives. */
+/** The member side of enrolment, which reaches the victim through the networks that `open` returns. */
 async function memberOf(clock: Clock, discovery: TestDiscovery, open: () => Promise<Network>) {
   const { trust, hasher, node } = mesh;
   return createEnrolment({
@@ -124,7 +124,7 @@ async function memberOf(clock: Clock, discovery: TestDiscovery, open: () => Prom
   });
 }
 
-/** An attempt of a member that knows the code, as it went over the wire; it is cut off before its last message. */
+/** Records the messages of a member that knows the code. The attempt is interrupted before its last message. */
 async function record(clock: Clock, node: UnclaimedNode, send: Ask, as: NodeId) {
   const recorded: { method: string; payload: Uint8Array }[] = [];
   const { envelopes } = await bundleWithVictim(mesh, victim);
@@ -161,7 +161,7 @@ async function lootOf(recording: Awaited<ReturnType<typeof record>>, token: Toke
   };
 }
 
-/** One attack of each kind in turn, in an order by chance; counts how each ended. */
+/** Runs each kind of attack in random order, and counts the outcomes. */
 class Attack {
   readonly outcomes = new Map<string, number>();
   #waiting: typeof attempts = [];
@@ -207,7 +207,7 @@ describe("a pending node among hostile peers", () => {
       const stranger = strangers[randomInteger(random, strangers.length)] as NodeId;
       await attack.next((method, payload) => network.ask(stranger, address, method, payload), stranger);
     };
-    // Time passes, so that limits on how often something may be tried do not hide what is behind them.
+    // Advance time, so that rate limits do not hide the checks behind them.
     const strikeFromAnywhere = async () => {
       await clock.advance(40);
       await strike(`10.0.${randomInteger(random, 16)}.${randomInteger(random, 256)}`);
@@ -221,11 +221,11 @@ describe("a pending node among hostile peers", () => {
     expect(stored).toEqual([]);
     const outcomes = [...attack.outcomes];
     expect(outcomes.filter(([outcome]) => outcome.startsWith("not"))).toEqual([]);
-    // So many have come as far as a proof that was compared.
+    // These attempts got as far as the proof check.
     expect(attack.outcomes.get("UNAUTHENTICATED")).toBeGreaterThan(1_000);
     expect(attack.outcomes.get("FAILED_PRECONDITION")).toBeGreaterThan(1_000);
 
-    // One of them goes on and on, from one address; the owner comes from another one.
+    // One attacker keeps trying from one address, while the owner connects from another.
     const discovery = new TestDiscovery();
     discovery.found({ peer: victim.node, addresses: ["/ip4/127.0.0.1/tcp/1"], name: "pi-new" });
     const owner = network.contact(testNode("owner's contact").node, "192.0.2.7");
@@ -249,7 +249,7 @@ describe("a pending node among hostile peers", () => {
     expect(clock.monotonic() - startedMs).toBeLessThan(10_000);
     expect(stored).toEqual([mesh.trust.meshId]);
     await node.stop();
-    // 40 s of signatures and proofs on a quiet machine.
+    // The signatures and proofs take 40 s on an idle machine.
   }, 600_000);
 
   it("rejects 400 attempts over libp2p, and can be approved after the lockout", async () => {
@@ -285,7 +285,7 @@ describe("a pending node among hostile peers", () => {
     const enrolment = await memberOf(systemClock(), discovery, () => contactTo(network));
     const approve = () =>
       enrolment.approve(victim.node, { code: node.setupCode, password }, actingAs(mesh.trust));
-    // All came from this machine, and so does its owner: an hour is the longest that they are locked out.
+    // The attackers share this machine's address with the owner, and a lockout lasts at most an hour.
     const wrongCode = hostileAttempts["a wrong code, then an admission all the same"] as HostileAttempt;
     for (let count = 0; count < 5; count++) {
       await clock.advance(1_000);
@@ -314,7 +314,7 @@ function libp2pNode(privateKey: Awaited<ReturnType<typeof generateKeyPair>>, lis
   );
 }
 
-/** A started network of its own, connected to the victim. */
+/** Starts a separate network, connected to the victim. */
 async function contactTo(pending: Network): Promise<Network> {
   const { network } = libp2pNode(await generateKeyPair("Ed25519"), []);
   await network.start(new AbortController().signal);

@@ -19,7 +19,7 @@ afterEach(async () => {
   mesh.dispose();
 });
 
-/** Fails once, as a process that ends there. */
+/** Fails once, as if the process had crashed at that point. */
 function failOnce() {
   let calls = 0;
   return async () => {
@@ -39,7 +39,7 @@ describe("an interrupted enrolment", () => {
     await expect(fixture.until(approve())).rejects.toThrow("the process ended here");
     expect(mesh.trust.view.members.has(id)).toBe(true);
     expect(pending.trust()).toBeUndefined();
-    // It is still shown: it is a member that does not know it yet.
+    // It is still listed, because it does not know yet that it is a member.
     expect(member.enrolment.pending().map((node) => node.id)).toEqual([id]);
     await fixture.until(approve());
     expect(mesh.trust.view.members.get(id)?.version).toBe(1);
@@ -89,7 +89,7 @@ describe("an interrupted enrolment", () => {
     expect(await fixture.outcome(approve())).toBe("UNAVAILABLE");
     expect(pending.trust()?.view.members.has(id)).toBe(true);
     fixture.discovery.lost(id);
-    // Its process starts again, and finds that it is a member.
+    // Its process restarts, and finds that it is a member.
     expect(await fixture.outcome(approve())).toBe("UNAVAILABLE");
     alive.push(id);
     expect(await fixture.outcome(approve())).toBe("done");

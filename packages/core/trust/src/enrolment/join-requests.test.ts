@@ -152,7 +152,7 @@ describe("httpsJoinRequest", () => {
     });
     const { port } = new URL(origin);
     const knock = signed({}, { id: "aaaaaaaaaaaaaaaa", seed: newSeed() });
-    // Nobody listens at the first.
+    // Nothing listens on the first address.
     const lookUp = async () => ["127.0.0.9", "127.0.0.1", "127.0.0.1"];
     await httpsJoinRequest(`https://peers.example:${port}`, knock, new AbortController().signal, lookUp);
     expect(asked).toEqual([`127.0.0.1:${port}`]);

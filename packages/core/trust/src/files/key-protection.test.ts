@@ -42,7 +42,7 @@ async function tpm(name: string) {
 describe("protectKeys", () => {
   it("changes nothing if it is turned off or there is no working TPM", async () => {
     expect(await protect(false, {})).toBe(plainKeys);
-    // As on a machine without the programs.
+    // Simulates a machine without the TPM tools.
     expect(await protect(true, { TPM2TOOLS_TCTI: "none", PATH: "/nowhere" })).toBe(plainKeys);
     expect(readdirSync(directory)).toEqual(["identity.key"]);
     expect(stored()).toBe(SECRET);

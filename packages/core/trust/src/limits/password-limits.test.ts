@@ -9,7 +9,7 @@ async function make() {
   const clock = new VirtualClock();
   await clock.advance(1);
   const limit = new LoginLimit({ clock });
-  /** Tries a password. @returns whether it was looked at, or how long to wait in ms */
+  /** Tries a password. @returns whether it was checked, or how long to wait in ms */
   const tryOnce = (address: string, userName: string, outcome: "right" | "wrong" | "abandoned" = "wrong") => {
     const attempt = limit.attempt(address, userName);
     if ("retryAfterMs" in attempt) return attempt.retryAfterMs;
@@ -66,7 +66,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("10.0.1.1", "ada")).toBe("looked at");
     for (let second = 0; second < 30; second++) {
       await clock.advance(1_000);
-      // Others go on; that makes nobody wait but them.
+      // Other addresses keep trying, which delays only them.
       tryOnce(`10.0.2.${second}`, "ada");
     }
     expect(tryOnce("10.0.1.1", "ada", "right")).toBe("looked at");
@@ -89,7 +89,7 @@ describe("LoginLimit", () => {
     expect(tryOnce("2001:db8::1:1", "bob")).toBeTypeOf("number");
     expect(tryOnce("2001:db8::ada", "bob")).toBeTypeOf("number");
     expect(tryOnce("2001:db8::ada", "ada", "right")).toBe("looked at");
-    // The owner, too, has so many tries and no more.
+    // The owner has a limited number of attempts too.
     for (let count = 0; count < 5; count++) tryOnce("2001:db8::ada", "ada");
     expect(tryOnce("2001:db8::ada", "ada", "right")).toBeTypeOf("number");
   });
@@ -99,7 +99,7 @@ describe("LoginLimit", () => {
     for (let count = 0; count < 4; count++) tryOnce("10.0.0.1", "ada");
     expect(tryOnce("10.0.0.1", "mallory", "right")).toBe("locks");
     expect(tryOnce("10.0.0.1", "ada")).toBe("locks");
-    // Their own name is open to them, and clears nothing.
+    // They can log in under their own name, but that does not reset their failures.
     expect(tryOnce("10.0.0.1", "mallory", "right")).toBe("looked at");
     expect(tryOnce("10.0.0.1", "ada")).toBe(1_000);
   });

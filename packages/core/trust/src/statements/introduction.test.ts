@@ -33,7 +33,7 @@ async function admit({ trust, authority }: TestMesh, count: number, to: Trust = 
   await to.merge(envelopes);
 }
 
-/** Has `one` ask `other`; counts the requests. */
+/** Makes `one` run an introduction with `other`, and counts the requests. */
 async function introduce(one: Trust, other: Trust, peer = FOUNDER): Promise<number> {
   const responder = trustIntroduction({ trust: other });
   let requests = 0;

@@ -9,7 +9,7 @@ const MINUTE_MS = 60_000;
 const YEAR_MS = 365 * 86_400_000;
 
 let clock: VirtualClock;
-/** By how much the clocks of others are ahead of the right time. */
+/** How far each other node's clock is ahead of the correct time. */
 let others: Record<string, number>;
 let judged: MajorityClock;
 

@@ -80,7 +80,7 @@ describe("MeshSecrets", () => {
     await fixture.until(() => newest(one) === 2);
     expect(ring(one)).toBe(2);
     expect(newest(other)).toBe(1);
-    // Sure to be let in first, then the newest, in turns.
+    // The secret that is sure to be accepted comes first, and then alternates with the newest.
     const dialled = [1, 2, 3].map(() => one.secrets.dialling(testNode(1).node));
     expect(dialled).toEqual([
       one.secrets.accepted()[1],
@@ -117,7 +117,7 @@ describe("MeshSecrets", () => {
     const store = { secrets: () => one.kept.stored, keepSecrets: () => undefined };
     const { trust, node } = one.peer;
     const components = { trust, node: node.key, store, logger: silentLogger };
-    // Nor is the box opened again: that takes long, and much memory.
+    // The box is not opened again either, because that is slow and uses a lot of memory.
     let opened = 0;
     const open = (): Promise<Uint8Array> => {
       opened += 1;
@@ -177,7 +177,7 @@ describe("MeshSecrets", () => {
     await fixture.until(() => records.get(testNode(1).node) !== undefined);
     await fixture.run(1_000);
     expect(looked.filter((id) => id === testNode(1).node)).not.toHaveLength(0);
-    // Its own it looks at each time, to see whether it is still there.
+    // It reads its own record each time, to check that it still exists.
     expect(new Set(looked)).toEqual(new Set([testNode(0).node, testNode(1).node]));
     expect([newest(one), newest(other)]).toEqual([1, 1]);
   });

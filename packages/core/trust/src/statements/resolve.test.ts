@@ -128,7 +128,7 @@ function apiToken(
 const read = (envelopes: readonly Envelope[]) => envelopes.map((envelope) => readEnvelope(envelope));
 const resolved = (...more: Envelope[]) => resolve(read([...base, ...more]), mesh.founded.meshId);
 const view = (...more: Envelope[]) => viewOf(resolved(...more), mesh.founded.meshId);
-/** Why the last of some statements is refused; undefined when it is not. */
+/** Why the last of these statements is refused; undefined if it is accepted. */
 const refusal = (...more: Envelope[]) => {
   const signed = read([...base, ...more]);
   return resolve(signed, mesh.founded.meshId).rejected.find((r) => r.signed === signed.at(-1))?.reason;
@@ -403,7 +403,7 @@ describe("revocation and removal", () => {
 });
 
 describe("merging statements", () => {
-  /** A history with everything that competes in it. */
+  /** A history with every kind of conflict. */
   const history = (): Envelope[] => [
     ...base,
     sponsored(second, first),
@@ -439,12 +439,12 @@ describe("merging statements", () => {
       const random = seededRandom(seed);
       const shuffled = shuffle(random, all);
       expect(digests(standing(shuffled)), `seed ${seed}`).toEqual(expected);
-      // Two peers that each know a part tell each other all they hold, until nothing changes.
+      // Two peers that each have a subset exchange all their statements until nothing changes.
       const genesis = all.slice(0, 1);
       const cut = randomInteger(random, shuffled.length);
       let one = standing([...genesis, ...shuffled.slice(0, cut)]);
       let other = standing([...genesis, ...shuffled.slice(cut)]);
-      // What neither could verify by itself is still in the document.
+      // Statements that neither could verify alone are still in the document.
       for (let round = 0; round < 4; round++) {
         one = standing([...one, ...other, ...shuffled]);
         other = standing([...other, ...one]);

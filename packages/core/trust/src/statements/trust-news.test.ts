@@ -8,7 +8,7 @@ afterEach(async () => {
   for (const fixture of fixtures.splice(0)) await fixture.dispose();
 });
 
-/** Connected members whose documents carry no statements any more. */
+/** Connected members whose documents no longer replicate statements. */
 async function withoutReplicators(
   size: number,
   links?: readonly (readonly [number, number])[],

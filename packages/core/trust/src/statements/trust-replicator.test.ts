@@ -11,7 +11,7 @@ afterEach(() => fixture.dispose());
 
 const records = (peer: FixturePeer) => peer.documents.mesh.collection(trustCollection);
 const hashes = () => new Set(fixture.peers.map(({ trust }) => trust.hash));
-/** Whether the document of a peer says what its trust says. */
+/** Whether a peer's document matches its trust state. */
 const isWhole = (peer: FixturePeer) =>
   [...peer.trust.statements()].every(
     ({ key, envelope }) => records(peer).get(key)?.statement === envelope.statement,
@@ -71,7 +71,7 @@ describe("statements in the mesh document", () => {
     const texts = new Set([...one.trust.statements()].map(({ envelope }) => envelope.statement));
     const parse = vi.spyOn(JSON, "parse");
     try {
-      // Every statement is looked at again when another one is new.
+      // Any new statement causes all of them to be checked again.
       await revoke(1);
       await fixture.run(5_000);
       const parsed = parse.mock.calls.filter(([text]) => texts.has(text));
@@ -121,7 +121,7 @@ describe("statements in the mesh document", () => {
       { length: 5_500 },
       (_, index) =>
         [
-          // Before all that is genuine, as records are in the order of their ids.
+          // Records are ordered by id, so these sort before all genuine ones.
           `!${index}`,
           { ...forged, statement: forged.statement.replace('"version":1', `"version":${index + 2}`) },
         ] as const,
@@ -133,7 +133,7 @@ describe("statements in the mesh document", () => {
       }),
     );
     await fixture.until(() => trust.view.roles.has("first"));
-    // While all is looked at again, as after each change of the trust, which a member can cause with its own requests.
+    // This happens during a full rescan, which follows every trust change. A member can trigger one with its own requests.
     await fixture.finish(records(one).put("role/second", trust.sign(role("second"), [authority])));
     await trust.merge([trust.sign(role("other"), [authority])]);
     await fixture.until(() => trust.view.roles.has("second"));

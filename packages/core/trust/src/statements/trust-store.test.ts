@@ -11,11 +11,11 @@ import { TrustStore } from "./trust-store.ts";
 
 type Store = NonNullable<ReturnType<SimulatedTrustDisk["open"]>>;
 
-/** What a machine has for its trust, from one process to the next. */
+/** A machine's trust storage, which outlives its processes. */
 interface TrustMachine {
   open(): Store | undefined;
   create(meshId: string, envelopes: readonly Envelope[]): Store;
-  /** Lets what stands under a key become unreadable; nothing has it open. */
+  /** Corrupts the statement stored under a key. The store must be closed. */
   damage(key: string): void;
 }
 
@@ -43,7 +43,7 @@ function opened(machine: TrustMachine): Store {
   return store;
 }
 
-/** What every adapter does of what a peer uses of a `TrustStore`. */
+/** Contract tests for the part of `TrustStore` that a peer uses, which every adapter must pass. */
 function describeTrustStoreContract(name: string, make: () => TrustMachine): void {
   describe(`${name} as a TrustStore`, () => {
     const created = () => {

@@ -172,7 +172,7 @@ describe("Trust", () => {
     expect(taken.rejected).toContainEqual(
       expect.objectContaining({ reason: "the statements exceed the size limit" }),
     );
-    // Nor as versions of what is held already.
+    // New versions of existing statements are not accepted either.
     const padded = apiToken(0, "x".repeat(50_000));
     const longer = { ...padded, version: 2 };
     expect((await trust.merge([signStatement(longer, [authority.user])])).accepted).toEqual([]);
@@ -251,7 +251,10 @@ function parseOrNull(text: string): unknown {
   }
 }
 
-/** One to three small changes somewhere in a text: a bit, a character more, one less, a part twice, the end missing. */
+/**
+ * Makes one to three small random changes to a text: flips a bit, inserts or deletes a character, repeats a part, or
+ * truncates it.
+ */
 function mutate(text: string, next: () => number): string {
   let bytes = Buffer.from(text);
   for (let change = 0; change <= next() % 3; change++) {
@@ -409,7 +412,7 @@ describe("the trust store", () => {
     await trust.merge([trust.sign(memberOf(2), [authority])]);
     expect(trust.view.members.has(testNode(2).node)).toBe(true);
     expect(views).toEqual([2]);
-    // Not even what is known already is said to last.
+    // Even an already known statement is not reported as durable.
     await expect(trust.publish([trust.sign(memberOf(1), [authority])])).rejects.toThrow("full");
     disk.isFull = false;
     trust.tidy();

@@ -21,7 +21,7 @@ export type Ask = (method: string, payload: Uint8Array) => Promise<Uint8Array>;
 /** The data that an attacker may have obtained. It excludes the set-up code and the token's seed. */
 export interface Loot {
   readonly pending: NodeId;
-  /** The mesh that the node's owner has, with a genuine entry for the node in its statements. */
+  /** The mesh of the node's owner, whose statements include a genuine entry for the node. */
   readonly mesh: Bundle;
   /** The attacker's own mesh, in which they can sign anything. */
   readonly otherMesh: Bundle;

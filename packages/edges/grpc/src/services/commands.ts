@@ -16,7 +16,7 @@ type Response = MessageInitShape<typeof CommandResponseSchema>;
 /** The limit for each output stream. Clients accept messages of 4 MiB by default. */
 export const MAX_OUTPUT_BYTES = 1024 * 1024;
 const POLL_WAIT_MS = 2_000;
-/** The caller waits, so a node that is down or full is reported instead of waited for. */
+/** The caller is waiting, so a node that is down or full causes an error rather than a delay. */
 const START_WITHIN_MS = 60_000;
 
 export async function executeCommand(request: CommandRequest, call: Call): Promise<Response> {

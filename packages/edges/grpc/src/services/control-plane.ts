@@ -71,7 +71,7 @@ export const controlPlane = service(ControlPlane, {
 
   async acquireLock({ cluster, holder, name, ttlMs, waitMs }, call) {
     const grant = await call.run(acquireLock, given({ name, ttlMs, waitMs, holder, cluster }));
-    // Nobody would learn the lease, and the lock would stay taken for its whole TTL.
+    // The client would never receive the lease, and the lock would stay held for its whole TTL.
     if (call.signal.aborted) {
       await call.run(releaseLock, given({ name, lease: grant.lease, cluster }), { isCleanUp: true });
     }

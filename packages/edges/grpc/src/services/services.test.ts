@@ -1,5 +1,5 @@
-// What the methods make of their procedures in cases that a real mesh does not produce on demand.
-// test/integration/grpc.test.ts has the ordinary ones.
+// Tests how the methods translate their procedures' results in cases that a real mesh cannot produce on demand.
+// test/integration/grpc.test.ts covers the ordinary ones.
 import { status } from "@grpc/grpc-js";
 import { nodeId } from "@pi-controller/http/testing";
 import { cancelJob, followJob, submitJob } from "@pi-controller/jobs/contract";
@@ -31,7 +31,7 @@ function stub(definition: ProcedureDefinition, answer: (input: unknown, context:
   return { definition: { ...definition, output: z.unknown() }, run } satisfies Implementation;
 }
 
-/** Gives these answers, and then none. */
+/** Returns these responses in order, and then no more. */
 function inTurn(...answers: unknown[]): () => unknown {
   return () => answers.shift() ?? new Promise(() => {});
 }

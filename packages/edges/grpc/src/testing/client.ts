@@ -69,7 +69,7 @@ export class TestClient {
     request: MessageInitShape<In>,
   ) {
     const stream = this.#client.makeServerStreamRequest(...this.#arguments(method, request, {}));
-    // `next` reports errors, as far as a test asks.
+    // `next` reports errors if a test calls it.
     stream.on("error", () => {});
     this.#streams.push(stream);
     const messages: AsyncIterator<MessageShape<Out>, undefined> = stream[Symbol.asyncIterator]();

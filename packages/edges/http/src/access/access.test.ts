@@ -106,7 +106,7 @@ describe("a tenant", () => {
       if ((await ask(url, nameOf(route), asUser("tess"))).status !== 403) continue;
       refused.push(nameOf(route));
     }
-    // What the sample request is about is in another namespace, which only the owner of the pin can know.
+    // The sample requests target another namespace, which only the pin's owner can know.
     const byOwner = ofTenant.filter((route) => refused.includes(nameOf(route))).map(nameOf);
     expect(byOwner.sort()).toEqual([
       "DELETE /api/v1/gpio/{id}",

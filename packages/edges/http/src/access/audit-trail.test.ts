@@ -21,7 +21,7 @@ describe("the audit log", () => {
     }
     for (const [index, { route, status }] of asked.entries()) {
       const found = security.records.filter(({ correlationId }) => correlationId === `id-${index}`);
-      // The same act as the POST before it, and summed up with that.
+      // The same action as the preceding POST, so both are counted in one record.
       const isSummed = route.operationId === "putGpioBatch" && status < 400;
       const due =
         status === 401 ||

@@ -19,7 +19,7 @@ function logIn(url: string, headers: Record<string, string> = {}): Promise<Respo
   });
 }
 
-/** What a browser sends back of the cookies that it was given. */
+/** The cookies that a browser would send back after this response. */
 function cookieOf(response: Response): string {
   return response.headers
     .getSetCookie()
@@ -49,7 +49,7 @@ describe("a browser session", () => {
     socket.write(body);
     const answer = await untilClosed(socket);
     expect(answer).toContain("HTTP/1.1 401");
-    // Not the password is wrong.
+    // The error must not blame the password.
     expect(answer).not.toContain('"fields"');
     expect(nodes.contexts).toEqual([]);
   });
@@ -192,7 +192,7 @@ describe("an OIDC login", () => {
     expect(begun.status).toBe(302);
     const location = begun.headers.get("location") ?? "";
     expect(new URL(location).searchParams.get("redirect_uri")).toBe(url + callback);
-    // Strict would leave it out when the provider's page sends the browser back.
+    // With Strict, the cookie would not be sent when the provider redirects the browser back.
     expect(begun.headers.getSetCookie()[0]).toMatch(/HttpOnly; SameSite=Lax; Max-Age=600$/);
     const back = await fetch(`${url}${callback}?code=good`, {
       headers: { cookie: cookieOf(begun) },

@@ -13,7 +13,7 @@ interface KeyPair {
   readonly key: string;
 }
 
-/** A certificate that signs itself: whether it can be trusted is not what is tested here. */
+/** A self-signed certificate; trusting it is not under test here. */
 async function newCertificate(): Promise<KeyPair> {
   const { certificatePem, privateKeyPkcs8 } = await createRoot("home", Date.now());
   const key = createPrivateKey({ key: Buffer.from(privateKeyPkcs8), format: "der", type: "pkcs8" });

@@ -50,7 +50,7 @@ describe("clientFilter", () => {
 
 const login = { userName: "ada", password: "nonsense, but long" };
 
-/** As a proxy on this machine passes a login on. `fetch` would not send these headers. */
+/** Logs in as if through a proxy on this machine. `fetch` would not send these headers. */
 async function logIn(url: string, headers: Readonly<Record<string, string>>): Promise<string> {
   const { hostname, port } = new URL(url);
   const body = JSON.stringify(login);

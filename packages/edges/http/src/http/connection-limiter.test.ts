@@ -16,7 +16,7 @@ const limits: ConnectionLimits = {
 function start(change: Partial<ConnectionLimits> = {}) {
   const clock = new VirtualClock();
   const limiter = new ConnectionLimiter({ clock }, { ...limits, ...change });
-  /** A socket that was never connected: all that counts is when it is closed. */
+  /** An unconnected socket; only the time at which it is closed matters. */
   const arrive = (client: string | undefined) => {
     const socket = new Socket();
     return { socket, taken: limiter.add(socket, client) };

@@ -264,7 +264,7 @@ describe("connection limits", () => {
       const socket = rawSocket(`http://127.0.0.1:${port}`);
       socket.on("error", () => undefined);
       await once(socket, "connect");
-      // What a handshake begins with, or nothing at all.
+      // Sends the start of a handshake, or nothing at all.
       if (count % 2 === 0) socket.write(Uint8Array.of(0x16, 0x03, 0x01, 0x02, 0x00));
       held.push(socket);
       expect((await ask(`https://127.0.0.1:${port}/`)).status).toBe(200);

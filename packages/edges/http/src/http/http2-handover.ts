@@ -20,7 +20,7 @@ export interface Http2Edge {
 
 export type LoadHttp2Edge = (port: SharedPort) => Promise<Http2Edge>;
 
-/** What the HTTPS port lends to that edge, so that both have the same rules and draw on the same limits. */
+/** The checks that the HTTPS port shares with that edge, so that both apply the same rules and limits. */
 export interface SharedPort {
   readonly limits: ApiLimits;
   /** Reads where a request comes from. Never throws, so that a refusal can be audited. */
@@ -38,7 +38,7 @@ export interface InspectedRequest {
    * @throws MeshError PERMISSION_DENIED, RESOURCE_EXHAUSTED; UNAUTHENTICATED for a malformed token
    */
   admit(): PresentedCredentials;
-  /** Tells that the credentials are valid. Until then, the connection is only kept for `keepAliveTimeoutMs`. */
+  /** Signals that the credentials are valid. Until then, the connection is only kept for `keepAliveTimeoutMs`. */
   onAuthenticated(): void;
 }
 

@@ -42,7 +42,7 @@ export class TlsTerminator {
   #isRunning = false;
   /** The certificate at the start: a fallback if a renewed one is unusable at the first connection. */
   #initial: SecureContext | undefined;
-  /** Is handed its connections, and never listens. Undefined until the first one. */
+  /** Receives its connections from `accept`, and never listens. Undefined until the first one. */
   #server: Promise<Server> | undefined;
 
   constructor(components: Components, options: Options) {

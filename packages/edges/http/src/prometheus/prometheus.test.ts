@@ -20,7 +20,7 @@ describe("prometheusText", () => {
   });
 });
 
-/** The samples of the text format, by name and labels as written. Throws on what Prometheus would refuse. */
+/** Parses the text format into samples, keyed by name and labels as written. Throws on input that Prometheus would reject. */
 function parse(text: string): Map<string, number> {
   const samples = new Map<string, number>();
   const typed = new Set<string>();

@@ -106,7 +106,7 @@ const PROGRAM_HOST = "program.invalid";
  */
 function confinedLocation(location: string, { host, prefix, subPath }: RelayLocation): string | undefined {
   const url = URL.parse(location, `http://${PROGRAM_HOST}${subPath}`);
-  // Not by `origin`: a `blob:` URL has that of the URL inside it, and keeps its dot segments.
+  // Does not compare `origin`: a `blob:` URL has the origin of the URL inside it, and keeps its dot segments.
   if (url?.protocol !== "http:" && url?.protocol !== "https:") return undefined;
   if (url.host !== PROGRAM_HOST && url.host !== host.toLowerCase()) return undefined;
   // A reverse proxy may decode an escaped slash, and then resolve dot segments.

@@ -1,7 +1,7 @@
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { rightText } from "../access/route-access.ts";
 
-/** What OpenAPI and the audit log call a route. */
+/** A route's names in OpenAPI and the audit log. */
 interface RouteNames {
   readonly operationId: string;
   readonly tag: string;

@@ -23,7 +23,7 @@ export function parseTarget(target: string): RequestTarget {
     const values = search.getAll(name);
     return [name, values.length === 1 ? (values[0] ?? "") : values] as const;
   });
-  // Not by assignment: the name could be `__proto__`.
+  // Avoids assignment, because the name could be `__proto__`.
   return { path: target.slice(0, mark), query: Object.fromEntries(entries) };
 }
 

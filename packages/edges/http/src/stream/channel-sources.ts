@@ -15,9 +15,9 @@ interface Components {
   readonly logger: Logger;
 }
 
-/** Each channel has one call under way, and another node takes 128 at a time from this one. */
+/** Each channel has one call in flight, and another node accepts 128 at a time from this one. */
 const MAX_CHANNELS = { perUser: 16, inAll: 64 };
-/** Calls to one node. It takes 6,000 a second from this one, and the rest is left for other requests and emergency stops. */
+/** Calls to one node. It accepts 6,000 a second from this one, and the rest is left for other requests and emergency stops. */
 const CALLS_PER_NODE = { perSecond: 5_000, burst: 500, maxSenders: MAX_CHANNELS.inAll };
 
 const querySchema = z.strictObject({ node: nodeIdSchema.optional() });

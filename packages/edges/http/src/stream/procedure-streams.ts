@@ -17,7 +17,7 @@ import type { StreamSource } from "./stream-sockets.ts";
  */
 const MAX_UNSENT_BYTES = 128 * 1024;
 
-/** Creates a WebSocket source for each procedure that yields. */
+/** Creates a WebSocket source for each streaming procedure. */
 export function procedureStreams(procedures: Procedures, gateway: Gateway): readonly StreamSource[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, right, yields } = definition;
@@ -37,7 +37,7 @@ export function procedureStreams(procedures: Procedures, gateway: Gateway): read
   });
 }
 
-/** Sends one client what a procedure yields, at the client's own pace. */
+/** Sends a streaming procedure's changes to one client, at the client's own pace. */
 function procedureStream(
   socket: StreamSocket,
   follow: (reader: StreamReader<unknown>) => { close(): void },

@@ -4,14 +4,14 @@ import type { Route } from "../routes/route.ts";
 import { memoryComponents } from "./memory-components.ts";
 import { routeRequests } from "./route-requests.ts";
 
-/** The very table that a member serves. */
+/** The actual route table that a member serves. */
 export function memberRoutes(): readonly Route[] {
   return createRoutes(memoryComponents(), { version: "1", metricsText: () => "" });
 }
 
 export const nameOf = ({ method, path }: Pick<Route, "method" | "path">) => `${method} ${path}`;
 
-/** Sends a proper request of a route, named by method and path. */
+/** Sends a valid request to a route, which is given as method and path. */
 export function ask(url: string, route: string, headers: Record<string, string> = {}): Promise<Response> {
   const request = routeRequests[route];
   if (request === undefined) throw new Error(`There is no sample request of ${route}`);

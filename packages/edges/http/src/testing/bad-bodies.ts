@@ -1,9 +1,9 @@
 import { Ajv2020 } from "ajv/dist/2020.js";
 import * as z from "zod";
 
-/** A body with one thing wrong in it. */
+/** A body with exactly one error. */
 export interface BadBody {
-  /** As the error may name it: the field, or the value of several forms that it is in. */
+  /** The names that the error may report: the field, or the union that contains it. */
   readonly fields: readonly string[];
   readonly body: unknown;
 }
@@ -12,7 +12,7 @@ type Json = { readonly [key: string]: unknown };
 
 interface Place {
   readonly path: readonly (string | number)[];
-  /** Where a union of forms begins: of what is wrong in it the union itself is named, unless its form is clear. */
+  /** The path of the enclosing union. Errors inside it name the union itself, unless the variant is unambiguous. */
   readonly union: readonly (string | number)[] | undefined;
 }
 
@@ -25,10 +25,10 @@ interface Wrong {
 const ajv = new Ajv2020({ strict: false });
 
 /**
- * Every way in which one field of a body can be wrong, by the body's schema: left out, unknown, of another type, out
- * of range, too long, too short, no member of its enumeration, not of its pattern.
+ * Generates every way in which one field of a body can violate its schema: missing, unknown, wrong type, out of range, too
+ * long, too short, not in its enum, or not matching its pattern.
  *
- * @param proper a body that is right, with every field that the schema has for its form
+ * @param proper a valid body with every field that the schema has for its variant
  */
 export function badBodies(schema: z.ZodType, proper: unknown): readonly BadBody[] {
   const json = z.toJSONSchema(schema, { io: "input", target: "draft-2020-12" }) as Json;
@@ -61,7 +61,7 @@ function* wrongForms(forms: readonly Json[], proper: unknown, place: Place): Gen
   const isTagged = others.every((form) => tagsOf(form).length > 0);
   const inside = others.length === 1 || isTagged ? place : { ...place, union: place.union ?? place.path };
   const wrongs = [...wrongWays(own, proper, inside)];
-  // What is wrong for one form may be right for another one.
+  // A value that is invalid for one variant may be valid for another.
   yield* wrongs.filter(
     ({ place: at, value }) =>
       value === undefined ||
@@ -70,7 +70,7 @@ function* wrongForms(forms: readonly Json[], proper: unknown, place: Place): Gen
   );
 }
 
-/** Names of the properties that say which form it is. */
+/** The names of the discriminator properties. */
 function tagsOf({ properties = {} }: Json): readonly string[] {
   return Object.entries(properties as Json).flatMap(([name, property]) =>
     ["const", "enum"].some((key) => key in (property as Json)) && ["kind", "op"].includes(name) ? [name] : [],

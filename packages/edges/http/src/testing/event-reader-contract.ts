@@ -8,7 +8,7 @@ interface Subject {
   readonly append: (event: MeshEvent) => void;
 }
 
-/** What the API relies on. `make` gives a log with nothing in it. */
+/** Contract tests for the behaviour that the API relies on. `make` returns an empty log. */
 export function describeEventReaderContract(name: string, make: () => Promise<Subject>): void {
   const withEvents = async (count: number) => {
     const subject = await make();

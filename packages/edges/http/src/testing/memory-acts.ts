@@ -23,7 +23,7 @@ type Acts = Pick<
   "users" | "apiTokens" | "enrolment" | "certificates" | "terminalLogins" | "oidcProviders"
 >;
 
-/** What asks for the acting user's password again. */
+/** Fakes of the use cases that ask the acting user to confirm their password. */
 export function memoryActs(): Acts {
   return { users: memoryUsers(), apiTokens, terminalLogins, enrolment, certificates, oidcProviders };
 }

@@ -4,7 +4,7 @@ import type { InstallationPort } from "../routes/enrolment-routes.ts";
 
 export const INSTALL_TOKEN = "picjoin_good";
 
-/** A node that takes one token. */
+/** A node that accepts a single token. */
 export const memoryInstallation: InstallationPort = {
   async script(token) {
     check(token);

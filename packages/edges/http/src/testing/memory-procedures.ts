@@ -69,7 +69,7 @@ const unknownWear = {
   years: null,
 } as const;
 
-/** What a member can do; and what a feature would add, over a map: each kind of procedure that is reached over HTTP once. */
+/** A member's procedures, plus a sample feature that is backed by a map and has one HTTP procedure of each kind. */
 export function memoryProcedures({
   nodes = new MemoryNodes(1),
   events = new MemoryEvents(),

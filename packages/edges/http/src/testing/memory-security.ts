@@ -21,7 +21,7 @@ import { memoryActs } from "./memory-acts.ts";
 import { nodeId } from "./samples.ts";
 import { PASSWORD, SECRET, unclaimedStatus, userView } from "./security-samples.ts";
 
-/** Names are users; what is presented as a bearer token is `token-` and the name. */
+/** Keyed by user name. A user's bearer token is `token-` followed by the name. */
 const accounts: Readonly<
   Record<string, { readonly roles: readonly string[]; readonly rules: readonly Rule[] }>
 > = {
@@ -32,9 +32,9 @@ const accounts: Readonly<
     roles: ["plant"],
     rules: [{ verbs: ["*"], resources: ["*"], namespaces: ["plant"] }],
   },
-  /** Takes pins from those who forgot them, and has none of their own. */
+  /** May revoke other users' pins, but cannot reserve any. */
   rita: { roles: ["warden"], rules: [{ verbs: ["revoke"], resources: ["gpio"] }] },
-  /** Gives back their own pins, and can take nobody's. */
+  /** May release their own pins, but not anybody else's. */
   dora: { roles: ["guest"], rules: [{ verbs: ["delete"], resources: ["gpio"] }] },
   /** Is logged in, and has no rights. */
   nemo: { roles: [], rules: [] },
@@ -48,13 +48,13 @@ interface Session {
   readonly name: string;
 }
 
-/** The use cases of security over a few maps, for tests of the edge: it has the answers and errors, and no trust. */
+/** In-memory security use cases for edge tests. They give the real responses and errors, without the trust layer. */
 export class MemorySecurity implements SecurityUseCases {
   readonly #sessions = new Map<string, Session>();
-  /** Users who were shut out after they had come in. */
+  /** Users whose access was revoked after they had authenticated. */
   readonly shutOut = new Set<string>();
   readonly records: AuditEntry[] = [];
-  /** What was presented, of every request. */
+  /** The credentials that each request presented. */
   readonly presented: PresentedCredentials[] = [];
   readonly #acts = memoryActs();
   readonly users = this.#acts.users;
@@ -103,7 +103,7 @@ export class MemorySecurity implements SecurityUseCases {
     },
   };
 
-  /** As the nodes of `@pi-controller/pins/testing` take it. */
+  /** In the format that the nodes of `@pi-controller/pins/testing` accept. */
   readonly evidence: SecurityUseCases["evidence"] = {
     of: async ({ principal }) => `proof-of-${principal.userName}`,
     verify: async (text) => this.#known(text.replace(/^proof-of-/, ""), "jwt", text),
@@ -163,7 +163,7 @@ export class MemorySecurity implements SecurityUseCases {
     };
   }
 
-  /** A login without its password. */
+  /** Logs a user in without their password. */
   openSession(name: string): { readonly secret: string; readonly principal: Principal } {
     const secret = `${SECRET}-${randomUUID()}`;
     this.#sessions.set(secret, { id: randomUUID(), name });

@@ -1,35 +1,35 @@
 /**
- * All that a stranger may ask a member for, besides the files of the UI, which hold nothing of the mesh. A test
- * compares the table of routes with this list: to make a route public takes a line here.
+ * All routes of a member that need no authentication, apart from the UI's files, which contain no mesh data. A test
+ * compares the route table with this list, so making a route public requires a line here.
  */
 export const publicRoutes: readonly string[] = [
-  // Whether it lives and is ready, without saying why not.
+  // Liveness and readiness, without the reasons for a failure.
   "GET /healthz",
   "GET /readyz",
-  // What this node is, and whether one is logged in; logging in.
+  // The node's status, the caller's login state, and logging in.
   "GET /api/v1/session",
   "POST /api/v1/session",
-  // A program that has no login yet asks for one, which somebody who has approves.
+  // A program without a login requests one, which a logged-in user approves.
   "POST /api/v1/terminal-logins",
   "GET /api/v1/terminal-logins/{id}",
   "GET /api/v1/oidc/login",
   "GET /api/v1/oidc/callback",
-  // A node that carries a join token says where it waits; the token has to have signed it.
+  // A node with a join token reports its address. The token must have signed the request.
   "POST /api/v1/enrolment/knock",
-  // A machine that is to become a node installs itself: the body has to show a join token.
+  // A new machine installs itself. The body must contain a join token.
   "POST /api/v1/installation/script",
   "POST /api/v1/installation/package",
-  // A node that was revoked, and is let in no more, asks for the proof; it has to have signed the question.
+  // A revoked node, which can no longer connect, asks for proof of its revocation. It must sign the request.
   "GET /api/v1/enrolment/revocation",
-  // A machine that has the same identity asks which run of the node this is; it has to have signed the question.
+  // A machine with the same identity asks which run of the node this is. It must sign the request.
   "GET /api/v1/enrolment/sign-of-life",
-  // The root certificate, to install before one can log in without a warning.
+  // The root certificate, which users install so that they can log in without a browser warning.
   "GET /api/v1/certificates/root",
   "GET /root.pem",
   "GET /root.crt",
 ];
 
-/** The same of a node that belongs to no mesh. It has no other routes. */
+/** The public routes of an unclaimed node, which has no others. */
 export const publicSetupRoutes: readonly string[] = [
   "GET /healthz",
   "GET /readyz",

@@ -9,7 +9,7 @@ export function rawSocket(url: string): Socket {
   return socket;
 }
 
-/** Sends bytes as they are; resolves with all that came back when the server has closed. */
+/** Sends raw bytes, and resolves with the whole response once the server has closed the connection. */
 export function sendRaw(url: string, bytes: string | Uint8Array): Promise<string> {
   const socket = rawSocket(url);
   socket.write(bytes);
@@ -23,7 +23,7 @@ export function untilClosed(socket: Socket): Promise<string> {
     received += text;
   });
   return new Promise((resolve) => {
-    // A reset ends it just as well.
+    // A connection reset also counts as a close.
     socket.on("error", () => undefined);
     socket.on("close", () => resolve(received));
   });

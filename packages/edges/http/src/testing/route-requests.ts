@@ -218,7 +218,7 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "DELETE /api/v1/things/{id}": { path: "/api/v1/things/box?force=true" },
 };
 
-/** More that has an answer of its own. */
+/** Further requests that get different responses. */
 export const moreRequests: readonly (RouteRequest & { readonly route: string })[] = [
   { route: "GET /api/v1/nodes", path: "/api/v1/nodes?limit=0" },
   { route: "GET /api/v1/nodes/{id}", path: `/api/v1/nodes/${nodeId(99)}` },

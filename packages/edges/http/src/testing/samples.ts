@@ -5,7 +5,7 @@ export { nodeId };
 
 const TIME = "2026-11-21T10:00:00.000Z";
 
-/** The event of this number; its id grows with it. */
+/** Creates the event with this number. Ids increase with the number. */
 export function meshEvent(number: number, type = "cluster.node.alive"): MeshEvent {
   return {
     id: `01JD${String(number).padStart(22, "0")}`,

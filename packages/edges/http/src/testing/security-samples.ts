@@ -11,12 +11,12 @@ import { nodeId } from "./samples.ts";
 
 const TIME = "2026-11-21T10:00:00.000Z";
 
-/** The one password of all users of the memory adapter. */
+/** The password of every user in the memory adapter. */
 export const PASSWORD = "correct-horse-battery";
 export const SETUP_CODE = "ABCDE-FGHJK-MNPQR-STVWX";
 export const FINGERPRINT = "ab".repeat(32);
 export const TOKEN_ID = "t0ken0000000000a";
-/** What no answer, log or record but one may show: it is part of every secret that is made here. */
+/** Part of every secret that is created here. Only the one intended response may contain it, and no log or record. */
 export const SECRET = "SECRETSEED";
 
 /** Made with `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256`; it signs nothing. */

@@ -38,9 +38,9 @@ export interface TestApi {
   readonly gpio: MemoryGpio;
   readonly gateway: Gateway;
   readonly procedures: Procedures;
-  /** As an admin, unless the request says otherwise. */
+  /** Sends requests as an admin, unless they have their own credentials. */
   readonly fetch: typeof fetch;
-  /** The mesh has learnt who may do what now. */
+  /** Signals that rights have changed. */
   readonly changeTrust: () => void;
 }
 
@@ -48,7 +48,7 @@ interface Setting extends Partial<ApiOptions> {
   readonly limits?: NonNullable<ApiOptions["limits"]> & Partial<GatewayLimits>;
   readonly nodeCount?: number;
   readonly events?: MemoryEvents;
-  /** Instead of those in memory. */
+  /** Replaces the in-memory pins. */
   readonly pins?: GpioUseCases;
   readonly health?: () => Health;
   readonly clock?: Clock;
@@ -57,13 +57,13 @@ interface Setting extends Partial<ApiOptions> {
   readonly downloads?: readonly DownloadImplementation[];
   readonly uploads?: readonly UploadImplementation[];
   readonly relays?: readonly RelayImplementation[];
-  /** Beside those that each test has. */
+  /** Added to the procedures that every test has. */
   readonly more?: readonly Implementation[];
 }
 
 export const asUser = (name: UserName) => ({ authorization: `Bearer ${bearerOf(name)}` });
 
-/** A real server on a free port of the loopback, stopped when the test ends. */
+/** Starts a real server on a free loopback port, and stops it when the test ends. */
 export async function startApi(setting: Setting = {}): Promise<TestApi> {
   const {
     nodeCount = 5,
@@ -128,7 +128,7 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
   };
 }
 
-/** `fetch` that says who asks, as far as the request itself does not. */
+/** A `fetch` that authenticates as this user, unless the request has its own credentials. */
 export function fetchAs(name: UserName): typeof fetch {
   return (input, init = {}) => {
     const headers = new Headers(init.headers);
@@ -137,7 +137,7 @@ export function fetchAs(name: UserName): typeof fetch {
   };
 }
 
-/** The same of a node that belongs to no mesh. */
+/** Like `startApi`, for an unclaimed node. */
 export async function startSetupApi(options: Partial<ApiOptions> = {}): Promise<string> {
   const api = createSetupApi(
     { setup: memorySetup(), clock: systemClock(), random: seededRandom(1), logger: silentLogger },

@@ -262,7 +262,8 @@ export function usageOf(name: ActionName): string {
 }
 
 /**
- * Ignoring a field would plan something else than was meant: `delete_cluster` with `nodes` would delete the whole cluster.
+ * Ignoring a field would plan something other than what was meant: `delete_cluster` with `nodes` would delete the whole
+ * cluster.
  *
  * @throws MeshError INVALID_ARGUMENT
  */

@@ -23,7 +23,7 @@ export const readDevices = tool({
     const { items } = await mesh.call(listDevices, {});
     const matches = ({ displayName, name, nodeName, room = "" }: Device) =>
       [name, displayName, room, nodeName].some((text) => text.toLowerCase().includes(search.toLowerCase()));
-    // A long list loses its end, so those with problems go first.
+    // A long list is truncated, so devices with problems go first.
     const isWell = ({ state }: Device) => Number(state.status === "ok");
     const found = items.filter(matches).toSorted((one, other) => isWell(one) - isWell(other));
     return { devices: found.map(deviceSummary) };

@@ -7,7 +7,7 @@ import type { Mesh } from "../mesh.ts";
 /** The largest page of nodes, which is more than a mesh has. */
 export const ALL_NODES = { limit: 500 } as const;
 const MAX_SUGGESTIONS = 20;
-/** From here on, the firmware slows the processor down. */
+/** At this temperature, the firmware starts to throttle the processor. */
 const HOT_CELSIUS = 80;
 const FULL_PERCENT = 90;
 
@@ -66,7 +66,7 @@ export function readingsOf(sample: MetricsSample) {
   };
 }
 
-/** What is wrong with a node now, in a few words each. */
+/** A node's current problems, in a few words each. */
 export function problemsOf({ activity, kind, machines, membership, metrics }: NodeView): string[] {
   const sample = metrics.value;
   const readings = sample === null ? undefined : readingsOf(sample);

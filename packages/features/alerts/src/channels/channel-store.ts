@@ -71,8 +71,8 @@ export class ChannelStore {
 }
 
 /**
- * A signature lapses when the node that made it is removed. The node that replaces that one must still be able to send, so it
- * takes the word of members that verified the record in time.
+ * A signature lapses when the node that made it is removed. Its replacement must still be able to send, so it trusts
+ * members that verified the record in time.
  */
 async function isWitnessed(
   { ask, nodes, random }: ChannelStoreComponents,

@@ -97,7 +97,7 @@ export const channelViewSchema = z.object({
   /** The number of alerts that have not been delivered yet. */
   waiting: z.int().nonnegative(),
   deliveredAt: timestampSchema.nullable(),
-  /** The nodes that have its secret, in the order in which they take over. */
+  /** The nodes that have its secret, in failover order. */
   senders: z.array(z.object({ node: nodeIdSchema, name: z.string(), isAlive: z.boolean() })),
 });
 export type ChannelView = z.infer<typeof channelViewSchema>;

@@ -25,7 +25,7 @@ const RETRY: BackoffOptions = { initialMs: 5_000, maximumMs: 300_000, jitterFrac
 const GATHER_MS = 5_000;
 /** The least time between two messages, unless the channel's delay is shorter. */
 const SPACING_MS = 30_000;
-/** How often a holder that is waiting for another one looks again. */
+/** How often a holder on standby checks again. */
 const STAND_BY_MS = 10_000;
 /** After this many failures in a row the next holder tries too, since the fault may be this node's own. */
 const FAILURES_BEFORE_HELP = 3;

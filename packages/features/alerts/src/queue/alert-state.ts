@@ -10,7 +10,7 @@ export const savedStateSchema = z.object({
   journals: z.record(ulidSchema, journalSchema),
   /** By channel id: this node's own problems that it has reported, and that have not ended. */
   reported: z.record(ulidSchema, z.array(z.string())),
-  /** Nodes whose peer said goodbye, and whether it meant to come back. */
+  /** Nodes whose peer announced its shutdown, and whether it meant to come back. */
   departures: z.record(nodeIdSchema, z.enum(["restart", "shutdown"])),
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
@@ -22,7 +22,10 @@ export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "log
   readonly file: SealedFile<SavedState>;
 }
 
-/** What must survive a restart. Changes apply at once and are written behind, so that a full disk can still be reported. */
+/**
+ * State that must survive a restart. Changes apply at once and are written in the background, so that a full disk can still
+ * be reported.
+ */
 export class AlertState {
   readonly #components: AlertStateComponents;
   readonly #writer: Reconciler;

@@ -1,4 +1,4 @@
-// What one channel has to deliver, and has delivered. Holders merge their journals in any order, and arrive at the same one.
+// One channel's pending and delivered alerts. Holders can merge their journals in any order and get the same result.
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Alert, alertSchema, severitySchema } from "../contract/index.ts";
@@ -128,7 +128,7 @@ export const reportSchema = z.object({
   waiting: z.array(alertSchema).max(MAX_RECENT),
   recent: journalSchema.shape.recent,
 });
-/** What users see of a journal. */
+/** The part of a journal that users see. */
 export type Report = z.infer<typeof reportSchema>;
 
 export function reportOf(journal: Journal, withAlerts: boolean): Report {

@@ -3,7 +3,7 @@ import type { AlertsContext, AlertsPorts } from "../ports.ts";
 import type { AlertState, Departure } from "../queue/alert-state.ts";
 import { Debouncer } from "./debouncer.ts";
 
-/** A node is still alive for a moment after its goodbye. After this long, it must have come back. */
+/** A node stays alive for a moment after announcing its shutdown. After this long, it must have come back. */
 const BACK_AFTER_MS = 30_000;
 
 export interface DepartureTrackerComponents

@@ -13,7 +13,7 @@ const RESTART_WITHIN_MS = 10 * 60_000;
 /** After a power cut, the nodes take different times to boot. */
 const BOOT_WITHIN_MS = 3 * 60_000;
 const BACK_AFTER_MS = 30_000;
-/** Nodes that fail together are declared dead up to this far apart. */
+/** Nodes that fail together are marked down up to this far apart. */
 const TOGETHER_MS = 20_000;
 
 export interface OutagesComponents
@@ -43,7 +43,10 @@ export function bootEpochOf(roster: AlertsContext["roster"], node: NodeId): numb
   return factsOf(roster, node)?.membership.bootEpoch ?? 0;
 }
 
-/** Reports to one channel when nodes go down and come back. Every holder keeps time, so that the next can take over at once. */
+/**
+ * Reports to one channel when nodes go down and come back. Every holder tracks the timing, so that the next can take over
+ * at once.
+ */
 export class Outages {
   readonly #components: OutagesComponents;
   readonly #debouncer: Debouncer;

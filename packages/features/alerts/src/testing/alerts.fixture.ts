@@ -38,7 +38,7 @@ class MemoryFile<T> implements SealedFile<T> {
   };
 }
 
-/** What alerting finds on one machine. It outlives a restart. */
+/** One machine's state as alerting sees it. It survives a restart. */
 export class Pi {
   readonly name: string;
   readonly id: NodeId;

@@ -53,7 +53,7 @@ async function send(
   }
 }
 
-/** Servers and resolvers repeat what they were given. */
+/** Servers and resolvers echo their input in error messages. */
 export function withoutSecrets(text: string, destination: Destination): string {
   const secrets = secretsOf(destination).filter(
     (secret) => secret !== undefined && secret !== "",

@@ -5,7 +5,7 @@ import { trustedAuthorities } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** More of an error response is never read. */
+/** An error response is read only up to this size. */
 const MAX_RESPONSE_BYTES = 2_048;
 const errorBodySchema = z.object({ error: z.string() });
 
@@ -55,7 +55,7 @@ async function reasonIn(response: IncomingMessage): Promise<string> {
   try {
     for await (const chunk of response as AsyncIterable<Buffer>) {
       bytes += chunk.byteLength;
-      // A part of it could end in half a secret, which would not be recognized.
+      // A truncated body could end in half a secret, which would not be redacted.
       if (bytes > MAX_RESPONSE_BYTES) return "";
       chunks.push(chunk);
     }

@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** A server of the cluster, and what opens its backups. */
+/** Starts a server of the cluster, with the means to open its backups. */
 async function startServer() {
   const [node] = (await mesh.startMany(1)) as [FilesNode];
   const { gossip, id: self, network, store: files } = node;
@@ -114,7 +114,7 @@ it("backs up a cluster once per mesh backup, and decrypts it with the kit's key"
   });
   await expect(restores.open(id, signal)).rejects.toThrow("no longer has the key");
   await restores.give(id, await restores.unlock(id, kit.identity), self, context);
-  // As after a restart, before anything else of the peer has started.
+  // Simulates a restart, before any other part of the peer has started.
   const again = startRestores();
   const opened = await again.open(id, signal);
   expect(opened).toMatchObject({ cluster: "lab", datastore: "sqlite", token: "K10secret" });
@@ -133,7 +133,7 @@ it("downloads a cluster backup through any node, or names the node that has it",
   const [{ file, id }] = clusterDirectory.all() as [ListedCluster];
   const other = await mesh.start("node-other");
   let elapsedMs = 0;
-  // Nobody has to wait for a node that stays away.
+  // Avoids waiting for a node that stays offline.
   const clock = { ...systemClock(), monotonic: () => (elapsedMs += 500) };
   const given = (store: FileStore, isAlive: boolean) => {
     const nodes = { isAlive: () => isAlive, nameOf: (node: string) => (node === self ? "pi-a" : node) };

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { MeshError } from "@pi-controller/schema";
 
 const PREFIX = "AGE-SECRET-KEY-1";
-/** The prefix as people read it from paper, then 32 bytes and a checksum in Bech32 (BIP 173). */
+/** The prefix, allowing for characters misread from paper, then 32 bytes and a checksum in Bech32 (BIP 173). */
 const TYPED_KEY = /A[G6]E[S5]ECRETKEY[1IL]([0-9A-Z]{58})/;
 /** Bech32 leaves out these four characters, so each can only stand for the one that it resembles. */
 const LOOKALIKES: Readonly<Record<string, string>> = { O: "0", B: "8", I: "L", 1: "L" };

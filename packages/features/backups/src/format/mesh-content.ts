@@ -37,7 +37,7 @@ export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): M
   const { users = [], settings, nodes = [], reservations = [], clusters = [], ...parts } = saved;
   const { quotas = [], policy = {} } = savedPartsSchema.parse(settings ?? {});
   const content = { statements: users, quotas, policy, nodes, reservations, clusters, parts, backups };
-  // Not parsed: one odd record must not prevent a backup. The trial restore finds and reports it.
+  // Not parsed: one invalid record must not prevent a backup. The trial restore finds and reports it.
   return content as MeshContent;
 }
 

@@ -1,4 +1,4 @@
-// Decides which files a target should gain and lose. Pure functions.
+// Decides which files to copy to a target and which to delete from it. Pure functions.
 import type { StoredFile } from "@pi-controller/files";
 import type { ListedCluster } from "../clusters/cluster-directory.ts";
 import type { Listed } from "../directory.ts";

@@ -19,7 +19,7 @@ export async function locationOf(settings: TargetSettings): Promise<string> {
       return [server.origin, bucket, ...folders].join("/");
     }
     case "ssh": {
-      // The user counts, because each account may have its own home or root directory.
+      // The user is part of the key, because each account may have its own home or root directory.
       const { address, folder, port, userName } = sshPlace(settings);
       return `${userName}@${address.toLowerCase()}:${port}:${posix.normalize(`${folder}/`)}`;
     }

@@ -25,7 +25,7 @@ export async function copyVerified(
 }
 
 /**
- * Does everything to a target that backups later need, and leaves no file behind.
+ * Tests every operation that backups will need on a target, and leaves no file behind.
  *
  * @param name of a file that does not exist there
  * @throws MeshError as `copyVerified`

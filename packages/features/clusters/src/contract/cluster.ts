@@ -139,7 +139,7 @@ export type PlannedNode = z.infer<typeof plannedNodeSchema>;
 export const plannedVolumeSchema = k3sVolumeSchema.extend({
   node: nodeIdSchema,
   nodeName: z.string(),
-  /** Its PersistentVolumeClaim, as `namespace/name`; null if the folder's name does not tell. */
+  /** Its PersistentVolumeClaim, as `namespace/name`; null if it cannot be derived from the folder's name. */
   claim: z.string().nullable(),
   /** Whether its files are kept or deleted. */
   action: z.enum(["keep", "delete"]),

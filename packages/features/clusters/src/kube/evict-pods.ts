@@ -36,7 +36,7 @@ export async function evictPods(kube: KubeClient, node: string): Promise<Remaini
   };
 }
 
-/** The pods on a node that a drain concerns. The node's own kubelet may ask this too. @throws KubeError */
+/** The pods on a node that a drain affects. Also works with the node's own kubelet credentials. @throws KubeError */
 export async function listWorkloadPods(kube: KubeClient, node: string): Promise<readonly Pod[]> {
   const selector = encodeURIComponent(`spec.nodeName=${node}`);
   const { items } = await kube.get<{ readonly items: readonly Pod[] }>(
@@ -53,7 +53,7 @@ async function evictIfManaged(kube: KubeClient, pod: Pod): Promise<boolean> {
   return true;
 }
 
-/** DaemonSet pods run on every node, and finished pods need no other one. */
+/** DaemonSet pods run on every node, and finished pods need no new node. */
 function staysWithNode({ metadata, status }: Pod): boolean {
   const isOfDaemonSet =
     metadata.ownerReferences?.some((it) => it.controller && it.kind === "DaemonSet") ?? false;

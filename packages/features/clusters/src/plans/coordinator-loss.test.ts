@@ -41,7 +41,7 @@ async function createUntil(isInPhase: (steps: Steps) => boolean) {
   const { id } = await world.finish(world.of(0).start({ ...plan, steps }, contextOf()));
   const viewAt = (index: number) => world.of(index).get(id);
 
-  // The agent has the last step, so it is the first to see that all are done.
+  // The agent has the last step, so it is the first to see that all steps are done.
   await world.until("the agent knows the coordinator", () => viewAt(3).coordinator !== null);
   const coordinator = world.machines.find((machine) => machine.id === viewAt(3).coordinator);
   while (!isInPhase(viewAt(3).steps)) {
@@ -55,7 +55,7 @@ async function createUntil(isInPhase: (steps: Steps) => boolean) {
     world,
     coordinator,
     others,
-    /** How many more times steps were begun than the plan has steps. */
+    /** The number of step attempts beyond one per step. */
     repeats: () => attempts - steps.length,
     takeOver: () =>
       world.until("another node has taken over", () =>

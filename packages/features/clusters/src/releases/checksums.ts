@@ -3,7 +3,10 @@ import { join } from "node:path";
 import { decodeTyped } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
-/** Browsers and file managers add to the name, as in `sha256sum-arm64 (1).txt`. Hidden files are their own metadata. */
+/**
+ * Browsers and file managers add to the name, as in `sha256sum-arm64 (1).txt`. Hidden files hold their metadata, and are
+ * skipped.
+ */
 const CHECKSUM_FILE = /^(?!\.).*sha256sum/i;
 const MAX_CHECKSUM_FILE_BYTES = 64 * 1024;
 

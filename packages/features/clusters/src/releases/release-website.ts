@@ -26,7 +26,7 @@ export interface WebFile {
 const SILENCE_MS = 30_000;
 const MAX_REDIRECTS = 5;
 const MAX_TEXT_BYTES = 1024 * 1024;
-/** How often an interrupted download is resumed. */
+/** The maximum number of times that an interrupted download is resumed. */
 const MAX_RESUMES = 10;
 const channelsSchema = z.object({
   data: z.array(z.object({ id: z.string(), latest: z.string().optional() })),

@@ -10,7 +10,7 @@ import { writeK3sFiles } from "../testing/k3s-program.ts";
 import { k3sActions } from "./index.ts";
 
 const K3S_PORT = 6_443;
-/** All that K3s and the actions write. */
+/** Every path that K3s and the actions write to. */
 const TRACES = [
   "/usr/local/bin/k3s",
   "/usr/local/bin/k3s-killall.sh",

@@ -6,7 +6,7 @@ const FOLDER = "/usr/local/bin";
 const SEARCH_PATH = ["/usr/local/sbin", FOLDER, "/usr/sbin", "/usr/bin", "/sbin", "/bin", "/snap/bin"];
 /** K3s acts as these programs when it is called by their names. */
 const LINKS = ["kubectl", "crictl", "ctr"];
-/** The `./` tells our links from those that people or K3s' installer make. */
+/** The `./` distinguishes our links from those that users or K3s' installer create. */
 const LINK_TARGET = "./k3s";
 const KILL_ALL = `${FOLDER}/k3s-killall.sh`;
 

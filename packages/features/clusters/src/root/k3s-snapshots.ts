@@ -11,7 +11,7 @@ const RESET_WITHIN_MS = 600_000;
 /** Small enough to fit the helper's answer in base64. */
 const PART_BYTES = 1_048_576;
 const DATABASE = "db/state.db";
-/** K3s' own test for etcd. Many versions create `db/etcd` on SQLite servers as well. */
+/** The path by which K3s itself detects etcd. Many versions create `db/etcd` on SQLite servers as well. */
 const ETCD_LOG = `${DATA_FOLDER}/server/db/etcd/member/wal`;
 
 const folderOf = (name: string) => `${DATA_FOLDER}/snapshots/${name}`;

@@ -22,7 +22,8 @@ export function podDevicesIn(peerDirectory = PEER_DIRECTORY): PodDevices {
   return {
     registration: `${directory}/registration.sock`,
     driver: `${directory}/driver.sock`,
-    // Shares are kept apart, because a node may go back to a version that fails on a device name it does not know.
+    // Shares are stored separately, because a node may be downgraded to a version that fails on a device name it does not
+    // know.
     ofDevice: (name) =>
       `${SHARE_SUFFIX.test(name) ? `${directory}-shares` : directory}/${deviceNameSchema.parse(name)}`,
   };

@@ -21,7 +21,7 @@ const pathOf = (path: string): string => join(machine.root, path);
 const namesIn = (folder: string): string[] => readdirSync(pathOf(folder)).toSorted();
 const textOf = (path: string): string => readFileSync(pathOf(path), "utf8");
 
-/** The machine's host, with another outcome for one program. */
+/** The machine's host, with the result of one program overridden. */
 function hostWhere(name: string, outcome: () => Promise<ProgramResult>): K3sClient {
   const { access } = machine;
   return directClient(k3sActions, {

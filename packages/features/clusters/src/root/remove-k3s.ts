@@ -50,7 +50,7 @@ export async function removeK3s(access: RootAccess): Promise<void> {
   if ((await ownRecord(access)) === undefined) return;
   for (const role of roles) await removeUnit(access, unitOf(role));
   await withdrawDevices(access);
-  // Before the data is deleted, which may hold the machine's only iptables.
+  // Must run before the data is deleted, because it may contain the machine's only iptables.
   await clearLeftovers(access);
   await removeCommands(access);
   for (const path of [...(await k3sDataPaths(access)), ...PATHS]) await access.remove(path);

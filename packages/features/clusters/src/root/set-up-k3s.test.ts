@@ -14,7 +14,7 @@ afterEach(() => {
   for (const root of roots.splice(0)) rmSync(root, { recursive: true, force: true });
 });
 
-/** A machine with K3s that has these files of a database, and whose programs all succeed. */
+/** A machine with K3s that has these database files, and whose programs all succeed. */
 async function machineWith(...files: string[]) {
   const root = mkdtempSync(join(tmpdir(), "configure-k3s-"));
   roots.push(root);

@@ -66,7 +66,7 @@ describe("K3s on a simulated machine", () => {
     const isThere = () => existsSync(kubelet);
     await machine.host.offerDevices(["gpio17"]);
     await machine.host.offerDevices(["gpio17"]);
-    // Its path may be longer than what a socket can be called.
+    // The real path may exceed the length limit for socket paths.
     const link = join(machine.directory, "link");
     symlinkSync(dirname(kubelet), link);
     expect(await text(connect(join(link, basename(kubelet))))).toBe("here");

@@ -29,7 +29,7 @@ export function healthPublisher(
       logger.warn({ error }, "Failed to check this node's Kubernetes status");
     });
 
-  /** Programs that have moved to the ingress ports since the cluster was created. */
+  /** Programs that have started listening on the ingress ports since the cluster was created. */
   async function blockedPrograms({ cluster }: KubeNodeRecord): Promise<readonly string[]> {
     const settings = documents.mesh.collection(clustersCollection).get(cluster.id);
     if (settings === undefined) return [];

@@ -4,7 +4,7 @@ import { CrashLoopDetector } from "./crash-loop.ts";
 
 type Observation = readonly [second: number, state: K3sState["state"], restarts: number];
 
-/** @returns the second at which K3s is first called broken */
+/** @returns the second at which K3s is first reported as broken */
 function brokenAt(...observations: readonly Observation[]): number | undefined {
   const detector = new CrashLoopDetector();
   return observations.find(

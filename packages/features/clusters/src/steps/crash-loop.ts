@@ -2,10 +2,10 @@ import type { K3sState } from "@pi-controller/hosts";
 
 /** A joining K3s exits while its server is busy, and systemd restarts it. For this long, that is no failure. */
 const GRACE_MS = 45_000;
-/** With two restarts behind it, a failed K3s has crashed three times. */
+/** After two restarts, a failed K3s has crashed three times. */
 const RESTARTS = 2;
 
-/** Tells a K3s that keeps crashing from one that crashed once or twice and is now starting slowly. */
+/** Distinguishes a K3s that keeps crashing from one that crashed once or twice and is now starting slowly. */
 export class CrashLoopDetector {
   /** systemd's count at the first observation: earlier restarts have nothing to do with this start. */
   #initialRestarts: number | undefined;

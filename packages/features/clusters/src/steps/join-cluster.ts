@@ -55,7 +55,7 @@ export function joinCluster({ host, k3s, own }: StepComponents) {
 
   async function requestRemoval(record: KubeNodeRecord, servers: readonly NodeId[], context: StepContext) {
     const { cluster, kubeName, role } = record;
-    // Otherwise a server would restart and join again as soon as it is out: see `retireServer`.
+    // Otherwise a server would restart and rejoin as soon as it is removed: see `retireServer`.
     if ((await host.k3s()).role === "server") await host.setK3sAutoStart(false);
     const advice = "Make sure that its servers are up and ready, then remove the node.";
     await waitUntil(context, FORGET_WITHIN_MS, advice, async () => {

@@ -81,7 +81,7 @@ function listOf(names: readonly string[]): string {
   return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;
 }
 
-/** Lets pods run on a node again that this operation has drained. */
+/** Uncordons a node that this operation has drained. */
 export function undrainNode({ host }: StepComponents) {
   return stepAction({
     name: "clusters.undrain",
@@ -110,8 +110,9 @@ async function waitUntilNotReady(kube: KubeClient, kubeName: string, context: St
 }
 
 /**
- * Keeps this server from joining etcd again while it is being removed. K3s exits when its etcd member is removed, and joins as a new
- * member at its next start. Uninstalling it then would leave a vote behind that never answers, which a cluster of two does not survive.
+ * Keeps this server from rejoining etcd while it is being removed. K3s exits when its etcd member is removed, and joins as
+ * a new member at its next start. Uninstalling it then would leave an unreachable voting member, which a cluster of two
+ * does not survive.
  */
 export function retireServer({ host }: StepComponents) {
   return stepAction({

@@ -134,7 +134,7 @@ export class LocalK3s {
       if (k3s.state === "running") return findMissing();
       return k3s.reason === null ? "K3s has not started" : `K3s has not started (${k3s.reason})`;
     });
-    // Clear any problem from the start now, since the next periodic check may be two minutes away.
+    // Clear any startup problem now, since the next periodic check may be two minutes away.
     await publishHealth();
   }
 

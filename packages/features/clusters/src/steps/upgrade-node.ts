@@ -54,7 +54,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
     await host.startK3s();
   }
 
-  /** Two servers of three that are down together would stop the cluster. */
+  /** Taking down two of three servers at once would stop the cluster. */
   async function passGate(cluster: ClusterKey, servers: readonly NodeId[], context: StepContext) {
     if (servers.length === 0) return;
     context.report("Waiting for the other servers to be ready");

@@ -29,7 +29,8 @@ function spareRanges(): readonly string[] {
 
 /**
  * Fills in the ranges that the user has left out: K3s' defaults, or the next free private range where a machine's network
- * overlaps a default. Any overlap that remains is left for the plan to report, such as a range of the user's over the other default.
+ * overlaps a default. Any remaining overlap, such as between a user's range and the other default, is left for the plan to
+ * report.
  */
 export function chooseRanges(wanted: WantedRanges, machines: readonly HostFacts[]): AddressRanges {
   const subnets = machines.flatMap(subnetsOf).map(({ cidr }) => cidr);

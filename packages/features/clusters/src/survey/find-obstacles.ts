@@ -19,7 +19,7 @@ const ENOUGH_DISK_BYTES = 5 * GIBIBYTE;
 /** Certificates are backdated by an hour, and etcd warns from one second. Clocks that were set by hand differ by less than this. */
 export const CLOCK_TOLERANCE_MS = 30_000;
 const SLOW_SYNC_MS = 50;
-/** 80 kB/s, as users of etcd saw it in a new Kubernetes cluster without pods of its own. */
+/** 80 kB/s, as etcd users measured in a new Kubernetes cluster without workloads. */
 const ETCD_DAILY_BYTES = 7e9;
 
 const PORTS: Readonly<Record<ClusterRole, readonly number[]>> = {

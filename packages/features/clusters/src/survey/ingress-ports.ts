@@ -2,7 +2,7 @@ import type { HostFacts } from "@pi-controller/hosts";
 import type { NodeFinding } from "../contract/index.ts";
 import type { ClusterRecord } from "../records.ts";
 
-/** ServiceLB redirects these ports of every node to Traefik with packet rules, whoever listens on them. */
+/** ServiceLB redirects these ports of every node to Traefik with packet rules, even if another program listens on them. */
 export const INGRESS_PORTS: readonly number[] = [80, 443];
 
 /**

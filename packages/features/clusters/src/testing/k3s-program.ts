@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { K3sFiles } from "../contract/k3s-schemas.ts";
 
 /**
- * As much of K3s as a host gets to see, in a script for Node: it listens on its port, writes its files, makes tokens, and
- * refuses a wrong one. `MACHINE_ROOT` and `MACHINE_ADDRESS` say where a simulated machine is.
+ * A Node script that fakes the parts of K3s that a host can observe: it listens on its port, writes its files, creates
+ * tokens, and rejects a wrong one. `MACHINE_ROOT` and `MACHINE_ADDRESS` locate a simulated machine.
  */
 const PROGRAM = `#!/usr/bin/env node
 const { mkdirSync, readFileSync, writeFileSync } = require("node:fs");

@@ -37,7 +37,7 @@ export const hashOf = (content: Uint8Array) => createHash("sha256").update(conte
 export class FakeWebsite {
   readonly files = new Map<string, Buffer>();
   readonly asked: string[] = [];
-  /** Closes the connection after so many bytes of a file, once. */
+  /** Closes the connection after this many bytes of a file, once. */
   breakAfterBytes: number | undefined;
   /** Sends no more than the beginning of a file, and leaves the connection open. */
   isStalled = false;

@@ -53,7 +53,7 @@ function agentsOf({ directory }: UpkeepComponents, cluster: ClusterKey) {
     .filter(({ role, state }) => role === "agent" && state === "member");
 }
 
-/** Answers agents that ask for a new token: only admitted ones, and only while Kubernetes misses them. */
+/** Answers agents that ask for a new token: only admitted ones, and only while Kubernetes does not report them as ready. */
 export function serveAgentTokens(components: UpkeepComponents): Unsubscribe {
   const { documents, host, network, own } = components;
   const tokenFor = agentTokens(components);

@@ -5,13 +5,13 @@ import { type ClusterRecord, type KubeNodeRecord, kubeHealthCollection } from ".
 import type { UpkeepComponents } from "./components.ts";
 
 const DAY_MS = 24 * 3_600_000;
-/** K3s renews what expires within 120 days, older versions within 90. */
+/** K3s renews certificates that expire within 120 days (90 in older versions). */
 const RENEW_WITHIN_MS = 60 * DAY_MS;
-/** From then on, a server no longer waits for the others: an expired certificate is worse than a short outage. */
+/** This close to expiry, a server no longer waits for the others: an expired certificate is worse than a short outage. */
 const URGENT_WITHIN_MS = 7 * DAY_MS;
 /** The nodes take turns of this length. */
 const TURN_MS = 15 * 60_000;
-/** A restart begins only this early in the turn; the rest is for K3s to get ready, and for clocks that differ. */
+/** A restart may begin only this early in the turn; the rest allows for K3s to become ready, and for clock skew. */
 const BEGIN_WITHIN_MS = 5 * 60_000;
 
 /**

@@ -42,7 +42,7 @@ export async function leaveCluster(
   );
 }
 
-/** Leaves etcd first if K3s has joined it again: a member that just stops still counts for the quorum. */
+/** Leaves etcd first if K3s has rejoined it: a member that just stops still counts towards the quorum. */
 async function giveUpVote(
   { clock, host }: UpkeepComponents,
   { dataIdentity, kubeName }: KubeNodeRecord,
@@ -56,7 +56,7 @@ async function giveUpVote(
       const node = await findKubeNode(kube, kubeName);
       return node === undefined || !(await leaveEtcd(kube, node));
     }).catch((error: unknown) => {
-      // The API server ends with its etcd member.
+      // The API server stops when its etcd member is removed.
       describeKubeFailure(error);
       return false;
     });

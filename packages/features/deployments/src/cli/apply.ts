@@ -100,7 +100,7 @@ export async function undo(
   return withMesh(values.context, goBack, { keepAlive: true });
 }
 
-/** If the node refuses a plan, returns that plan, whose arithmetic says why. */
+/** If the node refuses a plan, returns that plan, whose calculations show why. */
 async function applyOrExplain(
   apply: (dryRun: boolean) => Promise<AppliedFile>,
   dryRun: boolean,

@@ -13,7 +13,7 @@ const waitFlags = {
   timeout: { value: "DURATION", help: "Stop waiting after this time; the rollout continues (default: 15m)" },
 } as const;
 
-/** They describe a deployment of a stored package, instead of a file. */
+/** Flags that describe a deployment of a stored package, as an alternative to a file. */
 export const requestFlags = {
   package: { value: "NAME[@VERSION]", help: "Deploy a stored package, instead of a file" },
   class: { value: "KEY", help: "With --package: the class, if it has several" },

@@ -165,7 +165,7 @@ function requirementsText(requirements: RevisionView["requirements"]): string {
   return `Requires ${parts.join(", ")}${isRecommendOnly ? " (scaling is only recommended)" : ""}`;
 }
 
-/** The replicas in each cluster, and the arithmetic behind them. */
+/** The replicas in each cluster, and the calculations behind them. */
 export async function planText(plan: Plan, width?: number): Promise<string> {
   const rows = plan.units.flatMap(({ cluster, functions, store }) => [
     ...functions.map(({ maxReplicas, name, replicas }) => ({

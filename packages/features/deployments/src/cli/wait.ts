@@ -13,7 +13,7 @@ const POLL_INTERVAL_MS = 1_000;
 export interface Waiting {
   readonly client: Caller;
   readonly clock: Pick<Clock, "monotonic">;
-  /** Unlike a clock's timers, it has to keep the process alive. */
+  /** Unlike a clock's timers, this must keep the process alive. */
   readonly sleep: (delayMs: number) => Promise<void>;
   readonly terminal: Pick<Terminal, "note">;
   readonly signal: AbortSignal;

@@ -105,7 +105,7 @@ const appliedFileSchema = z.object({
   /** Null if the file defines no package. */
   package: appliedPackageSchema.nullable(),
   deployments: z.array(appliedDeploymentSchema),
-  /** About the file. Each plan has its own warnings. */
+  /** Warnings about the file. Each plan has its own warnings. */
   warnings: z.array(z.string()),
 });
 export type AppliedFile = z.infer<typeof appliedFileSchema>;

@@ -2,7 +2,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** The body of a request holds 64 KiB. */
+/** A request body is limited to 64 KiB. */
 export const MAX_SOURCE_LENGTH = 56 * 1024;
 
 /** The node parses the text, so that errors can name lines and `version: 1.0` stays text. */

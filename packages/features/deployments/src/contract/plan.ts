@@ -39,7 +39,7 @@ const calculationSchema = z.object({
   replicas: z.int(),
   /** The probability that it works, if the replicas land on the least reliable nodes that they may use. */
   availability: z.number(),
-  /** The arithmetic, in sentences. */
+  /** The calculation, explained in sentences. */
   explanation: z.array(z.string()),
 });
 export type Calculation = z.infer<typeof calculationSchema>;
@@ -64,7 +64,7 @@ export const planSchema = z.object({
   /** Why these clusters were chosen. */
   summary: z.string(),
   calculations: z.array(calculationSchema),
-  /** The least reliable nodes of each cluster, on which the arithmetic rests. */
+  /** The least reliable nodes of each cluster, on which the calculations are based. */
   nodes: z.array(planNodeSchema),
   warnings: z.array(z.string()),
   /** Why it cannot be deployed, and what would help. Empty if it can. */

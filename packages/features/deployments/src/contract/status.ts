@@ -36,7 +36,7 @@ export type UnitView = z.infer<typeof unitViewSchema>;
 export const deploymentStatusSchema = z.object({
   /** `Available` once every cluster is available, and the latest revision is rolled out or rolled back. */
   state: z.enum([...runtimeStates, "Deleting", "Deleted"]),
-  /** What became of the latest revision. */
+  /** The outcome of the latest revision's rollout. */
   rollout: z.enum(["in-progress", "complete", "rolled-back"]),
   /** Whether the outcome is known, so that a client can stop waiting. */
   isSettled: z.boolean(),

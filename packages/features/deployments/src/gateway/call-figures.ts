@@ -1,4 +1,4 @@
-// What a node counts about the calls that it delivers, and the arithmetic on those counts.
+// A node's counters for the calls that it delivers, and calculations on them.
 import * as z from "zod";
 
 /** Upper bounds of the latency histogram. One more bucket counts everything slower. */

@@ -1,4 +1,5 @@
-// Forwarding, from a node in no cluster. The receiving nodes run the real `MeshCalls`, and a test says what they deliver.
+// Forwarding from a node that is in no cluster. The receiving nodes run the real `MeshCalls`, and each test stubs their
+// delivery.
 import type { IncomingRequest } from "@pi-controller/mesh";
 import type { Requester } from "@pi-controller/procedures";
 import { MAX_RELAYED_BYTES, type RelayResponse } from "@pi-controller/procedures/relay";

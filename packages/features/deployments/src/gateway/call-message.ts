@@ -12,7 +12,7 @@ const name = z.string().regex(/^[\w.-]{1,200}$/);
 const objectId = z.string().regex(/^[a-z0-9_.:-]{1,160}$/);
 const classShape = { class: name, partition: z.int().min(0).max(99_999) };
 const headerValue = z.string().regex(/^[\t\x20-\x7e\x80-\xff]*$/);
-/** Headers that frame a request are the delivering node's business. */
+/** Framing headers are set by the delivering node. */
 const requestHeaderName = z
   .string()
   .regex(

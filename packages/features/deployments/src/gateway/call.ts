@@ -50,7 +50,7 @@ export interface Call<Target extends CallTarget = CallTarget> {
   readonly request: RelayRequest;
   readonly requester: Requester;
   readonly correlationId: string;
-  /** By this node's monotonic clock. */
+  /** On this node's monotonic clock. */
   readonly deadlineMs: number;
   /** Aborts when the caller stops waiting. */
   readonly signal: AbortSignal;

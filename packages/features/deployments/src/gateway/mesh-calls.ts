@@ -20,7 +20,7 @@ export interface MeshCallsComponents extends Pick<DeploymentsComponents, "clock"
 
 /** A connection carries 256 requests at a time. Slow functions must leave room for membership and other calls. */
 const IN_FLIGHT = { perSender: 96, inAll: 256 };
-/** For the requests of all other nodes together, which stay in memory until they are answered. */
+/** Total size limit for other nodes' requests, which stay in memory until they are answered. */
 const MAX_RECEIVED_BYTES = 64 * 1024 * 1024;
 const RATE = { perSecond: 4_000, burst: 8_000, maxSenders: 1_024 };
 

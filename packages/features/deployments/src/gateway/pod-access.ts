@@ -1,4 +1,4 @@
-// What a function's pod needs to call other functions through the peer on its node.
+// Provides the settings that a function's pod needs to call other functions through the peer on its node.
 import { unlessNotFound } from "@pi-controller/kube";
 import { Reconciler, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { DeploymentsComponents } from "../ports.ts";

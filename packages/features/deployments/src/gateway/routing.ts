@@ -146,7 +146,7 @@ export function checkAccess(
 export interface Viewpoint {
   readonly self: NodeId;
   readonly stateOf: (node: NodeId) => MembershipState;
-  /** Counts calls, so that equally good choices take turns. */
+  /** A call counter, for round-robin among equally good choices. */
   readonly turn: number;
 }
 
@@ -158,7 +158,10 @@ export interface Hop {
 /** If this many nodes of a cluster cannot deliver a call, the others would not either. */
 const NODES_PER_SITE = 3;
 
-/** Lists the nodes to try: clusters with ready replicas first, and among those this node's own. Dead nodes are left out. */
+/**
+ * Lists the nodes to try: clusters with ready replicas first, and among those this node's own. Nodes that are down are left
+ * out.
+ */
 export function hopsFor(sites: readonly Site[], target: CallTarget, viewpoint: Viewpoint): Hop[] {
   const { self, stateOf, turn } = viewpoint;
   const isOwn = ({ cluster }: Site): boolean => cluster.nodes.some(({ node }) => node === self);

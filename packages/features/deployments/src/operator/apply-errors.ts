@@ -31,7 +31,7 @@ export function describeConflicts(conflicts: readonly FieldConflict[]): string {
 }
 
 /**
- * What it means that the API server refused a child.
+ * Converts the API server's rejection of a child into a health state.
  *
  * @param what the child's kind and name
  * @throws the error itself if it says nothing about the child

@@ -20,7 +20,7 @@ const HANDOVER_MANAGER = `${FIELD_MANAGER}-handover`;
 /** No existing object has this version, so an apply that names it can create an object but not overwrite one. */
 const ONLY_IF_ABSENT = { resourceVersion: "1" };
 const MAX_CHILDREN = 50_000;
-/** Whatever undoes our corrections more often than this is a controller, and fighting it would restart pods for ever. */
+/** Anything that reverts our corrections more often than this is a controller, and fighting it would restart pods forever. */
 const CORRECTIONS = { burst: 5, perSecond: 1 / 300, maxSenders: 1_000 } as const;
 
 export interface ChildApplierComponents {
@@ -48,8 +48,8 @@ interface Target {
 export class ChildApplier {
   readonly #components: ChildApplierComponents;
   /**
-   * By uid, the hash of the fields that we managed after our last apply. Changing or removing one of them takes it from us, so
-   * this detects drift without comparing values, which Kubernetes normalizes.
+   * By uid, the hash of the fields that we managed after our last apply. Changing or removing a field takes its ownership
+   * from us, so this detects drift without comparing values, which Kubernetes normalizes.
    */
   readonly #appliedFields = new RecentMap<string, string>(MAX_CHILDREN);
   readonly #corrections = new RateLimiter(CORRECTIONS);
@@ -96,7 +96,7 @@ export class ChildApplier {
     if (await this.#isOwnerDeleted(target)) throw new StaleCacheError(`The owner of ${what} was deleted`);
     const created = await this.#send(target, ONLY_IF_ABSENT, { force: false }).catch(unlessConflict);
     if (created !== undefined) return undefined;
-    // The name is taken: by another leader just now, by a child that has lost its label, or by a stranger.
+    // The name is taken: by another leader just now, by a child that has lost its label, or by an unrelated object.
     return this.#update(target, await this.#components.kube.get<LiveChild>(target.path));
   }
 

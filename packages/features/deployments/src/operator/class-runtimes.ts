@@ -6,7 +6,7 @@ import type { ClusterCache } from "./cluster-cache.ts";
 import type { Operator } from "./operator.ts";
 import { runtimeKey, runtimePath, runtimesPath } from "./paths.ts";
 
-/** What the leader's tasks see of a cluster's ClassRuntimes. */
+/** The interface through which the leader's tasks access a cluster's ClassRuntimes. */
 export function classRuntimes(
   kube: KubeApi,
   cache: ClusterCache,

@@ -135,7 +135,7 @@ export class ClusterCache implements Service {
     };
   }
 
-  /** Takes in the response to a write. */
+  /** Updates the cache from the response to a write. */
   rememberRuntime(runtime: ClassRuntime): void {
     this.#runtimeWatch?.remember(runtime);
   }
@@ -144,7 +144,7 @@ export class ClusterCache implements Service {
     this.#runtimeWatch?.forget(runtime);
   }
 
-  /** Takes in the response to a write. */
+  /** Updates the cache from the response to a write. */
   rememberChild(kind: ChildKind, live: LiveChild): void {
     this.#childWatches.get(kind)?.remember(live);
   }

@@ -7,7 +7,7 @@ import { storeExtension } from "../store/store-extension.ts";
 import { PrimaryRouting } from "../store/valkey/primary-routing.ts";
 import type { LeaderComponents } from "./leader.ts";
 
-/** What a cluster's leader runs beside the operator, and what extends the operator's templates. */
+/** The leader's background tasks and template extensions. */
 export function leaderParts(
   components: DeploymentsComponents,
 ): Pick<LeaderComponents, "extensions" | "tasks"> {

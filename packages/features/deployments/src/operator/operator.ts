@@ -21,9 +21,9 @@ import type { ClusterCache } from "./cluster-cache.ts";
 import { runtimeKey, runtimePath } from "./paths.ts";
 import { runtimeStatus, statusChange } from "./runtime-status.ts";
 
-/** Deadlines pass without any event, so a ClassRuntime that is not available is looked at this often. That costs no request. */
+/** Deadlines pass without any event, so an unavailable ClassRuntime is rechecked at this interval. That costs no request. */
 const RECHECK_MS = 3_000;
-/** The least time between two writes of a status that only explains the same wait differently. */
+/** The minimum time between status writes that change only the details of the same wait. */
 const MINOR_CHANGE_MS = 15_000;
 /** `Applying` becomes `Degraded` after this long. */
 const APPLY_TIMEOUT_MS = 45_000;
@@ -37,13 +37,13 @@ export interface OperatorComponents {
   readonly logger: Logger;
 }
 
-/** What a leader remembers of a ClassRuntime. Losing it only delays a timeout or brings a write forward. */
+/** The leader's in-memory timing state for a ClassRuntime. Losing it only delays a timeout or brings a write forward. */
 interface Timing {
   statusWrittenMs?: number;
   blocked?: { readonly generation: number; readonly sinceMs: number } | undefined;
 }
 
-/** Keeps the children of every ClassRuntime as its spec asks, and its status as the children are. */
+/** Reconciles the children of every ClassRuntime with its spec, and updates its status from them. */
 export class Operator implements Service {
   readonly name = "class runtime operator";
   readonly #components: OperatorComponents;
@@ -110,7 +110,7 @@ export class Operator implements Service {
     return false;
   }
 
-  /** @returns what went wrong. Nothing is pruned then, since what is left over may be all that still works */
+  /** @returns the problems found. If there are any, nothing is pruned, since the old children may be all that still works */
   async #applyChildren(
     runtime: ClassRuntime,
     workloads: readonly FunctionWorkload[],

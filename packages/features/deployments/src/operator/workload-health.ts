@@ -28,7 +28,7 @@ const WORST_FIRST: readonly RuntimeState[] = ["Degraded", "Pending", "Applying",
 /** The time that the scheduler and the quota need to notice that a pod has gone. */
 const RELEASE_MS = 15_000;
 
-/** The first of the healths with the worst state; `Available` if there are none. */
+/** The first entry with the worst state; `Available` if there are none. */
 export function worst(healths: readonly Health[]): Health {
   const rank = ({ state }: Health) => WORST_FIRST.indexOf(state);
   return healths.toSorted((one, other) => rank(one) - rank(other))[0] ?? { state: "Available" };
@@ -105,7 +105,7 @@ function degradedAfter(deadlineMs: number, nowMs: number, cause: Cause): Health 
 /** A new pod may have to wait for the pin, the memory or the quota of a pod that is still shutting down. */
 function excused(health: Health, pods: readonly Pod[], nowMs: number): Health {
   if (health.reason !== "Unschedulable" && health.reason !== "QuotaExceeded") return health;
-  // The deletion timestamp is the end of the grace period. A pod on a dead node stays long after it.
+  // The deletion timestamp is the end of the grace period. A pod on a node that is down stays long after it.
   const isReleasing = pods.some(
     ({ metadata: { deletionTimestamp } }) =>
       deletionTimestamp !== undefined && nowMs < Date.parse(deletionTimestamp) + RELEASE_MS,
@@ -113,7 +113,7 @@ function excused(health: Health, pods: readonly Pod[], nowMs: number): Health {
   return isReleasing ? { ...health, state: "Progressing" } : health;
 }
 
-/** What the workload's own controller reports. @param isShort whether some of the new pods do not exist */
+/** The health that the workload's own controller reports. @param isShort whether some of the new pods do not exist */
 function controllerHealth(
   view: RuntimeView,
   kind: Workload["kind"],

@@ -1,4 +1,4 @@
-// How many replicas the nodes can hold. It counts their whole CPU and memory, not what other pods leave.
+// How many replicas the nodes can hold. It counts their total CPU and memory, ignoring what other pods use.
 import type { Unit } from "../contract/plan.ts";
 import type { FunctionSpec } from "../registry/model.ts";
 import { claimsDevices, requestedCpu, requestedMemory } from "./eligibility.ts";

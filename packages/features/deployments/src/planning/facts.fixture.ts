@@ -24,7 +24,7 @@ export interface RequestChanges extends Partial<Omit<DeploymentRequest, "require
   readonly requirements?: Partial<DeploymentRequest["requirements"]>;
   /** Changes to the one function. */
   readonly web?: Partial<FunctionSpec>;
-  /** Gives the class objects, on which its function is called. */
+  /** Makes the class store objects, on which its function is called. */
   readonly consistency?: "none" | "strong";
 }
 

@@ -32,7 +32,7 @@ export interface PlanFacts {
   readonly request: DeploymentRequest;
   /** All clusters of the mesh. Only those that the plan may use need to list their nodes. */
   readonly clusters: readonly PlanCluster[];
-  /** By reference, as the request or `ENGINES` has it. Lacks the images that were not uploaded. */
+  /** By image reference, as written in the request or `ENGINES`. Omits images that were not uploaded. */
   readonly images: ReadonlyMap<string, UploadedImage>;
   /** From `baseRevision`; undefined for a new deployment. */
   readonly previous: Pick<Revision, "plan" | "request"> | undefined;

@@ -83,7 +83,7 @@ export function planFunction(
     units: new Map(sites.map((site) => [site.cluster.id, unitOf(facts, spec, site)])),
     worstCase: serving.flatMap(({ pool }) => pool.worstCase),
     obstacles,
-    // The arithmetic of a function that cannot be placed would only distract.
+    // The calculation for a function that cannot be placed would only distract.
     shortfalls: obstacles.length > 0 ? [] : shortfalls,
   };
 }

@@ -44,7 +44,7 @@ function refusal(obstacle: string): Plan {
   };
 }
 
-/** Stays in the current clusters if they will do, and otherwise takes as few as it can. */
+/** Keeps the current clusters if they are sufficient, and otherwise uses as few as possible. */
 function chooseClusters(facts: PlanFacts, candidates: readonly PlanCluster[]): Plan {
   const among = (ids: readonly string[]): PlanCluster[] =>
     ids.flatMap((name) => candidates.find(({ id }) => id === name) ?? []);

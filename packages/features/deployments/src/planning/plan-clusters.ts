@@ -68,7 +68,7 @@ function planObjects(facts: PlanFacts, clusters: readonly PlanCluster[]): Object
     .map((cluster) => ({ cluster, plan: planStore(facts, cluster, state.consistency) }))
     .map((option) => ({ ...option, isCapable: canHoldObjects(facts, option.cluster, option.plan) }));
   const capable = options.filter(({ isCapable }) => isCapable);
-  // If no cluster will do, the obstacles of the one that comes closest are the most helpful.
+  // If no cluster is suitable, the obstacles of the one that comes closest are the most helpful.
   const closest = options.toSorted(
     (a, b) => b.plan.calculation.availability - a.plan.calculation.availability,
   );

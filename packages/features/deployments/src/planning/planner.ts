@@ -21,7 +21,7 @@ export interface PlanRequest {
   readonly request: DeploymentRequest;
   /** The deployment's revisions, oldest first; empty if it is new. */
   readonly history: readonly Revision[];
-  /** The numbers of those that a cluster runs. */
+  /** The numbers of the revisions that a cluster runs. */
   readonly inUse: readonly number[];
   /** The revision that an undo brings back. Its images are used, even if their tags have been uploaded again since. */
   readonly restores?: Revision | undefined;

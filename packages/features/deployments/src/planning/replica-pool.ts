@@ -1,4 +1,5 @@
-// The arithmetic of a function's replicas. They spread over distinct nodes, and the scheduler may pick the least reliable ones.
+// Calculates a function's replica count. Replicas spread over distinct nodes, and the scheduler may pick the least reliable
+// ones.
 import type { FunctionSpec } from "../registry/model.ts";
 import { MAX_REPLICAS } from "../runtime/spec.ts";
 import { roomOn } from "./capacity.ts";

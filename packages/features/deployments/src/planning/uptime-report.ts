@@ -8,7 +8,7 @@ const MAX_EVENTS = 3_000;
 export type UptimeReportComponents = Pick<DeploymentsContext, "clock" | "nodes" | "roster"> &
   Pick<DeploymentsPorts, "eventLog">;
 
-/** What this peer's event log says about every peer. @throws MeshError if the log cannot be read */
+/** The uptime of every peer, according to this peer's event log. @throws MeshError if the log cannot be read */
 export function uptimeReport({ clock, eventLog, nodes, roster }: UptimeReportComponents): UptimeReport {
   const nowMs = clock.now();
   const { items, nextCursor } = eventLog.query({ types: UPTIME_EVENTS }, { limit: MAX_EVENTS });

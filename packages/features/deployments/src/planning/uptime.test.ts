@@ -7,7 +7,7 @@ const HOUR_MS = 3_600_000;
 /** The hour, the node, the last word of the event's type, and the node's previous state. */
 type Entry = readonly [number, "me" | "pi", string, string?];
 
-/** What `me` has seen of a node after `hours`. @returns the hours observed, and the hours down */
+/** A node's uptime as observed by `me` after `hours`. @returns the hours observed, and the hours down */
 function seen(
   id: "me" | "pi",
   entries: readonly Entry[],

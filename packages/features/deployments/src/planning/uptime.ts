@@ -18,7 +18,7 @@ const ALIVE = "cluster.node.alive";
 /** A node that is merely suspected counts as up. */
 export const UPTIME_EVENTS = [STARTED, STOPPING, ALIVE, "cluster.node.failed", "cluster.node.left"];
 
-/** What one peer has seen of one node. */
+/** One peer's observation of one node's uptime. */
 export interface Observation {
   readonly observedMs: number;
   /** The part of `observedMs` in which the node was down. */
@@ -44,7 +44,7 @@ export interface ObservedNode {
   readonly state: MembershipState;
 }
 
-/** Adds up the stretches of a timeline. Time never runs backwards here, even if the clock did. */
+/** Adds up the intervals of a timeline. Time never runs backwards here, even if the clock did. */
 class UptimeAccumulator {
   readonly #endMs: number;
   #atMs: number;
@@ -56,7 +56,7 @@ class UptimeAccumulator {
     this.#endMs = endMs;
   }
 
-  /** @param isUp undefined for a stretch that was not observed */
+  /** @param isUp undefined for an interval that was not observed */
   advance(toMs: number, isUp: boolean | undefined): void {
     const lengthMs = Math.max(0, Math.min(toMs, this.#endMs) - this.#atMs);
     this.#atMs += lengthMs;
@@ -92,7 +92,10 @@ function tallyOwnRuns(tally: UptimeAccumulator, { events, nowMs, observer }: Liv
   tally.advance(nowMs, true);
 }
 
-/** Each stretch is judged by the event that ends it, because a node that is already down when the observer starts causes none. */
+/**
+ * Each interval is classified by the event that ends it, because a node that is already down when the observer starts
+ * causes no event.
+ */
 function tallyOther(
   tally: UptimeAccumulator,
   { events, nowMs, observer }: LivenessLog,
@@ -146,7 +149,10 @@ export function estimateUptime(own: Observation | undefined, others: readonly Ob
   return measured[0] ?? estimates[0] ?? uptimeOf({ observedMs: 0, downMs: 0 });
 }
 
-/** Whether `observe` can have returned it. A longer one from another peer would displace all the honest ones. */
+/**
+ * Whether `observe` could have returned this observation. A longer one from another peer would displace all the honest
+ * ones.
+ */
 export function isPlausible({ downMs, observedMs }: Observation): boolean {
   return downMs <= observedMs && observedMs <= UPTIME_WINDOW_MS;
 }
@@ -154,6 +160,6 @@ export function isPlausible({ downMs, observedMs }: Observation): boolean {
 function uptimeOf({ downMs, observedMs }: Observation): Uptime {
   const downShare = Math.max(downMs, MIN_DOWN_MS) / Math.max(observedMs, downMs, DAY_MS);
   const basis = observedMs < DAY_MS && downMs <= MIN_DOWN_MS ? "assumed" : "measured";
-  // Five decimals, so that users can repeat the plan's arithmetic.
+  // Five decimals, so that users can reproduce the plan's calculations.
   return { uptime: Math.floor((1 - downShare) * 1e5 + 1e-6) / 1e5, basis, observedMs, downMs };
 }

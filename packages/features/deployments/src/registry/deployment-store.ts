@@ -132,7 +132,7 @@ export class DeploymentStore implements Deployments, Service {
     const text = textOf(revisionSchema, revision);
     await signed.revisions.put({ text, clusters, ancestors: this.#nextAncestors(name) }, call);
     await this.#prune(revision, kept);
-    // An overruled deletion would count again once nothing shows that it has lost.
+    // An overruled deletion would take effect again once no record shows that it was overruled.
     const expired = overruled.filter((entry) => !kept.includes(entry)).map(({ id }) => id);
     const deletion = await signed.deletions.get(name);
     if (deletion !== undefined && expired.includes(deletion.id)) await signed.deletions.delete(name);

@@ -6,17 +6,18 @@ import type { Deletion, Revision, StoredDeployment } from "./revisions.ts";
 const MAX_REVISIONS = 5;
 /** A cluster that is offline for more deletions than these misses the oldest. */
 const MAX_DELETIONS = 500;
-/** How far one side of a partition can get ahead, and still have the other side's changes recognised as overruled. */
+/** How many changes ahead one side of a partition can get while the other side's changes are still recognised as overruled. */
 const MAX_ANCESTORS = 16;
 
 export type Entry = Revision | Deletion;
 
 /**
  * Groups verified entries into deployments, ordered by name. The latest entry has the highest number, and then the highest
- * id. Each earlier number goes to the ancestor that a later entry names, or else to the highest id. All others are overruled.
+ * id. Each earlier number goes to the ancestor that a later entry names, or else to the highest id. All others are
+ * overruled.
  *
- * @param known the previous result. Its latest entries count even if their records are gone, so removing a record takes
- *   nothing back. A deployment that has not changed is returned as the same object
+ * @param known the previous result. Its latest entries count even if their records are gone, so removing a record reverts
+ *   nothing. A deployment that has not changed is returned as the same object
  */
 export function assembleDeployments(
   entries: readonly Entry[],

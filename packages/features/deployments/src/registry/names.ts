@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 const MAX_NAME_LENGTH = 30;
 const HASH_LENGTH = 6;
 
-/** Turns a key such as `Record.echo` into a DNS label such as `record-echo`. A name is its own name. */
+/** Turns a key such as `Record.echo` into a DNS label such as `record-echo`. A valid name is returned unchanged. */
 export function nameOf(key: string): string {
   const name = key
     .toLowerCase()

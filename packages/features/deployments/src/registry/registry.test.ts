@@ -50,8 +50,8 @@ function planOf({ requirements, targetClusters }: DeploymentRequest): Plan {
 }
 
 /**
- * @param collections those of another node, for one that joins its mesh
- * @param lastId its ids count on from this one
+ * @param collections another node's collections, to join its mesh
+ * @param lastId the node's ids continue from this one
  */
 async function startNode(collections = new Map<string, Collection<object>>(), lastId = 0) {
   const collection = <T extends object>({ name }: { name: string }): Collection<T> => {
@@ -297,7 +297,7 @@ describe("records that a member tampers with", () => {
 });
 
 describe("the signed records of a deployment", () => {
-  /** Its author has applied three revisions, and has been removed. */
+  /** Sets up a deployment whose author applied three revisions and was then removed. */
   async function withRemovedAuthor() {
     const early = await startNode();
     for (const version of [1, 2, 3]) await early.apply(app(version), {}, users.signer("otto"));
@@ -333,7 +333,7 @@ describe("the signed records of a deployment", () => {
 describe("concurrent changes", () => {
   type Node = Awaited<ReturnType<typeof startNode>>;
 
-  /** Two nodes with revision 1, between which no further records travel. Those of the second have the higher ids. */
+  /** Two partitioned nodes, both with revision 1. The second node's records have the higher ids. */
   async function partitioned(): Promise<[Node, Node]> {
     const nodes: [Node, Node] = [await startNode(), await startNode(new Map(), 100)];
     await nodes[0].apply(app(1));

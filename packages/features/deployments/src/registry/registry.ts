@@ -12,7 +12,7 @@ import type { SignedRegistry } from "./signed-registry.ts";
 
 const MAX_WAITING_CHANGES = 256;
 
-/** What the procedures and the backup part call. */
+/** The interface used by the procedures and the backup part. */
 export interface Registry {
   readonly packages: PackageApi;
   readonly deployments: DeploymentApi;

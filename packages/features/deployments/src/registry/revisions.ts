@@ -21,7 +21,7 @@ export interface Revision extends Entry {
   readonly plan: Plan;
   /** The number of the earlier revision that an undo brought back. */
   readonly restores?: number | undefined;
-  /** The number of the revision that every cluster goes back to if this one fails. Undefined if none has worked yet. */
+  /** The number of the revision that every cluster rolls back to if this one fails. Undefined if none has worked yet. */
   readonly fallback?: number | undefined;
   /** Set if the previous revision had failed, which clusters report only until they move on. */
   readonly followsFailure?: true | undefined;

@@ -25,7 +25,7 @@ const DELETION_APPLIED_WITHIN_MS = 30 * 24 * 3_600_000;
 const packageHeaderSchema = z.object({ name: z.string().max(256), version: z.string().max(256) });
 const entryHeaderSchema = z.object({
   name: z.string().max(256),
-  /** The limit keeps a forged record from using up the numbers. */
+  /** Capped, so that a forged record cannot exhaust revision numbers. */
   number: z.int().max(1_000_000),
   id: z.string(),
   createdAtMs: z.number().optional(),
@@ -69,7 +69,7 @@ export function createSignedRegistry(
     async isObsolete(header, all) {
       const latest = latestOf(header, all);
       if (((await deletions.get(header.name))?.number ?? 0) > header.number) return true;
-      // Clusters go back to the fallback by themselves.
+      // Clusters roll back to the fallback automatically.
       return header !== latest && header.number !== latest.fallback;
     },
   });
@@ -100,7 +100,7 @@ function storageOf<Fields extends object>(
   return {
     collection,
     whenLapsed: "persists",
-    // The collection's name keeps a signature from counting for anything else.
+    // Including the collection's name keeps a signature from being valid for anything else.
     digestOf: ({ text }) => hash("sha256", `${collection.name}\n${text}`),
     parse(record) {
       const fields = headerSchema.safeParse(parseJson(record.text)).data;

@@ -1,4 +1,4 @@
-// What the API shows of packages and deployments.
+// API views of packages and deployments.
 import type {
   DeploymentSummary,
   DeploymentView,

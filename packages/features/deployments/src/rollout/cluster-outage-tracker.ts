@@ -2,10 +2,10 @@ import type { ClusterReport } from "./unit-status.ts";
 
 /** Longer than a change of leader, or the time that a restarted peer takes to hear from the others. */
 export const ABSENT_AFTER_MS = 30_000;
-/** How often a cluster that waits for its turn looks at the others. Nothing announces that one is still unreachable. */
+/** How often a cluster that is waiting for its turn polls the others. No event signals that one is still unreachable. */
 export const RECHECK_MS = 5_000;
 
-/** Tells the clusters that have been unreachable for a while from those that are merely changing leaders. */
+/** Distinguishes clusters that have been unreachable for a while from those that are merely changing leaders. */
 export class ClusterOutageTracker {
   readonly #unreachable = new Map<string, { readonly sinceMs: number; readonly lastSeenMs: number }>();
 
@@ -16,7 +16,7 @@ export class ClusterOutageTracker {
       const before = this.#unreachable.get(cluster);
       this.#unreachable.delete(cluster);
       if (isReachable) continue;
-      // Nobody looks between rollouts, and the cluster may have been back meanwhile.
+      // Nothing is checked between rollouts, and the cluster may have been reachable in the meantime.
       const sinceMs =
         before !== undefined && nowMs - before.lastSeenMs <= 3 * RECHECK_MS ? before.sinceMs : nowMs;
       this.#unreachable.set(cluster, { sinceMs, lastSeenMs: nowMs });

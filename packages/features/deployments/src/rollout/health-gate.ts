@@ -6,11 +6,11 @@ const DEGRADED_GRACE_MS = 15_000;
 /** The pin of a pod that has gone is free only once its claim is deallocated, and the scheduler then backs off before it retries. */
 const UNSCHEDULABLE_GRACE_MS = 60_000;
 
-/** What a leader has seen of a revision that has not passed yet, in monotonic ms. A new leader starts again. */
+/** The leader's observations of a revision that has not passed yet, in monotonic ms. A new leader starts over. */
 export interface Trial {
   readonly revisionId: string;
   readonly startedAtMs: number;
-  /** Since when it has been available without a break. */
+  /** The time since which it has been continuously available. */
   readonly availableSinceMs: number | undefined;
   /** When it was first degraded. A crash loop is not degraded all the time, so recovering does not reset this. */
   readonly degradedAtMs: number | undefined;

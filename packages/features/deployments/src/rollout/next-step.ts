@@ -31,7 +31,7 @@ export interface RunStep {
   readonly unit: Unit;
   /** The cluster's progress once it runs that revision. */
   readonly progress: Progress;
-  /** Whether the revision is an update that has to prove itself, and can be rolled back. */
+  /** Whether the revision is an update that has to pass the health gate, and can be rolled back. */
   readonly isOnTrial: boolean;
 }
 

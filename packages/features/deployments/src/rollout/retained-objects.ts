@@ -1,5 +1,6 @@
-// A signed request to delete objects stays valid for ever: a member can replay it, and a leader can be behind. So a store that
-// outlives its ClassRuntime records when it was left, and only a later request deletes it. Times are those of signed entries.
+// A signed request to delete objects stays valid forever: a member can replay it, and a leader can be out of date. So a
+// store that outlives its ClassRuntime records when it was retained, and only a later request deletes it. Times are those
+// of signed entries.
 import { type KubeApi, unlessNotFound } from "@pi-controller/kube";
 import type { LiveChild } from "../runtime/children.ts";
 import { GROUP, NAMESPACE } from "../runtime/names.ts";

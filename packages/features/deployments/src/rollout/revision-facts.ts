@@ -1,4 +1,4 @@
-// What the clusters' statuses say about a deployment's revisions.
+// Facts about a deployment's revisions, derived from the clusters' statuses.
 import type { Unit } from "../contract/plan.ts";
 import type { Revision, StoredDeployment } from "../registry/revisions.ts";
 import {
@@ -32,7 +32,7 @@ export function hasPassed(revision: RevisionKey, progress: Progress | undefined)
   return progress?.hasPassed === true && isSameRevision(progress.revision, revision);
 }
 
-/** The revision that every cluster goes back to if the latest one fails. */
+/** The revision that every cluster rolls back to if the latest one fails. */
 export function fallbackOf({ revisions }: StoredDeployment): Revision | undefined {
   return revisions.find(({ number }) => number === revisions.at(-1)?.fallback);
 }
@@ -54,7 +54,7 @@ export function nextFallback(
   // Without a fallback, an update reaches all clusters at once. A revision that may be working anywhere is better than none.
   if (latest.fallback === undefined)
     return passed.length > 0 || planned.some(({ isReachable }) => !isReachable) ? latest.number : undefined;
-  // A cluster that stays away must not hold the fallback back for ever.
+  // A cluster that stays unreachable must not keep the fallback from advancing forever.
   const isOverdue = nowMs - latest.createdAtMs > latest.request.rollout.timeoutSeconds * 1_000;
   const wasSkipped = ({ isReachable, status }: ClusterReport): boolean =>
     isOverdue && !isReachable && !isSameRevision(status?.revision, latest);

@@ -1,4 +1,5 @@
-// Rollouts on a virtual clock. The ports to the documents and to ClassRuntimes are in memory; a test says what each pod does.
+// Rollouts on a virtual clock. The ports to the documents and to ClassRuntimes are in memory; each test controls what the
+// pods do.
 import type { Collection, CollectionDefinition, Transaction } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { KubeError } from "@pi-controller/kube";

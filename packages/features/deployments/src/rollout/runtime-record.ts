@@ -1,4 +1,4 @@
-// What a rollout writes into a ClassRuntime, and reads from it.
+// Rollout state that is written to and read from a ClassRuntime.
 import { isDeepStrictEqual } from "node:util";
 import { parseJson } from "@pi-controller/schema";
 import type { StoredDeployment } from "../registry/revisions.ts";
@@ -39,7 +39,7 @@ export function isAsWanted(runtime: ClassRuntime, { annotations, spec }: WantedR
   return annotation === annotations?.[PROGRESS_ANNOTATION] && isDeepStrictEqual(runtime.spec, spec);
 }
 
-/** Combines the annotation with the published status. The one that has come further counts. */
+/** Combines the annotation with the published status. The more advanced one wins. */
 export function progressOf(runtime: ClassRuntime | undefined, published: Progress | undefined): Progress {
   const { failure, hasPassed, revision } = published ?? NO_PROGRESS;
   const fromStatus = { revision, hasPassed, failure };

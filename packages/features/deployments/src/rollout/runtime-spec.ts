@@ -58,7 +58,7 @@ function storeSpec(request: Model.DeploymentRequest, store: NonNullable<Unit["st
   return { engine, image, replicas, size: quantity(sizeBytes), placement: placementOf(request, nodes, []) };
 }
 
-/** Undefined unless there is something to say, because Knative cannot run a function that has a placement. */
+/** Undefined if there are no constraints, because Knative cannot run a function that has a placement. */
 function placementOf(
   { priority }: Model.DeploymentRequest,
   nodes: string[] | null,

@@ -9,7 +9,7 @@ export interface StatusEventsComponents {
   readonly nodes: Pick<DeploymentsContext["nodes"], "self">;
 }
 
-/** Emits the events that lie between two statuses of a unit. Either is undefined while there is no unit. */
+/** Emits the events for the change between two statuses of a unit. Either is undefined while there is no unit. */
 export function emitChanges(
   { events, nodes }: StatusEventsComponents,
   unit: { readonly cluster: string; readonly deployment: string },

@@ -5,7 +5,7 @@ import type { LeaderTerm } from "../runtime/leader-term.ts";
 import type { Publisher, StatusReader } from "./status-reader.ts";
 import { TERM_ID, termsCollection, type UnitStatus, unitStatusesCollection } from "./unit-status.ts";
 
-/** Changes that come together share one write to the disk. */
+/** Changes within this time share one disk write. */
 const BATCH_MS = 200;
 /** Limits the writes while two servers both believe that they lead. */
 const RECLAIM_MS = 2_000;
@@ -101,7 +101,7 @@ export class StatusPublisher {
   }
 }
 
-/** A leader that crashed could not say that its term was over. Call this at start, before the node can lead again. */
+/** A leader that crashed could not record the end of its term. Call this at startup, before the node can lead again. */
 export async function endStaleTerm({
   documents,
   logger,

@@ -1,4 +1,4 @@
-// What the leader of a cluster publishes in its node document. Other peers read it as untrusted input.
+// The statuses that a cluster's leader publishes in its node document. Other peers read them as untrusted input.
 import { defineCollection } from "@pi-controller/document";
 import * as z from "zod";
 import { replicaCountsSchema, runtimeStates, scalingViewSchema } from "../contract/status.ts";
@@ -22,10 +22,10 @@ export const progressSchema = z.object({
   revision: revisionKeySchema.nullable(),
   /** Whether that revision has passed the health gate here. Later trouble does not reset it. */
   hasPassed: z.boolean(),
-  /** Every cluster repeats a failure that it hears of, so that the rollback outlives the cluster that caused it. */
+  /** Every cluster republishes a failure that it learns of, so that the rollback outlives the cluster that caused it. */
   failure: failureSchema.nullable(),
 });
-/** How far one cluster has come with a deployment's revisions. */
+/** One cluster's progress through a deployment's revisions. */
 export type Progress = z.infer<typeof progressSchema>;
 
 const healthSchema = z.object({
@@ -55,7 +55,7 @@ export const termsCollection = defineCollection({
 });
 export const TERM_ID = "term";
 
-/** What the mesh knows of one deployment in one cluster. */
+/** The state of one deployment in one cluster, as known to the mesh. */
 export interface ClusterReport {
   readonly cluster: string;
   /** False while the cluster has no live leader. Its pods may well be running, but `status` may be out of date. */

@@ -2,7 +2,7 @@ import type { Child, ChildKind, LiveChild, Pod, Warning } from "./children.ts";
 import type { ClassRuntime } from "./class-runtime.ts";
 import type { WorkloadStatus } from "./status.ts";
 
-/** A ClassRuntime with what exists of it in the cluster, read from the leader's watches. */
+/** A ClassRuntime with its existing objects in the cluster, read from the leader's watches. */
 export interface RuntimeView {
   readonly runtime: ClassRuntime;
   /** In ms since 1970. */

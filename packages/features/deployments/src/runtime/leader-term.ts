@@ -42,7 +42,7 @@ export interface ClassRuntimes {
   setScaling(runtime: ClassRuntime, functionKey: string, decision: ScalingDecision | null): Promise<void>;
 }
 
-/** What the leader of a cluster shares with the tasks that it hosts. */
+/** The context that a cluster's leader shares with its tasks. */
 export interface LeaderTerm {
   /** `id` is the cluster's name in the mesh. A later cluster with the same name has another `uid`. */
   readonly cluster: { readonly id: string; readonly uid: string };

@@ -3,7 +3,7 @@ import type { Requirements } from "../runtime/spec.ts";
 import type { ScalingCause } from "../runtime/status.ts";
 import type { Load } from "./load.ts";
 
-/** Fewer calls, or errors, than this in half a window are anecdotes. */
+/** Fewer calls, or errors, than this in half a window are not significant. */
 const MIN_CALLS = 5;
 /** Like Kubernetes' autoscaler, ignore a CPU usage this close to its target. */
 export const CPU_TOLERANCE = 0.1;
@@ -14,7 +14,7 @@ const BUSY_FRACTION = 0.8;
 /** A requirement that a load breaks. */
 export interface Breach {
   readonly cause: ScalingCause;
-  /** How far it is missed, as a factor above 1. */
+  /** The factor by which the requirement is missed; above 1. */
   readonly severity: number;
   /** How many replicas should meet it, before any limit. */
   readonly replicas: number;

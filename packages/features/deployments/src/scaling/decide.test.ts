@@ -27,7 +27,7 @@ function sampleOf(replicas: number, measured: Measured): Sample {
   };
 }
 
-/** A function that gets the replicas that are decided at once. */
+/** A simulated function whose replica count follows each decision immediately. */
 class ScaledFunction {
   /** Oldest first. */
   readonly steps: ScalingStep[] = [];
@@ -42,7 +42,7 @@ class ScaledFunction {
     return goals.recommendOnly ? limits.min : decidedReplicas(this.situation);
   }
 
-  /** @returns the decisions of this time, such as `up 2>4` */
+  /** @returns the decisions made during this run, such as `up 2>4` */
   run(seconds: number, traffic: Measured | ((replicas: number) => Measured)): string[] {
     const known = this.steps.length;
     for (let passedMs = 0; passedMs < seconds * 1_000; passedMs += INTERVAL_MS) {

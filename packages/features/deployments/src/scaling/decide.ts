@@ -1,4 +1,4 @@
-// Decides a function's replicas. All that it remembers is in the earlier decisions, so any leader decides alike.
+// Decides a function's replica count. Its only state is the earlier decisions, so every leader reaches the same result.
 import type { ScalingStep } from "../runtime/status.ts";
 import { type Breach, breachesOf, CPU_TOLERANCE, type Goals, percent, rounded } from "./breaches.ts";
 import { durationOf, type Load, loadOf, RATE_RANGE_MS, type Sample, windowOf } from "./load.ts";
@@ -10,24 +10,27 @@ const MAX_GROWTH = 2;
 /** A step has helped if the breach shrank, or the successful calls grew, by this factor. */
 const IMPROVEMENT = 1.1;
 const MAX_FUTILE_STEPS = 2;
-/** After futile steps, their cause is ignored for this long, unless the breach or the load grows by `NEW_SITUATION`. */
+/**
+ * After steps that did not help, their cause is ignored for this long, unless the breach or the load grows by
+ * `NEW_SITUATION`.
+ */
 const PAUSE_MS = 3_600_000;
 const NEW_SITUATION = 1.5;
-/** Scaling down leaves each replica at most this fraction of the rate at which a requirement last broke. */
+/** Scale down only while the load per replica stays within this fraction of the rate at the last breach. */
 const HEADROOM = 0.8;
 /** A replica with fewer calls in progress than this is mostly idle, whatever its rate. */
 const IDLE_CONCURRENCY = 0.5;
-/** Scaling down goes by the busiest run of this many samples. */
+/** Scaling down is based on the busiest run of this many samples. */
 const PEAK_SAMPLES = 3;
 
 export interface Situation {
   readonly goals: Goals;
-  /** `min` is the plan's, which meets the availability. */
+  /** `min` comes from the plan, and meets the availability target. */
   readonly limits: { readonly min: number; readonly max: number };
   readonly revision: number;
   /** Newest first. */
   readonly history: readonly ScalingStep[];
-  /** Those taken since the latest decision and the latest revision, oldest first. */
+  /** The samples taken since the latest decision and the latest revision, oldest first. */
   readonly samples: readonly Sample[];
   /** Unix time. */
   readonly nowMs: number;
@@ -38,7 +41,7 @@ export function windowsOf(goals: Goals): { readonly upMs: number; readonly downM
   return { upMs: scaleUpSeconds * 1_000, downMs: scaleDownSeconds * 1_000 };
 }
 
-/** The replicas that the latest decision asks for, within today's limits. */
+/** The replicas that the latest decision asks for, within the current limits. */
 export function decidedReplicas({ history, limits }: Pick<Situation, "history" | "limits">): number {
   return Math.min(limits.max, Math.max(limits.min, history[0]?.to ?? 0));
 }
@@ -97,7 +100,10 @@ function upWindow({ goals, samples }: Situation) {
   return window && { window, earlier: window.slice(0, middle), later: recent.slice(middle) };
 }
 
-/** How far back `decide` looks. Each decision starts the samples anew, so those at the minimum never serve to scale down. */
+/**
+ * How far back `decide` looks. Each decision resets the samples, so those taken at the minimum are never used to scale
+ * down.
+ */
 export function lookbackMs(situation: Pick<Situation, "goals" | "history" | "limits">): number {
   const { downMs, upMs } = windowsOf(situation.goals);
   // A second range leaves room for rounding the window up to whole samples.
@@ -119,7 +125,7 @@ function countFutileSteps(breach: Breach, load: Load, { history: [last], revisio
   return hasHelped ? 0 : last.futileSteps + 1;
 }
 
-/** The breaches of a load, except those that more replicas have recently failed to cure. */
+/** The breaches of a load, except those that more replicas have recently failed to fix. */
 function activeBreaches(load: Load, { goals, history, nowMs, revision }: Situation): readonly Breach[] {
   const pauses = history.filter(
     (step) =>
@@ -162,10 +168,10 @@ function scaleDown(situation: Situation): ScalingStep | undefined {
   };
 }
 
-/** Latency gives no warning before replicas become too few, so this goes by the rate at which they last were. */
+/** Latency gives no warning before there are too few replicas, so this uses the rate at which there last were too few. */
 function replicasNeeded(load: Load, situation: Situation): number {
   const { goals, history } = situation;
-  // What is still broken here is paused: the added replicas did not help, so they are not kept for it.
+  // Any remaining breach is paused: the added replicas did not help, so they are not kept for it.
   const paused = breachesOf(load, goals).map(({ cause }) => cause);
   const replicaRps = history[0]?.replicaRps ?? 0;
   const forRate = replicaRps > 0 ? load.rps / (replicaRps * HEADROOM) : 0;

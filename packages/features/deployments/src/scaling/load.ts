@@ -1,4 +1,4 @@
-// What was measured of one function in one cluster, and the figures that follow from it.
+// Measurements of one function in one cluster, and the figures derived from them.
 import { type CallFigures, combineFigures, latencyQuantileMs } from "../gateway/call-figures.ts";
 
 /** The range of Prometheus' rates. It holds several scrapes at the usual interval of 15 s. */
@@ -9,7 +9,7 @@ export type Source = "gateway" | "Prometheus";
 /** One interval between two measurements. */
 export interface Sample {
   readonly durationMs: number;
-  /** How many replicas should have run, and how many were ready, at its end. */
+  /** The desired and ready replica counts at the end of the interval. */
   readonly replicas: number;
   readonly readyReplicas: number;
   /** Undefined if nothing reported them. */

@@ -18,7 +18,7 @@ export interface PrometheusQuery {
   /** The server's base URL. A user name and password in it are sent as basic authentication. */
   readonly url: string;
   readonly cluster: string;
-  /** The time that the counts should stand for. */
+  /** The period that the counts should cover. */
   readonly durationMs: number;
   readonly signal: AbortSignal;
 }

@@ -128,7 +128,7 @@ export class Scaler implements Service {
   }
 }
 
-/** Adds a sample, unless its figures still reach back to a time with other replicas. Drops those that no window needs. */
+/** Adds a sample, unless its figures still cover a time with a different replica count. Drops samples that no window needs. */
 function extend(series: Series | undefined, { lagMs, sample, target }: Measurement): Series {
   const { durationMs, readyReplicas } = sample;
   // The first interval began before the decision or revision that started this series.

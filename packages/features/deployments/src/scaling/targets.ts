@@ -6,7 +6,7 @@ import type { FunctionStatus } from "../runtime/status.ts";
 import type { Goals } from "./breaches.ts";
 import { decidedReplicas, type Situation } from "./decide.ts";
 
-/** A function that the scaler looks after. */
+/** A function that the scaler manages. */
 export interface Target extends Pick<Situation, "goals" | "history" | "limits" | "revision"> {
   /** Changes with each decision and each change of the spec, after which earlier samples no longer count. */
   readonly id: string;

@@ -1,4 +1,4 @@
-// What a plan has to know about the two storage engines.
+// The properties of the two storage engines that planning needs.
 import type { StoreSpec } from "../runtime/spec.ts";
 
 export type StoreEngine = StoreSpec["engine"];

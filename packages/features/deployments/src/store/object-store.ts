@@ -63,7 +63,7 @@ export function storageKey({ partition, id }: ObjectAddress): string {
   return `${partitionPrefix(partition)}${id}`;
 }
 
-/** What the keys of the wanted objects start with. @throws MeshError INVALID_ARGUMENT */
+/** The common prefix of the requested objects' keys. @throws MeshError INVALID_ARGUMENT */
 export function listedPrefix({ limit, partition, prefix }: ListQuery): string {
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE)
     throw fieldError("Invalid limit", "limit", `must be a whole number from 1 to ${MAX_PAGE_SIZE}`);

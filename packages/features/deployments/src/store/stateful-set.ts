@@ -39,7 +39,7 @@ export function statefulSet(
   const pod = {
     ...podIsolation,
     ...podScheduling(spec.placement, name, { isOnePerNode: true }),
-    // A replica is tied to its volume, so evicting it from a dead node would only delay its return.
+    // A replica is tied to its volume, so evicting it from a node that is down would only delay its return.
     tolerations: ["not-ready", "unreachable"].map((taint) => ({
       key: `node.kubernetes.io/${taint}`,
       operator: "Exists",

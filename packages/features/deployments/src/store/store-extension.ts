@@ -77,7 +77,8 @@ export const storeExtension: Required<RuntimeExtension> = {
 function placedStore(view: RuntimeView, spec: StoreSpec): PlacedStore | undefined {
   const name = storeName(view.runtime.metadata.name);
   const secret = view.child("Secret", name);
-  // The Services of a deleted namesake are about to go, and replicas that start with their addresses would never meet.
+  // The Services of a deleted ClassRuntime with the same name are about to be removed, and replicas that start with their
+  // addresses would never find each other.
   const find: FindChild = (kind, wanted) => {
     const live = view.child(kind, wanted);
     return live && ownership(view.runtime, live) !== "leftover" ? live : undefined;

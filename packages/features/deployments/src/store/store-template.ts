@@ -14,7 +14,7 @@ export interface PlacedStore {
   readonly volumeBytes: number;
 }
 
-/** What differs between the engines' Kubernetes objects. */
+/** The engine-specific parts of a store's Kubernetes objects. */
 export interface StoreTemplate {
   /** The content of a new store's Secret. */
   createCredentials(): Readonly<Record<string, string>>;

@@ -16,7 +16,7 @@ export function claimTemplate(workload: string, claims: readonly DeviceClaim[]):
   }));
   return {
     kind: "ResourceClaimTemplate",
-    // A template is immutable, so other claims need another name.
+    // A template is immutable, so different claims need a different name.
     name: `${workload}-${contentHash(claims).slice(0, 6)}`,
     body: { spec: { spec: { devices: { requests, config } } } },
   };

@@ -10,7 +10,7 @@ import { disruptionBudget, podIsolation, podScheduling, workloadLabels } from ".
 const DEFAULT_CPU_TARGET = 0.8;
 /** A CPU target is a fraction of the request, so an HPA needs one. */
 export const DEFAULT_CPU_REQUEST = "100m";
-/** A stopping replica keeps serving until the gateways have learned that it is going. */
+/** A stopping replica keeps serving until the gateways have learned that it is stopping. */
 const DRAIN_SECONDS = 3;
 const CLAIM = "devices";
 

@@ -1,11 +1,14 @@
-// What the pods of functions and of the object store have in common.
+// Settings shared by the pods of functions and of the object store.
 import type { Child } from "../runtime/children.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
 import { RUNTIME_LABEL, WORKLOAD_LABEL } from "../runtime/names.ts";
 import type { Placement } from "../runtime/spec.ts";
 
 const HOSTNAME = "kubernetes.io/hostname";
-/** Kubernetes needs 50 s to notice a dead node, and by default waits another 300 s before it replaces the node's pods. */
+/**
+ * Kubernetes needs 50 s to notice that a node is down, and by default waits another 300 s before it replaces the node's
+ * pods.
+ */
 const NODE_LOSS_TOLERATION_SECONDS = 10;
 
 /**

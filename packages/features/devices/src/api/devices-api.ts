@@ -26,7 +26,7 @@ export type DevicesApiComponents = DevicesContext & DeviceFeedComponents;
 /** How long a change waits to appear in this node's copy of the owner's document, so that the next request sees it. */
 const VISIBLE_WITHIN_MS = 2_000;
 
-/** The public procedures, on the node that the user talks to. They find a device's node, which then decides. */
+/** The public procedures, on the node that the user is connected to. They find a device's node, which then decides. */
 export class DevicesApi implements Service {
   readonly name = "devices API";
   readonly #components: DevicesApiComponents;

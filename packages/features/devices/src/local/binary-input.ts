@@ -26,7 +26,7 @@ export function binaryInput(
       // An edge that came during the read is newer.
       if (last !== undefined) return;
       if (before.values[channel] === Number(isActive)) last = isActive;
-      // People take the time for that of the last change, and a door does not move when its node restarts.
+      // Users read the timestamp as the time of the last change, and a door does not move when its node restarts.
       else show(isActive, isRestart ? {} : { at: timestamp(now()) });
     },
     stop() {},

@@ -31,7 +31,7 @@ export function checkInterlock(
 }
 
 /**
- * Refuses an interlock that could not do what it seems to.
+ * Refuses an interlock that would not give the protection that it appears to.
  *
  * @param others the other devices of the same node
  * @param elsewhere the devices of other nodes

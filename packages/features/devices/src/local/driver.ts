@@ -40,7 +40,7 @@ export function failedState(error: unknown, nowMs: number): DeviceState {
   return { status: "failed", values: {}, at: timestamp(nowMs), problem: problemOf(error) };
 }
 
-/** Removes the noise of binary arithmetic, as in 21.700000000000003. */
+/** Removes floating-point error, as in 21.700000000000003. */
 export function tidy(value: number): number {
   return Number(value.toPrecision(14));
 }

@@ -1,4 +1,4 @@
-// What a change of settings does to a running device. docs/devices.md lists the outcome for each setting.
+// The effects of a settings change on a running device. docs/devices.md lists the outcome for each setting.
 import { isDeepStrictEqual } from "node:util";
 import type { DeviceUpdate } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";

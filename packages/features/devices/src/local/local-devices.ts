@@ -279,7 +279,7 @@ export class LocalDevices implements Service {
       await this.#reservations.hold(record.name, record);
       if (before.resource !== record.resource && before.settings.interlock !== undefined) await giveUpPin();
       if (edit.changesMeaning) {
-        // Before anybody sees the new settings, or they would take the last values for new ones.
+        // Stop before the new settings are visible, or observers would mistake the last values for new ones.
         await stop();
         device.forgetState();
       }

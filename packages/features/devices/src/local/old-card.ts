@@ -1,4 +1,4 @@
-// What an old card and a newer copy of its document disagree on.
+// Finds the differences between an old card and a newer copy of its document.
 import { isDeepStrictEqual } from "node:util";
 import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";

@@ -40,7 +40,7 @@ export class PulseCounter implements Driver {
 
   async start(): Promise<void> {
     const { clock, logger } = this.#components;
-    // Fails if the pin has a fault, which would otherwise look like a meter that stands still.
+    // Fails if the pin has a fault, which would otherwise look like an idle meter.
     await this.#pin.isActive();
     this.#remember();
     this.#show();
@@ -81,7 +81,7 @@ export class PulseCounter implements Driver {
       if (silenceMs * this.#pulsesPerMs > OVERDUE_PULSES) this.#pulsesPerMs = 0;
       return;
     }
-    // Several pulses after a standstill are a new flow, which the length of the standstill says nothing about.
+    // Several pulses after an idle period start a new flow, whose rate is unrelated to the length of that period.
     const isNewFlow = this.#pulsesPerMs === 0 && pulses > 1;
     const { atMs } = this.#measured;
     const spanMs = atMs === undefined || isNewFlow ? this.#intervalMs : Math.max(1, lastMs - atMs);

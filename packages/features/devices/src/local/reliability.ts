@@ -4,7 +4,7 @@ const MANY_OUTAGES = 5;
 const FEW_OUTAGES = 1;
 const WINDOW = { intervals: 200, minMs: 10 * 60_000 };
 
-/** Notices a sensor that keeps failing briefly. Rules bridge each of those gaps, so nothing else would tell of a loose wire. */
+/** Detects a sensor that keeps failing briefly. Rules bridge each of those gaps, so nothing else would reveal a loose wire. */
 export class Reliability {
   readonly #windowMs: number;
   /** When the latest outages began, by the monotonic clock. */

@@ -137,7 +137,7 @@ export class Reservations {
     };
   }
 
-  /** Reads each change in the turn in which it happens, which is what keeps rules fast. */
+  /** Reads each change in the same turn of the event loop, which keeps rules fast. */
   #followChanges(): void {
     if (this.#isFollowing || this.#lossCheck.isStopped) return;
     this.#isFollowing = true;

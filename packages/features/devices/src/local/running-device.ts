@@ -95,7 +95,7 @@ export class RunningDevice {
     this.#output = undefined;
   }
 
-  /** For a stopped device whose next values will mean something else than its last. */
+  /** For a stopped device whose next values will not be comparable with its last. */
   forgetState(): void {
     this.#show({ ...UNKNOWN, isReset: true });
   }

@@ -10,7 +10,7 @@ const savedOutputSchema = z.object({
   lastLevel: z.number().optional(),
   /** How long it had been on. */
   onForMs: z.number(),
-  /** What was left of a timed command. */
+  /** The remaining time of a timed command. */
   leftMs: z.number().optional(),
   changedBy: actorSchema.optional(),
   changedAt: timestampSchema.optional(),
@@ -49,7 +49,7 @@ export interface SavedStatesComponents extends Pick<DevicesContext, "clock" | "l
   readonly statesFile: TextFile;
 }
 
-/** What this node's devices remember across restarts, by device id. */
+/** Device state that survives restarts, by device id. */
 export class SavedStates {
   readonly #components: SavedStatesComponents;
   readonly #limiter = new RateLimiter(PROMPT_SAVES);
@@ -58,7 +58,7 @@ export class SavedStates {
   readonly #throttleTimer: SingleTimer;
   #states = new Map<string, SavedState>();
   #hasChanges = false;
-  /** What is on the disk, or on its way there. */
+  /** The states that are on disk, or being written. */
   #stored = new Map<string, SavedState>();
   #isDirty = false;
 

@@ -117,7 +117,7 @@ export class RemoteStates implements Service {
     if (answer.isComplete) states.clear();
     for (const [name, { units, ...received }] of answer.states) {
       if (!states.has(name) && states.size >= MAX_DEVICES_PER_NODE) continue;
-      // Watchers compare by identity, and must not take an old state in a complete answer for a new one.
+      // Watchers compare by identity, and must not mistake an old state in a complete answer for a new one.
       const known = before?.get(name)?.state;
       const state = known !== undefined && isDeepStrictEqual(known, received) ? known : received;
       states.set(name, { state, units });
@@ -125,7 +125,10 @@ export class RemoteStates implements Service {
     }
   }
 
-  /** States and settings travel separately, so after an edit either can be the older. 68 °F must not pass for 68 °C meanwhile. */
+  /**
+   * States and settings travel separately, so after an edit either can be stale. 68 °F must not be shown as 68 °C
+   * meanwhile.
+   */
   #usable(name: string, { state, units }: Received): DeviceState {
     const info = this.#components.catalog.find(name)?.info;
     const isMisread = units !== undefined && info !== undefined && units !== unitsOf(info);

@@ -46,7 +46,7 @@ export type FirewallResult = z.infer<typeof firewallResultSchema>;
 const resultsSchema = z.object({ items: z.array(firewallResultSchema) });
 
 export const firewallPreviewSchema = z.object({
-  /** What stays open, and to which addresses. */
+  /** The ports that stay open, and the addresses that may reach them. */
   openings: z.array(openingSchema),
   /** Programs that are reachable now, and would be blocked. */
   closes: z.array(

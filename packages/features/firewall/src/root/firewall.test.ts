@@ -9,10 +9,10 @@ const RULES: FirewallRules = {
   pods: [],
 };
 
-/** Files in memory, and programs that do what they are told unless somebody says otherwise. */
+/** A fake machine with in-memory files, whose programs succeed unless they are listed in `broken`. */
 function machine() {
   const files = new Map<string, string>();
-  /** Command lines and paths at which something goes wrong. */
+  /** Command lines and paths that fail. */
   const broken = new Set<string>();
   const access: Pick<RootAccess, "run" | "read" | "exists" | "write" | "remove"> = {
     async run(program, args) {

@@ -3,7 +3,7 @@ import * as z from "zod";
 
 export const MAX_FLAGS = 200;
 export const MAX_OVERRIDES = 32;
-/** Of a flag's type, value, description and overrides together, as JSON. */
+/** Size limit for a flag's type, value, description and overrides together, as JSON. */
 export const MAX_FLAG_BYTES = 4_096;
 const MAX_DEPTH = 16;
 

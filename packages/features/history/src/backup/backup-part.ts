@@ -10,7 +10,7 @@ import { daysMethod, lostDaysMethod, restoreDays, type SavedHistory, savedHistor
 const meshDays = () => import("./mesh-days.ts");
 const lostDays = () => import("./lost-days.ts");
 
-/** History's part of a backup, and what nodes ask of each other for it. The code is loaded on first use. */
+/** History's part of a backup, and the peer requests that it needs. The code is loaded on first use. */
 export function historyBackups(
   components: MeshDaysComponents & { readonly clock: Clock },
 ): Required<Pick<Feature, "backupParts" | "procedures" | "services">> {

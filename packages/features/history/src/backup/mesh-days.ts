@@ -38,7 +38,7 @@ export function answerDays(components: MeshDaysComponents, payload: Uint8Array):
   );
 }
 
-/** A backup is also the daily occasion to tidy up after a restore that other nodes have finished. */
+/** The daily backup also cleans up after a restore that other nodes have finished. */
 async function ownDays(components: MeshDaysComponents): Promise<SavedSeries[]> {
   const { history, logger, now } = components;
   await removeUnneeded(components).catch((error: unknown) =>

@@ -10,7 +10,7 @@ export class Accumulator {
   column: Column;
   #bucket: Bucket | undefined;
   #held: { value: number; sinceMs: number; untilMs: number } | undefined;
-  /** A total's last value. It outlasts a failure, so that what was counted meanwhile is not lost. */
+  /** Last counter value; kept across read failures so that no increase is lost. */
   #total: number | undefined;
 
   constructor(column: Column) {
@@ -26,7 +26,7 @@ export class Accumulator {
     this.#held = undefined;
     if (value === undefined || !(Math.abs(value) <= MAX_VALUE)) return;
     const isTotal = this.column.type === "total";
-    // A total that falls was reset, which is no increase.
+    // A total that falls was reset, which does not count as an increase.
     const counted = isTotal ? Math.max(value - (this.#total ?? value), 0) : value;
     this.#total = value;
     this.#bucket = this.#with(counted, INSTANT_SECONDS);

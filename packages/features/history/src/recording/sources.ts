@@ -1,4 +1,4 @@
-// What is recorded: this node's devices, and its metrics.
+// The recorded sources: this node's devices, and its metrics.
 import type { DeviceDirectory, DeviceInfo, DeviceState } from "@pi-controller/device-model";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { type MetricsSample, memoryPercent, type NodeId, networkRate } from "@pi-controller/schema";

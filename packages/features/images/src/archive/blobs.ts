@@ -112,7 +112,7 @@ export function damaged(path: string): Error {
 
 const platformPart = z.string().regex(/^\w{0,32}$/, "must be a word such as linux or arm64");
 
-/** What we read of an image's configuration. */
+/** The fields that we read from an image's configuration. */
 export const configSchema = z.object({
   os: platformPart.default(""),
   architecture: platformPart.default(""),

@@ -23,7 +23,7 @@ afterAll(() => rm(directory, { recursive: true }));
 
 async function repack(archive: Buffer | Files, name?: string, freeBytes = 1e9) {
   const bytes = Buffer.isBuffer(archive) ? archive : await tarOf(archive);
-  // The first chunk is too short to tell the compression.
+  // The first chunk is too short to detect the compression.
   const content = decompressed(Readable.from([bytes.subarray(0, 1), bytes.subarray(1)]));
   await using file = await spool(content, directory, { room: async () => ({ freeBytes, usedBytes: 0 }) });
   const images = (await repackImages(file, name)).map(async ({ archive, ...image }) => {

@@ -13,7 +13,7 @@ import type { ImagesComponents, ImageUser } from "../ports.ts";
 import type { ImageClient } from "../root/index.ts";
 import { createSignedImages } from "../signed-images.ts";
 import { dockerFiles, type TestImage, tarOf } from "./archives.ts";
-// The feature imports this on first use, which takes real time, during which the virtual clock would run away.
+// Preloaded: the feature's lazy import takes real time, during which the virtual clock would run ahead.
 import "../node-images.ts";
 
 /** A node's K3s, which outlives its peer. */

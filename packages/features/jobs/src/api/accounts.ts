@@ -28,14 +28,14 @@ export interface KnownJob {
   readonly waitingReason: string | null;
   /** Newest first. */
   readonly runs: readonly RunRecord[];
-  /** Whether none of its custodians has given an account, so that results may be missing. */
+  /** True if none of its custodians has answered, so results may be missing. */
   readonly lacksCustodian?: boolean;
 }
 
 /**
- * Asks nodes in parallel. Those that run a version without jobs have nothing to say, and are left out.
+ * Asks nodes in parallel. Those that run a version without jobs are left out.
  *
- * @throws what this node's own answer throws
+ * @throws any error from this node's own answer
  */
 export async function gather<Value>(
   { members, nodes }: GatherComponents,
@@ -63,7 +63,7 @@ export async function gather<Value>(
   };
 }
 
-/** Combines accounts by job, and leaves out deleted jobs. Of equal revisions this node's own wins, since it has verified it. */
+/** Merges the nodes' reports by job, and leaves out deleted jobs. For equal revisions, this node's verified copy wins. */
 export function combine(
   answers: readonly Answer<{ readonly accounts: readonly Account[] }>[],
   self: NodeId,

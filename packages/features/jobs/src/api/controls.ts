@@ -66,7 +66,7 @@ export class JobControls {
     return this.#signal(await this.#find(id, call), signal, call);
   }
 
-  /** Pauses or resumes a schedule or service. One that is in that state already is signed again if its signature has ended. */
+  /** Pauses or resumes a schedule or service. One that is already in that state is signed again if its signature has lapsed. */
   async setState(id: string, state: "active" | "paused", call: CallContext): Promise<Job> {
     const { admission, submissions } = this.#components;
     const seen = this.#standing(id);

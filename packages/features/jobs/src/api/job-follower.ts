@@ -15,7 +15,7 @@ const ANSWER_WITHIN_MS = 3_000;
 const RETRY_MS = 1_000;
 /** How long a custodian relies on the reports that it gets, before it also asks the other custodians. */
 const RELY_ON_REPORTS_MS = 1_000;
-/** Of base64 in one response. Further output stays on its node until the reader has caught up. */
+/** Limit on the base64 in one response. Further output stays on its node until the reader has caught up. */
 const MAX_BATCH_LENGTH = 1024 ** 2;
 /** Ended runs that are remembered for each node, so that following a service for weeks needs no more memory. */
 const MAX_RUNS = 256;
@@ -169,7 +169,7 @@ export class JobFollower {
         source.runs.set(run.id, hasRunEnded(run) ? asRunning(run) : run);
       }
     }
-    // Only output of the node's own runs counts, so that it cannot put words into another node's mouth.
+    // Accepts only output of the node's own runs, so that it cannot forge another node's output.
     return pages.flatMap(({ chunks, cursor, isDone, run: id }) => {
       const unread = source.unread.get(id);
       if (unread === undefined) return [];
@@ -191,7 +191,10 @@ export class JobFollower {
     if (this.#components.nodes.all().includes(run.node)) this.#source(run.node);
   }
 
-  /** A run's own node is believed while it answers. A copy may be ahead of the output, so it counts only without that node. */
+  /**
+   * A run's own node is authoritative while it answers. A copy may be ahead of the output, so it is used only without that
+   * node.
+   */
   #runs(): RunRecord[] {
     const copies = [...this.#copies.values()].map(({ round, run }) => {
       const source = this.#sources.get(run.node);
@@ -223,7 +226,7 @@ export class JobFollower {
     const unreachable = sources.flatMap(([node, { failure }]) =>
       failure === undefined ? [] : [{ ...members.named(node), reason: failure.reason }],
     );
-    // Custodians have no output, so a success does not wait for them. Any other end may be an account that is incomplete.
+    // Custodians have no output, so a success does not wait for them. Any other result may be based on incomplete reports.
     const isComplete = sources.every(
       ([, { answeredRound, failure, unread }]) =>
         failure !== undefined || (unread.size === 0 && (answeredRound >= 0 || job.state === "succeeded")),

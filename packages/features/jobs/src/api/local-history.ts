@@ -12,7 +12,7 @@ import type { SchedulerContext } from "../ports.ts";
 import { isRevoked, REVOKED } from "../revocation.ts";
 import type { Runner } from "../runner/runner.ts";
 
-/** Of about 64 KiB each, in one answer. */
+/** Pages per response, of about 64 KiB each. */
 const MAX_PAGES = 4;
 
 type Input<Definition extends { input: z.ZodType }> = z.output<Definition["input"]>;
@@ -117,7 +117,7 @@ export class LocalHistory {
     return { result, hasNews: runs.length + pages.length > 0, open };
   }
 
-  /** Reads; and if there is no news, reads again when the job changes in the store, a run prints, or the time is up. */
+  /** Reads once. If nothing is new, reads again when the job changes in the store, a run prints, or the wait times out. */
   async #poll<Result>(
     { job, signal, waitMs }: { job: string; signal?: AbortSignal | undefined; waitMs: number },
     read: () => Promise<Reading<Result>>,
@@ -135,7 +135,7 @@ export class LocalHistory {
         .filter(([run]) => run.state === "running")
         .map(async ([run, cursor]) => {
           const { chunks } = await runner.readOutput(run.id, offsetOf(cursor), waitMs, waiting);
-          // The end of a run's output is news only once its result is recorded.
+          // The end of a run's output is reported only once its result is recorded.
           if (chunks.length === 0) await changed;
         });
       await Promise.race([changed, ...printed]);

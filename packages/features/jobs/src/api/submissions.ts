@@ -33,7 +33,7 @@ import type { StandingJobs } from "../standing-jobs.ts";
 export const MAX_STANDING_JOBS = 200;
 /** Unfinished one-off jobs in one node's custody. */
 export const MAX_OPEN_JOBS = 1_000;
-/** How long a target that is away gets by default. Short, because somebody is usually waiting for all of them. */
+/** Default wait for an unreachable target. Short, because a user is usually waiting for all targets. */
 const DELIVER_WITHIN_MS = 30_000;
 /** A signature expires on a whole second, which may be too soon even for this node to verify it. */
 const MIN_SIGNED_MS = 10_000;

@@ -48,7 +48,7 @@ export async function readSecrets(
     const { name, path } = namedPath(entry);
     if (name === undefined) throw new UsageError("--secret-file must be NAME=FILE");
     const text = await readTextFile(path);
-    // An editor ends a one-line token with a line end, which is no part of it. A key in PEM needs its own.
+    // Strips the newline that an editor adds to a one-line token. A PEM key keeps its final newline.
     secrets.set(name, /^(.*)\r?\n$/.exec(text)?.[1] ?? text);
   }
   return Object.fromEntries(secrets);
@@ -146,7 +146,7 @@ export async function downloadOutputFiles(
   return isComplete;
 }
 
-/** A download that breaks off leaves an earlier file of that name as it was. */
+/** An interrupted download leaves an existing file of that name unchanged. */
 async function save(content: AsyncIterable<Uint8Array>, directory: string, name: string): Promise<void> {
   const partial = join(directory, `.${name}.part`);
   await mkdir(directory, { recursive: true });

@@ -1,4 +1,4 @@
-// What to try next when `pictl run` does not do what its user probably meant.
+// Hints for when `pictl run` does not do what its user probably meant.
 import type { Job, JobSpec } from "../contract/index.ts";
 
 const COMMAND_NOT_FOUND = 127;

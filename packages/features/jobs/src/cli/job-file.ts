@@ -19,7 +19,7 @@ const fields: Readonly<Record<string, Flag>> = {
 const keys = Object.keys(fields);
 /** A list reads better under a plural, as in `nodes:`. */
 const plurals = keys.filter((key) => fields[key]?.multiple === true).map((key) => `${key}s`);
-/** YAML takes no notice of the quotes that word processors make. */
+/** YAML does not treat curly quotes as quotes. */
 const IN_CURLY_QUOTES = /^[\u2018-\u201e\xab].*[\u2018-\u201e\xbb]$/;
 
 /**

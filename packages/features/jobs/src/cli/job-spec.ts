@@ -1,4 +1,4 @@
-// From the options of `pictl run` to the specification of a job.
+// Converts the options of `pictl run` to a job specification.
 
 import { parseDuration, plainText, requireUnit, UsageError } from "@pi-controller/cli-kit";
 import { safeTransactionOf } from "@pi-controller/hardware/schemas";

@@ -98,7 +98,7 @@ export function previewProblem({ nodes }: PlacementPreview): string | null {
   return nodes.some(({ reasons }) => reasons.length === 0) ? null : "No node can start the job now";
 }
 
-/** What to know after submitting a job that pictl does not wait for. */
+/** The message shown after submitting a job that pictl does not wait for. */
 export function submittedText({ id, nextRunAt }: Job): string {
   const next = nextRunAt === null ? "" : `The first run is at ${timeText(nextRunAt)}. `;
   return `${next}To see its output: pictl jobs logs ${id} --follow\n`;

@@ -13,7 +13,7 @@ import {
 } from "./procedures.ts";
 import { type SenderComponents, sendSigned } from "./signed-requests.ts";
 
-/** Each poll lists the job's objects, so it is not much shorter. */
+/** Not much shorter, because each poll lists the job's objects. */
 const POLL_MS = 1_000;
 const STOPPING_SIGNALS: readonly JobSignal[] = ["SIGINT", "SIGTERM", "SIGKILL"];
 

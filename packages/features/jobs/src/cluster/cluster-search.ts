@@ -5,7 +5,7 @@ import type { Job } from "../contract/index.ts";
 import { ClusterJob, type ClusterJobComponents } from "./cluster-job.ts";
 import { findOnServer, listOnServer } from "./procedures.ts";
 
-/** A cluster that hangs must leave time to answer for the rest of the mesh. */
+/** A timeout, so that a hung cluster leaves time to answer for the rest of the mesh. */
 const SEARCH_TIMEOUT_MS = 5_000;
 
 export interface ClusterSearchComponents extends ClusterJobComponents {

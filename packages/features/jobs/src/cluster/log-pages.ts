@@ -2,7 +2,7 @@
 import { CONTAINER } from "./kube-objects.ts";
 
 const PAGE_BYTES = 256 * 1024;
-/** Asked for beyond the page, to learn whether more follows, and so that a truncated character is not part of the page. */
+/** Extra bytes read beyond the page, to detect whether more follows and to keep a truncated character out of the page. */
 const LOOKAHEAD_BYTES = 4;
 const [NEWLINE, SPACE] = [0x0a, 0x20];
 

@@ -1,4 +1,4 @@
-// What a job carries besides its specification: secrets, input files and output files.
+// A job's attachments: secrets, input files and output files.
 import { procedure } from "@pi-controller/procedures/contract";
 import { downloadProcedure } from "@pi-controller/procedures/download";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
@@ -9,7 +9,7 @@ import { MAX_JOB_FILE_BYTES, MAX_JOB_FILES } from "./file-limits.ts";
 export { MAX_JOB_FILE_BYTES, MAX_JOB_FILES };
 
 const MAX_SECRETS = 32;
-/** Of all names and values of one job, as JSON. */
+/** Size limit for all secret names and values of one job, as JSON. */
 export const MAX_SECRETS_BYTES = 32 * 1024;
 export const MAX_KEEPERS = 3;
 
@@ -30,7 +30,7 @@ export const secretValuesSchema = z
   );
 export type SecretValues = z.infer<typeof secretValuesSchema>;
 
-/** Stands for the secrets in a signed job. It reveals only their names. */
+/** Placeholder for the secrets in a signed job. It reveals only their names. */
 export const secretsBindingSchema = z.strictObject({
   names: z.array(secretNameSchema).max(MAX_SECRETS),
   digest: sha256Schema.describe("Hash of the values, with a salt that is as secret as they are"),

@@ -1,5 +1,5 @@
 // These have no imports, so that the root helper can use them without loading the contract.
 
-/** Input files of one job, and likewise output files. */
+/** Limit on one job's input files, and separately on its output files. */
 export const MAX_JOB_FILES = 16;
 export const MAX_JOB_FILE_BYTES = 256 * 1024 ** 2;

@@ -1,4 +1,4 @@
-// What a user asks for: the specification of a job.
+// The job specification that a user submits.
 import { safeTransactionProblems, safeTransactionSchema } from "@pi-controller/hardware/schemas";
 import { dnsLabelSchema, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
 import * as z from "zod";

@@ -1,4 +1,4 @@
-// What the mesh reports about jobs and their runs.
+// API views of jobs and their runs.
 import { correlationIdSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { jobKindSchema, jobSpecSchema, placementSchema, scheduleSchema } from "./spec.ts";
@@ -13,7 +13,7 @@ export const runIdSchema = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,79}$/, "
 export const MAX_REASON_LENGTH = 1_000;
 const reasonSchema = z.string().max(MAX_REASON_LENGTH);
 
-/** `lost`: its node died, was cut off or was never reached. `skipped`: it was missed, or overlapped another run. */
+/** `lost`: its node went down, was cut off or was never reached. `skipped`: it was missed, or overlapped another run. */
 export const runStateSchema = z.enum([
   "waiting",
   "running",

@@ -16,7 +16,7 @@ export interface CustodianComponents
   readonly attachments?: Pick<AttachmentsPort, "inputs"> | undefined;
 }
 
-/** Sees to it that the jobs in this node's custody run somewhere, or are reported as lost. */
+/** Ensures that the jobs in this node's custody run somewhere, or are reported as lost. */
 export class Custodian {
   readonly #components: CustodianComponents;
   readonly #loops: JobLoops;
@@ -65,7 +65,7 @@ export class Custodian {
     this.#queues.advance();
   }
 
-  /** Takes in what a node says about its runs. */
+  /** Handles a node's report about its runs. */
   receive(report: InputOf<"jobs.report">, from: NodeId): void {
     const { journal, members, nodes, store } = this.#components;
     const job = store.job(report.job);

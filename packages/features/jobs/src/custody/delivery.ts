@@ -11,7 +11,7 @@ import type { SchedulerContext } from "../ports.ts";
 import { failureOf, type SchedulerRpc } from "../scheduler-rpc.ts";
 
 const RETRY_MS = 1_000;
-/** Nodes report by themselves; asking only makes up for lost messages and notices silence. */
+/** Nodes report on their own; polling only covers lost messages and detects unresponsive nodes. */
 const POLL_MS = 5_000;
 /** How long a cancellation waits for a node that is away. */
 const CANCEL_FOR_MS = 86_400_000;
@@ -24,7 +24,7 @@ export interface JobDeliveryComponents
   readonly store: JobStore;
 }
 
-/** Brings the current revision of a job to its nodes, and follows their runs until each has ended or is lost. */
+/** Delivers the current revision of a job to its nodes, and tracks their runs until each has ended or is lost. */
 export class JobDelivery {
   readonly #components: JobDeliveryComponents;
   readonly #loop: Loop;
@@ -119,7 +119,7 @@ export class JobDelivery {
     return this.#components.store.runs(job.id, 1, node)[0];
   }
 
-  /** Stands for the run of a target that has not reported one. */
+  /** A placeholder run for a target that has not reported one. */
   #placeholder(job: AcceptedJob, node: NodeId): RunRecord | undefined {
     const isExpected = job.targets.includes(node) && job.state !== "deleted";
     return isExpected ? this.#components.journal.newRun(job, FIRST_ATTEMPT, node) : undefined;

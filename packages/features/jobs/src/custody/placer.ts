@@ -1,4 +1,4 @@
-// The custodian's part in a job that runs anywhere. The job's lock makes it safe; custodians only make it happen.
+// The custodian's part in a job that runs anywhere. The job's lock provides safety; custodians only ensure progress.
 import { abortable } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { LOST_AFTER_MS } from "../contract/views.ts";
@@ -16,11 +16,11 @@ import type { LocksPort, SchedulerContext } from "../ports.ts";
 import { failureOf, type SchedulerRpc } from "../scheduler-rpc.ts";
 import type { PendingJobQueues } from "./pending-job-queues.ts";
 
-/** How much later than the custodian before it each one steps in. */
+/** Delay between successive custodians' attempts. */
 const STAGGER_MS = 2_000;
-/** While another node has the lock, and this one does not know which. */
+/** Retry interval while an unknown node holds the lock. */
 const TAKEN_MS = 2_000;
-/** For a node that runs the job, and for room on any node. Both are also reported as they change. */
+/** Poll interval for a node that runs the job, and for free capacity. Changes to both are also reported. */
 const POLL_MS = 5_000;
 /** Timers follow the monotonic clock, so this is how soon a jump of the wall clock is noticed. */
 const RECHECK_MS = 30_000;
@@ -54,7 +54,7 @@ export class Placer {
     this.#sharedMs = this.#heardMs;
   }
 
-  /** Resolves when the job is over, or no longer one to place. */
+  /** Resolves when the job is over, or no longer needs placing. */
   async run(): Promise<void> {
     const { store } = this.#components;
     const { id, signal, wakeup } = this.#loop;
@@ -175,7 +175,7 @@ export class Placer {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** A node has the job. */
+  /** Records that a node has the job. */
   #settle({ id }: AcceptedJob): void {
     this.#components.queues.leave(id);
     this.#components.store.setWaitingReason(id, null);

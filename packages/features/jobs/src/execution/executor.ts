@@ -129,7 +129,8 @@ export class Executor {
 
   async #acquire(job: AcceptedJob): Promise<OfferAnswer> {
     const { journal, locks, members, nodes, peers, store } = this.#components;
-    // The note alone would do among honest nodes. But any member can take the lock and erase it, to replay a finished job.
+    // The lock's note would suffice among honest nodes, but any member can take the lock and erase it to replay a finished
+    // job.
     const custodians = members.custodiansOf(job).filter((node) => node !== nodes.self);
     const asked = Promise.all(custodians.map((node) => peers.tryAsk(node, "jobs.status", { job: job.id })));
     let lease: Lease | undefined;

@@ -9,7 +9,7 @@ import { DEADLINE_MARGIN_MS } from "../runner/runner.ts";
 const RENEW_AFTER_FRACTION = 1 / 5;
 const RETRY_MS = 500;
 const RECOVERY_RETRY_MS = 2_000;
-/** Beyond a one-off job's expiry, for clocks that differ. */
+/** How long the note outlasts a one-off job's expiry, to allow for clock skew. */
 const NOTE_MARGIN_MS = 3_600_000;
 /** Every run renews the note, and the custodians remember it too. */
 const STANDING_NOTE_MS = 35 * 86_400_000;
@@ -201,7 +201,7 @@ export class JobLock {
       const renewed = await locks.renew(this.#options.lease);
       if (this.#isLost) return;
       if (renewed === undefined) return this.#lose();
-      // The earlier process may have left a note just before a power cut took its own record.
+      // The previous process may have written a note just before a power cut lost its local record.
       if (!this.#isConfirmed) {
         this.#inherited = parseNote(renewed.note);
         this.#options.onNote(this.#inherited);

@@ -22,7 +22,7 @@ import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";
 
 /** Timers follow the monotonic clock, so this is how soon a jump of the wall clock, or a new label, is noticed. */
 const RECHECK_MS = 30_000;
-/** Enough for the runner to say that a run has ended. */
+/** Long enough for the runner to report that a run has ended. */
 const SETTLE_MS = 2_000;
 
 export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
@@ -111,7 +111,7 @@ export class JobWorker {
     return isStanding(job) && !runsAnywhere(job);
   }
 
-  /** @returns how long nothing needs doing, in ms */
+  /** @returns ms until the next step is needed */
   #step(job: AcceptedJob): number {
     const { journal, now, trust } = this.#components;
     const findings = this.#findings;
@@ -142,7 +142,10 @@ export class JobWorker {
     return Math.min(timeUntilScheduled(job, { ...progress, cursorMs }, now()), RECHECK_MS);
   }
 
-  /** Moves a schedule past the times that an old copy of the card may have run. Stored, because only this process knows of them. */
+  /**
+   * Advances a schedule past the times that may have run since this card was copied. Stored, because only this process
+   * knows of them.
+   */
   #skipForgottenTimes(job: AcceptedJob, findings: Findings): void {
     const { now, oldCopy, store } = this.#components;
     const cursorMs = Math.max(forgottenCursorMs(findings, now()), oldCopy.forgottenUntilMs());

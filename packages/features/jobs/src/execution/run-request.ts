@@ -4,7 +4,7 @@ import type { RunRecord } from "../model/runs.ts";
 import type { Program, RunRequest } from "../runner/runner.ts";
 import type { Supplies } from "./supplies.ts";
 
-/** What the runner is asked to do for a run, apart from its deadline. */
+/** The runner's request for a run, without its deadline. */
 export function runRequestOf(
   { correlationId, id, spec }: AcceptedJob,
   run: RunRecord,

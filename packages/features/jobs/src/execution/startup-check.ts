@@ -14,7 +14,7 @@ import type { StandingJobs } from "../standing-jobs.ts";
 
 /** A job that arrives this soon after its submission has missed nothing. */
 const FRESH_MS = 5_000;
-/** More than are told of a run, because other nodes may have been present then. */
+/** More than the number of nodes that are told of a run, because different nodes may have been up then. */
 const MAX_ASKED = 5;
 /** How long to keep asking a node that is present. After a power cut it may be starting too. */
 const PATIENCE_MS = 3_000;
@@ -45,7 +45,7 @@ export class StartupCheck {
 
   isNeeded(job: AcceptedJob): boolean {
     if (this.#inherited.has(job.id)) return true;
-    // Taking its lock has included asking its custodians.
+    // The custodians were already asked when its lock was acquired.
     if (runsAnywhere(job) && !isStanding(job)) return false;
     const { now, oldCopy } = this.#components;
     return Math.abs(now() - job.submittedAtMs) >= FRESH_MS || job.submittedAtMs <= oldCopy.forgottenUntilMs();

@@ -1,4 +1,4 @@
-// What a run is given besides its program: input files, secrets and pins.
+// A run's resources besides its program: input files, secrets and pins.
 import { abortable, sleep } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { type AcceptedJob, lockNameOf, runsAnywhere } from "../model/definition.ts";
@@ -24,9 +24,10 @@ export interface SupplyRequest {
 }
 
 /**
- * Gathers a run's supplies, and waits for those that are not available yet. An "anywhere" job needs its lock for this.
+ * Fetches a run's files, secrets and pins, and waits for those that are not available yet. An "anywhere" job needs its lock
+ * for this.
  *
- * @throws MeshError if one is refused for good; the signal's reason
+ * @throws MeshError if one fails permanently; the signal's reason
  */
 export async function gatherSupplies(
   components: SupplyComponents,

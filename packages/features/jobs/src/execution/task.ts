@@ -28,7 +28,7 @@ import { awaitTurn, type TurnComponents } from "./turns.ts";
 
 export const LOCK_LOST: Ending = { state: "lost", reason: "its node lost the job's lock" };
 const RETRY_MS = 3_000;
-/** What the runner keeps for a run without output. */
+/** Disk space that the runner uses for a run without output. */
 const RUN_OVERHEAD_BYTES = 4_096;
 
 export interface TaskComponents extends SupplyComponents, TurnComponents, Pick<SchedulerContext, "now"> {
@@ -107,7 +107,7 @@ export class Task {
     const { enforcesLimits } = await runner.capabilities();
     const fencingToken = this.#lock === undefined ? null : String(this.#lock.token);
     if (this.#stop !== undefined) return this.#stop;
-    // On the disk before the process exists, so that no crash can make it start twice.
+    // Stored durably before the process starts, so that a crash cannot make it start twice.
     const starting = {
       ...this.#run,
       reason: null,
@@ -199,7 +199,10 @@ export class Task {
     return ending;
   }
 
-  /** Pins go safe as soon as the run is dead, because storing its files can be slow, or fail on a full disk. */
+  /**
+   * Pins go to their safe state as soon as the run has exited, because storing its files can be slow, or fail on a full
+   * disk.
+   */
   async #awaitExit(id: string, signal: AbortSignal): Promise<RunExit> {
     const { runner } = this.#components;
     const pins = pinsFor(this.#components, this.job);
@@ -247,7 +250,7 @@ export class Task {
     return { revision: this.job.revision, cursorMs, latest };
   }
 
-  /** Says why the run waits. */
+  /** Records why the run is waiting. */
   #explain(text: string): void {
     const reason = shortened(text);
     if (!isSameReason(reason, this.#run.reason)) this.#save({ ...this.#run, reason });

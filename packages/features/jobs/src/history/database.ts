@@ -1,9 +1,9 @@
-// The file in which a node keeps its jobs and runs.
+// SQLite database of a node's jobs and runs.
 import type { DatabaseSync } from "node:sqlite";
 import { type DatabaseFile, openDatabase, type Tables } from "@pi-controller/database";
 
 const tables: Tables = {
-  // The store syncs the writes that promise something, and spares the card the others.
+  // The store syncs only the writes that must be durable, to reduce wear on the card.
   sync: "later",
   maxBytes: 256 * 2 ** 20,
   cacheBytes: 2 ** 20,

@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { Sql } from "./sql.ts";
 
-/** A row may count as this much younger than it is. */
+/** A row's age may be underestimated by this much. */
 const MARK_INTERVAL_MS = 12 * 3_600_000;
 
 /** The rows of `runs` and `jobs` that existed at some time. */

@@ -6,7 +6,7 @@ import type { RunRecord } from "../model/runs.ts";
 import type { Lease } from "../ports.ts";
 import type { Sql } from "./sql.ts";
 
-/** What a node may have to do for a job: run it, or see that others do. */
+/** A node's duty for a job: to run it, or to ensure that others do. */
 export type Duty = "execution" | "custody";
 
 const DUTY_COLUMN: Readonly<Record<Duty, string>> = { execution: "is_executing", custody: "is_in_custody" };
@@ -98,7 +98,7 @@ export class JobStore {
       );
       for (const duty of duties) this.setDuty(id, duty, true);
     };
-    // A one-off job that was only offered promises nothing yet, and is synced together with the start of its run.
+    // A one-off job that was only offered need not be durable yet, and is synced together with the start of its run.
     const isOnlyOffered = duties.length === 0 && state === "active" && !isStanding(job);
     this.#sql.transaction(save, { isDurable: !isOnlyOffered });
     this.#parsed.set(id, job);
@@ -128,7 +128,7 @@ export class JobStore {
     return text === null ? undefined : (JSON.parse(text) as Lease);
   }
 
-  /** Holding a lease implies the duty of execution. */
+  /** Setting a lease also gives this node the `execution` duty. */
   setLease(id: string, lease: Lease | undefined): void {
     const text = lease === undefined ? null : JSON.stringify(lease);
     this.#sql.run(

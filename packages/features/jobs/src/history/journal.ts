@@ -18,7 +18,7 @@ type Events = EventsOf<typeof manifest>;
 export const NODE_LOST: Ending = { state: "lost", reason: "its node stopped responding" };
 /** Well below what peers accept from one node, so that jobs cannot crowd out other events. The history has every run. */
 const EVENT_RATE = { perSecond: 4, burst: 60, maxSenders: 2 };
-/** Of one job, from one other node. Retention removes only runs that have ended. */
+/** Limit per job and remote node. Retention removes only runs that have ended. */
 const MAX_OPEN_COPIES = 16;
 /** How many other nodes remember that a target has started a scheduled run. */
 const SCHEDULE_WITNESSES = 2;
@@ -98,7 +98,7 @@ export class Journal {
     if (runsAnywhere(job)) this.learn(job, report.progress);
   }
 
-  /** Merges another account of an "anywhere" job's progress, and closes the runs that it has left behind. */
+  /** Merges another node's view of an "anywhere" job's progress, and closes the runs that it supersedes. */
   learn(job: AcceptedJob, heard: Progress): void {
     const { nodes, now, store } = this.#components;
     const known = this.progressOf(job);
@@ -110,7 +110,7 @@ export class Journal {
       const isBehind = run.slot < latest.slot || (run.slot === latest.slot && run.attempt <= latest.attempt);
       if (run.node !== nodes.self && run.node !== latest.node && isBehind) this.presume(job, run, NODE_LOST);
     }
-    // Its node may have died between leaving the note and reporting.
+    // Its node may have gone down between writing the note and reporting.
     if (latest.outcome === undefined || latest.node === nodes.self) return;
     const run = this.#runOf(job, latest);
     const reason = latest.outcome.state === "lost" ? NODE_LOST.reason : null;
@@ -126,7 +126,7 @@ export class Journal {
     if (!hasRunEnded(run)) this.giveUp(job, run, NODE_LOST);
   }
 
-  /** Like `presume`, for the one node that makes it known. */
+  /** Like `presume`, for the one node that announces the result. */
   giveUp(job: AcceptedJob, run: RunRecord, ending: Ending): void {
     this.#announce(job, this.presume(job, run, ending));
   }

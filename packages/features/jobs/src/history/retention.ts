@@ -10,7 +10,7 @@ export const RETENTION = {
   /** Both by the wall clock and by how long the peer has run. */
   ageMs: 30 * 86_400_000,
   oneOffJobs: 2_000,
-  /** Of one job on one node. */
+  /** Limit per job and node. */
   runsPerJob: 200,
   /** Beyond this the oldest output is removed, and its runs stay. The newest run keeps its output, however large. */
   outputBytes: 256 * 2 ** 20,
@@ -20,7 +20,7 @@ export const RETENTION = {
 const SPENT_IDS = 20_000;
 const AFTER_CHANGE_MS = 60_000;
 const IDLE_MS = 6 * 3_600_000;
-/** So much new output is not left for the next regular pass. */
+/** This much new output triggers pruning before the next regular pass. */
 const URGENT_BYTES = 16 * 2 ** 20;
 const IS_CLOSED = "NOT (is_executing OR is_in_custody)";
 
@@ -76,7 +76,7 @@ export class Retention {
     const oldestMs = now() - RETENTION.ageMs;
     this.#idle.set(IDLE_MS);
     const old = this.#canAge() ? this.#age.advance(RETENTION.ageMs) : NO_ROWS;
-    // A one-off job goes together with its runs, because it would look as if it had never run without them.
+    // A one-off job is removed together with its runs, because without them it would look as if it had never run.
     await this.#removeRuns(
       "ended_ms < ? AND sequence <= ? AND job IN (SELECT id FROM jobs WHERE expires_ms IS NULL)",
       ...[oldestMs, old.runSequence],

@@ -1,4 +1,4 @@
-// A job as its user signs it.
+// The signed job definition.
 import { hash } from "node:crypto";
 import {
   correlationIdSchema,
@@ -33,7 +33,7 @@ const headerShape = {
   state: z.enum(["active", "paused", "cancelled", "deleted"]),
   /** The nodes that each run a one-off job. A standing job's placement is evaluated as it runs. */
   targets: z.array(nodeIdSchema).max(1_024),
-  /** The nodes that see a one-off job through; the submitter is first. */
+  /** The nodes that track a one-off job to completion; the submitter is first. */
   custodians: z.array(nodeIdSchema).max(MAX_CUSTODIANS),
   submittedBy: z.string().max(256),
   submittedAtMs: timeMsSchema,
@@ -71,7 +71,7 @@ export interface AcceptedJob extends JobDefinition {
   readonly signed: SignedJob;
 }
 
-/** What anybody who may list jobs can know of a definition. */
+/** The part of a definition that is visible to anyone who may list jobs. */
 export const jobSummarySchema = z.object({
   ...headerShape,
   name: jobNameSchema,
@@ -113,12 +113,12 @@ export function parseJob(signed: SignedJob): AcceptedJob {
   return { ...parseInput(definitionSchema, { ...job, spec: { ...job.spec, needs, env } }, "job"), signed };
 }
 
-/** What the user signs. The prefix keeps a job's signature from counting for anything else. */
+/** The digest that the user signs. The prefix keeps a job's signature from being valid for anything else. */
 export function digestOf(text: string): string {
   return hash("sha256", `job\n${text}`);
 }
 
-/** What a user signs to let a node trigger a schedule; see `delegation.ts`. */
+/** The digest that a user signs to let a node trigger a schedule; see `delegation.ts`. */
 export function grantDigestOf(schedule: string, node: NodeId): string {
   return hash("sha256", `job grant\n${schedule}\n${node}`);
 }

@@ -85,7 +85,7 @@ export function isFromTheFuture(job: Job, { cursorMs }: Progress, nowMs: number)
   return jobKindOf(job.spec) === "schedule" && lastMs > nowMs + CLOCK_CORRECTION_MS;
 }
 
-/** The part of another node's account that may be merged. An invented slot would outrank a result, and start the job again. */
+/** The part of another node's progress that is safe to merge. A forged slot would outrank a result, and start the job again. */
 export function credibleProgress(job: Job, known: Progress, heard: Progress, nowMs: number): Progress {
   if (isFromTheFuture(job, heard, nowMs) && heard.cursorMs > 0) return known;
   const { latest, ...rest } = heard;

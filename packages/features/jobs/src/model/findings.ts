@@ -1,4 +1,4 @@
-// What the mesh knew about a job when this node asked after its start, and what follows for its runs. Pure.
+// The mesh's knowledge of a job when this node asked at startup, and the consequences for its runs. Pure.
 import type { JobDefinition } from "./definition.ts";
 import { CLOCK_SKEW_MS } from "./due-work.ts";
 import type { RunKey } from "./progress.ts";

@@ -12,7 +12,7 @@ export interface JobFacts {
   /** Newest first. */
   readonly runs: readonly RunRecord[];
   readonly targets: readonly { readonly id: NodeId; readonly name: string }[];
-  /** Whether none of its custodians has given an account, so that results may be missing. */
+  /** True if none of its custodians has answered, so results may be missing. */
   readonly lacksCustodian?: boolean;
   readonly nowMs: number;
 }

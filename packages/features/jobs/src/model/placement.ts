@@ -11,7 +11,7 @@ const RUNS_PER_CORE = 8;
 
 export type Demand = Pick<JobSpec, "asRoot" | "image" | "needs">;
 
-/** What every peer knows about a node. */
+/** Facts about a node that every peer knows. */
 export interface NodeFacts {
   readonly id: NodeId;
   readonly name: string;
@@ -23,7 +23,7 @@ export interface NodeFacts {
   readonly hasLabels: (selector: string) => boolean;
 }
 
-/** What only the node itself knows. */
+/** Usage that only the node itself knows. */
 export interface NodeUsage {
   readonly capabilities: RunnerCapabilities;
   /** One entry for each run that it has admitted. */

@@ -1,4 +1,4 @@
-// How far a job has come. A node keeps this for each job that it runs. For an "anywhere" job it is also the note on the job's
+// A job's progress. A node keeps this for each job that it runs. For an "anywhere" job it is also the note on the job's
 // lock, which is how the next holder knows what has run.
 import { nodeIdSchema, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
@@ -40,7 +40,7 @@ export type Progress = z.infer<typeof progressSchema>;
 
 export const NO_PROGRESS: Progress = { revision: 0, cursorMs: 0 };
 
-/** Combines two accounts. Neither their order nor a repetition matters, so messages may arrive in any way. */
+/** Merges two progress records. Commutative and idempotent, so messages may be reordered or repeated. */
 export function mergeProgress(one: Progress, other: Progress): Progress {
   const latest = isLater(other.latest, one.latest) ? other.latest : one.latest;
   return {

@@ -1,4 +1,4 @@
-// Records of runs: how they are made, how they end, and which of two accounts to believe. Pure.
+// Run records: how they are created, how they end, and which of two conflicting records wins. Pure.
 
 import { hash } from "node:crypto";
 import { backoffMs } from "@pi-controller/runtime";
@@ -39,7 +39,7 @@ export function runIdOf(job: string, { attempt, slot }: RunKey, node: NodeId): s
   return hash("sha256", `${job} ${slot} ${attempt} ${node}`).slice(0, 20);
 }
 
-/** Tells the runs of jobs from the runner's others, such as terminals. */
+/** Distinguishes job runs from the runner's other runs, such as terminals. */
 export function isRunId(id: string): boolean {
   return /^[0-9a-f]{20}$/.test(id);
 }

@@ -8,7 +8,7 @@ export const PINS_DIRECTORY = "/run/pi-controller-pins";
 export const SETTINGS_FILE = "/etc/pi-controller/jobs.yaml";
 const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
 export const PEER_GROUP = "pi-controller";
-/** Of units and containers. */
+/** Prefix of unit and container names. */
 export const NAME_PREFIX = "pi-controller-job-";
 
 /** Has no dashes, which would make it a child of other slices. */

@@ -6,7 +6,7 @@ export const PODMAN = "/usr/bin/podman";
 export const CRUN = "/usr/bin/crun";
 /** Forwards signals to a container's program, which as process 1 would ignore them. */
 export const CONTAINER_INIT = "/usr/bin/catatonit";
-/** What podman, conmon and the supervisor need in the run's cgroup. */
+/** Resources that podman, conmon and the supervisor need in the run's cgroup. */
 export const PODMAN_OVERHEAD = { memoryBytes: 64 * 2 ** 20, tasks: 64 } as const;
 
 const CONTAINER_WORK_DIRECTORY = "/work";

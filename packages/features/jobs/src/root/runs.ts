@@ -1,4 +1,4 @@
-// What the root helper does with the unit and the directories of a run.
+// The root helper's operations on a run's unit and directories.
 import { randomInt } from "node:crypto";
 import { listFolder, type RootAccess, runChecked, STOP_WITHIN_MS } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";

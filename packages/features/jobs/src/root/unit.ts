@@ -5,7 +5,7 @@ import { STOP_GRACE_MS } from "../runner/runner.ts";
 import { PEER_GROUP, PINS_DIRECTORY, placesOf, type RunPlaces, SLICE, supervisorCommand } from "./places.ts";
 import { PODMAN, PODMAN_OVERHEAD, podmanCommand, podmanEnvironment } from "./podman.ts";
 
-/** What the plan of a unit depends on, besides the run. */
+/** Inputs to a unit's plan, besides the run. */
 export interface UnitFacts {
   /** The user and group id of an unprivileged run. No other run has it. */
   readonly userId: number;

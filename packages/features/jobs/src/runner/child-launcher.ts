@@ -29,7 +29,7 @@ export class ChildLauncher implements Launcher {
     this.liveDirectory = this.stateDirectory;
   }
 
-  /** Tells the runs of an earlier peer process that this one looks after them now. */
+  /** Tells the runs of an earlier peer process that this process now owns them. */
   async adoptRuns(): Promise<void> {
     if (existsSync(this.stateDirectory)) await writeFile(this.#pidFile, String(process.pid));
   }

@@ -168,7 +168,10 @@ function originOf(id: string, requester: Requester): CallOrigin {
   return { requester, correlationId: id, idempotencyKey: undefined };
 }
 
-/** The user's rights were checked when the pins were reserved. They must go safe even if that user has been deleted since. */
+/**
+ * The user's rights were checked when the pins were reserved. The pins must reach their safe state even if that user has
+ * been deleted since.
+ */
 function trustedOrigin(
   id: string,
   holder: ReservationRecord["holder"] = { userName: "jobs", userId: null },

@@ -3,7 +3,7 @@ import type { InputFile, RunnerCapabilities } from "./runner.ts";
 
 /** Port: starts and removes supervisors. This is all that differs between a machine with systemd and one without. */
 export interface Launcher {
-  /** Has a subdirectory for each run, with what need not outlast a reboot. */
+  /** Has a subdirectory for each run, for files that need not survive a reboot. */
   readonly liveDirectory: string;
   /** Has a subdirectory for each run that has not been removed. May be the same as `liveDirectory`. */
   readonly stateDirectory: string;

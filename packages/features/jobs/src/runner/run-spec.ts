@@ -1,11 +1,14 @@
-// What the supervisor of a run is told. The peer and the root helper both validate it with these schemas.
+// The spec passed to a run's supervisor. The peer and the root helper both validate it with these schemas.
 import { createHash } from "node:crypto";
 import { uptime } from "node:os";
 import * as z from "zod";
 import { MAX_JOB_FILE_BYTES, MAX_JOB_FILES } from "../contract/file-limits.ts";
 import { STOP_GRACE_MS } from "./runner.ts";
 
-/** As JSON. It fits into a request to the root helper, and each part into the kernel's limit for one argument. */
+/**
+ * Size limit as JSON. The spec fits into a request to the root helper, and each part into the kernel's limit for one
+ * argument.
+ */
 const MAX_SPEC_BYTES = 120 * 1024;
 
 /** With one of these prefixes, podman would read the image from a path on the machine. See containers-transports(5). */

@@ -22,7 +22,7 @@ export interface RunLimits {
 export interface InputFile {
   /** Relative to the working directory. */
   readonly name: string;
-  /** Where the peer has it. */
+  /** The file's path on the peer's side. */
   readonly path: string;
   /** Lowercase hexadecimal. */
   readonly sha256: string;
@@ -62,7 +62,7 @@ export interface RunRequest {
   readonly asRoot?: boolean | undefined;
   /** Attaches the run to a pseudo-terminal. All of its output is then `stdout`. */
   readonly terminal?: TerminalSize | undefined;
-  /** Shows the run the sockets in its `pinsDirectory`. */
+  /** Whether the run can access the sockets in its `pinsDirectory`. */
   readonly hasPins?: boolean | undefined;
 }
 

@@ -59,7 +59,7 @@ export class JobSecrets {
   /**
    * Stores secrets on other nodes for a job that is about to be signed.
    *
-   * @returns what the signed job says in their place
+   * @returns the binding that replaces them in the signed job
    * @throws MeshError UNAVAILABLE if neither a target nor two keepers can store them; RESOURCE_EXHAUSTED if they are full
    */
   async distribute(secrets: SecretsToDistribute, call: CallContext): Promise<SecretsBinding> {
@@ -161,7 +161,8 @@ export class JobSecrets {
 
   async #depositShares(whole: Deposit, call: CallContext): Promise<NodeId[]> {
     const { nodes } = this.#components;
-    // Nodes that are not known to be alive come last: a suspect may well answer, and a call to a dead one fails at once.
+    // Nodes that are not known to be alive come last: a suspect may well answer, and a call to a node that is down fails at
+    // once.
     const ordered = rendezvousOrder(`${whole.digest}/`, nodes.all()).toSorted(
       (one, other) => Number(nodes.isAlive(other)) - Number(nodes.isAlive(one)),
     );

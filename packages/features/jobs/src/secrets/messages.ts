@@ -1,4 +1,4 @@
-// What nodes send each other about secrets, and what they store.
+// Messages and stored records for job secrets.
 import { type PeerInput, peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
@@ -33,7 +33,7 @@ export type Bundle = z.infer<typeof bundleSchema>;
 const MAX_PART_LENGTH = MAX_SECRETS_BYTES * 1.5;
 const shareSchema = z.array(z.base64().max(MAX_PART_LENGTH).nullable()).length(PART_COUNT).readonly();
 
-/** What one node holds of one job's secrets. */
+/** One node's stored share of one job's secrets. */
 export const depositSchema = z.object({
   digest: sha256Schema,
   share: shareSchema,

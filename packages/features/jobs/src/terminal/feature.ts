@@ -28,7 +28,7 @@ export interface TerminalPorts {
   readonly signAsUser: (bytes: Uint8Array, password: string, call: CallContext) => Promise<Uint8Array>;
 }
 
-/** Not a part, so that the node that runs the shell has an audit record of its own. */
+/** Not marked as part of another procedure, so that the node that runs the shell writes its own audit record. */
 export const startTerminal = procedure({
   name: "terminals.start",
   summary: "Start the shell of a terminal",
@@ -40,7 +40,10 @@ export const startTerminal = procedure({
   at: ({ node }) => node,
 });
 
-/** A part, because a record for each keystroke would flood the audit log and show the rhythm of the typing. */
+/**
+ * Marked as part of another procedure, because a record for each keystroke would flood the audit log and reveal keystroke
+ * timing.
+ */
 const deliverInput = procedure({
   name: "terminals.deliver",
   summary: "Pass input to the shell of a terminal",

@@ -54,7 +54,7 @@ type Jobs = ReturnType<typeof createScheduler> & {
 export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> {
   readonly locks = new MemoryLocks(this.clock);
   readonly started: Started[] = [];
-  /** What commands do. */
+  /** The simulated behaviour of commands. */
   behaviourOf: (request: RunRequest) => Behaviour = defaultBehaviour;
   readonly #machines = new Map<NodeId, Machine>();
   readonly #cutOff = new Set<NodeId>();
@@ -107,7 +107,7 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
     return (await this.call(listRuns, { id, limit: 200 }, { at })).items.toReversed();
   }
 
-  /** Sends a request as a node could that does not follow the protocol. */
+  /** Sends a raw request, as a misbehaving node could. */
   send(from: string, to: string, method: Method, payload: object): Promise<Uint8Array> {
     const { network } = this.peer(from);
     return this.run(network.request(this.node(to).id, method, encodeJson(payload), { timeoutMs: 10_000 }));

@@ -46,7 +46,7 @@ export function chooseNode(placement: Placement, candidates: readonly Candidate[
     : `No suitable node. ${list.join("; ")}`;
 }
 
-/** Whether only an emergency stop keeps some node from fitting. */
+/** Whether some node would fit if not for an emergency stop. */
 export function awaitsStop(placement: Placement, candidates: readonly Candidate[]): boolean {
   return candidates.some((candidate) => obstacleAt(placement, candidate) === STOPPED);
 }

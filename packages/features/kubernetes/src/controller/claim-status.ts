@@ -173,7 +173,7 @@ const seenFields = {
   SPIDevice: [],
 } as const;
 
-/** The last observed values. They stay only while a node may still hold the pin, and cannot be asked. */
+/** The last observed values. They are kept only while an unreachable node may still hold the pin. */
 function fieldsOf({ kind }: Claim, before: ClaimStatus): Readonly<Record<string, unknown>> {
   return Object.fromEntries(seenFields[kind].map((field) => [field, before[field]]));
 }

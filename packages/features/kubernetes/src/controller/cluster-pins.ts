@@ -6,7 +6,7 @@ import type { ClusterNode, MeshPinsPort, NodePinsView } from "../ports.ts";
 import type { Candidate } from "./choose-node.ts";
 import { NodePins } from "./node-pins.ts";
 
-/** Objects that arrive within this time are placed from one reading of the nodes. */
+/** Objects that arrive within this time are placed using the same snapshot of the nodes. */
 const LOOK_MS = 2_000;
 
 interface KubeNodeList {

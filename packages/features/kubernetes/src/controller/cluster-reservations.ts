@@ -30,7 +30,7 @@ export class ClusterReservations {
   }
 
   all(): readonly ClusterReservation[] {
-    // Nodes join and leave without notice, so this is also where subscriptions catch up.
+    // There is no event for nodes joining or leaving, so subscriptions are also updated here.
     this.#syncSubscriptions();
     return this.#components
       .nodes()

@@ -12,7 +12,7 @@ export interface ControllerHealthComponents {
 /** Collects the problems of the controller's parts, and reports the oldest. */
 export class ControllerHealth {
   readonly #components: ControllerHealthComponents;
-  /** Both by part. */
+  /** Both maps are keyed by part. */
   readonly #problems = new Map<string, string>();
   readonly #delays = new Map<string, Timer>();
   #reported: string | undefined;

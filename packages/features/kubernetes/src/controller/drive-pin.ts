@@ -4,7 +4,7 @@ import type { ClusterNode, Grant, HeldPin, MeshPinsPort } from "../ports.ts";
 import { type Situation, unreachable } from "./claim-status.ts";
 import { type Claim, hasInitialValue, valueFor } from "./wanted.ts";
 
-/** The codes with which an owner refuses for good, having changed nothing. */
+/** The error codes with which an owner refuses permanently, having changed nothing. */
 const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   "ALREADY_EXISTS",
   "FAILED_PRECONDITION",

@@ -30,7 +30,7 @@ it("does not mistake a stale response for the end of a new reservation", async (
   };
   const held = { record } as HeldPin;
   pins.put("pump", held);
-  // So long that the owner would be asked again.
+  // Long enough for the owner to be asked again.
   await clock.advance(2_000);
   answers[0]?.([]);
   await clock.advance(0);

@@ -33,7 +33,7 @@ export class NodePins {
   /** Reservations that changed here since the owner was asked, for which its answer may be outdated. */
   #touched = new Set<string>();
   #isCurrent = false;
-  /** Pending while a refresh is scheduled. */
+  /** Set while a refresh is scheduled. */
   #timer: Timer | undefined;
   #asking: Promise<void> | undefined;
   #following: { readonly ids: string; close(): void } | undefined;

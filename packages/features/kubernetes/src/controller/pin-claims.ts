@@ -102,7 +102,7 @@ export class PinClaims {
   #track(claim: Claim): void {
     const entry = new TrackedClaim(claim);
     this.#entries.set(entry.uid, entry);
-    // It counts until its node says that it holds nothing.
+    // It is still counted until its node confirms that it holds nothing.
     if (entry.node !== undefined) this.#components.ledger.charge(entry.charge);
     this.#queue.add(entry.uid);
   }

@@ -6,7 +6,7 @@ import { objectUsage } from "../quota/usage.ts";
 import { annotatedNodeOf } from "./claims-api.ts";
 import type { Claim, ClaimObject } from "./wanted.ts";
 
-/** The latest version of a pin object, and what the controller knows beyond it. */
+/** The latest version of a pin object, with the controller's additional state for it. */
 export class TrackedClaim {
   claim: Claim;
   /** The Kubernetes node that holds its pin or is being asked for it. It is read from the object only once. */
@@ -19,7 +19,7 @@ export class TrackedClaim {
   isReconciling = false;
   /** When the object disappeared from the API, in ms since 1970. */
   goneAtMs: number | undefined;
-  /** By the monotonic clock. */
+  /** On the monotonic clock. */
   statusWrittenMs = Number.NEGATIVE_INFINITY;
 
   constructor(claim: Claim) {

@@ -13,7 +13,7 @@ const record = (id: string) => ({ id }) as ReservationRecord;
 
 let directory: string;
 let sockets: DeviceSockets;
-/** How often a socket was opened and closed, and by which reservations its device is used now. */
+/** How often a socket was opened and closed, and which reservations now use its device. */
 let opened: number;
 let closed: number;
 let inUse: () => readonly string[];

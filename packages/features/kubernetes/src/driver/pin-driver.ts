@@ -27,7 +27,7 @@ export class PinDriver implements Service {
   readonly #following: Reconciler;
   #unsubscribe: Unsubscribe | undefined;
   #start: Timer | undefined;
-  /** This node's place in Kubernetes at the last check; undefined before the first. */
+  /** This node's Kubernetes identity at the last check; undefined before the first. */
   #node: string | undefined;
   #driver: Service | undefined;
 

@@ -14,7 +14,7 @@ export interface PodRetriesComponents extends ReconcilerComponents {
   readonly kube: Pick<KubeConnection, "merge">;
   /** The claims that pods of this node use, by uid. @throws KubeError */
   readonly live: () => Promise<ReadonlyMap<string, ResourceClaim>>;
-  /** Identifies everything that can stand in a claim's way now: reservations and emergency stops. */
+  /** Identifies everything that can currently block a claim: reservations and emergency stops. */
   readonly obstacles: () => Promise<readonly string[]>;
   /** Rejects unless the quotas of a claim's namespace admit it. */
   readonly admit: (claim: ResourceClaim) => Promise<void>;
@@ -110,7 +110,7 @@ export class PodRetries {
     );
   }
 
-  /** To be called when a reservation or an emergency stop has come or gone. */
+  /** Call this when a reservation or an emergency stop begins or ends. */
   pinsChanged(): void {
     if (this.#refusals.size > 0) this.#work.trigger();
   }

@@ -88,11 +88,11 @@ export class PreparedClaims {
   }
 
   /**
-   * Frees what a claim wants from claims whose pods are gone. After a forced deletion, Kubernetes allocates a pod's devices anew
-   * before the kubelet has stopped that pod.
+   * Frees the devices that a claim needs from claims whose pods are gone. After a forced deletion, Kubernetes reallocates a
+   * pod's devices before the kubelet has stopped that pod.
    *
-   * @param live asked only if another claim is in the way
-   * @throws MeshError ALREADY_EXISTS when the other claim is still in use; what `live` throws
+   * @param live called only if another claim is in the way
+   * @throws MeshError ALREADY_EXISTS when the other claim is still in use; whatever `live` throws
    */
   makeRoomFor(claim: ResourceClaim, pool: string, live: LiveClaims): Promise<void> {
     return this.#changes.run(async () => {
@@ -147,7 +147,7 @@ export class PreparedClaims {
 
   async #releaseGone(live: LiveClaims): Promise<void> {
     const { logger, sockets } = this.#components;
-    // Read before the pods are, so that the pod of each prepared claim is in their list unless it is gone.
+    // Read before the pods, so that the pod of each prepared claim is in the pod list unless it is gone.
     const prepared = new Set([...(await this.#reserved()), ...sockets.all()].map(({ claimUid }) => claimUid));
     if (prepared.size === 0) return;
     const uids = await live();

@@ -4,9 +4,9 @@ import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { deviceLabel } from "./devices.ts";
 import { allocatedDevices, podsUsing, type ResourceClaim } from "./resource-claim.ts";
 
-/** The scheduler's words for a pod whose claims no node can satisfy. */
+/** The scheduler's message for a pod whose claims no node can satisfy. */
 const NO_DEVICE_FREE = "cannot allocate all claims";
-/** A rollout that stops old pods first has done so by then. */
+/** A rollout that stops old pods first will have done so within this time. */
 const DEBOUNCE_MS = 3_000;
 
 export interface RolloutPod extends KubeObject {
@@ -32,7 +32,7 @@ export class StalledRolloutReporter implements Service {
   readonly #components: StalledRolloutReporterComponents;
   readonly #unscheduled: KubeWatch<RolloutPod>;
   readonly #work: Reconciler;
-  /** Uids of the pods that have their event. */
+  /** Uids of the pods for which the event has been recorded. */
   readonly #warned = new Set<string>();
 
   constructor(components: StalledRolloutReporterComponents) {

@@ -63,7 +63,7 @@ export class ClusterEvidence {
     const key = `${node.cluster.uid} ${token}`;
     const known = this.#known.get(key);
     if (known !== undefined && nowMs < known.untilMs) return known.requester;
-    // A cheap check that spares the API server. Only its review can accept a token.
+    // A cheap check that saves requests to the API server. Only the API server's review can accept a token.
     const { aud, exp } = claimsOf(token);
     if (exp === undefined || exp * 1_000 <= nowMs || !aud.includes(this.#audience)) {
       throw notAccepted("the token has expired, or is for another node");

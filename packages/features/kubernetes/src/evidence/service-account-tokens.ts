@@ -10,7 +10,7 @@ const SPARE_MS = 120_000;
 
 interface Token {
   readonly text: string;
-  /** By the monotonic clock. */
+  /** On the monotonic clock. */
   readonly usableUntilMs: number;
 }
 

@@ -47,7 +47,7 @@ export interface GuestNodeOptions {
   readonly pod: OwnPod | undefined;
 }
 
-/** This node's place in a cluster that the mesh did not create, as seen from inside a pod. */
+/** This node's membership in a cluster that the mesh did not create, as seen from inside a pod. */
 export class GuestNode implements Service, OwnKubeNodePort {
   readonly name = "guest node";
   readonly #components: GuestNodeComponents;

@@ -88,7 +88,7 @@ export class QuotaController {
       .filter((charge) => charge.namespace === namespace)
       .map((charge) => this.#judge(charge));
     for (const quota of quotas) await this.#writeStatus(quota, claims);
-    // Only now: while a status still admits a claim, a node may reserve pins for it.
+    // Not earlier, because a node may reserve pins for a claim as long as a status still admits it.
     for (const charge of this.#admitted.values()) {
       if (charge.namespace !== namespace || claims.some(({ uid }) => uid === charge.uid)) continue;
       this.#admitted.delete(charge.uid);

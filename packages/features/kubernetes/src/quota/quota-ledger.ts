@@ -20,8 +20,8 @@ export interface QuotaLedgerComponents {
 }
 
 /**
- * Counts what each namespace holds or has been promised. Only the leader has a ledger, and `admit` checks and charges in one
- * synchronous step, so two requests can never get the same room.
+ * Counts what each namespace holds or has been promised. Only the leader has a ledger, and `admit` checks and charges in
+ * one synchronous step, so two requests can never be granted the same capacity.
  */
 export class QuotaLedger {
   readonly #components: QuotaLedgerComponents;

@@ -40,7 +40,10 @@ function merged(target: unknown, patch: unknown): unknown {
   return result;
 }
 
-/** The objects of one namespace, with versions and watches, on a virtual clock. Races here cannot be staged on a real API server. */
+/**
+ * The objects of one namespace, with versions and watches, on a virtual clock. It allows races that cannot be staged on a
+ * real API server.
+ */
 class FakeObjects {
   readonly #objects = new Map<string, Stored>();
   readonly #events: { readonly list: string; readonly event: KubeEvent<Stored> }[] = [];
@@ -126,7 +129,7 @@ export class FakePinOwner {
   isOnline = true;
   isStopped = false;
   isBusy = false;
-  /** Why it refuses every reservation. */
+  /** If set, every reservation is refused with this reason. */
   refusal: string | undefined;
   /** How often it was asked for a reservation. */
   requests = 0;
@@ -191,7 +194,7 @@ export class FakePinOwner {
   }
 }
 
-/** One document for all leaders, with what `FormerNodes` uses of it. */
+/** One fake document shared by all leaders, with only the parts that `FormerNodes` uses. */
 function playedDocuments(): PinReconcilerComponents["documents"] {
   const records = new Map<string, object>();
   const transaction = {
@@ -257,7 +260,7 @@ export class FakeCluster {
     await reconciler.start(signal);
   }
 
-  /** Ends the term at once, in the middle of whatever the leader does. */
+  /** Ends the term at once, interrupting whatever the leader is doing. */
   async resign(): Promise<void> {
     this.#term?.ending.abort();
     await this.#term?.reconciler.stop();

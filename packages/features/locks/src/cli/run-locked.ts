@@ -29,7 +29,7 @@ interface Held extends Grant {
   readonly validUntilMs: number;
 }
 
-/** A node goes on waiting for a caller that has left, and then holds the lock for nobody. Short waits make that rare. */
+/** A node keeps waiting after its caller has disconnected, and then holds the lock for nobody. Short waits make that rare. */
 const WAIT_PER_CALL_MS = 2_000;
 const RETRY_MS = 500;
 /** The command is killed with this fraction of the TTL left. */

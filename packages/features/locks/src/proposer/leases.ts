@@ -99,7 +99,7 @@ export class Leases {
     return { ...held, isRevoked: true };
   }
 
-  /** Brings in a voter that has missed the grant. That the lease is valid now proves that no newer one was granted. */
+  /** Updates a voter that has missed the grant. The lease is valid now, which proves that no newer one was granted. */
   #offerAdoption(
     node: NodeId,
     name: string,

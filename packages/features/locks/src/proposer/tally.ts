@@ -1,4 +1,4 @@
-// What the replies of one round mean. Sets have an odd size, so a majority against something also rules out one for it.
+// Interprets the replies of one round. Sets have an odd size, so a majority against something also rules out one for it.
 import type { HeldLock } from "../contract/index.ts";
 import type { PublicPromise, ReplyOf, Terms } from "../protocol/messages.ts";
 

@@ -1,4 +1,4 @@
-// What peers ask each other; see docs/protocol/locks.md. Times are durations, because clocks are never compared.
+// Peer-to-peer lock messages; see docs/protocol/locks.md. Times are durations, because clocks are never compared.
 import { peerMethod } from "@pi-controller/mesh";
 import * as z from "zod";
 import { leaseIdSchema, lockNameSchema } from "../contract/index.ts";
@@ -22,7 +22,7 @@ export const termsSchema = z.object({
   holder: z.string().max(MAX_HOLDER_LENGTH),
   ttlMs: z.int().min(1).max(MAX_TTL_MS),
 });
-/** What a voter promises. */
+/** The terms of a voter's promise. */
 export type Terms = z.infer<typeof termsSchema>;
 
 const promiseSchema = termsSchema.extend({ name, remainingMs, isRenewable: z.boolean() });
@@ -41,12 +41,12 @@ const note = noteSchema.optional();
 const snapshotSchema = z.object({
   /** No token above it was promised. */
   highestToken: token,
-  /** For how long promises may be valid that are missing here. */
+  /** How long promises that are missing here may still be valid. */
   recoveryMs: remainingMs,
   promises: z.array(promiseSchema),
   notes: z.array(noteSchema.extend({ name, keepMs: durationMs })),
 });
-/** All that a voter hands to its successors. */
+/** The state that a voter hands over to its successors. */
 export type Snapshot = z.infer<typeof snapshotSchema>;
 
 export const ballotSchema = z.object({ round: z.int().min(1), proposer: randomIdSchema });
@@ -55,10 +55,10 @@ export const proposalSchema = z.object({ ballot: ballotSchema, next: voterSetSch
 export type Proposal = z.infer<typeof proposalSchema>;
 
 export const progressSchema = z.object({ store: randomIdSchema, run: randomIdSchema, writes: z.int() });
-/** How many writes a store had made durable during one run of its peer. It exposes a disk that has gone back in time. */
+/** The number of durable writes that a store made during one run of its peer. Used to detect a disk rollback. */
 export type Progress = z.infer<typeof progressSchema>;
 
-/** About one lock, or all. Only a voter of the request's set answers them. */
+/** Operations on one lock, or all. Only a voter of the request's set answers them. */
 const lockOperations = {
   acquire: {
     request: termsSchema.extend({ name, isWaiting: z.boolean() }),
@@ -97,7 +97,7 @@ const lockOperations = {
   },
 };
 
-/** About the set of voters. */
+/** Operations on the voter set. */
 const setOperations = {
   status: {
     request: empty,
@@ -140,7 +140,7 @@ export type ReplyOf<Op extends Operation> = z.infer<(typeof operations)[Op]["rep
 
 const requestEnvelopeSchema = z.object({
   operation: z.string().max(32),
-  /** The set that the sender takes for the current one. */
+  /** The set that the sender considers current. */
   set: setIdSchema.optional(),
   /** The receiver's progress, as it last reported it to the sender. */
   seen: progressSchema.optional(),

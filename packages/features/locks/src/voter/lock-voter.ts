@@ -67,7 +67,7 @@ export class LockVoter {
       this.#promised(name, terms);
     }
     const note = state.notes.get(name, state.uptimeMs);
-    // After a crash, the voter must either know this promise, or outwait it without reviving an older one.
+    // After a crash, the voter must either know this promise, or wait for it to expire without reviving an older one.
     if (terms.ttlMs > state.header.unwrittenTtlMs) await state.writePromise(name);
     else if (state.mayRestorePromise(name)) await state.flush();
     return { result: "promised", note };

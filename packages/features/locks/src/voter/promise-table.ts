@@ -2,7 +2,7 @@ import { MAX_LOCKS } from "../limits.ts";
 import type { PromiseReport, Terms } from "../protocol/messages.ts";
 import { withDrift } from "../protocol/timing.ts";
 
-/** A voter's word that it gives a lock to no other lease before `expiresAtMs`. */
+/** A voter's promise not to give a lock to another lease before `expiresAtMs`. */
 export interface LockPromise extends Terms {
   readonly expiresAtMs: number;
   /** False if the lease was revoked, or a handover could not prove that it is the current one. It then only blocks others. */

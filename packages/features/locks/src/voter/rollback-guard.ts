@@ -22,8 +22,8 @@ export interface RollbackGuardComponents
 }
 
 /**
- * Keeps a voter whose disk has gone back in time from voting. Such a voter gives up its seat, and the others seat it anew. The
- * only voter cannot, because nobody would be left to do that.
+ * Keeps a voter whose disk was rolled back from voting. Such a voter gives up its seat, and the others add it again. A sole
+ * voter cannot, because nobody would be left to add it.
  */
 export class RollbackGuard {
   readonly #components: RollbackGuardComponents;
@@ -41,7 +41,7 @@ export class RollbackGuard {
     return this.#isOnlyVoter() && !this.#isOldCopy;
   }
 
-  /** Catches up with the mesh, and asks the other voters how far this voter had come. Never rejects. */
+  /** Catches up with the mesh, and asks the other voters for this voter's last known progress. Never rejects. */
   async check(): Promise<void> {
     const { caughtUp, clock, known, membership, self, state, transport } = this.#components;
     await caughtUp;

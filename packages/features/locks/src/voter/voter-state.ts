@@ -27,14 +27,14 @@ export interface VoterStateComponents {
   readonly random: Random;
   readonly logger: Logger;
   readonly storage: VoterStorage;
-  /** Stored along with other writes, so that an old disk is exposed even after all voters have restarted. */
+  /** Stored along with other writes, so that a disk rollback is detected even after all voters have restarted. */
   readonly seen: SeenProgress;
   /** When this peer started, on the monotonic clock. Its previous run made no promise after that. */
   readonly startedAtMs: number;
 }
 
 /**
- * A voter's state in memory, and what of it is on the disk. Callers change it first, and reply to a request only after
+ * A voter's state in memory, and which parts of it are on disk. Callers change it first, and reply to a request only after
  * the writes that the reply depends on.
  */
 export class VoterState {

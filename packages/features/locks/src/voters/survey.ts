@@ -10,7 +10,7 @@ export interface VoterStatus {
   readonly recoveryMs: number;
 }
 
-/** Asks each voter how it is. */
+/** Queries each voter's status. */
 export async function surveyVoters(transport: Transport, set: VoterSet): Promise<readonly VoterStatus[]> {
   const nodes = transport.worthAsking(nodesOf(set.voters), 0);
   const { replies } = await transport.gather(nodes, { operation: "status", set, body: {} });

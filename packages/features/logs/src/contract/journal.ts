@@ -15,10 +15,10 @@ export const priorityOfLevel: Readonly<Record<LogLevel, Priority>> = {
   error: "err",
 };
 
-/** Stands for the kernel log wherever a unit is expected. */
+/** The pseudo-unit name of the kernel log. */
 export const KERNEL_UNIT = "kernel";
 
-/** Admits no wildcard and no path. */
+/** Allows no wildcards or paths. */
 export const unitNameSchema = z
   .string()
   .regex(/^[\w:.@\\-]{1,255}$/, "must be a unit such as ssh or ssh.service, or kernel");

@@ -4,14 +4,14 @@ import * as z from "zod";
 import { isCursor } from "../journal/cursor.ts";
 
 const checkpointSchema = z.object({
-  /** The latest decision that this node has obeyed. */
+  /** The latest decision that this node has applied. */
   revision: z.int(),
   /** The last record that was forwarded. */
   cursor: z.string().refine(isCursor).optional(),
 });
 export type Checkpoint = z.infer<typeof checkpointSchema>;
 
-/** Port: what forwarding keeps across restarts. Neither method rejects, because a broken disk is when logs matter most. */
+/** Port: forwarding state that survives restarts. Neither method rejects, because a broken disk is when logs matter most. */
 export interface CheckpointStore {
   load(): Promise<Checkpoint | undefined>;
   save(checkpoint: Checkpoint): Promise<void>;

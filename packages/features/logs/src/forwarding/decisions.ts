@@ -19,7 +19,7 @@ interface DecisionsComponents {
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** Each revision has its own key, and a node keeps only the number of the latest, so this is no `VersionedCollection`. */
+/** Not a `VersionedCollection`, because each revision has its own key, and a node keeps only the number of the latest. */
 export function createDecisions(
   components: SignedCollectionComponents,
   options: Pick<SignedCollectionOptions<Decision, Decision>, "isObsolete" | "removerOf">,
@@ -40,7 +40,7 @@ export function createDecisions(
   });
 }
 
-/** @param minRevision the latest that this node has obeyed, so that a member cannot bring back an older decision */
+/** @param minRevision the latest that this node has applied, so that a member cannot replay an older decision */
 export async function currentDecision(
   { decisions, now }: DecisionsComponents,
   minRevision: number,
@@ -63,7 +63,7 @@ export async function decide(
   call: Signer,
 ): Promise<void> {
   if (settings !== null) checkAuthority(settings);
-  // By time, so that of two decisions made during a partition the later one wins.
+  // The revision is the time, so that of two decisions made during a partition the later one wins.
   const decision = { revision: Math.max(Math.floor(now()), minRevision + 1), settings };
   const { ignored, inEffect } = await decisions.read();
   await decisions.put(decision, call);

@@ -23,7 +23,7 @@ export interface ForwarderComponents {
   readonly hostName: () => string;
 }
 
-/** How far forwarding has come. */
+/** The forwarder's position in the journal. */
 interface Progress {
   /** The last record that was sent or filtered out; undefined before the first of the journal. */
   readonly cursor: string | undefined;

@@ -19,7 +19,7 @@ export interface ForwardingComponents
   readonly checkpoints: CheckpointStore;
 }
 
-/** Spares the card. After a power cut, the lines of up to this long are sent again. */
+/** Reduces wear on the card. After a power cut, up to this much of the log is sent again. */
 const CHECKPOINT_MS = 300_000;
 
 /** Runs a `Forwarder` for whatever users have last decided. */

@@ -40,7 +40,7 @@ export const connectSyslog: ConnectSyslog = async (settings, signal) => {
   const close = (reason: unknown) => {
     closed.abort(reason);
     signal.removeEventListener("abort", onAbort);
-    // An orderly end if nothing is in its way, or the server logs an error. Otherwise the timeout destroys the socket.
+    // Close gracefully if possible, or the server logs an error. Otherwise the timeout destroys the socket.
     if (socket.writable && !socket.connecting) socket.unref().setTimeout(CLOSE_TIMEOUT_MS).destroySoon();
     else socket.destroy();
   };
@@ -50,7 +50,7 @@ export const connectSyslog: ConnectSyslog = async (settings, signal) => {
   socket.on("end", () => close(new MeshError("UNAVAILABLE", "The server closed the connection")));
   socket.on("timeout", () => close(new MeshError("UNAVAILABLE", "The server did not respond")));
   socket.setTimeout(CONNECT_TIMEOUT_MS);
-  // A server has nothing to say, but its closing is only noticed while the socket is read.
+  // The server sends nothing, but a close is only detected while the socket is being read.
   socket.resume();
   await abortable(once(socket, transport === "tls" ? "secureConnect" : "connect"), closed.signal);
   socket.setTimeout(0).setKeepAlive(true, KEEP_ALIVE_MS);

@@ -50,7 +50,7 @@ export class JournalReader {
     this.#journal = journal;
   }
 
-  /** @throws MeshError INVALID_ARGUMENT for a cursor that is none, or for two cursors */
+  /** @throws MeshError INVALID_ARGUMENT for an invalid cursor, or for two cursors */
   async read(query: Query): Promise<JournalPage> {
     const { after, before } = query;
     if (after !== undefined && before !== undefined) {

@@ -35,7 +35,7 @@ export type JournalFilter = Partial<Omit<JournalQuery, "after" | "before" | "id"
 
 export const DEFAULT_ENTRIES = 200;
 const MAX_ENTRIES = 1_000;
-/** A node searches for two seconds in each. */
+/** Each call searches for two seconds. */
 const MAX_SEARCH_CALLS = 5;
 
 /** The log of the peer itself, or of K3s. */

@@ -31,7 +31,7 @@ const LINES = [
 ];
 const MESSAGES = ["booting", "listening", "under-voltage", "red\nand\ufffdmore", "accepted"];
 
-/** What every adapter of `Journal` must do. @param make creates an empty journal */
+/** Contract tests for every adapter of `Journal`. @param make creates an empty journal */
 export function describeJournalContract(name: string, make: () => Promise<JournalBench>): void {
   describe(`the journal port: ${name}`, () => {
     let journal: Journal;

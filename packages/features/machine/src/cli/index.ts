@@ -65,7 +65,7 @@ export const cli: FeatureCli = {
   ],
 };
 
-/** Below the table, where a command is not cut to the width of a column. */
+/** Printed below the table, so that a command is not truncated to the width of a column. */
 function checksNote({ checks, simulated }: CheckResults): string | null {
   const fixes = checks.flatMap(({ fix, name }) => (fix === undefined ? [] : [`${name}: ${fix}`]));
   return [...(simulated ? ["This board is simulated."] : []), ...fixes].join("  ") || null;

@@ -1,4 +1,4 @@
-// What `pi-controller doctor`, `pictl doctor` and the node's page have in common.
+// Code shared by `pi-controller doctor`, `pictl doctor` and the node's page.
 
 import { pinTextSchema } from "@pi-controller/hardware/schemas";
 import { MeshError } from "@pi-controller/schema";

@@ -5,7 +5,7 @@ export const interfaceNames = ["i2c", "spi", "pwm", "1-wire", "uart"] as const;
 export const interfaceNameSchema = z.enum(interfaceNames);
 export type InterfaceName = z.infer<typeof interfaceNameSchema>;
 
-/** What people call each interface, and the pins that it takes by default, as BCM numbers. */
+/** Each interface's display name, and the pins that it uses by default, as BCM numbers. */
 export const headerInterfaces: Readonly<
   Record<InterfaceName, { readonly label: string; readonly pins: readonly number[] }>
 > = {

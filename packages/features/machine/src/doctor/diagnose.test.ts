@@ -24,7 +24,7 @@ const THROTTLING = {
 const BUILD_DATE_MS = 1e12;
 
 let files: Map<string, string>;
-/** What programs print, by the start of their command lines. Other programs are missing. */
+/** Program output by command-line prefix. Other programs count as missing. */
 let outputs: Map<string, string>;
 let machine: ExaminedMachine;
 

@@ -28,7 +28,7 @@ interface ExaminedPeer {
   /** Whether another machine runs with this node's identity; undefined if the mesh was not asked. */
   readonly isCopied: boolean | undefined;
   readonly dataDirectory: string;
-  /** The settings that it has chosen for the memory that it may use. */
+  /** The memory settings that the peer has chosen for its available memory. */
   readonly memory: { readonly name: "small" | "normal"; readonly limitBytes: number };
   /** The TCP ports that it listens on. */
   readonly ports: readonly number[];

@@ -34,7 +34,7 @@ interface Wire {
 }
 
 const NAMES = ["Pulls", "Jumper", "Output and input", "Edges", "PWM"] as const;
-/** For a level to settle, and for its edge to be reported. */
+/** Time for a level to settle, and for its edge to be reported. */
 const SETTLE_MS = 20;
 const PULSES = 5;
 /** Slow enough for software PWM on a busy Pi Zero. */

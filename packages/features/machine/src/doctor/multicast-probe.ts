@@ -37,7 +37,7 @@ export async function countMulticastNeighbours(
       try {
         socket.addMembership(MDNS_GROUP, address);
       } catch {
-        // A second address of the same interface, which has joined already.
+        // A second address of an interface that has already joined the multicast group.
         continue;
       }
       socket.setMulticastInterface(address);

@@ -1,6 +1,6 @@
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
 
-/** A whole request has 8 s, and a hanging program must not take the other checks with it. */
+/** A whole request has 8 s, and a hanging program must not make the other checks time out. */
 const TIMEOUT_MS = 4_000;
 
 /** @returns the program's output, trimmed. @throws MeshError if it is missing, fails or hangs */

@@ -3,7 +3,7 @@ import type { ExaminedMachine } from "./examined-machine.ts";
 import { type Finding, failed, ok, skipped, warning } from "./finding.ts";
 import { outputOf, unitState } from "./programs.ts";
 
-/** A Pi's firmware starts to slow the processor down here. */
+/** A Pi's firmware starts to throttle the processor at this temperature. */
 const HOT_CELSIUS = 80;
 const FULL_DISK_BYTES = 100e6;
 /** An upgrade needs about this much. */

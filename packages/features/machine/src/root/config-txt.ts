@@ -29,10 +29,10 @@ export function matchesFilter(model: string, filter: string): boolean {
 }
 
 /**
- * The settings that the firmware applies on a board, in order and without comments. Sections that depend on anything but the
- * model, such as a serial number or a pin's level, are left out.
+ * The settings that the firmware applies on a board, in order and without comments. Sections that depend on anything but
+ * the model, such as a serial number or a pin's level, are left out.
  *
- * @param model as the device tree has it, such as `Raspberry Pi 4 Model B Rev 1.4`
+ * @param model as written in the device tree, such as `Raspberry Pi 4 Model B Rev 1.4`
  */
 export function effectiveLines(text: string, model: string): readonly string[] {
   let [isForModel, isConditional] = [true, false];

@@ -20,7 +20,7 @@ export interface InterfaceSetting {
 /** Bus addresses of the header's PWM controller on a Pi 3 or Zero 2 W, a Pi 4 and a Pi 5. Fan and audio jack have others. */
 const PWM_CONTROLLERS = ["3f20c000", "fe20c000", "1f00098000"];
 
-/** @param model as the device tree has it */
+/** @param model as written in the device tree */
 export function interfaceSetting(name: InterfaceName, model: string): InterfaceSetting {
   switch (name) {
     case "i2c":

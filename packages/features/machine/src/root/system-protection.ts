@@ -84,7 +84,7 @@ async function applySettings(access: RootAccess): Promise<void> {
 /** Finds the boot partition by the kernel's command line in it. */
 export async function findPlace(access: Reading): Promise<string | undefined> {
   for (const place of CARD_PLACES) {
-    // The older place may hold a note instead, which says that the file has moved.
+    // The older location may hold only a note that the file has moved.
     if (/\S=/.test((await access.read(`${place}/cmdline.txt`)) ?? "")) return place;
   }
   return undefined;

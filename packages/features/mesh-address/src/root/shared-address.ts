@@ -54,7 +54,7 @@ export async function shareAddress(access: RootAccess, shared: SharedAddress | n
     await runChecked(access, "systemctl", ["stop", UNIT]);
     await runChecked(access, "systemctl", ["start", UNIT]);
   } else if (changed.size > 0) {
-    // The address stays where it is meanwhile.
+    // The address does not move during a reload.
     await runChecked(access, "systemctl", ["reload", UNIT]);
   }
 }

@@ -34,7 +34,7 @@ export function describeCause(cause: unknown): string {
   return REASONS.get(code) ?? `it returned reason code 0x${code.toString(16)}`;
 }
 
-/** @param cause undefined if the broker closed the connection without a word */
+/** @param cause undefined if the broker closed the connection without giving a reason */
 export function describeConnectFailure({ password, settings }: BrokerAccess, cause: unknown): string {
   if (BAD_LOGIN.includes(reasonCodeOf(cause) ?? 0)) {
     if (password !== undefined) return "it rejected the user name or password";

@@ -1,7 +1,7 @@
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 
 const INTERVAL_MS = 1_000;
-/** The oldest that a command may be. */
+/** The maximum age of a command. */
 export const MAX_COMMAND_AGE_MS = 3_000;
 /** A broker that was frozen may read our heartbeats before the commands that waited in another client's socket. */
 const SETTLE_MS = 900;

@@ -52,7 +52,7 @@ export function announceNode(
   const identifier = topics.identifier(subject);
   const status = topics.status(node.id);
   const metrics = showsMetrics ? METRICS : [];
-  // It has no availability, so that it shows a dead node as disconnected.
+  // It has no availability, so that it shows a node that is down as disconnected.
   const online: Component = {
     platform: "binary_sensor",
     name: "Online",

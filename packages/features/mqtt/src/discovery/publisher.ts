@@ -132,8 +132,9 @@ export class Publisher {
   }
 
   /**
-   * A broker that loses power keeps its retained messages but not the last wills, so a node that died with it would stay online.
-   * This runs once per session, because a node that is only cut off from the mesh answers by reporting itself online.
+   * A broker that loses power keeps its retained messages but not the last wills, so a node that went down with it would
+   * stay online. This runs once per session, because a node that is only cut off from the mesh answers by reporting itself
+   * online.
    */
   #publishLostWills(): void {
     const { mesh, publish, topics } = this.#components;

@@ -21,7 +21,7 @@ export class MemoryNodes implements ServedNodes {
   readonly contexts: RequestContext[] = [];
   /** Thrown by the next call of `mesh`, when set. */
   failure: Error | undefined;
-  /** Writes wait for this, so that a test can have one under way. */
+  /** Writes wait for this, so that a test can keep one in progress. */
   gate: Promise<void> = Promise.resolve();
 
   constructor(count: number) {
@@ -73,7 +73,7 @@ export class MemoryNodes implements ServedNodes {
     return this.#put({ ...value, name, labels: stored(labels) });
   }
 
-  /** A new temperature, which changes no record. */
+  /** Sets a new temperature, without changing any record. */
   measure(id: NodeId, temperatureCelsius: number): void {
     const { value, revision } = this.get(id);
     const sample = { ...metricsSample(0), temperatureCelsius };

@@ -32,7 +32,7 @@ export interface PinBackupsComponents {
   readonly network: { readonly self: NodeId };
 }
 
-/** What pins save in a backup, and how a restored mesh gets it back. */
+/** Backup and restore of pins. */
 export interface PinBackups {
   readonly backupParts: readonly BackupPart[];
   /** Publishes the settings that `preparePinRestore` signed. One that a user has set since then is kept. */

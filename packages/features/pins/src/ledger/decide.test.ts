@@ -242,7 +242,7 @@ describe("capacity limits", () => {
 
   it("let a tenant take at most half of the remaining capacity", () => {
     const entries = [held({ namespace: "other" })];
-    /** Lets tenants ask until they are refused, and says how much each of them got. */
+    /** Lets tenants reserve until they are refused, and returns how many each one got. */
     const fill = (namespaces: readonly string[], resource: (number: number) => string) =>
       namespaces.map((namespace) => {
         for (let got = 0; ; got++) {

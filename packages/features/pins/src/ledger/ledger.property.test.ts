@@ -13,7 +13,7 @@ import {
 } from "../testing/plain-rules.fixture.ts";
 import { compareTokens } from "./token.ts";
 
-/** On a failure fast-check prints the seed and the shortest life that fails. */
+/** On a failure fast-check prints the seed and the shortest failing sequence. */
 describe("a board under random requests", () => {
   it("maintains exclusivity, limits and queue order, and leaves no wanted pin idle", () => {
     const lives = fc.array(step, { minLength: 1, maxLength: 80, size: "max" });

@@ -32,7 +32,7 @@ export interface ResourceRules {
 
 export type PwmMethod = "hardware" | "software";
 
-/** What counts against a quota. */
+/** The amounts that count against a quota. */
 export type Usage = Readonly<GpioQuotaView["used"]>;
 
 export interface Limits {

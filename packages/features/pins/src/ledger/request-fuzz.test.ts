@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { validateRequest } from "./validation.ts";
 
-/** What people and programs send by mistake, and what nobody would. */
+/** Common mistakes in requests, and arbitrary garbage. */
 const garbage = fc.oneof(
   fc.constantFrom(null, undefined, "", "0", -1, 0.5, 1e308, Number.NaN, true, [], {}, "__proto__", "GPIO99"),
   fc.anything({ maxDepth: 2 }),
@@ -43,7 +43,7 @@ const goodFields = {
   preempt: fc.boolean(),
 };
 const good = fc.record(goodFields, { requiredKeys: ["node", "resource", "mode"] });
-/** A good one with some fields, also of its mode, made into something else. */
+/** A valid request with some fields corrupted, including those of its mode. */
 const spoilt = fc
   .tuple(
     good,
@@ -62,7 +62,7 @@ const spoilt = fc
     ...changes,
   }));
 
-/** As an edge does it; undefined when it is accepted. Anything but a MeshError fails the test. */
+/** Validates as an edge does; undefined if the request is accepted. Anything but a MeshError fails the test. */
 function refusalOf(input: unknown): MeshError | undefined {
   try {
     validateRequest(parseInput(reservationRequestSchema, input, "reservation"));
@@ -73,7 +73,7 @@ function refusalOf(input: unknown): MeshError | undefined {
   }
 }
 
-/** The value at a path as `mode.pull`; false when the request has no such field, be it undefined. */
+/** Whether the request has a field at a path such as `mode.pull`, even if its value is undefined. */
 function has(input: unknown, field: string): boolean {
   let value = input;
   for (const key of field.split(/[.[\]]+/).filter((part) => part !== "")) {
@@ -83,13 +83,13 @@ function has(input: unknown, field: string): boolean {
   return true;
 }
 
-/** Each problem is of a field that is there, or names one that is missing; and says what was expected. */
+/** Checks that each problem names a field that is present or missing, and says what was expected. */
 function checkRefusal(input: unknown, error: MeshError): void {
   expect(error.details.fields?.length).toBeGreaterThan(0);
   for (const { field, message } of error.details.fields ?? []) {
     expect(message).toMatch(/must |required|unknown field/);
     if (message.startsWith("unknown field")) {
-      // Names of unknown fields are the sender's own, dots and all.
+      // The sender chooses the names of unknown fields, so they may contain dots.
       expect(Object.keys(flat(input)).some((key) => field === key || field === `mode.${key}`)).toBe(true);
     } else if (!has(input, field)) {
       expect(["node", "resource", "mode", "mode.kind"], `${field} is neither there nor missing`).toContain(

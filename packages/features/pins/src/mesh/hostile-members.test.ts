@@ -1,4 +1,4 @@
-// What a member that runs other software than ours can put into documents and answers, and what comes of it.
+// Tests forged documents and responses from a member that runs other software.
 import type { ReadonlyDocument } from "@pi-controller/document";
 import { type GpioView, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { silentLogger } from "@pi-controller/runtime";
@@ -121,7 +121,7 @@ describe("deferred values", () => {
     const { documents, settings } = mesh.peer(0);
     const id = reservationIdOf(OWNER, ULID);
     const desired = documents.mesh.collection(desiredCollection);
-    // Its owner has not heard of it yet.
+    // Its owner has not received it yet.
     const left = {
       id,
       node: OWNER,

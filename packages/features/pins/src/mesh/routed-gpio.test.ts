@@ -322,7 +322,7 @@ describe("a deferred value for a node that is down", () => {
         ),
       );
     hub.pause(nodeIdOf(1));
-    // It may have been done.
+    // The write may have been applied.
     expect(await write()).toContain("DEADLINE_EXCEEDED");
     await run(30_000);
     expect(await write()).toBe("done");
@@ -379,7 +379,7 @@ describe("a deferred value for a node that is down", () => {
       value: high,
       writtenAt: "2026-01-01T00:00:00.000Z",
       applyBefore: "2026-01-02T00:00:00.000Z",
-      // What ada did sign: another value.
+      // A genuine signature by ada, but for another value.
       signature: honest.get(granted.id)?.signature ?? "ada/none",
     };
     await finish(honest.put(granted.id, forged));
@@ -427,7 +427,7 @@ describe("a hostile member", () => {
   });
 });
 
-/** The mesh's methods, so that tests can take them apart. */
+/** The mesh's methods, bound so that tests can destructure them. */
 function bound(of: GpioMesh) {
   return {
     hub: of.hub,

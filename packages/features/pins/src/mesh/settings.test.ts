@@ -42,7 +42,7 @@ describe("quotas", () => {
       mesh.finish(refusalOf(gpio.setQuota({ namespace, pins: 1 }, contextOf(name))));
     expect(await set("home", "ada")).toBe("done");
     expect(await set("plant", "ada")).toBe("done");
-    // A user who may do everything in there must not lift their own limit.
+    // A user with all rights in the namespace must not raise their own limit.
     expect(await set("plant", "tom")).toContain("PERMISSION_DENIED");
     expect(await set("home", "tom")).toContain("PERMISSION_DENIED");
     expect(await set("plant", "mona")).toContain("PERMISSION_DENIED");

@@ -91,7 +91,7 @@ describe("a mesh-wide emergency stop", () => {
     const answer = await stopAll();
     expect(levels()).toEqual(["low", "low", "low"]);
     expect(answer).toMatchObject({ mesh: [{ cause: "user", by: "ada", reason: "smoke" }], unconfirmed: [] });
-    // It is one stop, of all nodes, and not one of each.
+    // A single mesh-wide stop, rather than one per node.
     expect(answer.mesh).toHaveLength(1);
     expect(answer.nodes).toEqual([]);
     for (const index of [0, 1, 2]) expect(await write(index)).toMatch(/^FAILED_PRECONDITION .*ada/);

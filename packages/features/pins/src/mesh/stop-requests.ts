@@ -125,7 +125,7 @@ function isUnprotected({ holder, mode, safeTransaction, state }: ReservationReco
   return isOnBus && state === "granted" && safeTransaction === undefined && holder.userName !== DEVICE_HOLDER;
 }
 
-/** Whoever stops outputs has to learn what stays on, so only the name depends on their right to see the reservation. */
+/** A user who stops outputs must learn which ones stay on, so only the name depends on their right to see the reservation. */
 function unprotectedAt(
   { documents, nodes }: Components,
   node: NodeId,

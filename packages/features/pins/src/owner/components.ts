@@ -64,9 +64,9 @@ export interface PinOwnerComponents {
   readonly trustedNow: () => number;
 }
 
-/** What is known against the card that this node has started from. */
+/** Findings about the card that this node has started from. */
 export interface CardCheck {
-  /** Whether it is a copy that no other node has had a look at. */
+  /** Whether it is a copy that no other node has checked. */
   readonly isUnconfirmedCopy: boolean;
   /** Set if the card has turned out to be old. */
   readonly newerCopy: NewerCopy | undefined;

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { type OpenedPins, OwnPins } from "./own-pins.ts";
 import type { OwnerService } from "./owner-service.ts";
 
-/** Pins that only note what is done with them. */
+/** Pins that only record the calls made to them. */
 function opened(startOwner: (signal: AbortSignal) => Promise<void>) {
   const done: string[] = [];
   const note = (what: string) => async () => void done.push(what);

@@ -12,7 +12,7 @@ const USERS = ["ada", "bob", "eve"] as const;
 
 type Driven = Level | "input";
 
-/** What a test knows of a reservation, from what it asked for and was told. */
+/** The test's model of a reservation, built from its requests and the responses. */
 interface Known {
   readonly id: string;
   readonly line: number;
@@ -20,7 +20,7 @@ interface Known {
   readonly onExpire: OnExpire;
   readonly initial: Level;
   readonly keep: boolean;
-  /** Acknowledged, and to come back after a restart. */
+  /** Acknowledged, so it must be restored after a restart. */
   kept: Level | null;
   /** Without a kept value since then, a restart leaves it safe. */
   wasStopped: boolean;
@@ -33,14 +33,14 @@ interface Known {
 class ExpectedLevels {
   readonly known = new Map<string, Known>();
   readonly pins = new Map<number, { id: string | null; drives: Driven }>();
-  /** Those of grants that are over: nobody may ever write under one again. */
+  /** Ended grants, under which no write may ever succeed again. */
   readonly stale: { readonly held: OwnedReservation; readonly by: string }[] = [];
   isStopped = false;
   /** The lines that became free during a stop, and have not been granted since. */
   readonly #freedDuringStop = new Set<number>();
   #seen = 0;
 
-  /** Follows what the owner tells, in its order. */
+  /** Tracks the owner's events, in order. */
   follow(machine: OwnerFixture): void {
     for (const { type, data } of machine.events.slice(this.#seen)) {
       const known = this.known.get(String(data["reservation"]));
@@ -68,7 +68,7 @@ class ExpectedLevels {
     }
   }
 
-  /** A new life of the peer sets up what stands. */
+  /** After a restart, the peer sets up the active grants again. */
   restarted(): void {
     for (const known of this.#holders()) {
       const staysSafe = this.isStopped || (known.wasStopped && known.kept === null);
@@ -168,7 +168,7 @@ class Scenario {
     const work = this.machine.owner.reserve(request, originOf(by));
     work.then(
       ({ record: { id, keep } }) => {
-        // Known before its event is looked at.
+        // Registered before its event is processed.
         this.expectedLevels.known.set(id, {
           id,
           line,

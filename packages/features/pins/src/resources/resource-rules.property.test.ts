@@ -24,7 +24,7 @@ const mode = fc.constantFrom(
   modeOf({ kind: "i2c" }),
   modeOf({ kind: "spi" }),
 );
-/** Mostly those that there are. */
+/** Mostly numbers that exist. */
 const number = fc.oneof({ weight: 4, arbitrary: fc.nat({ max: 27 }) }, fc.nat({ max: 130 }));
 const text = fc.oneof(
   number.map((pin) => `GPIO${pin}`),
@@ -37,7 +37,7 @@ const text = fc.oneof(
   fc.string({ maxLength: 20 }),
 );
 
-/** What it gives, or undefined for a refusal, which names one of the fields. */
+/** Returns the result, or undefined for a refusal, which must name one of the fields. */
 function refused<Of>(fields: readonly string[], action: () => Of): Of | undefined {
   try {
     return action();
@@ -80,7 +80,7 @@ describe("the resource rules of any board", () => {
         expect(first.some(({ share }) => share === null)).toBe(true);
         const same = board.canonical(one) === board.canonical(other);
         if (same) expect(conflictOf(first, second)).toBeDefined();
-        // In whatever order they come.
+        // The result does not depend on the order.
         expect(conflictOf(second, first) === undefined).toBe(conflictOf(first, second) === undefined);
         const pins = (claims: readonly Claim[]) => claims.filter(({ key }) => key.startsWith("gpio:"));
         const alone = pins(first).filter(({ share }) => share === null);

@@ -25,7 +25,7 @@ describe("mesh-wide settings", () => {
   afterEach(() => mesh.dispose());
 
   const settingsAt = (index: number) => mesh.peer(index).settings;
-  /** What a member does that runs software of its own. */
+  /** The mesh document of a member that runs other software. */
   const hostile = () => mesh.peer(2).documents.mesh;
   const signedBy = (name: string, setting: Omit<Setting, "signature" | "witness">): Setting => ({
     ...setting,
@@ -65,10 +65,10 @@ describe("mesh-wide settings", () => {
     const forgeries: readonly (Setting | undefined)[] = [
       undefined,
       { ...cleared, signature: null, witness: null },
-      // The witness counts for stops alone, not for their end.
+      // A witness can only set a stop, not clear it.
       { ...cleared, signature: null, witness: { node: nodeIdOf(2), signature: "c2lnbmVk" } },
       { ...signedBy("ada", cleared), version: version + 1 },
-      // May see, and not clear.
+      // This user may see stops, but not clear them.
       signedBy("mona", cleared),
     ];
     await mesh.endOwner(2);
@@ -118,7 +118,7 @@ describe("mesh-wide settings", () => {
     await stopOnce();
     await mesh.run(4_000_000);
     for (const index of [0, 1, 2]) expect(published(index).all()).toEqual([]);
-    // One that is off when it is cleared would have outputs stop again.
+    // A node that is off when the stop is cleared could otherwise stop outputs again.
     await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, contextOf()));
     await mesh.until(() => settingsAt(2).stops().length === 1);
     await mesh.run(1_000);
@@ -251,7 +251,7 @@ describe("settings from the first release", () => {
 
   /** A disk on which the first release has written all three, and no release since. */
   async function updated(): Promise<void> {
-    // Stopped before it writes: what it does then is what an earlier release does, which is nothing.
+    // Stopped before the write, so that it behaves like an earlier release and does nothing.
     await machine.finish(machine.settings.stop());
     await machine.finish(
       legacy().transact((transaction) => {

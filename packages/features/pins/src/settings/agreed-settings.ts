@@ -158,8 +158,8 @@ export class AgreedSettings implements Service {
   }
 
   /**
-   * Call this once the outputs on disk reflect the stops that this node missed while it was off. Until then those stops
-   * are not saved, so that they are news again after a power cut.
+   * Call this once the outputs on disk reflect the stops that this node missed while it was off. Until then those stops are
+   * not saved, so that they count as new again after a power cut.
    *
    * @throws as `WritableDocument.transact`
    */

@@ -71,7 +71,7 @@ export function accessTo(setting: ReadSetting): Access {
   return { verb: setting.stop.clearedBy === undefined ? "create" : "delete", resource: "gpio-stops" };
 }
 
-/** What is signed: exactly this value in this version. @returns SHA-256 as 64 hexadecimal digits */
+/** The signed digest, which covers exactly this value and version. @returns SHA-256 as 64 hexadecimal digits */
 export function settingDigest({ id, version, value }: Pick<Setting, "id" | "version" | "value">): string {
   const signed = canonicalJson({ kind: "gpio setting", id, version, value });
   return createHash("sha256").update(signed).digest("hex");

@@ -35,7 +35,7 @@ const request = fc
 /** An index into the existing reservations; selects nothing if out of range. */
 const target = fc.nat({ max: 9 });
 const limit = fc.constantFrom(undefined, 0, 1, 2, 100);
-/** One thing that happens to a board. */
+/** One random event on a board. */
 export const step = fc.oneof(
   { weight: 8, arbitrary: request.map((value) => ({ kind: "request", value }) as const) },
   { weight: 3, arbitrary: target.map((value) => ({ kind: "release", value }) as const) },

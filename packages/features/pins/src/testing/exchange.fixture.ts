@@ -200,7 +200,7 @@ export async function exchangeFixture() {
   };
 }
 
-/** Code and message of what was thrown; `done` when nothing was. */
+/** The code and message of the thrown error; `done` if there was none. */
 export function refusalOf(work: Promise<unknown>): Promise<string> {
   return work.then(
     () => "done",

@@ -44,7 +44,7 @@ export interface GpioPeer {
   /** The events that its owner emitted, such as `gpio.reservation.granted`. */
   readonly events: { readonly type: string; readonly data: unknown }[];
   readonly services: readonly Service[];
-  /** What a feature that is built on pins needs, to run in this process. */
+  /** The dependencies of a feature that is built on pins, for running it in this process. */
   readonly parts: {
     readonly clock: Clock;
     readonly network: Network;
@@ -122,7 +122,7 @@ export class GpioMesh {
     this.#machines.get(id)?.disk.kill();
   }
 
-  /** Makes a machine's disk finish no write for a while. */
+  /** Stalls all writes to a machine's disk for a while. */
   stallDisk(index: number, durationMs: number): void {
     this.#machines.get(nodeIdOf(index))?.disk.stall(durationMs);
   }

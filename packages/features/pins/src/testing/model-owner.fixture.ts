@@ -11,7 +11,7 @@ import { nextInLine } from "../ledger/waiting-line.ts";
 import { resourceRules } from "../resources/resource-rules.ts";
 import { idOf, recordOf } from "./ledger.fixture.ts";
 
-/** A Pi 4 whose buses i2c-1 and spi-3 are on the same pins, so that all kinds of claims meet. */
+/** A Pi 4 whose buses i2c-1 and spi-3 share pins, so that all kinds of claims can conflict. */
 const modelRules = resourceRules(headerOf({ family: "pi-4", gpioChips: [] }), {
   i2cBuses: [1],
   spiDevices: ["0.0", "0.1", "3.0"],

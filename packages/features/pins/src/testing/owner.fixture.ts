@@ -185,7 +185,7 @@ export class OwnerFixture {
         mesh: wire.document(this.documents.mesh),
         own,
         seal: testSeal,
-        // The user named before the digest has signed it.
+        // A fake signature is the signer's name followed by the digest.
         signatures: {
           problemOf: async ({ digest, signature }) => {
             if (this.settingCheckMs > 0) await sleep(this.clock, this.settingCheckMs);

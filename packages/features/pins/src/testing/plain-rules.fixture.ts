@@ -86,7 +86,10 @@ export function checkDecision({ before, asked, decision }: DecidedRequest, owner
   expect(decision.position).toBe(ahead.length + 1);
 }
 
-/** `auto` has become hardware (both pins of the model have a channel), unless another pin has or awaits that. */
+/**
+ * Checks that `auto` resolved to hardware (both pins of the model have a channel), unless another pin holds or is queued
+ * for that channel.
+ */
 export function checkMethod({ before, asked, mode }: DecidedRequest): void {
   if (mode.kind !== "pwm" || mode.method !== "auto") return expect(asked.record.mode).toBe(mode);
   const taken = [...before.entries.values()].some(

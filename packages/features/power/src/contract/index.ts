@@ -13,7 +13,7 @@ export type PowerAction = z.infer<typeof powerActionSchema>;
 export const powerStateSchema = z.enum(["on", "restarting", "shutting down", "off", "offline"]);
 export type PowerState = z.infer<typeof powerStateSchema>;
 
-/** The words that people see, which match those of the node list. */
+/** The labels shown to users, which match those of the node list. */
 export const powerStateLabels: Readonly<Record<PowerState, string>> = {
   on: "on",
   restarting: "restarting",

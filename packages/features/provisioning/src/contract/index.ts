@@ -117,7 +117,10 @@ export const findMachinesInputSchema = z.strictObject({
 
 export const foundMachineSchema = z.object({
   address: z.string(),
-  /** The addresses of an adjacent MAC address: usually the same Pi on Ethernet and Wi-Fi, but possibly the next Pi made. */
+  /**
+   * The addresses of an adjacent MAC address: usually the same Pi on Ethernet and Wi-Fi, but possibly the next Pi
+   * manufactured.
+   */
   otherAddresses: z.array(z.string()).optional(),
   macAddress: z.string(),
   /** The host name in its DHCP lease; null if unknown. */

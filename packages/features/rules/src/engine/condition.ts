@@ -7,7 +7,7 @@ type DeviceTrigger = TriggerOf<"change" | "reading">;
 interface ConditionComponents {
   readonly clock: Clock;
   readonly fire: (changedBy: Actor | undefined) => void;
-  /** The condition has begun to hold because its device was edited, which is no event to fire on. */
+  /** The condition became true because its device was edited, which must not fire the rule. */
   readonly onCorrected: () => void;
 }
 

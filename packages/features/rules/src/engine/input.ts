@@ -6,7 +6,10 @@ import type { RulesComponents } from "../ports.ts";
 /** Time for a sensor's first reading, or for another node to connect, before an unknown input counts as failed. */
 export const FIRST_VALUE_WITHIN_MS = 30_000;
 
-/** How long a contact, button, counter or output may be out of reach. Unlike a sensor's reading, its state has no age to go by. */
+/**
+ * How long a contact, button, counter or output may be unreachable. Unlike a sensor's reading, its state has no age to
+ * check.
+ */
 const UNKNOWN_FOR_MS = 10_000;
 
 export interface InputOptions {
@@ -18,7 +21,7 @@ export interface InputOptions {
 
 export interface InputListener {
   onValue(value: number, changedBy: Actor | undefined): void;
-  /** The device was edited, so its next value is no change from the last. */
+  /** The device was edited, so its next value does not count as a change. */
   onReset?(): void;
   /** Called once when the input goes stale, or is gone. The next value ends that. */
   onLost(): void;
@@ -93,7 +96,7 @@ export class Input {
   }
 
   #onState({ at, changedBy, isReset, problem, status, values }: DeviceState): void {
-    // The change of a device that has stopped the rule still reaches the observers that it had until then.
+    // The device change that stopped the rule is still delivered to the observers that it had until then.
     if (this.#isStopped) return;
     const { device, staleAfterSeconds = Infinity } = this.#options;
     if (isReset === true) this.#listener.onReset?.();

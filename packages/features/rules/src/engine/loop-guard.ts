@@ -1,9 +1,9 @@
-// The bound on rules at run time. Saving refuses the cycles that it can see, but not those that pass through a wire, a job's
-// program or the receiver of an alert, or that were closed on both sides of a split mesh.
+// Limits rule loops at run time. Saving refuses the cycles that it can see, but not those that pass through a wire, a job's
+// program or the receiver of an alert, or that were closed on both sides of a partition.
 import { RateLimiter } from "@pi-controller/runtime";
 import { outputsOf, type RuleSpec } from "../contract/index.ts";
 
-/** More than any person or machine that is worth switching a relay for. */
+/** Above the rate at which any person or machine would usefully switch a relay. */
 const SWITCHING = { burst: 1_000, perSecond: 5, maxSenders: 1 };
 /** Loops through jobs and alerts are much slower. Skipping one round ends them, so a busy input never has to suspend a rule. */
 const MESSAGING = { burst: 100, perSecond: 1 / 60, maxSenders: 1 };

@@ -1,7 +1,7 @@
 import type { RulesComponents } from "../ports.ts";
 import type { TimeTriggers } from "./time-triggers.ts";
 
-/** A thermostat or a triggered rule at work. It cannot be started a second time. */
+/** A running thermostat or triggered rule. It cannot be started a second time. */
 export interface RunningRule {
   start(): void;
   stop(): void;

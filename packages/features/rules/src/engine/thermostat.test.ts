@@ -1,4 +1,4 @@
-// What a thermostat asks for. test/simulation/devices/thermostats.test.ts shows what its output then does.
+// Tests a thermostat's demands. test/simulation/devices/thermostats.test.ts tests how its output responds.
 import { describe, expect, it } from "vitest";
 import type { RuleInput } from "../contract/index.ts";
 import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";

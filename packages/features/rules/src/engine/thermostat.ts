@@ -9,7 +9,7 @@ interface Components extends EngineComponents {
   readonly onFired: () => void;
 }
 
-/** What a thermostat that is enabled but cannot run wants: its output is off, unless someone sets it. */
+/** The demand of a thermostat that is enabled but cannot run: its output is off, unless someone sets it. */
 export const SUSPENDED: ThermostatDemand = {
   type: "thermostat",
   value: "off",
@@ -26,7 +26,10 @@ function valueAt({ hysteresis, mode, target }: ThermostatSpec, reading: number):
   return shortfall <= -hysteresis / 2 ? "off" : "keep";
 }
 
-/** A two-point controller. It only says what it wants: the output's controller keeps the shortest times and weighs overrides. */
+/**
+ * An on-off controller. It only states a demand: the output's controller enforces the minimum on and off times, and handles
+ * overrides.
+ */
 export class Thermostat implements RunningRule {
   readonly #components: Components;
   readonly #rule: RuleSpec;

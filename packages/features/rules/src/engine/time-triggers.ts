@@ -7,7 +7,7 @@ import type { RulesContext } from "../ports.ts";
 const CHECK_EVERY_MS = 30_000;
 /** A time that was missed by less than this, in a restart or a jump of the clock, still fires. */
 const CATCH_UP_MS = 5 * 60_000;
-/** As in cron: a clock that goes back by more than this was wrong, and what it fired is forgotten. */
+/** As in cron: a clock that goes back by more than this was wrong, and its firings are forgotten. */
 const CORRECTION_MS = 3 * 3_600_000;
 const DAY_MINUTES = 24 * 60;
 const DAY_MS = DAY_MINUTES * 60_000;

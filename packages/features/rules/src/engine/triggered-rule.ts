@@ -35,7 +35,7 @@ export class TriggeredRule implements RunningRule {
   /** The actions that set a state, unlike toggles and timed commands. */
   readonly #stateActions: readonly ActionOf<"set">[];
   readonly #outputs: readonly string[];
-  /** What the outputs were last told. */
+  /** The demand last sent to the outputs. */
   #demanded: Demand | undefined;
   #input: Input | undefined;
   #condition: Condition | undefined;
@@ -187,7 +187,7 @@ export class TriggeredRule implements RunningRule {
 
   #set({ device, forSeconds, value }: Omit<ActionOf<"set">, "type">): void {
     const done = this.#components.devices.operate(device, { value, forSeconds }, this.#actor);
-    // The output's state tells of an emergency stop or a fault for as long as that lasts.
+    // The output's state already shows an emergency stop or a fault for as long as that lasts.
     const unlessShown = (error: unknown): void => {
       if (outputProblem(this.#components, device) === undefined) throw error;
     };
@@ -233,7 +233,7 @@ export class TriggeredRule implements RunningRule {
     for (const device of this.#outputs) this.#set({ device, value: spec.onStale });
   }
 
-  /** Tells the controllers of the outputs what holds now. */
+  /** Sends the current demand to the outputs' controllers. */
   #demand(): void {
     const { spec } = this.#record;
     const demand = this.#demandNow();

@@ -72,7 +72,10 @@ export class LocalRule {
     this.#suspension = undefined;
   }
 
-  /** Reports a missing or changed device, or a missing right. Failed devices, dead nodes and emergency stops have their own alerts. */
+  /**
+   * Reports a missing or changed device, or a missing right. Failed devices, nodes that are down and emergency stops have
+   * their own alerts.
+   */
   reportFaults(): void {
     const { spec, suspension } = this.record;
     if (spec.enabled && suspension === undefined)

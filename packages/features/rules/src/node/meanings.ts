@@ -1,4 +1,4 @@
-// What a rule's devices were when it was saved. A target of 68 means something else once its sensor reads °C.
+// The meaning of a rule's devices when it was saved. A target of 68 means something else once its sensor reads °C.
 import type { DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
 import { inputOf, outputsOf, type RuleSpec } from "../contract/index.ts";
 import { channelOf } from "../describe.ts";
@@ -18,7 +18,7 @@ export function meaningsOf(devices: Pick<DeviceDirectory, "get">, spec: RuleSpec
   );
 }
 
-/** The first device that is no longer what it was. */
+/** The first device whose meaning has changed. */
 export function changedDevice(
   saved: Meanings,
   current: Meanings,

@@ -5,11 +5,11 @@ import * as z from "zod";
 import { ruleRecordSchema } from "../published.ts";
 
 const storedRuleSchema = ruleRecordSchema.extend({
-  /** What `signature` covers. Earlier releases omit it. */
+  /** The text that `signature` covers. Earlier releases omit it. */
   text: z.string().optional(),
   signature: z.string(),
   jobGrants: z.record(z.string(), z.string()),
-  /** What its devices were when it was saved or, for a rule of an earlier release, first seen. */
+  /** The meanings of its devices when it was saved or, for a rule of an earlier release, first seen. */
   meanings: z.record(z.string(), z.string()).optional(),
   /** Why the loop guard or an old card has stopped it. */
   suspension: z.string().optional(),

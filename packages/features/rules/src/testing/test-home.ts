@@ -157,7 +157,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     };
   }
 
-  /** What a thermostat or a fallback wants of an output. */
+  /** The demand of a thermostat or a fallback on an output. */
   wanted(name: string): string | undefined {
     const demand = this.demands.get(name);
     return demand !== undefined && "value" in demand ? demand.value : undefined;
@@ -196,7 +196,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     await this.clock.advance(0);
   }
 
-  /** What a running node's rules are built from. */
+  /** The components that a running node's rules are built from. */
   componentsOf(node: string): FeatureContext<typeof manifest> & RulesPorts {
     const peer = this.peer(node);
     return { ...peer.contextOf(manifest), ...this.#portsOf(peer) };

@@ -37,7 +37,7 @@ export const chipSchema = z.object({
   channels: z.array(channelSchema),
   minIntervalSeconds: z.number(),
   wiring: z.array(wireSchema),
-  /** What else to know when wiring it, such as a pull-up resistor. */
+  /** Further wiring notes, such as the need for a pull-up resistor. */
   notes: z.array(z.string()),
 });
 export type Chip = z.infer<typeof chipSchema>;

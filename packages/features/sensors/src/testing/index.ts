@@ -1,4 +1,4 @@
-// What the kernel tests need to run the Linux adapter, and the suite that both adapters pass.
+// The Linux adapter's parts for the kernel tests, and the suite that both adapters pass.
 export { LinuxDriver } from "../linux/linux-driver.ts";
 export { NodeSensors } from "../node-sensors.ts";
 export { describeSensorsContract, type SensorsRig } from "./sensors-contract.ts";

@@ -1,4 +1,4 @@
-// The words that pictl and the web UI share.
+// Texts that pictl and the web UI share.
 import type { SignatureProblem } from "@pi-controller/schema";
 import type { SignatureView } from "./signatures.ts";
 

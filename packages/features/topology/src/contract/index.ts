@@ -79,7 +79,7 @@ const ringQuerySchema = z.strictObject({
 });
 export type RingQuery = z.infer<typeof ringQuerySchema>;
 
-/** The ring shows nothing but nodes, so it needs their right. */
+/** The ring shows only nodes, so it needs the right to list them. */
 const mayListNodes = { verb: "list", resource: "nodes" } as const;
 
 export const getRing = procedure({

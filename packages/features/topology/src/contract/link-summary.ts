@@ -42,7 +42,7 @@ export function median(values: readonly number[]): number {
   return middle.reduce((sum, value) => sum + value) / middle.length;
 }
 
-/** What the ends of a link complain about, one phrase for each. */
+/** The failures that the ends of a link report, one phrase for each. */
 export function failuresOf({ backward, forward, from, to }: Link, nameOf: (id: NodeId) => string): string[] {
   const ends = [
     { view: forward, self: from, other: to },

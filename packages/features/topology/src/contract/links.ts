@@ -4,7 +4,7 @@ import * as z from "zod";
 
 const roundTripMs = z.number().min(0).max(3_600_000);
 
-/** What one node says about its link to another. */
+/** One node's report on its link to another. */
 export const linkViewSchema = z.object({
   /** `inbound-only`: the other node has opened a connection, but this one could not. `connecting`: no dial has failed yet. */
   state: z.enum(["connected", "inbound-only", "unreachable", "connecting"]),
@@ -20,9 +20,9 @@ const linkSchema = z.object({
   to: nodeIdSchema,
   /** `offline`: one of the nodes is down, which explains the failure. */
   state: z.enum(["up", "one-way", "broken", "connecting", "offline"]),
-  /** What `from` says; null if it did not report this link. */
+  /** The report of `from`; null if it did not report this link. */
   forward: linkViewSchema.nullable(),
-  /** What `to` says. */
+  /** The report of `to`. */
   backward: linkViewSchema.nullable(),
 });
 export type Link = z.infer<typeof linkSchema>;

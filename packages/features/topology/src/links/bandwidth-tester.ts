@@ -16,7 +16,7 @@ interface Reservation {
   readonly test: TestRun;
   /** Monotonic. A node is free again after this time, even if the test's coordinator has died. */
   readonly expiresMs: number;
-  /** How much the other node may still move, in both directions together. */
+  /** The bytes that the other node may still transfer, in both directions together. */
   remainingBytes: number;
 }
 

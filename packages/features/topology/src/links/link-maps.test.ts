@@ -17,7 +17,7 @@ const connectedTo = (peer: string): Report[number] => ({
   reason: null,
 });
 
-/** Makes a peer without the feature answer every request for a report, its own or another node's, as the test says. */
+/** Makes a peer without the feature send a test-defined answer to every request for a report, its own or another node's. */
 function lie(mesh: LinksMesh, index: number, answer: (survey: string) => Uint8Array): void {
   mesh
     .peer(id(index))

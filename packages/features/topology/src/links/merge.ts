@@ -8,7 +8,7 @@ interface End {
 }
 
 /**
- * Combines what the two ends of each link say about it. A node is believed only about its own end.
+ * Combines the reports of the two ends of each link. A node is trusted only about its own end.
  *
  * @returns one link for each pair that is connected or should be, in the order of `nodes`
  */

@@ -5,7 +5,7 @@ import type { LinkConditions } from "@pi-controller/mesh/simulated";
 import type { NodeId } from "@pi-controller/schema";
 import { manifest } from "../manifest.ts";
 import { linksFeature } from "./feature.ts";
-// The feature imports this on first use, which takes real time, during which the virtual clock would run away.
+// Preloaded: the feature's lazy import takes real time, during which the virtual clock would run ahead.
 import "./diagnostics.ts";
 
 interface Options {

@@ -1,4 +1,4 @@
-// A node's report on its links, as it travels. It is signed, because other nodes relay it.
+// The wire format of a node's report on its links. It is signed, because other nodes relay it.
 import {
   encodeJson,
   type PeerInput,

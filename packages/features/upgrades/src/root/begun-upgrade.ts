@@ -6,7 +6,7 @@ import { begunUpgradeSchema, type LastUpgrade, upgradeStages } from "../contract
 
 /** A kind of upgrade. Each runs in its own systemd unit, because it restarts the peer and the root helper. */
 export interface UpgradeKind {
-  /** Its name in messages. */
+  /** The name of this kind in messages. */
   readonly what: string;
   /** Writable only by root, and readable by everybody except for packages. `upgradeScript` lists its contents. */
   readonly folder: string;

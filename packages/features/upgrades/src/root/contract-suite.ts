@@ -90,7 +90,7 @@ export const contractSuite: ContractSuite = (machine) => {
     const { upgrade: ready } = await systemGets("ready");
     expect(ready).toEqual({ id: "1", from: "2", to: "5", needsMesh: true, stage: "ready", reason: null });
     expect((await refusal(host.keepSystem("1"))).code).toBe("FAILED_PRECONDITION");
-    // This node was skipped by the rest of the first upgrade.
+    // Simulates a node that the rest of the first upgrade skipped.
     await host.upgradeSystem({ ...upgrade, id: "2" });
     expect((await systemGets("ready")).upgrade?.id).toBe("2");
     await host.trySystem("2");

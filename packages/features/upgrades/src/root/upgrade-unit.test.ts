@@ -32,7 +32,7 @@ describe("the upgrade script", () => {
 
   it("keeps retrying a rollback until it succeeds, even if the disk is full", () => {
     put("state", "installing\n");
-    // Nothing can be written there.
+    // A directory at this path makes writes to it fail.
     mkdirSync(join(folder, "state.new"));
     expect(run()).toBe(1);
     expect(read("calls")).not.toContain("disable");

@@ -22,11 +22,12 @@ WantedBy=multi-user.target
 interface UpgradeFunctions {
   readonly unit: string;
   /**
-   * - `arrive`: at each start of the script
-   * - `install VERSION`: prints why it fails. 3: there is nothing to install
-   * - `begin`: has it tried, and notes the state "trying" when it is
-   * - `keep`: it stays
-   * - `give_back`: the version before is there again when this succeeds
+   * The script calls these functions:
+   * - `arrive`: runs at each start of the script
+   * - `install VERSION`: prints the reason if it fails. Exit code 3 means that there is nothing to install
+   * - `begin`: starts the trial, and records the state "trying" once it runs
+   * - `keep`: commits the new version
+   * - `give_back`: restores the previous version
    */
   readonly functions: string;
 }

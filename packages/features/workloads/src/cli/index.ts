@@ -17,7 +17,7 @@ interface ClusterList {
 const problems = ({ unreachable }: ClusterList) =>
   unreachable.map(({ cluster, message }) => `Cluster ${cluster} is missing from this list. ${message}`);
 
-/** Without it, the problems would be the only output, as if the whole command had failed. */
+/** Without this note, the problems would be the only output, as if the whole command had failed. */
 const emptyNote = ({ items, unreachable }: ClusterList) =>
   items.length === 0 && unreachable.length > 0 ? "Nothing was found in the clusters that responded." : null;
 

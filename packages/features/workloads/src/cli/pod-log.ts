@@ -49,7 +49,7 @@ export async function followLog(
     for (;;) {
       await sleep(POLL_INTERVAL_MS, undefined, { signal });
       const latest = await next();
-      // During an outage the previous page comes back.
+      // During an outage, `next` returns the previous page.
       if (latest !== page) print(latest);
       page = latest;
     }

@@ -23,7 +23,7 @@ const quotaSchema = z.object({
   resources: z.array(
     z.object({ name: z.string(), limit: z.string(), used: z.string().nullable(), ratio: z.number() }),
   ),
-  /** The defaults for a container that names no amount, by resource name. */
+  /** The defaults for a container that specifies no amount, by resource name. */
   defaults: z.record(z.string(), z.string()),
 });
 export type Quota = z.infer<typeof quotaSchema>;

@@ -12,7 +12,7 @@ const STARTUP_SECONDS = 45;
 /**
  * Summarizes a pod.
  *
- * @param nowMs the time since 1970
+ * @param nowMs in ms since 1970
  * @param warning its latest warning event, which explains problems that its status does not show
  */
 export function describePod(pod: KubePod, nowMs: number, warning?: KubeWarning): Pod {
@@ -57,7 +57,7 @@ function judgeUnready(pod: KubePod, nowMs: number, warning: KubeWarning | undefi
   // A pod that is `starting` gets no deadline here, because only its author knows how long that takes.
   if (kind === "unready" && nowMs >= sinceMs + allowedSeconds * 1_000)
     return { health: "failed", status, reason: message ?? "It did not become ready in time" };
-  // Early failures to set up are normal, and their events stay after it has succeeded.
+  // Early setup failures are normal, and their events remain after setup has succeeded.
   const isStuck =
     kind === "setupFailed" && Date.parse(warning?.lastTimestamp ?? "") >= sinceMs + STARTUP_SECONDS * 1_000;
   return { health: isStuck || phase === "Failed" ? "failed" : "progressing", status, reason: message };

@@ -14,7 +14,7 @@ export interface ClusterObjects {
   readonly controllers: readonly (KubeController & { readonly kind: string })[];
   readonly pods: readonly KubePod[];
   readonly warnings: readonly KubeWarning[];
-  /** The time since 1970. */
+  /** In ms since 1970. */
   readonly nowMs: number;
 }
 
@@ -127,7 +127,7 @@ function judgeJob({ spec, status }: KubeController, pods: readonly Pod[]): Verdi
   return { ...counts, health: isFailing ? "degraded" : "progressing", reason: shortReason(podReason(pods)) };
 }
 
-/** Without a controller that we know, the worst pod decides. */
+/** Without a known controller, the worst pod determines the health. */
 function judgePods(pods: readonly Pod[]): Verdict {
   const ready = pods.filter(({ health }) => health === "healthy").length;
   const worst = workloadHealths[Math.min(...pods.map(rankOf))] ?? "stopped";

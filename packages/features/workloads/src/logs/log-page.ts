@@ -34,7 +34,7 @@ export function pageOf(
   const cursorOf = (items: readonly PodLogLine[]) =>
     items.findLast(({ time }) => time !== null)?.time ?? after ?? null;
   if (after === undefined) return { items: [...lines], cursor: cursorOf(lines), missed: false };
-  // Position beats time, because lines of stdout and stderr are not always in the order of their times.
+  // Go by position rather than time, because stdout and stderr lines are not always in timestamp order.
   const seen = lines.findLastIndex(({ time }) => time === after);
   const items = lines.filter(({ time }, index) => time !== null && (seen < 0 ? time > after : index > seen));
   return { items, cursor: cursorOf(items), missed: hasOlder && items.length === lines.length };

@@ -7,11 +7,11 @@ export type Amounts = Readonly<Record<string, string>>;
 
 export interface QuotaPlan {
   readonly hard: Amounts;
-  /** The defaults for a container that names no amount. Without it, Kubernetes would refuse the container's pod. */
+  /** The defaults for a container that specifies no amount. Without them, Kubernetes would refuse the container's pod. */
   readonly defaults: Amounts;
 }
 
-/** The resources that every container must name once a quota covers them. */
+/** The resources that every container must specify once a quota covers them. */
 const CONTAINER_RESOURCES = [
   { name: "requests.cpu", total: "cpu", each: "defaultCpu", fallback: "50m" },
   { name: "requests.memory", total: "memory", each: "defaultMemory", fallback: "32Mi" },

@@ -24,7 +24,7 @@ function event(line: number, sequence: number, rising = true): Buffer {
   return bytes;
 }
 
-/** A file has its bytes at once, as a request has its events. */
+/** A regular file stands in for a line request: its data is available immediately, like a request's events. */
 function readerOf(...events: Buffer[]) {
   const file = join(directory, "events");
   writeFileSync(file, Buffer.concat(events));

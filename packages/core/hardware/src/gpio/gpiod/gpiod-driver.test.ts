@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { gpiodError } from "./gpio-kernel.ts";
 import { gpiodDriver } from "./gpiod-driver.ts";
 
-// What it does with a chip is tested in test/kernel, under a kernel that has one.
+// Its behaviour with a chip is tested in test/kernel, under a kernel that has one.
 describe("gpiodDriver without a chip", () => {
   const input = { direction: "input", pull: "none", activeLow: false, edges: "none", debounceMs: 0 } as const;
 

@@ -4,7 +4,7 @@ import { SwitchingLoop } from "./switching-loop.ts";
 const servo = { periodMs: 20, onMs: 1.5, inverted: false };
 const at = (index: number) => ({ descriptor: 7, index });
 
-/** A loop whose time goes on by itself, from one edge to the next. */
+/** A loop whose clock advances from one edge to the next. */
 function make() {
   let nowMs = 1_000;
   let errno = 0;
@@ -74,7 +74,7 @@ describe("SwitchingLoop", () => {
     fail(19);
     expect(loop.change(17, at(0), servo)).toBe(19);
     run(1_300);
-    // The caller who changed it knows already.
+    // The caller of `change` has already been given the error.
     expect(failures).toHaveLength(1);
     expect(edges.length).toBeGreaterThan(25);
   });

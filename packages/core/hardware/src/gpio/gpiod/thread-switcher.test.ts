@@ -5,7 +5,7 @@ import { threadSwitcher } from "./thread-switcher.ts";
 
 const servo = { periodMs: 20, onMs: 1.5, inverted: false };
 
-/** No GPIO: the thread and its way to the kernel are real, and the kernel refuses. What it drives, the kernel's tests look at. */
+/** No GPIO: the thread and its system calls are real, and the kernel rejects them. The kernel tests check the actual output. */
 function make(descriptor: number) {
   return threadSwitcher({
     clock: systemClock(),
@@ -35,7 +35,7 @@ describe("threadSwitcher", () => {
     let threads = 0;
     const count = () => void threads++;
     process.on("worker", count);
-    // What is no place of a line ends the thread.
+    // An invalid line index crashes the thread.
     let index = Number.NaN;
     const switcher = threadSwitcher({
       clock: {
@@ -56,7 +56,7 @@ describe("threadSwitcher", () => {
     expect(threads).toBe(3);
     index = 0;
     timers.at(-1)?.();
-    // Were this done before the thread is there, it would go on to drive a line that was given back.
+    // If this resolved before the thread had started, the thread would go on to drive a released line.
     await switcher.halt(27);
     expect(threads).toBe(4);
     await Promise.all([switcher.halt(17), switcher.halt(22)]);

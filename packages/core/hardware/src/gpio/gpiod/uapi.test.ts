@@ -14,7 +14,7 @@ import {
   lineInfoOf,
 } from "./uapi.ts";
 
-/** What a C program with <linux/gpio.h> of Linux 6.1 made of the same values. */
+/** The bytes that a C program produced for the same values, using <linux/gpio.h> from Linux 6.1. */
 const fromC = {
   sizes: { chipInfo: 68, lineInfo: 256, request: 592, config: 272, values: 16, event: 48 },
   offsets: "110000001b0000000000000000000000",

@@ -18,7 +18,7 @@ describe("PausableClock", () => {
     await clock.advance(100);
     expect(done).toEqual([]);
     process.resume();
-    // What comes while it catches up waits its turn.
+    // A message that arrives while the process catches up is queued behind the backlog.
     process.whenRunning(later("late message"));
     await clock.advance(0);
     expect(done).toEqual(

@@ -7,7 +7,7 @@ const PEERS = 6;
 const STEPS = 300;
 const STEP_MS = 250;
 const MAX_TIMEOUT_MS = 4_000;
-/** Cuts, pauses and silence are over by then, and everybody knows. */
+/** By then, all cuts, pauses and silences are over, and every peer has noticed. */
 const CALM_MS = 60_000;
 
 interface Asked {
@@ -16,12 +16,12 @@ interface Asked {
   settledMs: number | undefined;
 }
 
-/** Everything that can happen to processes and links, drawn from a seed. */
+/** Seeded random faults of every kind, for processes and links. */
 class RandomFaults {
   readonly wire: SimulatedWire;
   readonly running = new Map<string, TestProcess>();
   readonly asked: Asked[] = [];
-  /** When a machine last went on, on the clock of the world. */
+  /** When each machine last resumed, on the simulation's global clock. */
   readonly resumedMs = new Map<string, number>();
   wrongAnswers = 0;
   readonly #random;
@@ -103,7 +103,7 @@ class RandomFaults {
   }
 
   async #start(id: string): Promise<void> {
-    // Within 100 ppm, and at a start of its own.
+    // Each clock drifts by up to 100 ppm, and has its own start time.
     const rate = 1 + 1e-4 * (2 * this.#random.next() - 1);
     const clock = new MachineClock({ clock: this.wire.clock }, { rate, monotonicMs: 1_000 * ++this.#starts });
     const process = await this.wire.start(id, { clock });
@@ -134,7 +134,7 @@ class RandomFaults {
     by.network
       .request(to, method, payload, { timeoutMs })
       .then((answer) => {
-        // The very payload: an answer to another request brings that one's.
+        // Compare by identity, because the response to another request would carry that request's payload.
         if (answer !== payload) this.wrongAnswers++;
       })
       .catch(() => undefined)
@@ -151,7 +151,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("a simulated network with random 
     expect(faults.wrongAnswers).toBe(0);
     for (const { by, deadlineMs, settledMs } of asked) {
       if (running.get(by.id) !== by) continue;
-      // A process that was paused hears of it when it goes on; clocks differ by 100 ppm.
+      // A paused process notices the deadline only when it resumes. Clocks differ by 100 ppm.
       const latestMs = Math.max(deadlineMs, resumedMs.get(by.id) ?? 0) + 1;
       expect(settledMs, `asked by ${by.id}, to be settled by ${deadlineMs}`).toBeLessThanOrEqual(latestMs);
     }

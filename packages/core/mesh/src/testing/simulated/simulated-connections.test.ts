@@ -38,7 +38,7 @@ describe("connections of a simulated network", () => {
     const { wire, one, heard } = await pair();
     wire.hub.powerOff(OTHER);
     await wire.start(OTHER);
-    // It did not dial: the first that is sent over the old connection ends it.
+    // The restarted peer did not dial, so the first message over the old connection closes it.
     const { outcome, tookMs } = await wire.ask(one, OTHER);
     expect([outcome, tookMs]).toEqual(["UNAVAILABLE", 20]);
     expect(heard).toEqual([`${ONE} disconnected`]);
@@ -99,7 +99,7 @@ describe("connections of a simulated network", () => {
       await wire.clock.advance(50);
       wire.hub.pause(OTHER);
       const mend = wire.hub.cut(ONE, OTHER);
-      // Long enough that TCP no longer tells the other side either.
+      // Long enough that TCP also gives up on delivering the close to the other side.
       await wire.clock.advance(45_000);
       mend();
       expect(heard).toEqual([`${ONE} disconnected`]);
@@ -167,7 +167,7 @@ describe("connections of a simulated network", () => {
   it("measure deadlines on the machine's clock, even across a pause", async () => {
     const { wire, one } = await pair({ rate: 2 });
     wire.hub.links.change({ lossFraction: 1 });
-    // A second of that machine is half a second of the network.
+    // One second on that machine's clock is half a second on the network's.
     expect(await wire.ask(one, OTHER)).toEqual({ outcome: "DEADLINE_EXCEEDED", tookMs: 500 });
     wire.hub.links.change({ lossFraction: 0 });
     expect(await wire.ask(one, OTHER)).toEqual({ outcome: "answered", tookMs: 20 });
@@ -178,7 +178,7 @@ describe("connections of a simulated network", () => {
     await wire.clock.advance(600);
     wire.hub.resume(ONE);
     await wire.clock.advance(0);
-    // Its timers come before what has arrived.
+    // Its timers fire before the queued messages are handled.
     expect(await code).toBe("DEADLINE_EXCEEDED");
   });
 
@@ -196,7 +196,7 @@ describe("connections of a simulated network", () => {
     wire.hub.pause(OTHER);
     for (let count = 0; count < 5; count++) await wire.ask(one, OTHER, { timeoutMs: 100 });
     await wire.clock.advance(10);
-    // Five requests, and that nobody waits for any of them.
+    // Five requests, and their five cancellations.
     expect(wire.hub.countersOf(OTHER).backlogPeak).toBe(10);
     wire.hub.kill(OTHER);
     await wire.clock.advance(100);

@@ -19,7 +19,7 @@ async function line(count: number, conditions = {}) {
   return { wire, peers, heard };
 }
 
-/** Each connected to some that a seed picks, all of them together. */
+/** A connected mesh: a ring plus seeded random links. */
 async function mesh(count: number, degree: number, seed: number, conditions = {}) {
   const wire = new SimulatedWire(seed, { latencyMs: 10, latencySpreadMs: 5, ...conditions });
   const peers = await wire.startMany(count);
@@ -125,7 +125,7 @@ describe("gossip over a simulated network", () => {
 
   it("is redelivered only to a process that has restarted", async () => {
     const { wire, peers, heard } = await line(4);
-    // Somebody lacks it, so that it is offered again.
+    // Keep one peer from receiving the message, so that it is advertised again.
     wire.hub.pause(wireId(3));
     void peers[0]?.gossip.publish("news", PAYLOAD);
     await wire.clock.advance(100);

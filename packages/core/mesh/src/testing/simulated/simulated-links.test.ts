@@ -71,7 +71,7 @@ describe("SimulatedLinks", () => {
     const mendOld = wire.hub.cut(ONE, OTHER);
     wire.hub.heal(ONE, OTHER);
     wire.hub.cut(ONE, OTHER);
-    // Healed already: it must not take back the cut that came after.
+    // This cut is already healed, so undoing it must not undo the later one.
     mendOld();
     expect(wire.hub.links.open(OTHER, ONE)).toBe(false);
     wire.hub.healAll();
@@ -100,7 +100,7 @@ describe("SimulatedLinks", () => {
     await wire.clock.advance(1_000);
     const small = await wire.ask(one, OTHER, { timeoutMs: 5_000 });
     expect(small.outcome).toBe("answered");
-    // At most a frame of the large answer is before it.
+    // It waits for at most one frame of the large response.
     expect(small.tookMs).toBeLessThan(20 + (32 * 1_024 + 200) / 20);
     expect(isThere).toBe(false);
     await wire.clock.advance(bytes / 20 - 6_000 - 100);
@@ -122,7 +122,7 @@ describe("SimulatedLinks", () => {
       void one.network.request(OTHER, "test.count", payload, { timeoutMs: 9_000 }).catch(() => undefined);
     }
     await wire.clock.advance(1_010);
-    // 1,100 bytes each with what goes around them: a tenth of a second.
+    // Each is 1,100 bytes including overhead, which takes a tenth of a second.
     expect(heard).toBe(9);
     await wire.clock.advance(7_000);
     expect(heard).toBe(Math.floor(20_000 / 1_100) + 1);

@@ -27,7 +27,7 @@ export class SimulatedWire {
     return { ...process, addressBook, id };
   }
 
-  /** A process that listens and answers `test.echo` with what it is sent. */
+  /** Starts a process that listens, and echoes the payload of `test.echo`. */
   async start(id: string, options: ContractTrust & { clock?: Clock } = {}): Promise<TestProcess> {
     const process = this.create(id, options);
     process.network.handle("test.echo", async ({ payload }) => payload);
@@ -41,12 +41,12 @@ export class SimulatedWire {
     return processes;
   }
 
-  /** Dials without waiting for what becomes of it. */
+  /** Dials without waiting for the outcome. */
   dial(from: TestProcess, to: string, timeoutMs = 1_000): void {
     void from.network.dial({ addresses: [this.hub.addressOf(to)] }, timeoutMs);
   }
 
-  /** Asks, and lets time pass. @returns "answered" or the code of the error, and how long it took */
+  /** Sends a request and advances time. @returns "answered" or the error code, and the elapsed time */
   async ask(from: TestProcess, to: string, { bytes = 1, timeoutMs = 1_000 } = {}) {
     const startMs = this.clock.monotonic();
     let endMs = Number.NaN;

@@ -22,7 +22,7 @@ import {
 const ADDRESS = "192.0.2.1";
 const [lost, other] = [testNode("lost"), testNode("other")];
 let mesh: TestMesh;
-/** What the node that is out of reach knows. */
+/** The trust state of the unreachable node. */
 let known: Trust;
 let answerTo: ReturnType<typeof revocationAnswers>;
 let clock: VirtualClock;
@@ -116,7 +116,7 @@ describe("RevocationInquiry", () => {
     asked.length = 0;
   });
 
-  /** Of the node that is out of reach; any witness answers what `answer` says. */
+  /** Starts the unreachable node's inquiry. Every witness responds with the result of `answer`. */
   async function start(
     witnesses: readonly Witness[],
     answer: (question: RevocationQuestion, origin: string, signal: AbortSignal) => unknown = (question) =>
@@ -256,7 +256,7 @@ describe("RevocationInquiry", () => {
     await start([member], () => lies[asked.length % lies.length]);
     await clock.advance(6 * 3_600_000);
     expect(asked.length).toBeGreaterThan(lies.length);
-    // Not even what is true and not its own: the sender has not proven its identity.
+    // Even valid statements about other nodes are ignored, because the sender has not proven its identity.
     expect(known.hash).toBe(before);
     expect(known.view.members.has(lost.node)).toBe(true);
   });
@@ -287,7 +287,7 @@ describe("RevocationInquiry", () => {
 
 const DAY_MS = 24 * 3_600_000;
 
-/** Who is asked when, looking once a second, while the same members are out of reach. */
+/** Records who is asked and when, polling once a second while the same members stay unreachable. */
 function run(
   outOfReach: (nowMs: number) => readonly string[],
   untilMs: number,

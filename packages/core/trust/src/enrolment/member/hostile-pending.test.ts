@@ -16,7 +16,7 @@ const SEED = 11;
 const node = testNode("genuine");
 const evil = testNode("evil");
 
-/** Stands between a member and a pending node, and answers in its place. */
+/** Intercepts a member's requests to a pending node, and responds in its place. */
 type Answer = (method: string, payload: Uint8Array) => Promise<Uint8Array>;
 
 let mesh: TestMesh;
@@ -58,7 +58,7 @@ async function startPending(clock: VirtualClock, joinToken?: string): Promise<vo
   await pending.start();
 }
 
-/** A member for which `answer` plays the pending node of this id. */
+/** A member for which `answer` impersonates the pending node with this id. */
 async function memberOf(clock: VirtualClock, id: NodeId, answer: (self: NodeId) => Answer) {
   const discovery = new TestDiscovery();
   let contacts = 0;
@@ -73,7 +73,7 @@ async function memberOf(clock: VirtualClock, id: NodeId, answer: (self: NodeId) 
   const enrolment = createEnrolment({
     ...withoutEffect,
     trust: mesh.trust,
-    // What a password costs is not what is tried here.
+    // Password hashing is not under test here.
     keyring: {
       unlockUser: () => Promise.reject(new Error("no users here")),
       unlockAuthority: async () => ({ ...mesh.authority, wipe() {} }),
@@ -107,13 +107,13 @@ function mutated(bytes: Uint8Array, random: Random): Uint8Array {
       copy[index] = (copy[index] ?? 0) ^ (1 << randomInteger(random, 8));
       return copy;
     default:
-      // One character for another keeps it JSON most of the time.
+      // Replacing one character usually leaves the JSON valid.
       copy[index] = "0aA9_-".charCodeAt(randomInteger(random, 6));
       return copy;
   }
 }
 
-/** Lets time pass until it has settled. @returns the code of its error, or `done` */
+/** Advances time until the promise settles. @returns its error code, or `done` */
 async function outcomeOf(promise: Promise<unknown>, clock: VirtualClock): Promise<string> {
   let settled = false;
   const outcome = promise.then(
@@ -137,7 +137,7 @@ describe("a member that contacts a hostile pending node", () => {
     await startPending(clock);
     const code = pending.setupCode;
     const { enrolment, announce } = await memberOf(clock, node.node, (self) => async (method, payload) => {
-      // Were it admitted, it would be over: nothing but answers to what comes before is tried.
+      // Admission would end the test, so only responses to the earlier requests are tried.
       if (method === "enrolment.admit") throw new MeshError("UNAVAILABLE", "cut off");
       const address = `10.0.${randomInteger(random, 256)}.${randomInteger(random, 256)}`;
       const answer = await network.ask(self, address, method, payload);
@@ -150,7 +150,7 @@ describe("a member that contacts a hostile pending node", () => {
       const approving = enrolment.approve(node.node, { code, password: "x" }, actingAs(mesh.trust));
       outcomes.add(await outcomeOf(approving, clock));
       const entry = mesh.trust.view.members.get(node.node);
-      // Changes to what is only shown do not matter; those to what the proof covers do.
+      // Changes to display-only fields do not matter, but changes to fields that the proof covers do.
       const boxKey = toBase64Url(node.key.box.publicKey);
       expect([undefined, boxKey], `seed ${SEED}, attempt ${count}`).toContain(entry?.boxKey);
     }
@@ -195,7 +195,8 @@ describe("a member that contacts a hostile pending node", () => {
     const clock = new VirtualClock();
     await startPending(clock);
     const relayed: string[] = [];
-    // It knows every message, and both sides take it for the other one: by its own id, as Noise proves.
+    // A man in the middle: it sees every message, and each side takes it for the other, but Noise authenticates it under
+    // its own id.
     const { enrolment, announce } = await memberOf(clock, evil.node, () => async (method, payload) => {
       const answer = network.ask(evil.node, "10.0.0.66", method, payload);
       relayed.push(

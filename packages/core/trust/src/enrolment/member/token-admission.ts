@@ -198,7 +198,7 @@ function refused(problem: string): MeshError {
   return new MeshError("FAILED_PRECONDITION", problem);
 }
 
-/** The time that each sponsor gives the previous one. A dial and two messages take about a second. */
+/** Delay between sponsors' attempts. A dial and two messages take about a second. */
 const TURN_MS = 2_000;
 
 /**

@@ -65,7 +65,7 @@ describe("limits on set-up code attempts", () => {
     const limits = await loaded();
     await failTimes(limits, 5, "192.0.2.1");
     expect(() => limits.tryCode("192.0.2.2")).not.toThrow();
-    // Of an IPv6 network, one machine has as many addresses as it likes.
+    // One machine can use any number of addresses in an IPv6 network.
     await failTimes(limits, 5, "2001:db8::1");
     expect(() => limits.tryCode("2001:db8::2")).toThrow(exhausted);
     expect(() => limits.tryCode("2001:db8:0:1::2")).not.toThrow();

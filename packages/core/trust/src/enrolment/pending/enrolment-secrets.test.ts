@@ -34,7 +34,7 @@ describe("an unclaimed node's enrolment secrets", () => {
     const code = newSetupCode();
     await writeFile(setupCodeFile, ` ${code.toLowerCase().replaceAll("-", " ")}\r\n`);
     expect((await loadEnrolmentSecrets({ dataDirectory, setupCodeFile }, silentLogger)).setupCode).toBe(code);
-    // Nothing is made where one is given.
+    // No secret is generated if one is provided.
     expect(await readdir(dataDirectory)).toEqual([]);
   });
 

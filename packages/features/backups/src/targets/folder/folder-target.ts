@@ -67,7 +67,7 @@ async function makeFolder(folder: string, { withParents }: { readonly withParent
   });
 }
 
-/** Spares a full drive from being filled again by every retry. */
+/** Keeps every retry from filling a full drive again. */
 async function requireSpace(folder: string, bytes: number): Promise<void> {
   const { bfree, blocks, bsize } = await statfs(folder);
   // Some network file systems report no size at all.

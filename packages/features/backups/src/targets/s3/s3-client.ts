@@ -24,7 +24,7 @@ const IDLE_MS = 25_000;
 const SLOW_IDLE_MS = 300_000;
 const SMALL_BODY_BYTES = 64 * 1024;
 const MAX_ANSWER_BYTES = 64 * 1024;
-/** A large file takes hundreds of requests, so one passing failure must not end it. */
+/** A large file takes hundreds of requests, so one transient failure must not abort it. */
 const RETRY_PAUSES_MS = [200, 1_000];
 const TRANSIENT_STATUSES = new Set([429, 500, 502, 503, 504]);
 const TRANSIENT_ERRORS = new Set(["ECONNRESET", "EPIPE"]);

@@ -50,7 +50,7 @@ async function sizeOf(client: S3Client, name: string): Promise<number | undefine
     if (!(error instanceof S3ResponseError)) throw error;
     if (error.answer.status === RANGE_NOT_SATISFIABLE) return 0;
     const code = s3ErrorCode(error.answer);
-    // To a key that may not list the bucket, Amazon reports a missing file as AccessDenied.
+    // Amazon reports a missing file as AccessDenied if the access key may not list the bucket.
     if (code === "AccessDenied") await requireReadAccess(client);
     else if (code !== "NoSuchKey" && code !== "NoSuchBucket") throw error;
     return undefined;

@@ -19,7 +19,7 @@ export interface ClusterDeliveryComponents
   readonly meter: Pick<CallMeter, "record">;
 }
 
-/** What belongs to one cluster, and ends when this node leaves it. */
+/** Per-cluster components, which are stopped when this node leaves the cluster. */
 interface ClusterParts {
   readonly uid: string | undefined;
   readonly kube: KubeConnection;

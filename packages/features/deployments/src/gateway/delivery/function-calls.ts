@@ -35,7 +35,7 @@ export class FunctionCalls {
   readonly #reader = new ResponseReader();
   /** By the name of the function's Service. */
   readonly #functions = new Map<string, KnownFunction>();
-  /** By deployment and function. A name has a hash in it, which is too slow to compute for each call. */
+  /** Cached by deployment and function, because a name contains a hash that is too slow to compute for each call. */
   readonly #serviceNames = new RecentMap<string, string>(MAX_FUNCTIONS);
   /** As of the latest call. */
   #nodes: Site["cluster"]["nodes"] = [];
@@ -147,7 +147,7 @@ export class FunctionCalls {
     return pool;
   }
 
-  /** Only Kubernetes can judge a node that runs no peer. */
+  /** Only Kubernetes knows the state of a node that runs no peer. */
   #stateOf(kubeName: string): MembershipState {
     const node = this.#nodes.find((each) => each.kubeName === kubeName)?.node;
     return node === undefined ? "alive" : this.#components.membership.stateOf(node);

@@ -1,4 +1,4 @@
-// What the clients for the two protocols of functions have in common.
+// Code shared by the HTTP and gRPC function clients.
 import type { Readable } from "node:stream";
 import { MAX_RELAYED_BYTES, type RelayRequest, type RelayResponse } from "@pi-controller/procedures/relay";
 import { type Clock, errorCode } from "@pi-controller/runtime";

@@ -12,8 +12,8 @@ import {
 } from "./function-client.ts";
 
 /**
- * Shorter than the keep-alive time of common servers (gunicorn's is 2 s). A request that crosses the server's close may or may
- * not have been read, so it could not be repeated.
+ * Shorter than the keep-alive time of common servers (gunicorn's is 2 s). A request that races with the server's close may
+ * or may not have been read, so it could not be retried.
  */
 const IDLE_MS = 1_500;
 

@@ -26,7 +26,7 @@ const valueSchema = z.strictObject({
   type: z.literal(BYTES_TYPE, ONLY_BYTES).optional(),
 });
 const objectSchema = z.strictObject({
-  /** The URL decides, so that an object that was read can be written elsewhere. */
+  /** Ignored in favour of the URL, so that an object that was read can be written elsewhere. */
   metadata: z.unknown().optional(),
   event: z.strictObject({ func_trigger: noTriggers, data_trigger: noTriggers }).nullish(),
   entries: z.record(z.string(), valueSchema),

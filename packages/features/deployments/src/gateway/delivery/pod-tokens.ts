@@ -7,7 +7,7 @@ import { identityIn, type PodIdentity } from "../pod-audience.ts";
 
 export interface PresentedToken {
   readonly token: string;
-  /** What the token claims; not verified yet. */
+  /** The audience that the token claims; not verified yet. */
   readonly audience: string;
   /** The client's address. */
   readonly address: string;
@@ -33,7 +33,7 @@ const OUTAGE_GRACE_MS = 10 * 60_000;
 const OUTAGE_RETRY_MS = 30_000;
 /** How long calls with such a token wait for an API that does not answer. */
 const OUTAGE_WAIT_MS = 2_000;
-/** Strangers must not be able to keep the API server busy. */
+/** Unauthenticated clients must not be able to keep the API server busy. */
 const REVIEWS_PER_ADDRESS = { perSecond: 2, burst: 20, maxSenders: 1_024 };
 
 /** Verifies the projected tokens of pods by having the cluster's API review them. */
@@ -83,7 +83,7 @@ export class PodTokens {
       const giveUp = () => Promise.reject(new Error("The token review timed out"));
       review = await (hasGrace ? unlessLate(clock, OUTAGE_WAIT_MS, reviewing, giveUp) : reviewing);
     } catch (error) {
-      // The caller may be a stranger, so the message says nothing about the API.
+      // The caller may be unauthenticated, so the message reveals nothing about the API.
       if (!hasGrace)
         throw new MeshError("UNAVAILABLE", "The cluster cannot verify the token right now", { cause: error });
       this.#accepted.set(key, { reviewedMs, untilMs: clock.monotonic() + OUTAGE_RETRY_MS });

@@ -19,7 +19,7 @@ export interface PoolComponents<Client extends Connections> {
 export interface PoolCall {
   /** Calls at a time for each replica. */
   readonly maxConcurrency: number | undefined;
-  /** What the mesh believes of the node with a Kubernetes name. */
+  /** The membership state of the node with this Kubernetes name. */
   readonly stateOf: (nodeName: string) => MembershipState;
   readonly signal: AbortSignal;
 }
@@ -28,7 +28,7 @@ interface Replica<Client> {
   readonly endpoint: Endpoint;
   readonly client: Client;
   inFlight: number;
-  /** It refused a connection, and is a last resort until then. */
+  /** A replica that refused a connection is used only as a last resort until this time. */
   avoidedUntilMs: number;
 }
 
@@ -70,7 +70,7 @@ export class ReplicaPool<Client extends Connections> {
     if (hasChanged) this.#wake();
   }
 
-  /** Fails the calls to a node that has died, which would otherwise wait for their deadline. */
+  /** Fails the calls to a node that is down, which would otherwise wait for their deadline. */
   abandonNode(nodeName: string): void {
     for (const { client, endpoint } of this.#replicas.values())
       if (endpoint.nodeName === nodeName) client.destroy();

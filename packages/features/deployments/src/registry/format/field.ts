@@ -7,7 +7,7 @@ import { MeshError } from "@pi-controller/schema";
 const MAX_EXPANDED_LENGTH = 512 * 1024;
 const MAX_WARNINGS = 50;
 const MAX_SHOWN_KEY_LENGTH = 64;
-/** YAML takes no notice of the quotes that word processors make. */
+/** YAML does not treat the curly quotes of word processors as quotes. */
 const IN_CURLY_QUOTES = /^[\u2018-\u201e\xab].*[\u2018-\u201e\xbb]$/;
 
 /** The state that all fields of one file share. */

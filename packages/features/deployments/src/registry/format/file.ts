@@ -29,7 +29,7 @@ export interface ParsedFile extends Definitions {
 /** The key and the binding of the only function of a web app. */
 const WEB_FUNCTION = "web";
 const MAX_DEPLOYMENTS = 100;
-/** The keys after which people forget the space. */
+/** Keys where users often forget the space after the colon. */
 const COMMON_KEYS = [
   ...["name", "version", "image", "port", "availability", "throughput", "clusters", "state", "key"],
   ...["container_image", "function_key", "function_type", "package_name", "class_key", "description"],

@@ -83,7 +83,7 @@ export class EtcdStore implements ObjectStore {
     if (last !== undefined && !last.subarray(0, prefix.length).equals(prefix)) throw invalidCursor();
     const { kvs = [], more } = await this.#call("range", {
       key: base64(last === undefined ? prefix : Buffer.concat([last, Buffer.of(0)])),
-      // No UTF-8 contains this byte.
+      // This byte never occurs in UTF-8.
       range_end: base64(Buffer.concat([prefix, Buffer.of(0xff)])),
       limit: query.limit,
       keys_only: true,

@@ -18,7 +18,7 @@ export function valkeyContainers(options: ValkeyOptions): StoreContainer[] {
   const server: StoreContainer = {
     name: "valkey",
     command: ["sh", "-c", serverScript(options)],
-    // Not a readiness probe, which would start a process every few seconds for good. A large store may take an hour to sync.
+    // Not a readiness probe, which would keep starting a process every few seconds. A large store may take an hour to sync.
     startupProbe: {
       exec: { command: ["sh", "-c", isSynced] },
       periodSeconds: 2,

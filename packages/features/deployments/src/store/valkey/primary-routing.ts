@@ -23,7 +23,7 @@ export function needsRouting(spec: StoreSpec | undefined): boolean {
   return spec?.engine === "valkey" && spec.replicas > 1;
 }
 
-/** The pod that the store's Service leads to. */
+/** The pod that the store's Service routes to. */
 export function routedPrimary(view: RuntimeView): string | undefined {
   return view.child("Service", storeName(view.runtime.metadata.name))?.spec?.selector?.[POD_NAME_LABEL];
 }

@@ -1,7 +1,7 @@
 // Decides from the Sentinels' reports where the primary is, and whether a write is safe.
 import { majorityOf } from "../engines.ts";
 
-/** What one Sentinel believes. */
+/** One Sentinel's view of the primary. */
 export interface SentinelReport {
   /** The primary's host name. */
   readonly primary: string;

@@ -17,7 +17,7 @@ export interface ValkeyLocation {
 /** The Sentinels of one replicated store. */
 export class Sentinels {
   readonly #connections: readonly ValkeyConnection[];
-  /** Those that did not answer last time. */
+  /** The Sentinels that did not answer last time. */
   readonly #silent = new Set<ValkeyConnection>();
 
   constructor({ replicas, peerPort, password }: ValkeyLocation) {
@@ -27,8 +27,8 @@ export class Sentinels {
   }
 
   /**
-   * Asks all Sentinels, and returns the reports of those that answer. A dead node delays only the first survey: after that, its
-   * Sentinel is waited for only if the others are too few.
+   * Asks all Sentinels, and returns the reports of those that answer. A node that is down delays only the first survey:
+   * after that, its Sentinel is waited for only if too few others answer.
    */
   async survey(): Promise<SentinelReport[]> {
     const reports: SentinelReport[] = [];

@@ -98,7 +98,7 @@ export class ValkeyStore implements ObjectStore {
     const pattern = `${listedPrefix(query).replaceAll(/[\\*?[\]]/g, "\\$&")}*`;
     const { reads } = await this.#primary();
     return reads.use(async (send) => {
-      // A SCAN cursor would skip keys in any other process, so ours names the one that it came from.
+      // A SCAN cursor would skip keys in any other server process, so our cursor identifies the process that issued it.
       const runId = await runIdOf(send);
       const [, from, start] = /^(\w+)-(\d{1,19})$/.exec(query.cursor ?? `${runId}-0`) ?? [];
       if (from !== runId || start === undefined) throw invalidCursor();

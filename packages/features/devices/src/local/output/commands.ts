@@ -3,7 +3,7 @@ import type { Command, Decision } from "./decision.ts";
 
 /** The commands of one output that have not ended, and why the last one did. It does no I/O. */
 export class Commands {
-  /** Where the output is without a command. */
+  /** The output's value when there is no command. */
   rest: Decision;
   /** The rules whose conditions hold. */
   readonly holding = new Set<string>();

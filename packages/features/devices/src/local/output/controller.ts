@@ -35,7 +35,7 @@ export interface ControllerComponents
   readonly interlocks: Interlocks;
 }
 
-/** Where an output begins: as its settings say for a restart, off, or where it stood before its settings changed. */
+/** An output's initial state: as its settings say for a restart, off, or its position before the settings changed. */
 export type OutputStart = "restart" | "off" | "keep";
 
 /** How often a stopped or failed output tries to write its resting value, which tells it when it works again. */
@@ -85,7 +85,7 @@ export class OutputController {
     const { clock, demands } = this.#components;
     this.#leaveInterlock();
     this.#record = record;
-    // A restart counts as a switching. That needs no stored time, and is right when the clock starts in 1970.
+    // A restart counts as a state change. That needs no stored time, and is correct when the clock starts in 1970.
     if (start === "restart") this.#pin.switchedMs = clock.monotonic();
     if (start === "off" && this.#unfollow !== undefined) {
       this.#pin.reset({ type: "user" });
@@ -338,7 +338,7 @@ export class OutputController {
     report(this.#state);
   }
 
-  /** Only a command is worth returning to. A thermostat may be gone after the restart, so its output is saved as off. */
+  /** Only a command is restored. A thermostat may be gone after the restart, so its output is saved as off. */
   #positionToRestore(): Position {
     const { commands, thermostat } = this.#intent;
     const { latest, rest } = commands;

@@ -1,4 +1,4 @@
-// The value of an output, as a pure function of what holds now. Times are on the process's monotonic clock.
+// The value of an output, as a pure function of the current conditions. Times are on the process's monotonic clock.
 import type { Actor, ReasonSource, ThermostatDemand } from "@pi-controller/device-model";
 import { describeActor } from "../../contract/index.ts";
 import { isOn, type OutputValue } from "../signals.ts";
@@ -13,11 +13,11 @@ export interface Decision {
   readonly text: string;
   /** When this reason runs out. */
   readonly untilMs?: number | undefined;
-  /** What a lower rank wants instead. */
+  /** The lower-priority decision that this one overrules. */
   readonly overruled?: Decision | undefined;
   /** The command that this carries out. */
   readonly command?: Command;
-  /** Commands to be on must not come back once this reason is gone. */
+  /** Whether "on" commands are discarded, so that they do not resume once this reason is gone. */
   readonly endsCommands?: boolean;
 }
 
@@ -32,7 +32,7 @@ export interface Command {
   readonly canResume: boolean;
   /** Set for a rule's fallback: why the rule has lost its input. */
   readonly problem?: string;
-  /** Set if it comes from before a restart: where the output stood then. */
+  /** Set if it comes from before a restart: the output's position at that time. */
   readonly restores?: Position;
   /** Whether it has reached the pin. */
   isApplied: boolean;
@@ -44,7 +44,7 @@ export interface Thermostat extends ThermostatDemand {
   readonly rule: string;
 }
 
-/** What the other outputs of an interlock are doing. */
+/** The state of the other outputs of an interlock. */
 export interface InterlockFacts {
   /** One that has a command to be on. */
   readonly commanded: { readonly name: string; readonly by: Actor } | undefined;
@@ -60,7 +60,7 @@ export interface Facts {
   readonly position: Position;
   /** When it last went on or off. */
   readonly switchedMs: number;
-  /** The length of a pulse, or the longest time on. May be infinite. */
+  /** The length of a pulse, or the maximum on-time. May be infinite. */
   readonly maxOnMs: number;
   /** A servo's range may have been reduced since its command. */
   readonly maxValue: number;
@@ -69,17 +69,20 @@ export interface Facts {
   readonly interlock: InterlockFacts | undefined;
   readonly command: Command | undefined;
   readonly thermostat: Thermostat | undefined;
-  /** Where the output rests while nothing controls it. */
+  /** The output's resting value while nothing controls it. */
   readonly rest: Decision;
 }
 
-/** The first rank that has an opinion wins: safety, the device's limits, a command, a thermostat, the resting value. */
+/** The first source that applies wins: safety, the device's limits, a command, a thermostat, the resting value. */
 export function decide(facts: Facts): Decision {
   const wish = byCommand(facts) ?? byThermostat(facts) ?? facts.rest;
   return bySafety(facts, wish) ?? byTimeLimit(facts) ?? byInterlock(facts, wish) ?? wish;
 }
 
-/** When the output has to turn itself off; infinite if never. Repeating a command does not extend a pulse or the longest time on. */
+/**
+ * When the output has to turn itself off; infinite if never. Repeating a command does not extend a pulse or the maximum
+ * on-time.
+ */
 export function deadlineOf({ command, maxOnMs, position }: Facts): number {
   return isOn(position) ? Math.min(position.onSinceMs + maxOnMs, timedEndOf(command)) : Infinity;
 }
@@ -102,7 +105,7 @@ function bySafety({ safety }: Facts, wish: Decision): Decision | undefined {
 }
 
 function byTimeLimit(facts: Facts): Decision | undefined {
-  // The longest time on keeps running while an output waits for a dead time to return after a restart.
+  // The maximum on-time keeps counting while an output waits out a dead time after a restart.
   const { isApplied, restores } = facts.command ?? {};
   const position = isApplied === false ? (restores ?? facts.position) : facts.position;
   if (deadlineOf({ ...facts, position }) > facts.nowMs) return undefined;
@@ -150,7 +153,7 @@ function byThermostat({ nowMs, position, switchedMs, thermostat }: Facts): Decis
   if (thermostat === undefined) return undefined;
   const wish = wishOf(thermostat, position);
   const wasOn = isOn(position);
-  // Without a sensor it switches off at once, but still spares a compressor an early start.
+  // Without a sensor it switches off at once, but still protects a compressor from restarting too early.
   if (isOn(wish) === wasOn || (wasOn && thermostat.problem !== undefined)) return wish;
   const untilMs = switchedMs + (wasOn ? thermostat.minOnSeconds : thermostat.minOffSeconds) * 1_000;
   if (untilMs <= nowMs) return wish;

@@ -11,11 +11,11 @@ interface Components extends Pick<DevicesContext, "clock" | "now"> {
   readonly record: () => DeviceRecord;
   /** The value that `on` stands for. */
   readonly onValue: () => number;
-  /** Called before a command to go on begins to count. */
+  /** Called before an "on" command takes effect. */
   readonly claim: (by: Actor) => void;
 }
 
-/** What people and rules want of one output. It turns their commands and demands into what `decide` needs, and does no I/O. */
+/** The commands and rule demands for one output. It turns them into the input of `decide`, and does no I/O. */
 export class Intent {
   readonly commands: Commands;
   readonly #components: Components;
@@ -35,7 +35,7 @@ export class Intent {
     });
   }
 
-  /** A thermostat has no say in a device that was changed into something other than a plain switch. */
+  /** A thermostat does not control a device that was changed into something other than a plain switch. */
   get thermostat(): Thermostat | undefined {
     const { kind, pulseMs } = this.#components.record().settings;
     return kind === "switch" && pulseMs === undefined ? this.#thermostat : undefined;
@@ -52,14 +52,14 @@ export class Intent {
     return command;
   }
 
-  /** Ends what an "off" that was due at this time would have ended. @param dueAtMs in ms since 1970 */
+  /** Ends the commands that an "off" due at this time would have ended. @param dueAtMs in ms since 1970 */
   catchUpOnOff(dueAtMs: number, by: Actor): void {
     const rest = { value: 0, by, ...describeCommand(by) };
     this.#supersededAtMs = Math.max(this.#supersededAtMs, dueAtMs);
     this.commands.end(rest, (each) => isOn(each) && each.problem === undefined && each.givenAtMs < dueAtMs);
   }
 
-  /** Ends the command that a restart has brought back, or would. @param rest where the output stays without it */
+  /** Ends the command that a restart has restored, or would restore. @param rest the output's value without it */
   forgetRestored(rest: Decision): void {
     this.#supersededAtMs = Infinity;
     this.commands.end(rest, ({ restores }) => restores !== undefined);

@@ -1,7 +1,7 @@
 import type { Actor } from "@pi-controller/device-model";
 import type { InterlockFacts } from "./decision.ts";
 
-/** What the other outputs of an interlock need to know about one of them. */
+/** An output's status, as the other outputs of its interlock see it. */
 export interface InterlockStatus {
   /** Who has commanded it to be on. */
   readonly commandedBy: Actor | undefined;

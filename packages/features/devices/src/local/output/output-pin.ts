@@ -31,7 +31,7 @@ export class OutputPin {
   isEnergized = true;
   offSinceMs = Number.NEGATIVE_INFINITY;
   readonly #components: Components;
-  /** Tells a write that the pin was made safe while it was under way. */
+  /** Lets a write detect that the pin was made safe while the write was in flight. */
   #resets = 0;
 
   constructor(components: Components) {

@@ -5,7 +5,7 @@ import { type DeviceSettings, MAX_DURATION_SECONDS } from "../../contract/index.
 import type { DeviceRecord } from "../../records.ts";
 import { isOn, type OutputValue } from "../signals.ts";
 
-/** Where an output stands, and why. */
+/** An output's value, and its cause. */
 export interface Position {
   readonly value: OutputValue;
   /** The latest value other than off, before this one. */
@@ -38,7 +38,7 @@ export function onValueOf(record: DeviceRecord, current: Position): number {
   return (record.settings.kind === "dimmer" ? lastLevelOf(current) : undefined) ?? fullValue(record);
 }
 
-/** The length of a pulse, or the longest time on. Infinite if there is neither. */
+/** The length of a pulse, or the maximum on-time. Infinite if there is neither. */
 export function maxOnMsOf({ maxOnSeconds = Infinity, pulseMs }: DeviceSettings): number {
   return pulseMs ?? maxOnSeconds * 1_000;
 }

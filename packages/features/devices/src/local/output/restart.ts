@@ -1,4 +1,5 @@
-// What an output remembers across a restart. Times that end in `Ms` are on the process's monotonic clock, unless they say otherwise.
+// Output state that survives a restart. Times that end in `Ms` are on the process's monotonic clock, unless they say
+// otherwise.
 import type { Actor } from "@pi-controller/device-model";
 import { MAX_DURATION_SECONDS } from "../../contract/index.ts";
 import type { DeviceRecord } from "../../records.ts";
@@ -10,7 +11,7 @@ import { fullValue, maxOnMsOf, type Position } from "./position.ts";
 type Components = Pick<DriverComponents, "clock" | "machineTime" | "now" | "reservations" | "saved">;
 
 /**
- * Where an output goes when its node starts. Time limits keep running while the node is down.
+ * An output's position when its node starts. Time limits keep running while the node is down.
  *
  * @param lastStopMs the latest emergency stop, in ms since 1970
  */
@@ -42,7 +43,7 @@ export function positionAfterRestart(
   return isOn(position) && endMs <= nowMs ? fresh(resting, "timer") : position;
 }
 
-/** Keeps the position that a restart returns to on the disk. */
+/** Persists the position to restore after a restart. */
 export class PositionSaver {
   /** Resolves once the latest position is saved. Never rejects. */
   saved: Promise<void> = Promise.resolve();

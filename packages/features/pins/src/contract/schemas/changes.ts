@@ -11,7 +11,7 @@ export const gpioStreamQuerySchema = z.strictObject({
 });
 export type GpioStreamQuery = z.infer<typeof gpioStreamQuerySchema>;
 
-/** What the server sends over the WebSocket on `/api/v1/gpio/changes`. */
+/** A server message on the WebSocket `/api/v1/gpio/changes`. */
 export const gpioStreamMessageSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("hello"), node: nodeIdSchema }),
   z.object({

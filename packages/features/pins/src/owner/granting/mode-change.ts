@@ -6,7 +6,7 @@ import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 import { demandHeld, leaseExpired } from "../writing/guard.ts";
 
-/** What a failed change goes back to. */
+/** State to restore if the mode change fails. */
 interface Before extends ClaimedMode {
   readonly value: GpioValue | null;
   readonly kept: GpioValue | null;
@@ -74,7 +74,7 @@ async function switchTo(
 /** Restores the old mode and value. If the hardware refuses that too, the owner keeps trying, as it does after a start. */
 async function goBack(parts: OwnerParts, reservation: Reservation, before: Before): Promise<void> {
   const { notes, onError, onUnfinished, pins, safety, stops } = parts;
-  // A stop discards the kept value, and the pin must not spring back to its level from before.
+  // A stop discards the kept value, and the pin must not return to its previous level.
   const isStopped = () =>
     before.wasStopped || reservation.pin.isStopped || stops.refusal(before.halts) !== undefined;
   const hasEnded = () => reservation.phase === "ended";

@@ -28,7 +28,7 @@ describe("granting a pin", () => {
       ["bob", "waiting", 1],
       ["eve", "granted", null],
     ]);
-    // The term begins with the grant.
+    // The lease starts with the grant.
     await machine.run(1_999);
     expect(await states()).toHaveLength(2);
     await machine.run(1);
@@ -118,7 +118,7 @@ describe("granting a pin", () => {
       code: "INVALID_ARGUMENT",
       details: { fields: [{ field: "Idempotency-Key" }] },
     });
-    // Keys are of a user.
+    // Idempotency keys are scoped to a user.
     const bobs = machine.owner.reserve(wanted({ resource: "GPIO17" }), originOf("bob", "the-same-key"));
     expect((await machine.finish(bobs)).record.holder.userName).toBe("bob");
   });
@@ -146,7 +146,7 @@ describe("granting a pin", () => {
 
   it("counts what a tenant holds on other nodes", async () => {
     const { record } = await machine.reserve({ resource: "GPIO18" });
-    // As if another node had granted the same.
+    // Simulates an identical grant on another node.
     machine.otherNodes = () => [{ node: NODE, document: machine.documents.own }];
     const quota: GpioQuota = { namespace: "default", pins: 2 };
     await machine.finish(machine.settings.setQuota("default", quota, author()));

@@ -82,7 +82,7 @@ describe("LeaseFile", () => {
       const at = Math.floor(random.next() * 150);
       torn[at] = (torn[at] ?? 0) ^ (1 + Math.floor(random.next() * 255));
       const read = decodeLeases(torn);
-      // A byte of the padding is nobody's.
+      // A changed padding byte does not affect the data.
       if (read !== undefined) expect(read, `seed ${seed}`).toEqual(leases);
     }
   });

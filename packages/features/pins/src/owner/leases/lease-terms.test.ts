@@ -30,7 +30,7 @@ const at = (afterMs: number, changes: { bootId?: string; uptimeMs?: number } = {
   wallMs: GRANTED_MS + afterMs,
   ...changes,
 });
-/** Written down a second after the grant, with an end 10 s after the grant. */
+/** Saved a second after the grant; the lease ends 10 s after the grant. */
 const leases: Leases = {
   bootId: "one",
   uptimeMs: 101_000,
@@ -60,10 +60,10 @@ describe("a lease at startup", () => {
       expect(termAtStart(granted, none, now)).toMatchObject(terms);
       expect(termAtStart(granted, none, at(12_000)).kind).toBe("over");
     }
-    // It was renewed, for less.
+    // It was renewed with a shorter TTL.
     const renewed = { ...leases, uptimeMs: 103_000 };
     expect(termAtStart(granted, renewed, now)).toMatchObject({ kind: "stands", endsAtMs: 110_000 });
-    // The machine was started anew.
+    // The machine was rebooted.
     const other = at(4_000, { bootId: "other", uptimeMs: 20 });
     expect(termAtStart(granted, undefined, other)).toMatchObject({ endsAtMs: 20 + 6_000 });
   });

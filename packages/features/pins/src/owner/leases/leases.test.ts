@@ -49,7 +49,7 @@ describe("pin leases", () => {
 
   it("reject a holder after expiry, even before the timer has fired", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000, onExpire: "low" });
-    // Time passes for the machine while nothing of this process runs.
+    // Time passes on the machine while this process does not run.
     const uptimeMs = machine.uptimeMs.bind(machine);
     machine.uptimeMs = () => uptimeMs() + 1_500;
     const { id, token } = held.record;
@@ -107,7 +107,7 @@ describe("pin leases", () => {
     await machine.write(held, "high");
     await machine.release(held);
     expect(machine.level(18)).toBe(level);
-    // Nobody holds it any more: from outside it can be moved when it is an input.
+    // The pin was released: as an input, it can be driven externally.
     machine.simulation.pins.set(18, "high");
     if (onExpire === "input") expect(machine.level(18)).toBe("high");
   });
@@ -221,7 +221,7 @@ describe("a restart", () => {
     expect(await machine.list()).toMatchObject([{ remainingMs: 6_000, record: { id: held.record.id } }]);
     await machine.kill();
     machine.reboot();
-    // Somebody has set the clock back: nobody knows how much time has passed.
+    // The clock was set back, so the elapsed time is unknown.
     const now = machine.trustedNow;
     machine.trustedNow = () => now() - 3_600_000;
     await machine.begin();
@@ -281,7 +281,7 @@ describe("a restart", () => {
       await machine.reserve({ ...wants, resource: "GPIO18", ttlMs: 3_600_000, keep: true }),
     ];
     await machine.reserve({ ...wants, resource: "GPIO22", ttlMs: 3_600_000 });
-    // It would be over, and safe, before the peer is back.
+    // This lease would expire, making the pin safe, before the peer is back.
     await machine.reserve({ ...wants, resource: "GPIO23", ttlMs: 10_000, keep: true });
     await machine.reserve({ ...wants, resource: "GPIO24", ttlMs: null, watchdogMs: 60_000 });
     const levels = () => [17, 18, 22, 23, 24].map((line) => machine.level(line));
@@ -318,7 +318,7 @@ describe("a restart", () => {
       expect(await machine.write(held, time % 2 ? "low" : "high")).toBe("ok");
     }
     expect(await machine.write(held, "high")).toBe("RESOURCE_EXHAUSTED");
-    // What is there already costs nothing.
+    // Writing the current value again costs nothing.
     expect(await machine.write(held, "low")).toBe("ok");
     await machine.run(500);
     expect(await machine.write(held, "high")).toBe("ok");

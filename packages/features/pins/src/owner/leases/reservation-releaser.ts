@@ -84,7 +84,7 @@ export class ReservationReleaser {
   }
 }
 
-/** Finishes the endings that the owner began itself, and grants the freed pins. Runs in the change queue. */
+/** Finishes the releases that the owner began itself, and grants the freed pins. Runs in the change queue. */
 export async function finishAll(
   { releaser, onFreed }: Pick<BaseParts, "onFreed"> & { readonly releaser: ReservationReleaser },
   begun: readonly Ending[],

@@ -102,8 +102,8 @@ export class ModeRecords {
 }
 
 /**
- * Whether a restart leaves the pin safe until its holder, who is there to renew the lease, writes to it. The initial value of a
- * changed mode is merely the value at the time of the change, and may have been overwritten long ago.
+ * Whether a restart leaves the pin safe until its holder, who is present to renew the lease, writes to it. The initial
+ * value of a changed mode is merely the value at the time of the change, and may have been overwritten long ago.
  */
 function isLeftToHolder({ keep, ttlMs }: Pick<ReservationRecord, "keep" | "ttlMs">): boolean {
   return !keep && ttlMs !== null;

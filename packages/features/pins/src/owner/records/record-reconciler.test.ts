@@ -32,12 +32,12 @@ describe("a foreign change to a node's own document", () => {
     id: `${record.id.slice(0, -1)}${record.id.endsWith("X") ? "Y" : "X"}`,
     ...changes,
   });
-  /** Puts something in as others do, past the owner. */
+  /** Writes a record as other nodes would, bypassing the owner. */
   const put = async (id: string, record: Envelope) => {
     await machine.finish(stored().put(id, record));
     await machine.settle();
   };
-  /** A grant that was written and driven high, as others keep it after it has ended. */
+  /** A grant that was stored and driven high, as other nodes' copies still have it after it has ended. */
   const endedOne = async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: null, onExpire: "low" });
     await machine.write(held, "high");

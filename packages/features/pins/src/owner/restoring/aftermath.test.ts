@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
-/** What is left behind by a disk, hardware or requests that fail in the middle of something. */
+/** Tests the state left behind when the disk, the hardware or a request fails midway. */
 describe("after a partial failure, the owner", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
@@ -17,7 +17,7 @@ describe("after a partial failure, the owner", () => {
   it("grants a pin to the next queued request as soon as the disk recovers", async () => {
     const held = await machine.reserve({ resource: "GPIO18", ttlMs: 1_000 });
     await machine.reserve({ resource: "GPIO18", ttlMs: null, waitMs: 3_600_000 }, originOf("bob"));
-    // The end of the lease is written down, and then the disk is full.
+    // The end of the lease is stored, and then the disk is full.
     const { own } = machine.documents;
     const transact: typeof own.transact = own.transact.bind(own);
     let writes = 0;
@@ -113,7 +113,7 @@ describe("after a partial failure, the owner", () => {
     Object.assign(machine.hardware.pwm, { end });
     await machine.run(30_000);
     expect(await machine.list()).toEqual([]);
-    // Nor does it go on at the pin of the next holder.
+    // The retries must not affect the next holder's pin either.
     await machine.reserve({ resource: "GPIO17" }, originOf("bob"));
     const levels = new Set<string>();
     for (let time = 0; time < 20; time++) {

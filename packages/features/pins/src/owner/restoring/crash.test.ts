@@ -3,17 +3,17 @@ import { compareTokens } from "../../ledger/token.ts";
 import { OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
 
-/** More steps than any change has: one that takes more would not be tested to its end. */
+/** More steps than any change has; a longer change would not be tested to its end. */
 const MAX_STEPS = 40;
 
 interface Scenario {
-  /** Whether the first of those that stand before ends by the change. */
+  /** Whether the change ends the first of the existing reservations. */
   readonly ends: boolean;
-  /** What stands before, told to somebody. */
+  /** Sets up the acknowledged reservations that exist before the change. */
   readonly before: (machine: OwnerFixture) => Promise<readonly OwnedReservation[]>;
-  /** The change in whose middle the process is killed; asked for again after that, the very same way. */
+  /** The change during which the process is killed. The identical request is repeated afterwards. */
   readonly change: (machine: OwnerFixture, before: readonly OwnedReservation[]) => Promise<unknown>;
-  /** What has to be when the change was made, be it before the crash or when it was asked for again. */
+  /** Checks the state after the change, whether it was made before the crash or by the retry. */
   readonly after: (
     machine: OwnerFixture,
     before: readonly OwnedReservation[],
@@ -131,7 +131,7 @@ describe("an owner that is killed at any step", () => {
   });
 });
 
-/** @returns whether all was done before the cut came */
+/** @returns whether the change completed before the kill */
 async function survives(machine: OwnerFixture, scenario: Scenario, steps: number): Promise<boolean> {
   await machine.begin();
   const bystander = await machine.reserve({ resource: "GPIO27", ttlMs: null, mode: { initial: "high" } });
@@ -157,7 +157,7 @@ async function survives(machine: OwnerFixture, scenario: Scenario, steps: number
   }
 
   if (outcome !== undefined && scenario.ends) {
-    // Who was told that it has ended does not see it come back.
+    // A reservation that was reported as ended must not come back.
     expect(standing.some(({ id }) => id === before[0]?.record.id)).toBe(false);
   }
 
@@ -168,7 +168,7 @@ async function survives(machine: OwnerFixture, scenario: Scenario, steps: number
   }
   const [holder] = holders;
   const isNew = holder !== undefined && !before.some(({ record }) => record.token === holder.token);
-  // It was on the disk, and nobody has heard of it: a repeated request gets that one.
+  // The grant reached the disk but was never acknowledged, so a repeated request returns it.
   if (isNew && isOwned(again)) expect(again.record).toEqual(holder);
   await scenario.after(machine, before, again);
 

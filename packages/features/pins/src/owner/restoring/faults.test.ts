@@ -15,7 +15,7 @@ describe("a hardware failure", () => {
     expect(await machine.write(held, "high")).toBe("UNAVAILABLE");
     expect((await machine.list())[0]?.observed.fault).toContain("GPIO18");
     expect(machine.told("gpio.hardware.failed")).toMatchObject([{ resource: "GPIO18" }]);
-    // The line is set up anew, and that works.
+    // The line is set up again, which succeeds.
     expect(await machine.write(held, "high")).toBe("ok");
     expect((await machine.list())[0]?.observed).toMatchObject({ fault: null, level: "high" });
     expect(machine.told("gpio.hardware.failed")).toHaveLength(1);
@@ -29,7 +29,7 @@ describe("a hardware failure", () => {
     expect(machine.level(18)).toBe("high");
     expect(await machine.write(held, "high")).toBe("ABORTED");
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }, originOf("bob")))).toBe("ALREADY_EXISTS");
-    // A restart does not make a lease of it again.
+    // A restart does not revive the lease.
     await machine.restart();
     expect(await machine.list()).toEqual([]);
     works();

@@ -20,7 +20,7 @@ export class OldCardRecovery {
     this.#emergency = emergency;
   }
 
-  /** For a changed card that no other node can vouch for. Whoever has changed it is there to clear the stop. */
+  /** For a changed card that no other node can vouch for. The person who changed it is present to clear the stop. */
   stopOutputs(): void {
     const since = new Date(this.#parts.trustedNow()).toISOString();
     // Earlier releases cannot read a new cause.
@@ -53,7 +53,7 @@ export class OldCardRecovery {
     if (unsafe.flat().length > 0) onUnfinished();
   }
 
-  /** Puts the results on the disk. Call from the change queue. @throws as `Records` */
+  /** Persists the results. Call from the change queue. @throws as `Records` */
   async save(): Promise<void> {
     const { releaser, onFreed, records, registry, stops } = this.#parts;
     const ended = registry.all().filter(({ end }) => end?.reason === "old card");
@@ -98,7 +98,7 @@ function termsOf({
   return canonicalJson(terms);
 }
 
-/** What a restart drives. */
+/** The value that a restart drives. */
 function startValueOf({ desired, stopped }: ReservationRecord): string {
   return canonicalJson(desired ?? (stopped === true ? "safe" : "initial"));
 }

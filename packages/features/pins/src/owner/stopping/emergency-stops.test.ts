@@ -27,10 +27,10 @@ describe("emergency stops", () => {
     await machine.write(held, "high");
     machine.disk.isFull = true;
     const stopping = machine.owner.stop({ reason: "smoke" }, originOf());
-    // In the same turn, before any promise.
+    // Synchronously, before any promise resolves.
     expect([machine.level(17), machine.level(18)]).toEqual(["low", "low"]);
     await expect(machine.finish(stopping)).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
-    // It stands nevertheless.
+    // The stop is still active.
     expect(await machine.write(low, "high")).toBe("FAILED_PRECONDITION");
     machine.disk.isFull = false;
   });
@@ -78,7 +78,7 @@ describe("emergency stops", () => {
     await clear();
     expect(await machine.write(held, "high", by)).toBe("ok");
     await machine.write(held, "low");
-    // Now it was done.
+    // This time the write is applied.
     expect(await machine.write(held, "high", by)).toBe("ok");
     expect(machine.level(17)).toBe("low");
   });
@@ -135,7 +135,7 @@ describe("emergency stops", () => {
     const write = { id, token: token ?? "", value: { level: "high" } } as const;
     for (let turns = 0; turns < 15; turns++) {
       const writing = machine.owner.write([write], originOf());
-      // Driven, and this far on its way.
+      // Let the write advance by this many turns.
       for (let turn = 0; turn < turns; turn++) await Promise.resolve();
       await stop();
       await machine.finish(writing);
@@ -201,7 +201,7 @@ describe("emergency stops", () => {
     expect(await machine.write(held, "high")).toBe("ok");
     await setPolicy({ onUnderVoltage: "stop", onOverTemperature: "stop" });
     await machine.settle();
-    // The alarm is on, and now it counts.
+    // The alarm is already on, and now takes effect.
     expect(await machine.write(held, "high")).toBe("FAILED_PRECONDITION");
     machine.service.onAlarm("under-voltage", false);
     await machine.settle();

@@ -15,7 +15,7 @@ const policy: GpioPolicy = {
   boardMilliwatts: null,
 };
 
-/** Whatever stops outputs is known before one is driven and before anybody is answered. */
+/** Stops must be known before any output is driven, and before any request is answered. */
 describe("at startup, the owner", () => {
   let machine: OwnerFixture;
   let motor: OwnedReservation;
@@ -54,7 +54,7 @@ describe("at startup, the owner", () => {
     await machine.hardware.gpio.release(17, "input");
     machine.reboot();
   };
-  /** @returns what GPIO17 drives after each time that a line is set up, from now on */
+  /** @returns the level of GPIO17 after each line setup from now on */
   const watchMotor = () => {
     const levels: string[] = [];
     const { gpio } = machine.hardware;
@@ -231,7 +231,7 @@ describe("at startup, the owner", () => {
       await machine.run(60_000);
       await machine.begin();
       expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
-      // Nor does the motor run by itself when that is over.
+      // The motor also stays off once the stop is cleared.
       await machine.finish(machine.owner.clear(undefined, originOf()));
       await machine.finish(machine.settings.clearStops(author()));
       await machine.restart();
@@ -258,7 +258,7 @@ describe("at startup, the owner", () => {
         return [kind];
       };
       await machine.begin();
-      // As the process before left it: nothing has driven it since.
+      // Still as the previous process left it: nothing has driven it since.
       expect(levelWhenMeasured).toBe("high");
       expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
       expect(machine.service.stoppedFor()).toEqual([kind]);

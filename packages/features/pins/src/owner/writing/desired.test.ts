@@ -13,7 +13,7 @@ describe("deferred values", () => {
   let held: OwnedReservation;
   beforeEach(async () => {
     machine = new OwnerFixture();
-    // A signature is who signed, and what.
+    // A fake signature consists of the signer and the digest.
     machine.verifyIntent = async (signature, digest) => {
       const [by = "", signed] = signature.split(" ");
       if (signed !== digest) throw new MeshError("UNAUTHENTICATED", "It was signed for something else");
@@ -44,7 +44,7 @@ describe("deferred values", () => {
   const discarded = () => machine.told("gpio.desired.discarded");
 
   it("are applied when the owner returns, and removed from the document", async () => {
-    // Put there by others while this peer does not look.
+    // Written by other nodes while this peer is stopped.
     await machine.end();
     await machine.begin();
     await leave();
@@ -105,7 +105,7 @@ describe("deferred values", () => {
     expect(collection().all()).toEqual([]);
     await machine.finish(machine.owner.clear(undefined, originOf()));
     await machine.release(held);
-    // Signed anew: the same one again would be passed over.
+    // Signed again, because an identical write would be ignored.
     await machine.run(1);
     await leave();
     expect(machine.level(18)).toBe("low");

@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
-// The first release let hardware round: 300 Hz through pigpiod were 320.
+// The first release let the hardware round: with pigpiod, 300 Hz became 320 Hz.
 describe("a granted PWM setting that would now be rejected", () => {
   const inner = simulatedPwm({ pins: headerOf({ family: "pi-4", gpioChips: [] }).pwm });
   let isExact = false;
@@ -28,7 +28,7 @@ describe("a granted PWM setting that would now be rejected", () => {
     await inner.stop();
   });
 
-  /** In Hz, and hundredths of a turn. */
+  /** Frequency in Hz, and duty cycle in percent. */
   const signal = () => {
     const { frequencyHz = 0, dutyCycle = 0 } = inner.control.signalAt(18) ?? {};
     return [Math.round(frequencyHz), Math.round(dutyCycle * 100)];

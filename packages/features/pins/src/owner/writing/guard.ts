@@ -112,7 +112,7 @@ export function staleToken({ record }: Reservation): MeshError {
   );
 }
 
-/** For what only the holder may do. */
+/** The error for operations that only the holder may perform. */
 export function notHolder({ record }: Reservation): MeshError {
   return new MeshError("PERMISSION_DENIED", `${record.resource} is reserved by ${record.holder.userName}`);
 }

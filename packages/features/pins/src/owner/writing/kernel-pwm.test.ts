@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 import type { OwnedReservation } from "../pin-owner.ts";
 
-// The kernel gives such a pin to PWM once, at its start: taking it as a line ends that for good.
+// The kernel assigns such a pin to PWM once, at boot. Requesting it as a GPIO line undoes that permanently.
 describe("pins that are dedicated to kernel PWM", () => {
   const pwm = simulatedPwm({ pins: headerOf({ family: "pi-4", gpioChips: [] }).pwm, fixedFunction: true });
   const mode = { kind: "pwm", method: "hardware", frequencyHz: 50, dutyCycle: 0.5 };

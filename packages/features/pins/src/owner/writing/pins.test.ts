@@ -111,7 +111,7 @@ describe("pins and buses", () => {
     expect(await codeOf(read(originOf("bob")))).toBe("PERMISSION_DENIED");
     expect(await codeOf(machine.owner.spi(id, spiOf(token), originOf()))).toBe("INVALID_ARGUMENT");
     await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
-    // What only reads goes on.
+    // Reads still work.
     expect((await read()).results).toHaveLength(1);
     const writing = {
       token: token ?? "",
@@ -132,7 +132,7 @@ describe("pins and buses", () => {
     const first = machine.owner.i2c(id, transaction, originOf());
     const second = machine.owner.i2c(id, transaction, originOf());
     const uptimeMs = machine.uptimeMs.bind(machine);
-    // The first was handed to the bus already; before the turn of the second time passes.
+    // The first transaction is already on the bus; time passes before the second one runs.
     await Promise.resolve();
     machine.uptimeMs = () => uptimeMs() + 1_000;
     const [one, other] = await machine.finish(Promise.allSettled([first, second]));

@@ -67,8 +67,8 @@ export class Pins {
   }
 
   /**
-   * Ends what cannot continue in the pin's next mode. Otherwise the pin is left alone, so that it goes from one mode to the
-   * next in a single driver call.
+   * Stops whatever cannot continue in the pin's next mode. Otherwise the pin is left alone, so that it goes from one mode
+   * to the next in a single driver call.
    *
    * @throws MeshError from the drivers
    */

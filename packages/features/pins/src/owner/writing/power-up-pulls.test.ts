@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { codeOf, OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
-/** What is on the wires of pins that nobody drives, as on a Pi that has just been switched on. */
+/** The levels of undriven pins, as on a Pi that has just been switched on. */
 const atPowerUp = { 4: "high", 17: "low" } as const;
 
-// Without a pull the gate of a transistor floats, and what hangs on it may be on.
+// Without a pull resistor, a transistor's gate floats, and its load may be on.
 describe("a pin whose safe state is input returns to its power-up pull", () => {
   let machine: OwnerFixture;
   beforeEach(async () => {
@@ -13,7 +13,7 @@ describe("a pin whose safe state is input returns to its power-up pull", () => {
   });
   afterEach(() => machine.cleanUp());
 
-  /** Both pins, driven to where they are not at power-up. */
+  /** Both pins, driven to the opposite of their power-up levels. */
   const reserve = (more = {}) =>
     Promise.all([
       machine.reserve({ resource: "GPIO4", mode: { initial: "low" }, ttlMs: 5_000, ...more }),

@@ -16,7 +16,7 @@ const KEPT_WRITES = { burst: 20, perSecond: 2, maxSenders: 1_024 };
 
 type Parts = Pick<OwnerParts, "registry" | "stops" | "pins" | "records" | "machineTime" | "trustedNow">;
 
-/** Writes to pins. From the check of the token to the call of the driver nothing is awaited. */
+/** Writes to pins. Nothing is awaited between the token check and the driver call. */
 export class Writes {
   readonly #parts: Parts;
   readonly #keptWrites = new RateLimiter(KEPT_WRITES);

@@ -36,7 +36,7 @@ export interface SignedRecord extends Signed {
   readonly problem: SignatureProblem | undefined;
   /** Whether this node acts on the record. */
   readonly isInEffect: boolean;
-  /** True if this node has verified the record itself, without `UserSignatures`, and stored it out of other members' reach. */
+  /** Whether this node has ever verified all that `renew` would sign. By default, whether it has accepted `digest`. */
   readonly wasVerified?: boolean;
   /**
    * True for history, such as a replaced revision or a deletion that has been carried out. Its signature survives a change

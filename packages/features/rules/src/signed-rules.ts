@@ -53,7 +53,8 @@ export class SignedRules {
         const record = await this.#examine(entry, grant);
         records.push({
           ...record,
-          key: `${node}/${spec.name}/${job}`,
+          // Renewing it signs the whole rule, so the id that the user has reviewed must change with the rule.
+          key: `${digestOf(node, entry.text)}/${job}`,
           description: `Permission for the rule ${spec.name} on ${this.#components.nodes.nameOf(node)} to run the job ${job}`,
           isInEffect: record.problem === undefined,
         });

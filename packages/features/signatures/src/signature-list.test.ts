@@ -9,7 +9,7 @@ const ALL = { lapsed: false };
 
 /** Only its claims are read, so it needs no key. */
 function signatureOf(sub: string, iat = 86_400): string {
-  const claims = { sub, iat, node: "n1", via: "session", cred: "s1", digest: "" };
+  const claims = { iss: "home", sub, iat, node: "n1", via: "session", cred: "s1", digest: "" };
   return `e30.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.c2ln`;
 }
 
@@ -59,6 +59,11 @@ describe("the list of signed records", () => {
 
   it("marks a record that this node never accepted as unverified", async () => {
     const { ada, list } = createList([note("a", { problem: "invalid", digest: "forged" })]);
+    expect(await list.views(ALL, ada)).toMatchObject([{ verified: false }]);
+  });
+
+  it("marks an accepted signature as unverified if renewing it would sign something unverified", async () => {
+    const { ada, list } = createList([note("a", { problem: "invalid", wasVerified: false })]);
     expect(await list.views(ALL, ada)).toMatchObject([{ verified: false }]);
   });
 

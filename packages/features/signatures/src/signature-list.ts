@@ -98,8 +98,7 @@ export class SignatureList {
       signedOn: claims ? nodes.nameOf(claims.node) : null,
       problem: problem === undefined ? null : { code: problem, reason: reasons[problem] },
       inEffect: isInEffect,
-      verified:
-        problem === undefined || record.wasVerified === true || (await signatures.wasAccepted(digest)),
+      verified: record.wasVerified ?? (problem === undefined || (await signatures.wasAccepted(digest))),
       removable: remove !== undefined,
     };
   }

@@ -17,6 +17,9 @@ import type { Ancestors, SignedRecord } from "./records.ts";
 import type { Deletion, Deployments, Revision, StoredDeployment } from "./revisions.ts";
 import { type EntryHeader, type Header, revisionKey, type SignedRegistry } from "./signed-registry.ts";
 
+/** Keeps a forged record from using up the revision numbers. */
+const MAX_UNVERIFIED_NUMBER = 1_000_000;
+
 const entryShape = { name: z.string(), number: z.int().min(1), id: z.string(), ...authorShape };
 const revisionSchema: z.ZodType<Revision> = z.strictObject({
   ...entryShape,
@@ -109,7 +112,8 @@ export class DeploymentStore implements Deployments, Service {
   unverifiedNumber(name: string): number | undefined {
     const numbers = this.#unverified
       .filter((claim) => claim.name === name && claim.number > latestNumber(this.get(name)))
-      .map(({ number }) => number);
+      .map(({ number }) => number)
+      .filter((number) => number <= MAX_UNVERIFIED_NUMBER);
     return numbers.length === 0 ? undefined : Math.max(...numbers);
   }
 

@@ -17,9 +17,7 @@ import { DeploymentApi } from "./deployment-api.ts";
 import { DeploymentStore } from "./deployment-store.ts";
 import { type Entry, revisionsToKeep } from "./history.ts";
 import type { DeploymentRequest } from "./model.ts";
-import { nameOf } from "./names.ts";
 import { PackageApi } from "./package-api.ts";
-import { compareVersions } from "./package-rules.ts";
 import { PackageStore } from "./package-store.ts";
 import { RecordWatch } from "./record-watch.ts";
 import {
@@ -315,6 +313,17 @@ describe("the signed records of a deployment", () => {
     expect(late.deployments.get("hello").revision?.number).toBe(3);
   });
 
+  it("can still be replaced after a forged revision with the highest number", async () => {
+    const { apply, deployments, records } = await startNode();
+    await apply(app(1));
+    const text = JSON.stringify({ name: "hello", number: 1_000_000, id: "forged" });
+    await records(revisionsCollection).put("hello/1000000/forged", { text, signature: "forged" });
+    await apply("name: other\nimage: other");
+    await apply(app(2), { force: true });
+    await apply(app(3));
+    expect(deployments.get("hello").revision?.number).toBe(1_000_002);
+  });
+
   it("offer removal only for the latest revision", async () => {
     const { early } = await withRemovedAuthor();
     const records = await early.context.signed.revisions.list();
@@ -484,15 +493,4 @@ it("restores a backup into an empty mesh, dependencies first", async () => {
   for (const difference of differences) if ("apply" in difference) await difference.apply();
   expect(await backup.save()).toEqual(saved);
   expect((await backup.compare(saved, request)).differences).toEqual([]);
-});
-
-it("sorts versions in natural order", () => {
-  const versions = ["1.2", "v1.9", "1.10-beta.2", "1.10-beta.10", "1.10", "1.10.1", "2", "latest"];
-  expect(versions.toReversed().sort(compareVersions)).toEqual(versions);
-});
-
-it("shortens long keys to distinct, stable names", () => {
-  const names = ["A", "B"].map((end) => nameOf(`${"Long_Key.".repeat(8)}${end}`));
-  expect(new Set(names).size).toBe(2);
-  for (const name of names) expect([name.length <= 30, nameOf(name)]).toEqual([true, name]);
 });

@@ -25,8 +25,7 @@ const DELETION_APPLIED_WITHIN_MS = 30 * 24 * 3_600_000;
 const packageHeaderSchema = z.object({ name: z.string().max(256), version: z.string().max(256) });
 const entryHeaderSchema = z.object({
   name: z.string().max(256),
-  /** Capped, so that a forged record cannot exhaust revision numbers. */
-  number: z.int().max(1_000_000),
+  number: z.int(),
   id: z.string(),
   createdAtMs: z.number().optional(),
   fallback: z.int().optional(),

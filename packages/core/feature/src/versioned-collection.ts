@@ -168,10 +168,15 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     await (own?.signature ? this.#document.put(key, own) : this.#document.delete(key));
   }
 
-  /** Adopts the newer records that it can verify, and writes back those that the document has lost. */
+  /** Keeps the document's newer records that it can verify. It writes nothing to the document, so it never waits for a peer. */
+  async adopt(): Promise<void> {
+    for (const record of this.unverified()) if (await this.isAcceptable(record)) await this.keep(record);
+  }
+
+  /** Adopts newer records, and writes back those that the document has lost. */
   async reconcile(): Promise<void> {
     const { copy, keyOf } = this.#options;
-    for (const record of this.unverified()) if (await this.isAcceptable(record)) await this.keep(record);
+    await this.adopt();
     await this.reconcileSignatures();
     for (const key of copy.all().map(keyOf)) {
       const own = copy.get(key);

@@ -73,8 +73,8 @@ export class Schedule implements Service {
       // A node that has just joined has an empty document until its first sync.
       if (meshSync.wasLost) void meshSync.synced.then(() => this.#adoptUnsigned());
     } else this.#accepted = stored;
+    await this.records.adopt();
     await this.records.start();
-    await this.records.settled();
   }
 
   async stop(): Promise<void> {

@@ -2,7 +2,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { Reconciler, Subscriptions } from "@pi-controller/runtime";
 import type { Deletions } from "../deletions.ts";
 import type { DevicesContext } from "../ports.ts";
-import { type DeviceRecord, deletionsCollection, devicesCollection } from "../records.ts";
+import { type Deletion, type DeviceRecord, deletionsCollection, devicesCollection } from "../records.ts";
 
 export interface PublisherComponents
   extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random"> {
@@ -27,6 +27,8 @@ export class Publisher {
     this.#deleting = new Reconciler(components, {
       pass: () => this.#takeDeletions(),
       failureMessage: "Could not delete a device as requested; retrying",
+      // An output that is stuck on cannot be deleted until it is repaired, and each attempt writes to its pin.
+      retry: { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.2 },
     });
   }
 
@@ -67,20 +69,28 @@ export class Publisher {
     });
   }
 
+  /** One deletion that fails does not hold up the others. */
   async #takeDeletions(): Promise<void> {
-    const { documents, logger, network, records, remove } = this.#components;
-    const deletions = documents.mesh.collection(deletionsCollection);
-    for (const deletion of deletions.all().filter(({ node }) => node === network.self)) {
-      const record = records().find(({ id }) => id === deletion.id);
-      if (record !== undefined) {
-        if ((await this.#components.deletions.problemOf(deletion)) === undefined) await remove(record);
-        else
-          logger.warn(
-            { device: record.name },
-            "Ignoring a request to delete a device: it has no valid signature",
-          );
-      }
-      await deletions.delete(deletion.id);
+    const { documents, network } = this.#components;
+    const failures: unknown[] = [];
+    for (const deletion of documents.mesh.collection(deletionsCollection).all()) {
+      if (deletion.node === network.self)
+        await this.#take(deletion).catch((error: unknown) => failures.push(error));
     }
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #take(deletion: Deletion): Promise<void> {
+    const { deletions, documents, logger, records, remove } = this.#components;
+    const record = records().find(({ id }) => id === deletion.id);
+    if (record !== undefined) {
+      if ((await deletions.problemOf(deletion)) === undefined) await remove(record);
+      else
+        logger.warn(
+          { device: record.name },
+          "Ignoring a request to delete a device: it has no valid signature",
+        );
+    }
+    await documents.mesh.collection(deletionsCollection).delete(deletion.id);
   }
 }

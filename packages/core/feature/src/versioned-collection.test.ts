@@ -55,7 +55,7 @@ async function startMesh(...names: readonly string[]) {
     ...{ document, lamp, mesh, remove, settle },
     own: (name: string) => lamp(name).settings.get(KEY)?.record,
     list: (name: string) => lamp(name).settings.records.list(),
-    async set(at: string, colour: string | null, { secret = "secret", user = "ada" } = {}) {
+    set: async (at: string, colour: string | null, { secret = "secret", user = "ada" } = {}) => {
       const { settings } = lamp(at);
       const unsigned = {
         version: settings.records.nextVersion(KEY),
@@ -68,7 +68,7 @@ async function startMesh(...names: readonly string[]) {
       await settle();
       return record;
     },
-    async forge(version: number) {
+    forge: async (version: number) => {
       await document.put(KEY, { version, colour: "forged", secretDigest: null, signature: "forged" });
       await settle();
     },

@@ -69,6 +69,7 @@ export function asker(
 }
 
 /** @throws MeshError INVALID_ARGUMENT; the handler's errors */
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- it ties the input of a method to its handler
 export function answer<M extends Method>(
   handlers: Handlers,
   method: M,

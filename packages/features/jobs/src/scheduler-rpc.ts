@@ -66,6 +66,7 @@ export class SchedulerRpc {
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED, INVALID_ARGUMENT, or the handler's error */
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- it ties the input of a method to its handler
   async answer<Name extends Method>(method: Name, { from, payload }: IncomingRequest): Promise<Uint8Array> {
     requireNoWait(this.#rate.take(from, this.#context.clock.monotonic()), "Too many job requests");
     return answerRequest(requests[method], payload, (input) => this.#handlers()[method](input, from));

@@ -32,7 +32,7 @@ async function setUp() {
     ada,
     sign,
     signature,
-    async signWithToken() {
+    signWithToken: async () => {
       const request = { name: "script", expiresInDays: 1, password: TEST_PASSWORD };
       const { id, token } = await logins.apiTokens.create(request, ada);
       const owner = await logins.authenticator.authenticate({ bearer: token }, origin());

@@ -19,7 +19,7 @@ export function machineContext<Declared extends Manifest>(
   return {
     settings: defaultSettings(manifest) as Context["settings"],
     paths: statePaths(manifest, node.directory),
-    vault: testVault(`${node.id} ${manifest.vaultSubject}`) as Context["vault"],
+    vault: testVault(`${node.id} ${manifest.vaultSubject}`),
     files: files ?? missing("files"),
     signatures: node.signatures,
     async confirm(password) {

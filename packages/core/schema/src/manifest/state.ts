@@ -16,6 +16,6 @@ export interface StateFile {
 }
 
 /** The paths of a manifest's `stateFiles`, under the same keys. */
-export type PathsOf<Declared> = Readonly<Record<StateFileKeys<Declared>, string>>;
-
-type StateFileKeys<Declared> = Declared extends { readonly stateFiles: infer Files } ? keyof Files : never;
+export type PathsOf<Declared> = Declared extends { readonly stateFiles: infer Files }
+  ? { readonly [Key in keyof Files]: string }
+  : unknown;

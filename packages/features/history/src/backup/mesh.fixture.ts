@@ -35,7 +35,7 @@ export async function startMesh(names: readonly string[], older: readonly string
     backupsAt: (name: string) =>
       mesh.peer(name).features.history.backupParts?.[0] as Required<BackupPart<SavedHistory>>,
     /** Gives a node two days of a device called `meter`, which has counted 1 in each hour. */
-    async seedMeter(name: string): Promise<void> {
+    seedMeter: async (name: string): Promise<void> => {
       const { history } = pathsOf(name);
       await mesh.stop(name);
       await seedHours(history, {

@@ -81,7 +81,7 @@ export class ImageMesh extends TestMesh<typeof manifest, { readonly images: Imag
   #createImages(context: FeatureContext<typeof manifest>, { directory, id, name }: TestNode): Images {
     const components: Omit<ImagesComponents, "signedImages"> = {
       ...context,
-      rootClient: () => rootStub(this.#k3sOf(name)) as never,
+      rootClient: () => rootStub(this.#k3sOf(name)),
       ownNode: {
         get: () => (this.#cluster.has(id) ? {} : undefined),
         observe: (listener) => this.#joins.on(listener),

@@ -70,7 +70,7 @@ export async function readLeases(
   servers.push(iscRecords((await read(ISC_FILE)) ?? ""));
   const keaCurrent = await read(KEA_FILE);
   // A directory that cannot be entered is reported once, not for each of its files.
-  if (!problems.some((problem) => problem.startsWith(KEA_FILE))) {
+  if (!problems.some((problem) => problem.includes(KEA_FILE))) {
     const texts = [...(await keaEarlierTexts(read)), keaCurrent];
     servers.push(texts.flatMap((text) => keaRecords(text ?? "")));
   }

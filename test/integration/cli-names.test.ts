@@ -90,11 +90,12 @@ describe("every command", () => {
         .filter(({ flag, type }) => flag !== "correlation-id" && firstType(type).kind === "text")
         .map(({ flag }) => `${command.name} ${flag}`),
     );
-    // A new cluster's id is its name, and overruled revisions and terminals have no names.
+    // A new cluster's id is its name, and overruled revisions, signatures and terminals have no names.
     expect(plain.toSorted()).toEqual([
       "clusters.create id",
       "deployments.export overruled-id",
       "deployments.undo overruled-id",
+      "signatures.delete id",
       "terminals.close id",
       "terminals.read id",
       "terminals.send id",

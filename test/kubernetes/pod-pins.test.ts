@@ -178,7 +178,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
       status: 409,
       detail: expect.stringContaining("forced"),
     });
-    await hasEvent("loser", /PinTaken.* taken GPIO17 from this pod/);
+    await hasEvent("loser", /PinTaken.*This pod lost GPIO17/);
     await gpio17IsOffered(false);
     await cluster.kubectl("delete", "pod", "loser");
     expect(await reservations()).toMatchObject([{ id: person.id }]);

@@ -138,7 +138,7 @@ describe("the root helper", () => {
       `installK3s ${helper.files.version}, SHA-256 ${helper.files.program.sha256}: done`,
       "k3s: done",
       "kubeconfig: done",
-      expect.stringMatching(/^saveK3sSnapshot: refused or failed: .*must be a name/),
+      expect.stringMatching(/^saveK3sSnapshot: refused or failed: .*Invalid snapshot name/),
     ]);
     expect(helper.journal.join("")).not.toContain("\n");
   });

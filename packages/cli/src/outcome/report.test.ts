@@ -42,7 +42,7 @@ describe("exit code 1 for a response that reports a failure", () => {
     [
       "clusters create",
       { ...plan, canStart: false, operation: { ...operation, state: "planned" } },
-      "cannot start",
+      "Cannot start",
     ],
     ["pins stop-all", { mesh: [], nodes: [], unconfirmed: [NODE] }, "porch has not confirmed"],
     ["backups replace-node", { reservations: 0, problems: ["GPIO17 is taken"] }, "GPIO17 is taken"],
@@ -56,7 +56,7 @@ describe("exit code 1 for a response that reports a failure", () => {
     [
       "mesh-address set",
       { address: "192.0.2.1", nodes: [{ name: "porch", state: "off" }] },
-      "no node can answer",
+      "no node can serve it",
     ],
     ["upgrades start", ended("failed"), "Failed"],
   ])("%s", async (line, output, message) => {

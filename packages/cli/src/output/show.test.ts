@@ -86,12 +86,12 @@ describe("command output", () => {
         resources: ["GPIO27"],
         kubeName: null,
         state: "pending",
-        message: "No node fits",
+        message: "No suitable node",
       },
     ];
     expect(await outputText(listClusterPins, { items }, { format: undefined, columns: undefined })).toBe(
       "NAMESPACE  KIND     NAME   PIN     NODE  STATE    FOR  POD  WHY\n" +
-        "default    GPIOPin  valve  GPIO27  -     pending  0s   -    No node fits\n",
+        "default    GPIOPin  valve  GPIO27  -     pending  0s   -    No suitable node\n",
     );
   });
 });

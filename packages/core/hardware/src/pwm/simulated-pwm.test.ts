@@ -27,7 +27,7 @@ describe("simulated PWM", () => {
     driver.control.fail(18, "a short circuit");
     await expect(driver.set(18, "hardware", { ...setting, dutyCycle: 1 })).rejects.toMatchObject({
       code: "UNAVAILABLE",
-      message: "PWM at GPIO18 fails: a short circuit",
+      message: "PWM on GPIO18 failed: a short circuit",
     });
     await expect(driver.end(18)).rejects.toMatchObject({ code: "UNAVAILABLE" });
     expect(driver.control.signalAt(18)).toEqual(setting);

@@ -19,7 +19,7 @@ describe("reading a package file", () => {
 
   it("rejects another package, a file that is not a package, and a truncated one", async () => {
     const other = writePeerPackage(folder, { name: "nginx", version: "1.2", processor: "x64" });
-    await expect(readPackage(other.path)).rejects.toThrow("the Debian package nginx");
+    await expect(readPackage(other.path)).rejects.toThrow("but got nginx");
     const { path } = writePeerPackage(folder, { version: "0.2.0", processor: "x64" });
     const content = readFileSync(path);
     for (const wrong of [Buffer.from("<html>Log in</html>"), content.subarray(0, 150), Buffer.alloc(0)]) {

@@ -78,6 +78,6 @@ it("reports why and until when a command is delayed", async () => {
 it("sets neither a sensor nor a device outside the role", async () => {
   const { call, changes } = await start();
   expect(JSON.stringify(await call("set_device", { name: "soil", value: "on" }))).toContain("cannot be set");
-  expect(JSON.stringify(await call("set_device", { name: "lamp", value: "on" }))).toContain("no permission");
+  expect(JSON.stringify(await call("set_device", { name: "lamp", value: "on" }))).toContain("has no right");
   expect(changes).toEqual([]);
 });

@@ -50,6 +50,6 @@ describe("shutting down a cluster node", () => {
   it("skips the drain if the whole cluster stops", () => {
     const plan = planShutdown(cluster(["a1", "s1", "s2", "s3"]), new Set(["a1", "s1", "s2"]));
     expect(outline(plan)).toEqual([[], []]);
-    expect(plan.remarks).toEqual([expect.stringContaining("Cluster home stops")]);
+    expect(plan.remarks).toEqual([expect.stringContaining("Cluster home will stop")]);
   });
 });

@@ -137,7 +137,7 @@ describe("reading an image archive", () => {
 
   it("rejects a single name for several images", async () => {
     const files = dockerFiles(APP, { names: ["db:2"], layer: "db" });
-    await expect(repack(files, "docker.io/library/b:1")).rejects.toThrow("it has 2 images");
+    await expect(repack(files, "docker.io/library/b:1")).rejects.toThrow("it contains 2 images");
   });
 
   it("rejects an archive that is truncated anywhere before its end marker", async () => {

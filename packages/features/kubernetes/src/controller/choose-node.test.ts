@@ -59,13 +59,13 @@ describe("choosing a node for a pin", () => {
     ["has no I2C bus 3", candidate("pi-a"), { resource: "i2c-3:0x48", mode: { kind: "i2c" } as const }],
     ["has no spi-1.0", candidate("pi-a"), { resource: "spi-1.0", mode: { kind: "spi" } as const }],
   ])("reports why a node is unsuitable: %s", (reason, only, wish) => {
-    expect(chooseNode({ ...output, ...wish }, [only])).toBe(`No node fits. pi-a: ${reason}`);
+    expect(chooseNode({ ...output, ...wish }, [only])).toBe(`No suitable node. pi-a: ${reason}`);
   });
 
   it("groups nodes that are unsuitable for the same reason", () => {
     const wish = { ...output, nodeSelector: { rack: "9" } };
     expect(chooseNode(wish, [candidate("pi-a"), candidate("pi-b")])).toBe(
-      "No node fits. pi-a, pi-b: has no label rack=9",
+      "No suitable node. pi-a, pi-b: has no label rack=9",
     );
   });
 });

@@ -170,11 +170,11 @@ describe("enabled buses", () => {
   });
 
   it.each([
-    ["i2c-2:0x48", i2c, "dtoverlay=i2c2-pi5,"],
-    ["i2c-3:0x48", i2c, "dtoverlay=i2c3-pi5,"],
-    ["spi-1.0", spi, "dtoverlay=spi1-1cs,"],
-    ["spi-2.1", spi, "dtoverlay=spi2-2cs-pi5,"],
-    ["spi-5.0", spi, "dtoverlay=spi5-1cs-pi5,"],
+    ["i2c-2:0x48", i2c, "dtoverlay=i2c2-pi5 to"],
+    ["i2c-3:0x48", i2c, "dtoverlay=i2c3-pi5 to"],
+    ["spi-1.0", spi, "dtoverlay=spi1-1cs to"],
+    ["spi-2.1", spi, "dtoverlay=spi2-2cs-pi5 to"],
+    ["spi-5.0", spi, "dtoverlay=spi5-1cs-pi5 to"],
     ["i2c-1:0x48", i2c, "dtparam=i2c_arm=on"],
   ])("on a Pi 5 exclude %s, and the error names the overlay that enables it", (device, mode, overlay) => {
     expect(refusal(() => rulesOf("pi-5").claims(device, mode))[2]).toContain(overlay);
@@ -233,7 +233,7 @@ describe("PWM methods", () => {
     expect(refusal(() => rules.pwmMethods("GPIO18", pwm("auto", 2_000_000)))).toEqual([
       "OUT_OF_RANGE",
       "mode.frequencyHz",
-      "The frequency must be from 10 to 1000000 Hz (hardware PWM) or from 0.1 to 1000 Hz (software PWM) at GPIO18",
+      "The frequency must be from 10 to 1000000 Hz (hardware PWM) or from 0.1 to 1000 Hz (software PWM) on GPIO18",
     ]);
   });
 

@@ -216,6 +216,9 @@ importers:
       '@pi-controller/sensors':
         specifier: workspace:*
         version: link:../features/sensors
+      '@pi-controller/signatures':
+        specifier: workspace:*
+        version: link:../features/signatures
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../core/trust

@@ -101,6 +101,12 @@ it("applies each kind's policy on an old and a new node when the author is remov
   await expectLapsed(office, "user-removed", ({ whenLapsed }) => whenLapsed);
 });
 
+it("still finds the removed author's records by name", async () => {
+  const lapsed = await recordsAt(office, { lapsed: true });
+  expect(kindsOf(await recordsAt(office, { user: "bob", lapsed: true }))).toEqual(kindsOf(lapsed));
+  await expect(recordsAt(office, { user: "nobody" })).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
 it("cures all records with one renewal by another admin", async () => {
   const lapsed = await recordsAt(office, { lapsed: true });
   // `pictl signatures renew` would leave these out.

@@ -26,11 +26,11 @@ export function describeSignaturesPage(ui: () => OneNodeUi): void {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
-    it("lets an admin find a lapsed record from the overview, sign it again and remove it", async () => {
+    it("lets an admin find a lapsed record from the overview, renew it and delete it", async () => {
       const { browser, peer } = ui();
       await protectWithRevokedToken(peer);
       const { complaints, page } = await openAsAdmin(cleanup, browser, peer);
-      const item = page.getByRole("listitem").filter({ hasText: "to sign again" });
+      const item = page.getByRole("listitem").filter({ hasText: /records? lapsed/ });
       await item.getByRole("link", { name: "Review" }).click();
       const row = page.getByRole("row").filter({ hasText: "Protection of" });
       await row.getByText("It is still in effect on this node").waitFor();
@@ -39,11 +39,11 @@ export function describeSignaturesPage(ui: () => OneNodeUi): void {
       const dialog = page.getByRole("dialog");
       await page.getByRole("button", { name: "Renew all…" }).click();
       await dialog.getByText("may be the thief's").waitFor();
-      await dialog.getByRole("button", { name: "Sign", exact: true }).click();
+      await dialog.getByRole("button", { name: "Renew", exact: true }).click();
       await row.getByText("valid", { exact: true }).waitFor();
 
-      await row.getByRole("button", { name: /^Remove/ }).click();
-      await dialog.getByRole("button", { name: "Remove", exact: true }).click();
+      await row.getByRole("button", { name: /^Delete/ }).click();
+      await dialog.getByRole("button", { name: "Delete", exact: true }).click();
       await row.waitFor({ state: "detached" });
       const { items } = await clientWith(peer, peer.access.apiToken).call(listPower, {});
       expect(items.flatMap(({ protection }) => protection ?? [])).toEqual([]);

@@ -43,10 +43,14 @@ interface TabbedPageProperties<Name extends string> {
 export function TabbedPage<Name extends string>(properties: TabbedPageProperties<Name>) {
   const { title, section, shown, tabs, pathOf } = properties;
   const nav = useRef<HTMLElement>(null);
-  // On a phone there may be more tabs than fit.
+  // On a phone there may be more tabs than fit. The observer fires at once, and again when the screen is rotated.
   useEffect(() => {
-    nav.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
-  }, [section]);
+    const observer = new ResizeObserver(() =>
+      nav.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" }),
+    );
+    if (nav.current !== null) observer.observe(nav.current);
+    return () => observer.disconnect();
+  }, [section, shown.length]);
   const Content: FunctionComponent = tabs[section].content;
   return (
     <>

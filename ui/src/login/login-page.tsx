@@ -71,7 +71,7 @@ export function LoginPage() {
         <OidcButton />
       </section>
       <p class="muted">
-        You are on node <b>{status?.nodeName}</b>. Your login works on every node of the mesh. Forgot your
+        You are on node <b>{status?.nodeName}</b>. Your account works on every node of the mesh. Forgot your
         password? Ask an admin to reset it.
       </p>
     </StartPage>

@@ -107,6 +107,9 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           <li>the mesh secrets it knew are replaced on all other nodes.</li>
         </ul>
         <p>
+          What was signed on it lapses, so review it under Security &gt; Signatures, and renew or delete it.
+        </p>
+        <p>
           This cannot be undone: to use the node again, set it up from scratch. Nodes that are down learn of
           it when they return.
         </p>

@@ -17,6 +17,7 @@ import { listStops } from "@pi-controller/pins/contract";
 import { MeshError, membershipStateLabels } from "@pi-controller/schema";
 import { withMesh } from "../connection/mesh-session.ts";
 import { VERSION } from "../version.ts";
+import { countLapsedSignatures } from "./lapsed-signatures.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
 
@@ -76,12 +77,13 @@ export const versionCommand: CustomCommand = {
 
 /** A part that the user has no right to see is null. */
 async function readStatus(client: Client) {
-  const [session, nodes, clusters, stops, operations] = await Promise.all([
+  const [session, nodes, clusters, stops, operations, lapsedSignatures] = await Promise.all([
     client.session.status(),
     ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
     ifAllowed(client.call(listClusters, {})),
     ifAllowed(client.call(listStops, {})),
     ifAllowed(client.call(listOperations, { state: "running" })),
+    countLapsedSignatures(client),
   ]);
   return {
     mesh: session.meshName,
@@ -105,11 +107,13 @@ async function readStatus(client: Client) {
       ...stops.nodes.filter((node) => node.stops.length > 0).map(({ nodeName }) => nodeName),
     ],
     operations: operations?.items.map(({ title }) => title) ?? null,
+    lapsedSignatures,
   };
 }
 
 function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
-  const { answeredBy, clusters, emergencyStops, mesh, nodes, operations, userName } = status;
+  const { answeredBy, clusters, emergencyStops, lapsedSignatures, mesh, nodes, operations, userName } =
+    status;
   const away = nodes?.filter(({ state }) => state !== "alive") ?? [];
   const simulated = nodes?.filter((node) => node.simulated).length ?? 0;
   const lines = {
@@ -127,6 +131,8 @@ function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
       listText(clusters.map((cluster) => marked(`${cluster.name}: ${cluster.state}`, cluster.simulated))),
     "Emergency stops": emergencyStops && listText(emergencyStops),
     Operations: operations && listText(operations),
+    Signatures:
+      (lapsedSignatures ?? 0) > 0 ? `${lapsedSignatures} lapsed; see pictl signatures list --lapsed` : null,
   };
   return Object.entries(lines)
     .flatMap(([label, text]) => (text === null ? [] : [`${`${label}:`.padEnd(18)}${plainText(text)}\n`]))

@@ -73,8 +73,7 @@ export class DeletedBackups {
       parse: (deletion) => deletion,
       keyOf: ({ id }) => id,
       rightsOf: () => [{ verb: "delete", resource: "backups" }],
-      describe: ({ id }) =>
-        `Deletion of the backup ${id}. Once signed, it erases the backup on every node and target`,
+      describe: ({ id }) => `Deletion of the backup ${id} from every node and target`,
       // Witnesses vouch for a deletion that is known here.
       isObsolete: ({ id }) => this.has(id) || !this.#isListed(id),
     });

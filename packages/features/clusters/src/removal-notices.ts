@@ -62,7 +62,7 @@ export function createRemovalNotices(
     keyOf: ({ node }) => node,
     rightsOf: ({ cluster }) => [{ verb: "update", resource: "clusters", name: cluster.id }],
     describe: ({ cluster, node }) =>
-      `Removal of ${nodes.nameOf(node)} from the cluster ${cluster.id}. Once signed, it stops K3s on that node`,
+      `Removal of ${nodes.nameOf(node)} from the cluster ${cluster.id}, which stops K3s on that node`,
     isObsolete({ cluster, node }) {
       if (documents.mesh.collection(clustersCollection).get(cluster.id)?.uid !== cluster.uid) return true;
       // A server that has left the mesh never reads its notice, so the others need it to keep that server out of etcd.

@@ -32,7 +32,7 @@ export function createDeletions(
       return [{ verb: "delete", resource: "devices", ...(name !== undefined && { name }) }];
     },
     describe: (deletion) =>
-      `Deletion of the device ${nameOf(deletion) ?? deletion.id}. Once signed, ${membership.nameOf(deletion.node)} deletes the device when it is back`,
+      `Deletion of the device ${nameOf(deletion) ?? deletion.id}, pending until ${membership.nameOf(deletion.node)} is back`,
     // The record exists only until it is carried out, so discarding it keeps the device.
     removerOf: (deletion) => (call) => deletions.discard(deletion, call),
     isObsolete: (deletion) => nameOf(deletion) === undefined,

@@ -31,7 +31,7 @@ export function createSignedRevisions(components: SignedRevisionsComponents): Si
     rightsOf: (revision) => [accessFor(revision)],
     describe: ({ definition, name, number }) =>
       definition === null
-        ? `Deletion of the flag ${name} (revision ${number}). Once signed, it deletes the flag on every node`
+        ? `Deletion of the flag ${name} (revision ${number})`
         : `Flag ${name} = ${JSON.stringify(definition.value).slice(0, 60)} (revision ${number})`,
     removerOf: (revision, all) =>
       revision.definition !== null && all.inEffect.includes(revision) && !isReplaced(revision, all)

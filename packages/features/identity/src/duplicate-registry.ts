@@ -74,7 +74,7 @@ export class DuplicateRegistry implements Service {
       keyOf: ({ run }) => run,
       rightsOf: ({ node }) => [{ verb: "revoke", resource: "nodes", name: node }],
       describe: ({ keep, node, run }) =>
-        `Choice between two machines that ran as ${nodes.nameOf(node)}. Once signed, run ${keep} keeps the identity and run ${run} leaves the mesh`,
+        `Choice between two machines that ran as ${nodes.nameOf(node)}: run ${keep} keeps the identity and run ${run} leaves the mesh`,
       isObsolete: (dismissal) => !this.#isInProof(dismissal),
     });
   }

@@ -44,9 +44,7 @@ export function createSignedImages(
     rightsOf: ({ upload }) => (upload === null ? { anyOf: [MAY_DELETE, MAY_UPLOAD] } : [MAY_UPLOAD]),
     describe({ digest, name, upload }) {
       const image = `${name} (${digest.slice(0, 19)})`;
-      return upload === null
-        ? `Deletion of the image ${image}. Once signed, it removes the image from every node`
-        : `Image ${image}`;
+      return upload === null ? `Deletion of the image ${image}` : `Image ${image}`;
     },
     removerOf(change, all) {
       const name = change.upload === null ? undefined : uniqueReference(change, all);

@@ -39,6 +39,12 @@ it("lists a rule and its job grant while the rule's node is down", async () => {
   ]);
 });
 
+it("offers to delete a rule, but not its job grant alone", async () => {
+  const { signed } = await createHome();
+  expect((await signed.rules())[0]?.remove).toBeTypeOf("function");
+  expect(await signed.grants()).toMatchObject([{ remove: undefined }]);
+});
+
 it("publishes the signatures of a rule that an earlier release has stored", async () => {
   const { home, signed } = await createHome();
   const [{ text: _text, ...stored }] = JSON.parse(home.disks.get(HOUSE) ?? "") as [StoredRule];

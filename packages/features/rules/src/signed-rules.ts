@@ -40,6 +40,7 @@ export class SignedRules {
         key: `${node}/${spec.name}`,
         description: `Rule ${spec.name} on ${nodes.nameOf(node)}: ${describeRule(spec, names)}`,
         isInEffect: !SUSPENDING.includes(record.problem),
+        remove: (call) => new Registry(this.#components).delete(spec.name, call, node),
       });
     }
     return records;
@@ -57,6 +58,8 @@ export class SignedRules {
           key: `${digestOf(node, entry.text)}/${job}`,
           description: `Permission for the rule ${spec.name} on ${this.#components.nodes.nameOf(node)} to run the job ${job}`,
           isInEffect: record.problem === undefined,
+          // A grant goes only with its rule, which is listed too.
+          remove: undefined,
         });
       }
     }
@@ -97,11 +100,11 @@ export class SignedRules {
     );
   }
 
-  /** Renewing or removing a grant does so with its whole rule. */
+  /** Renewing a grant renews its whole rule. */
   async #examine(
     entry: Entry,
     signed: Signed,
-  ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key">> {
+  ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key" | "remove">> {
     const { signatures } = this.#components;
     const { node, spec } = entry;
     return {
@@ -110,7 +113,6 @@ export class SignedRules {
       rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
       wasVerified: await signatures.wasAccepted(digestOf(node, entry.text)),
       renew: (call) => this.#renew(entry, call),
-      remove: (call) => new Registry(this.#components).delete(spec.name, call, node),
     };
   }
 

@@ -34,7 +34,7 @@ function createList(records: SignedRecord[]) {
   const list = new SignatureList({
     nodes: { nameOf: () => "kitchen" },
     signatures: { wasAccepted: async (digest: string) => digest !== "forged" },
-    trust: { view: { users: names } },
+    trust: { view: { users: names, deletedUserNames: new Map([["u-sam", "sam"]]) } },
     sources: () => [{ kind: "note", list: async () => records }],
   } as unknown as SignatureListComponents);
   const ada = users.signer("ada");
@@ -86,6 +86,16 @@ describe("the list of signed records", () => {
       note("b", { signature: signatureOf("u-bob") }),
     ]);
     expect(await list.views(filter, ada)).toMatchObject([{ description }]);
+  });
+
+  it("finds the records of a removed user by name", async () => {
+    const { ada, list } = createList([note("a"), note("b", { signature: signatureOf("u-sam") })]);
+    expect(await list.views({ ...ALL, user: "sam" }, ada)).toMatchObject([{ signedBy: "sam" }]);
+  });
+
+  it("refuses a name that no user ever had", async () => {
+    const { ada, list } = createList([note("a")]);
+    await expect(list.views({ ...ALL, user: "pam" }, ada)).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
   it("hides a record from a user who may not sign it, even if they know its id", async () => {

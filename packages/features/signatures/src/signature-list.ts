@@ -35,10 +35,13 @@ export class SignatureList {
     this.#components = components;
   }
 
+  /** @throws MeshError NOT_FOUND if no user ever had that name, because an empty list would read as an all-clear */
   async views(
     { lapsed, user }: { readonly lapsed: boolean; readonly user?: string | undefined },
     call: CallContext,
   ): Promise<SignatureView[]> {
+    if (user !== undefined && !this.#isKnownName(user))
+      throw new MeshError("NOT_FOUND", `No current or removed user is named ${user}`);
     const wanted = [...(await this.#visibleTo(call))].filter(
       ([, { record }]) => !lapsed || record.problem !== undefined,
     );
@@ -63,12 +66,18 @@ export class SignatureList {
     return { renewed, failed };
   }
 
-  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a record that cannot be removed; the errors of its feature */
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a record that cannot be deleted; the errors of its feature */
   async remove(id: string, call: CallContext): Promise<void> {
     const { description, remove } = find(await this.#visibleTo(call), id);
     if (remove === undefined)
-      throw new MeshError("FAILED_PRECONDITION", `This record cannot be removed: ${description}`);
+      throw new MeshError("FAILED_PRECONDITION", `This record cannot be deleted: ${description}`);
     await remove(call);
+  }
+
+  #isKnownName(name: string): boolean {
+    const { deletedUserNames, users } = this.#components.trust.view;
+    const current = [...users.values()].map((user) => user.name);
+    return [...current, ...(deletedUserNames?.values() ?? [])].includes(name);
   }
 
   async #visibleTo({ requester }: CallContext): Promise<ReadonlyMap<string, Listed>> {
@@ -86,12 +95,13 @@ export class SignatureList {
   async #viewOf(id: string, { kind, record }: Listed): Promise<SignatureView> {
     const { nodes, signatures, trust } = this.#components;
     const { description, digest, isInEffect, problem, remove, signature } = record;
+    const { deletedUserNames, users } = trust.view;
     const claims = readClaims(signature);
     return {
       id,
       kind,
       description,
-      signedBy: (claims && trust.view.users.get(claims.sub)?.name) ?? null,
+      signedBy: (claims && (users.get(claims.sub)?.name ?? deletedUserNames?.get(claims.sub))) ?? null,
       signedAt: claims
         ? new Date(Math.min(Math.max(claims.iat * 1_000, 0), LAST_TIMESTAMP_MS)).toISOString()
         : null,

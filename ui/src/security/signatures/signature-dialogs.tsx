@@ -22,9 +22,9 @@ export function RenewDialog({ records, ...callbacks }: RenewProperties) {
   const ids = records.map(({ id }) => id);
   return (
     <FormDialog
-      title={`Sign ${countRecords(records.length)} in your name?`}
-      action="Sign"
-      busyText="Signing…"
+      title={`Renew ${countRecords(records.length)} in your name?`}
+      action="Renew"
+      busyText="Renewing…"
       onSubmit={() => renewInBatches(ids, (input, call) => client.call(renewSignatures, input, call))}
       {...callbacks}
     >
@@ -39,13 +39,13 @@ export function RenewDialog({ records, ...callbacks }: RenewProperties) {
   );
 }
 
-export function RemoveDialog({ record, ...callbacks }: DialogCallbacks & { readonly record: SignatureView }) {
+export function DeleteDialog({ record, ...callbacks }: DialogCallbacks & { readonly record: SignatureView }) {
   const client = useClient();
   return (
     <FormDialog
-      title="Remove this record?"
-      action="Remove"
-      busyText="Removing…"
+      title="Delete this record?"
+      action="Delete"
+      busyText="Deleting…"
       danger
       onSubmit={() => client.call(removeSignedRecord, { id: record.id })}
       {...callbacks}
@@ -53,7 +53,10 @@ export function RemoveDialog({ record, ...callbacks }: DialogCallbacks & { reado
       <p>
         <b>{record.description}</b>
       </p>
-      <p>This deletes the object itself on all nodes, and not just its signature.</p>
+      <p>
+        This deletes what is named above on all nodes, and not just its signature. A setting returns to its
+        default.
+      </p>
     </FormDialog>
   );
 }

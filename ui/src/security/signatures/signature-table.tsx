@@ -1,4 +1,5 @@
-import { type SignatureView, statusOf } from "@pi-controller/signatures/contract";
+import { nodeOf, type SignatureView, statusOf } from "@pi-controller/signatures/contract";
+import type { ComponentChildren } from "preact";
 import { Button } from "../../components/button.tsx";
 import { ListTable } from "../../components/list-table.tsx";
 import { Ago } from "../../components/time.tsx";
@@ -11,11 +12,11 @@ interface Properties {
   readonly records: readonly SignatureView[];
   readonly selected: ReadonlySet<string>;
   readonly onSelect: (selected: ReadonlySet<string>) => void;
-  readonly onRemove: (record: SignatureView) => void;
+  readonly onDelete: (record: SignatureView) => void;
 }
 
-/** Those that need signing again come first. */
-export function SignatureTable({ onRemove, onSelect, records, selected }: Properties) {
+/** Lapsed records come first. */
+export function SignatureTable({ onDelete, onSelect, records, selected }: Properties) {
   const rows = records.toSorted((a, b) => Number(a.problem === null) - Number(b.problem === null));
   const select = (id: string, isOn: boolean) =>
     onSelect(new Set(isOn ? [...selected, id] : [...selected].filter((each) => each !== id)));
@@ -35,17 +36,17 @@ export function SignatureTable({ onRemove, onSelect, records, selected }: Proper
               </Checkbox>
             ),
           },
-          { label: "Signed by", cell: ({ signedBy }) => signedBy ?? "unknown" },
-          { label: "Signed on", cell: ({ signedOn }) => signedOn ?? "unknown" },
+          { label: "Signed by", cell: ({ signedBy }) => wholeWords(signedBy ?? "unknown") },
+          { label: "Node", cell: (record) => wholeWords(nodeOf(record) ?? "unknown") },
           {
             label: "When",
-            cell: ({ signedAt }) => (signedAt === null ? "unknown" : <Ago timestamp={signedAt} />),
+            cell: ({ signedAt }) => wholeWords(signedAt === null ? "unknown" : <Ago timestamp={signedAt} />),
           },
           { label: "Status", cell: (record) => <Status record={record} /> },
         ]}
         actions={(record) =>
           record.removable && (
-            <Button text="Remove…" of={record.description} look="danger" onClick={() => onRemove(record)} />
+            <Button text="Delete…" of={record.description} look="danger" onClick={() => onDelete(record)} />
           )
         }
       />
@@ -58,11 +59,16 @@ export function SignatureTable({ onRemove, onSelect, records, selected }: Proper
   );
 }
 
+/** Only descriptions, which can contain ids, may break inside a word. */
+function wholeWords(content: ComponentChildren) {
+  return <span class="whole-words">{content}</span>;
+}
+
 function Status({ record }: { readonly record: SignatureView }) {
   const { inEffect, problem, verified } = record;
   if (problem === null) return <span class="badge badge-alive">{statusOf(record)}</span>;
   return (
-    <div>
+    <div class="whole-words">
       <span class={`badge badge-${verified ? "suspect" : "dead"}`}>{statusOf(record)}</span>
       <p class="muted">
         {problem.reason}. {inEffect ? "It is still in effect on this node." : "This node ignores it."}

@@ -6,7 +6,7 @@ import { securityPath } from "../paths.ts";
 /** About every five minutes: signatures rarely lapse, and the node goes through every record to answer. */
 const POLL_EVERY_REFRESHES = 150;
 
-/** Reports the records that need signing again, among those that the user may sign. */
+/** Reports the lapsed records, among those that the user may sign. */
 export function SignaturesAttention() {
   const changes = useChanges(({ type }) => type === "cluster.node.removed", POLL_EVERY_REFRESHES);
   const { value } = useLoaded(
@@ -17,10 +17,10 @@ export function SignaturesAttention() {
   return (
     <AttentionItem
       severity="warning"
-      title={`${countRecords(value.items.length)} to sign again`}
+      title={`${countRecords(value.items.length)} lapsed`}
       link={{ href: securityPath("signatures"), text: "Review" }}
     >
-      Nodes may ignore a job, rule or setting whose signature is no longer valid.
+      Nodes may ignore a job, rule or setting whose signature has lapsed, until you renew it.
     </AttentionItem>
   );
 }

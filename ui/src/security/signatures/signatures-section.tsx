@@ -10,19 +10,19 @@ import { LoadedContent } from "../../components/loaded-content.tsx";
 import { List, Section } from "../../components/panel.tsx";
 import { Checkbox, InlineSelect } from "../../forms/fields.tsx";
 import { useLoaded } from "../../session/session-context.ts";
-import { RemoveDialog, RenewDialog } from "./signature-dialogs.tsx";
+import { DeleteDialog, RenewDialog } from "./signature-dialogs.tsx";
 import { SignatureTable } from "./signature-table.tsx";
 
 const ANY_USER = "";
 
-/** The records that the user may sign. They can sign them again, or remove them. */
+/** The records that the user may sign. They can renew or delete them. */
 export function SignaturesSection() {
   const loaded = useLoaded(async (client, call) => (await client.call(listSignatures, {}, call)).items);
   const [onlyLapsed, setOnlyLapsed] = useState(false);
   const [user, setUser] = useState<string>(ANY_USER);
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [renewing, setRenewing] = useState<readonly SignatureView[] | null>(null);
-  const [removing, setRemoving] = useState<SignatureView | null>(null);
+  const [deleting, setDeleting] = useState<SignatureView | null>(null);
   const [renewal, setRenewal] = useState<Renewal | null>(null);
 
   const all = loaded.value ?? [];
@@ -37,7 +37,7 @@ export function SignaturesSection() {
   return (
     <Section
       title="Signed records"
-      lead="Jobs, rules and many settings count only with a user's signature. It lapses when that user, their token or the node that they used is removed. You see the records that you have the rights to sign."
+      lead="Jobs, rules and many settings count only with a user's signature. It lapses when that user is disabled or removed, or when the token or node that they used is revoked. You see the records that you have the rights to sign."
       actions={
         <Button
           text={ticked.length > 0 ? `Renew ${ticked.length} selected…` : "Renew all…"}
@@ -49,7 +49,7 @@ export function SignaturesSection() {
     >
       <div class="toolbar">
         <Checkbox value={onlyLapsed} onChange={setOnlyLapsed}>
-          Needs signing again
+          Only lapsed
         </Checkbox>
         <InlineSelect
           label="User"
@@ -61,13 +61,13 @@ export function SignaturesSection() {
       {shown.some(({ verified }) => !verified) && (
         <p class="warning">
           “Renew all” leaves out unverified records, which any node of the mesh could have forged. Select
-          those that you recognize, and remove the others.
+          those that you recognize, and delete the others.
         </p>
       )}
       {renewal !== null && <RenewalResult renewal={renewal} />}
       <LoadedContent loaded={loaded}>
         {() => (
-          <SignatureTable records={shown} selected={selected} onSelect={setSelected} onRemove={setRemoving} />
+          <SignatureTable records={shown} selected={selected} onSelect={setSelected} onDelete={setDeleting} />
         )}
       </LoadedContent>
       {renewing !== null && (
@@ -81,8 +81,8 @@ export function SignaturesSection() {
           onClose={() => setRenewing(null)}
         />
       )}
-      {removing !== null && (
-        <RemoveDialog record={removing} onDone={loaded.reload} onClose={() => setRemoving(null)} />
+      {deleting !== null && (
+        <DeleteDialog record={deleting} onDone={loaded.reload} onClose={() => setDeleting(null)} />
       )}
     </Section>
   );
@@ -91,10 +91,10 @@ export function SignaturesSection() {
 function RenewalResult({ renewal: { failed, renewed } }: { readonly renewal: Renewal }) {
   return (
     <div role="status">
-      <p>Signed {countRecords(renewed.length)}.</p>
+      <p>Renewed {countRecords(renewed.length)}.</p>
       {failed.length > 0 && (
         <div class="warning">
-          Could not sign {countRecords(failed.length)}:
+          Could not renew {countRecords(failed.length)}:
           <List look="bullets" items={[...new Set(failed.map(({ reason }) => reason))]} />
         </div>
       )}

@@ -95,6 +95,10 @@ export function UsersSection() {
             {removing.name} can no longer log in, and their sessions, API tokens and client certificates stop
             working on all nodes. Their actions stay in the audit log.
           </p>
+          <p>
+            Their rules stop and their jobs may stop too, so review what they signed under Security &gt;
+            Signatures, and renew or delete it.
+          </p>
           {removing.roles.includes("admin") && (
             <p>
               Removing an admin needs more than half of the nodes. Without them, {removing.name} is only

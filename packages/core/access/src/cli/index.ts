@@ -27,7 +27,7 @@ const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes st
 `;
 
 const PASSWORD_CHANGED =
-  "Password changed. If the old one may have been stolen, review what was signed in your name: pictl signatures list --user NAME";
+  "Password changed. If the old one may have been stolen, run pictl signatures list and review what was signed in your name.";
 
 export const cli: FeatureCli = {
   catalogs,

@@ -390,6 +390,11 @@ describe("revocation and removal", () => {
     expect([users.has(bob.user.id), credentials.has(bob.user.id)]).toEqual([false, false]);
   });
 
+  it("of a user keeps their name", () => {
+    const deleted = sign({ ...bob.user, version: 2, deleted: true }, [authority]);
+    expect(view(deleted).deletedUserNames).toEqual(new Map([[bob.user.id, bob.user.name]]));
+  });
+
   it("of a user's old key by a reset voids what that key signed", () => {
     const made = sign(apiToken(bob), [bob]);
     const reset = sign(

@@ -34,6 +34,8 @@ export interface TrustView {
   readonly meshSecrets: ReadonlyMap<NodeId, StatementOf<"mesh-secret">>;
   /** All that are not deleted, disabled ones included. */
   readonly users: ReadonlyMap<UserId, StatementOf<"user">>;
+  /** The names of deleted users, to attribute what they signed. Another user may have the same name by now. */
+  readonly deletedUserNames?: ReadonlyMap<UserId, string>;
   /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
   readonly lastKeepers?: ReadonlySet<UserId>;
   readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
@@ -110,6 +112,7 @@ export function viewOf(
     certificates: indexed(all("certificate"), "node", isOfMember),
     meshSecrets: indexed(all("mesh-secret"), "node", isOfMember),
     users,
+    deletedUserNames: new Map(all("user").flatMap(({ deleted, id, name }) => (deleted ? [[id, name]] : []))),
     lastKeepers: new Set(keepers.map(({ id }) => id)),
     credentials: indexed(all("credential"), "user"),
     accessModel,

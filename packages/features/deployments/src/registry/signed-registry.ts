@@ -77,8 +77,7 @@ export function createSignedRegistry(
     kind: "deployment-deletion",
     keyOf: ({ name }) => name,
     describe: ({ deletesObjects, name }) =>
-      `Deletion of the deployment ${name}. Once signed, it stops the deployment` +
-      (deletesObjects === true ? " and erases its stored objects" : ""),
+      `Deletion of the deployment ${name}${deletesObjects === true ? " and its stored objects" : ""}`,
     async isObsolete({ createdAtMs = 0, name, number }) {
       const live = (await revisions.read()).inEffect.filter((revision) => revision.name === name);
       if (live.length > 0) return live.some((revision) => revision.number > number);

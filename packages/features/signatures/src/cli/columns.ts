@@ -1,11 +1,11 @@
 import { ageText, type Column } from "@pi-controller/cli-kit";
-import { type SignatureView, statusOf } from "../contract/index.ts";
+import { nodeOf, type SignatureView, statusOf } from "../contract/index.ts";
 
 export const signatureColumns: readonly Column<SignatureView>[] = [
   { title: "Id", of: ({ id }) => id },
   { title: "Status", of: statusOf },
   { title: "Signed by", of: ({ signedBy }) => signedBy },
-  { title: "Signed on", of: ({ signedOn }) => signedOn },
+  { title: "Node", of: nodeOf },
   { title: "Age", of: ({ signedAt }) => signedAt && ageText(signedAt) },
   { title: "Record", of: ({ description }) => description },
   { title: "In effect", of: ({ inEffect }) => (inEffect ? "yes" : "no"), isWide: true },

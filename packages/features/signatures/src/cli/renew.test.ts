@@ -11,7 +11,7 @@ import {
 } from "../contract/index.ts";
 import { renewCommand } from "./renew.ts";
 
-/** A verified record that needs signing again. */
+/** A verified record whose signature has lapsed. */
 function lapsedRecord(number: number, changes: Partial<SignatureView> = {}): SignatureView {
   return {
     id: number.toString(16).padStart(24, "0"),
@@ -57,7 +57,12 @@ describe("pictl signatures renew", () => {
     const { code, notes, printed, sent } = await renew([], { terminal: { ask: async () => "y" } });
     expect(notes).toMatch(/node removed +ada +kitchen +- +Note 1\n/);
     expect(notes).toContain(RENEWAL_WARNING);
-    expect({ code, printed, sent }).toEqual({ code: 0, printed: "Signed 1 record.\n", sent: [genuine.id] });
+    expect({ code, printed, sent }).toEqual({ code: 0, printed: "Renewed 1 record.\n", sent: [genuine.id] });
+  });
+
+  it("shows a removed node by a short id", async () => {
+    const items = [lapsedRecord(1, { signedOn: "12D3KooWEG1ykdYStrPHk8CADDmSF6u2E3jkzAFvkDrQ2Vxhg6dM" })];
+    expect((await renew([], { items })).notes).toContain("a removed node (…2Vxhg6dM)");
   });
 
   it("signs nothing if the user declines", async () => {
@@ -68,9 +73,9 @@ describe("pictl signatures renew", () => {
     await expect(renew([], { terminal: { isInteractive: false } })).rejects.toThrow("needs --yes");
   });
 
-  it("succeeds without asking if nothing needs signing", async () => {
+  it("succeeds without asking if nothing has lapsed", async () => {
     const result = await renew([], { items: [], terminal: { isInteractive: false } });
-    expect(result).toMatchObject({ code: 0, requests: [], printed: "Nothing to sign.\n" });
+    expect(result).toMatchObject({ code: 0, requests: [], printed: "Nothing to renew.\n" });
   });
 
   it("leaves out unverified records, and says so", async () => {
@@ -89,7 +94,7 @@ describe("pictl signatures renew", () => {
 
   it("exits with 1 and gives the reason if a record fails", async () => {
     const answer = () => ({ renewed: [], failed: [{ id: genuine.id, reason: "Not allowed" }] });
-    const notes = `Could not sign ${genuine.id}: Not allowed\n`;
+    const notes = `Could not renew ${genuine.id}: Not allowed\n`;
     expect(await renew([genuine.id], { answer })).toMatchObject({ code: 1, notes });
   });
 

@@ -24,16 +24,16 @@ import {
 import { signatureColumns } from "./columns.ts";
 
 const flags = {
-  unverified: { help: "Also sign records that this node has never found validly signed" },
+  unverified: { help: "Also renew records that this node has never found validly signed" },
   yes: { short: "y", help: "Do not ask for confirmation" },
   output: outputFlag,
   context: contextFlag,
 } as const;
 
 export const renewCommand: CustomCommand = {
-  summary: "Sign records again, in your own name",
+  summary: "Renew the signatures of records, in your own name",
   description:
-    "Without ids, it lists every record that needs signing again, and asks before it signs them.\n" +
+    "Without ids, it lists every lapsed record, and asks before it renews them.\n" +
     `It leaves out unverified records, which any node of the mesh could have forged.\n${RENEWAL_WARNING}`,
   usage: "[ID...]",
   flags,
@@ -48,14 +48,14 @@ export const renewCommand: CustomCommand = {
       const renewal = await renewInBatches(ids, (input, call) => mesh.call(renewSignatures, input, call));
       await printAs(values.output, { data: renewal, text: resultText(renewal) }, terminal);
       for (const { id, reason } of renewal.failed)
-        terminal.note(`${plainText(`Could not sign ${id}: ${reason}`)}\n`);
+        terminal.note(`${plainText(`Could not renew ${id}: ${reason}`)}\n`);
       return renewal.failed.length === 0 ? exitCodes.done : exitCodes.failed;
     });
   },
 };
 
 /**
- * Shows the records that need signing again, and asks.
+ * Shows the lapsed records, and asks.
  *
  * @returns undefined if the user declines
  * @throws UsageError if it needs an answer and there is no terminal
@@ -80,11 +80,11 @@ async function confirmedIds(
   if (ids.length === 0 || yes) return ids;
   if (!terminal.isInteractive)
     throw new UsageError("signatures renew needs --yes when not run in a terminal");
-  return (await askYesOrNo(terminal, `Sign ${countRecords(ids.length)} in your name?`)) ? ids : undefined;
+  return (await askYesOrNo(terminal, `Renew ${countRecords(ids.length)} in your name?`)) ? ids : undefined;
 }
 
 function resultText({ failed, renewed }: Renewal): string {
   return renewed.length + failed.length === 0
-    ? "Nothing to sign.\n"
-    : `Signed ${countRecords(renewed.length)}.\n`;
+    ? "Nothing to renew.\n"
+    : `Renewed ${countRecords(renewed.length)}.\n`;
 }

@@ -12,7 +12,10 @@ export const signatureViewSchema = z.object({
   id: signatureIdSchema.describe("Changes whenever the record or its signature does"),
   kind: z.string(),
   description: z.string(),
-  signedBy: z.string().nullable().describe("Null if the user no longer exists"),
+  signedBy: z
+    .string()
+    .nullable()
+    .describe("The user's name, even if they were removed. Null if it is unknown"),
   signedAt: timestampSchema.nullable(),
   signedOn: z.string().nullable().describe("The name or id of the node"),
   problem: z.object({ code: signatureProblemSchema, reason: z.string() }).nullable(),
@@ -37,8 +40,8 @@ export const listSignatures = procedure({
   summary: "List the records that users have signed",
   description: "Lists only the records that you have the rights to sign.",
   input: z.strictObject({
-    user: userNameSchema.optional().describe("Only those that were signed in this user's name"),
-    lapsed: z.boolean().default(false).describe("Only those that need to be signed again"),
+    user: userNameSchema.optional().describe("Only those that were signed by this current or removed user"),
+    lapsed: z.boolean().default(false).describe("Only those whose signature has lapsed"),
   }),
   output: z.object({
     items: z.array(signatureViewSchema),
@@ -48,12 +51,13 @@ export const listSignatures = procedure({
   }),
   right: "authenticated",
   effect: "read",
+  errors: ["NOT_FOUND"],
   http: { method: "GET", path },
 });
 
 export const renewSignatures = procedure({
   name: "signatures.renew",
-  summary: "Sign records again, in your own name",
+  summary: "Renew the signatures of records, in your own name",
   input: z.strictObject({
     ids: z.array(signatureIdSchema).min(1).max(MAX_IDS).describe("The ids of the records"),
   }),

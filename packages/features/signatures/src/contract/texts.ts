@@ -2,6 +2,8 @@
 import type { SignatureProblem } from "@pi-controller/schema";
 import type { SignatureView } from "./signatures.ts";
 
+const PEER_ID = /^12D3KooW\w{44}$/;
+
 const problemLabels: Readonly<Record<SignatureProblem, string>> = {
   "node-removed": "node removed",
   "user-removed": "user disabled or removed",
@@ -13,12 +15,19 @@ const problemLabels: Readonly<Record<SignatureProblem, string>> = {
 };
 
 export const RENEWAL_WARNING =
-  "Records that were signed on a stolen node or with a stolen token may be the thief's. Sign only what you recognize.";
+  "Records that were signed on a stolen node or with a stolen token may be the thief's. Renew only what you recognize.";
 
-/** A few words on why a record needs signing again, or "valid". */
+/** A few words on why a record has lapsed, or "valid". */
 export function statusOf({ problem, verified }: SignatureView): string {
   if (problem === null) return "valid";
   return verified ? problemLabels[problem.code] : `${problemLabels[problem.code]}, unverified`;
+}
+
+/** The node that a record was signed on. The mesh forgets the name of a removed node, and reports its id. */
+export function nodeOf({ problem, signedOn }: SignatureView): string | null {
+  if (signedOn === null || !PEER_ID.test(signedOn)) return signedOn;
+  const isRemoved = problem !== null && problem.code !== "invalid";
+  return `${isRemoved ? "a removed" : "an unknown"} node (…${signedOn.slice(-8)})`;
 }
 
 export function countRecords(count: number): string {

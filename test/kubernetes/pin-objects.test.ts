@@ -261,7 +261,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
       await cluster.reaches("gpiopin/before", "Ready");
       await cluster.patch("namespace/pi-controller", { metadata: { finalizers: ["example.com/hold"] } });
       await cluster.kubectl("delete", "namespace/pi-controller", "--wait=false");
-      const problem = expect.stringContaining("deletion of Namespace pi-controller");
+      const problem = expect.stringContaining("waiting for Namespace pi-controller");
       await expect.poll(health, POLL).toMatchObject({
         cluster: {
           state: "degraded",

@@ -1,28 +1,32 @@
 import { createHash } from "node:crypto";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { Documents } from "@pi-controller/document";
-import type { Clock, Logger, Service, Timer, Unsubscribe } from "@pi-controller/runtime";
+import {
+  Reconciler,
+  type ReconcilerComponents,
+  type Service,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { networkWith, ownNetworks, routerIdOf } from "./networks.ts";
 import { addressNodesCollection, MESH, meshAddressesCollection, type SignedAddress } from "./records.ts";
 import type { AddressClient } from "./root/index.ts";
 import type { SharedAddress } from "./root/schemas.ts";
 
-export interface VirtualAddressReconcilerComponents {
+export interface VirtualAddressReconcilerComponents extends ReconcilerComponents {
   readonly host: AddressClient;
   readonly documents: Pick<Documents, "mesh" | "own">;
   readonly self: NodeId;
-  /** The addresses of the other members, including offline ones. */
+  /** The addresses of the other members, including those that are down. */
   readonly otherAddresses: () => readonly string[];
   /** Where this node's web page answers on the loopback interface. */
   readonly page: () => SharedAddress["page"];
   readonly signedAddress: Pick<SignedAddress, "get">;
   readonly interfaces: () => NodeJS.Dict<NetworkInterfaceInfo[]>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
-const FOLLOW_MS = 2_000;
+/** Nothing announces a change of the interfaces or of who holds the address, so they are polled. */
+const POLL = { initialMs: 2_000, maximumMs: 2_000, jitterFraction: 0 } as const;
 /** The delay after a failure, which a user may fix by installing what is missing. */
 const RETRY_MS = 30_000;
 const NO_NETWORK = "This node is not in the same network as the address";
@@ -38,29 +42,28 @@ export class VirtualAddressReconciler implements Service {
   #applied: string | undefined;
   #retryMs = 0;
   #problem: string | null = null;
-  /** Logs a failure once rather than on every poll. */
-  #isFailing = false;
-  /** The pending or running check; undefined while the mesh has no address and there is nothing to undo. */
-  #timer: Timer | undefined;
+  readonly #reconciler: Reconciler;
   #unsubscribe: Unsubscribe | undefined;
-  #isStopped = false;
 
   constructor(components: VirtualAddressReconcilerComponents) {
     this.#components = components;
-  }
-
-  async start(): Promise<void> {
-    this.#isStopped = false;
-    await this.#read();
-    this.#later(0);
-    this.#unsubscribe = this.#components.documents.mesh.collection(meshAddressesCollection).observe(() => {
-      if (this.#timer === undefined) this.#later(0);
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#follow(),
+      failureMessage: "Could not apply the mesh's virtual address on this node",
+      retry: POLL,
+      debounceMs: 0,
     });
   }
 
+  async start(): Promise<void> {
+    await this.#read();
+    const records = this.#components.documents.mesh.collection(meshAddressesCollection);
+    this.#unsubscribe = records.observe(() => this.#reconciler.trigger());
+    this.#reconciler.trigger();
+  }
+
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#reconciler.stop();
     this.#unsubscribe?.();
   }
 
@@ -80,34 +83,16 @@ export class VirtualAddressReconciler implements Service {
     return this.#read();
   }
 
-  /** Never rejects. */
   async #follow(): Promise<void> {
-    try {
-      await this.#read();
-      await this.#apply();
-      await this.#publish();
-      this.#isFailing = false;
-    } catch (error) {
-      if (!this.#isFailing) {
-        this.#components.logger.warn({ error }, "Could not apply the mesh's virtual address on this node");
-      }
-      this.#isFailing = true;
-    }
-  }
-
-  #later(delayMs: number): void {
-    if (this.#isStopped) return;
-    const follow = async () => {
-      await this.#follow();
-      this.#timer = undefined;
-      if (!this.#isUnused()) this.#later(FOLLOW_MS);
-    };
-    this.#timer = this.#components.clock.setTimer(() => void follow(), delayMs);
+    await this.#read();
+    await this.#apply();
+    await this.#publish();
+    if (!this.#isUnused()) this.#reconciler.retryLater();
   }
 
   #isUnused(): boolean {
     const record = this.#components.documents.mesh.collection(meshAddressesCollection).get(MESH);
-    const isUndone = this.#applied === JSON.stringify(null) && this.#problem === null && !this.#isFailing;
+    const isUndone = this.#applied === JSON.stringify(null) && this.#problem === null;
     const isPublished = this.#components.documents.own.collection(addressNodesCollection).all().length > 0;
     return record === undefined && this.#address === null && isUndone && !isPublished;
   }

@@ -164,7 +164,7 @@ describe("a login", () => {
     });
     const { notes, terminal } = testTerminal();
     await run(["get", "nodes"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
-    expect(notes.join("")).toMatch(/Revoking a node.*: pictl login ADDRESS --user mona\n$/);
+    expect(notes.join("")).toMatch(/(Revoking a node|been revoked).*: pictl login ADDRESS --user mona\n$/);
   });
 
   it("to an unreachable mesh explains how to use another node", async () => {

@@ -100,7 +100,7 @@ describe("a request to another node's pins", () => {
     const { ask, owner, finish } = await served();
     const context = contextOf("ada", { evidence: async () => "a lie" });
     expect(await finish(refusalOf(ask("write", asked.write, context)))).toMatch(
-      /^PERMISSION_DENIED .*evidence/,
+      /^PERMISSION_DENIED .*forwarded credential/,
     );
     expect(await finish(refusalOf(ask("describe", {}, contextOf("nemo"))))).toMatch(
       /^PERMISSION_DENIED nemo has no right/,

@@ -34,7 +34,7 @@ const paintBoth = procedure({
   effect: "write",
 });
 
-/** Ada has all rights, and nobody else has any. */
+/** Creates a caller. The user `ada` has all rights; all other users have none. */
 const requesterOf = (userName: string): Requester => ({
   userName,
   userId: `user-${userName}`,

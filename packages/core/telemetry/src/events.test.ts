@@ -119,7 +119,7 @@ describe("Events", () => {
     expect(two.types()).toEqual(["cluster.node.started"]);
   });
 
-  it("stops waiting for a connection after a timeout, and sends later events immediately", async () => {
+  it("holds events back for the first connection only until a timeout", async () => {
     const { clock, connectAll, one, two } = await make({ connected: false });
     one.bus.emit("cluster.node.removed", removed);
     await clock.advance(70_000);

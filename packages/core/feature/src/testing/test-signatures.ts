@@ -68,7 +68,7 @@ export class TestSignatures {
     this.notify();
   }
 
-  /** Replaces the view and calls the observers, as any change of trust does. */
+  /** Simulates a change of users, rights or members, so that signatures are verified again. */
   notify(): void {
     this.view = {};
     for (const listener of this.#listeners) listener();

@@ -33,7 +33,7 @@ describe("EdgeDetector", () => {
     expect(detector.edgesOf(report(1, 2), timeOf)).toEqual([]);
   });
 
-  it("ignores keep-alives, and reports from before a line was set up", () => {
+  it("finds no edge in a keep-alive or in a report older than the watch", () => {
     const detector = new EdgeDetector();
     detector.watch(4, { ...watched, sinceNs: 200_000_000n });
     expect(detector.edgesOf(report(0, 79_000, 4), timeOf)).toEqual([]);

@@ -36,7 +36,7 @@ describe("planLeaf", () => {
     expect(planLeaf({ ...state, nowMs: leaf.notBeforeMs - 1 })?.reason).toBe("clock");
   });
 
-  it("switches from self-signed to the authority, and back when the authority expires", () => {
+  it("is self-signed only while the node has no valid certificate authority", () => {
     const selfSigned = { ...leaf, authority: null };
     expect(planLeaf({ nowMs: NOW_MS, names })).toEqual({ kind: "self-signed", names, reason: "first" });
     expect(planLeaf({ nowMs: NOW_MS, names, leaf: selfSigned })).toBeUndefined();

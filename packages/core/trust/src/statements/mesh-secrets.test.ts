@@ -93,7 +93,7 @@ describe("MeshSecrets", () => {
     expect(one.kept.stored).toHaveLength(1);
   });
 
-  it("take effect while the disk is full, and are saved once there is space", async () => {
+  it("take effect even while a full disk delays saving them", async () => {
     fixture = await TrustFixture.create(1);
     const one = await withSecrets(fixture.peer(0));
     one.kept.isFull = true;

@@ -52,7 +52,7 @@ describe("a channel", () => {
     expect(batchSizes()).toEqual([1, 64, 35]);
   });
 
-  it("limits the size of a batch, and resends requests that the owner did not handle", async () => {
+  it("delivers every request in small batches when only part of each is handled", async () => {
     const { ask, batchSizes, call, sent } = fixture();
     call.mockImplementation(async (requests) => echo(requests.slice(0, 1)));
     const requests = numbers(5).map((index) => String(index).repeat(30_000));

@@ -81,7 +81,7 @@ describe("watching a node's pins", () => {
     expect([there.coalesced(), elsewhere.coalesced()]).toEqual([0, 0]);
   });
 
-  it("resumes after an interruption, and counts the dropped changes", async () => {
+  it("resumes after a partition with a count of the dropped changes", async () => {
     const there = follow(1);
     const { messages, changes, coalesced } = follow(0);
     await mesh.run(500);

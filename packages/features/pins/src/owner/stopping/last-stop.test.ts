@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { OwnerFixture, originOf } from "../../testing/owner.fixture.ts";
 
-it("the time of the last stop advances with each stop, and survives clearing and a restart", async () => {
+it("remembers the time of the latest emergency stop, even after a restart", async () => {
   const machine = new OwnerFixture();
   onTestFinished(() => machine.cleanUp());
   await machine.begin();

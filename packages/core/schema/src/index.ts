@@ -26,4 +26,5 @@ export * from "./remote-value.ts";
 export * from "./session-api.ts";
 export * from "./signatures.ts";
 export * from "./terminal-login-api.ts";
+export * from "./typed/index.ts";
 export * from "./user-api.ts";

@@ -1,4 +1,5 @@
 import { readFacts, setClock } from "./actions/facts.ts";
+import { findShutdownBlocker, refuseIfBlocked } from "./actions/inhibitors.ts";
 import { enableMemoryCgroup } from "./actions/memory-cgroup.ts";
 import { findListeners } from "./actions/network-facts.ts";
 import { runChecked } from "./actions/run-checked.ts";
@@ -35,9 +36,11 @@ export const hostActions = defineRootActions({
   enableMemoryCgroup: rootAction({ effect: "write", run: enableMemoryCgroup }),
   /** Sets the wall clock forward to a time in ms since 1970, for a machine without a clock battery. */
   setClock: rootAction({ effect: "write", input: clockTimeSchema, inputName: "time", run: setClock }),
+  /** @throws MeshError FAILED_PRECONDITION while a program such as apt blocks restarts */
   reboot: rootAction({
     effect: "write",
     async run(access) {
+      refuseIfBlocked(await findShutdownBlocker(access));
       await runChecked(access, "systemctl", ["reboot"]);
     },
   }),

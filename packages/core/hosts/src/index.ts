@@ -1,5 +1,6 @@
 export { explainAptFailure, runApt } from "./actions/apt-failure.ts";
 export * from "./actions/folders.ts";
+export * from "./actions/inhibitors.ts";
 export { memoryCgroupState } from "./actions/memory-cgroup.ts";
 export { findBusyPorts } from "./actions/network-facts.ts";
 export { runChecked, withoutSecrets } from "./actions/run-checked.ts";

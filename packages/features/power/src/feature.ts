@@ -84,7 +84,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
         protections.put({ node: roster.get(node).value.id, reason }, call),
       ),
       implement(unprotectNode, ({ node }) => protections.delete(node)),
-      implementInspect({ ...context, ...ports, bootId: root.bootId }),
+      implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
     actions: powerSteps({ machine, bootId: root.bootId, nodeName: () => nodes.nameOf(nodes.self) }),
     services: [machine, protections],

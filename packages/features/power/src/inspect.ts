@@ -1,4 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import { MAX_BLOCKER_LENGTH } from "@pi-controller/hosts";
 import { type Implementation, implement, procedure, within } from "@pi-controller/procedures";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -12,6 +13,8 @@ export const inspectNode = procedure({
   output: z.object({
     /** Null if this peer cannot take its machine down. */
     bootId: z.string().max(64).nullable(),
+    /** The program that blocks restarts and shutdowns. Older peers leave it out. */
+    blocker: z.string().max(MAX_BLOCKER_LENGTH).nullish(),
     pins: z.int().nonnegative(),
     pods: z.int().nonnegative().nullable(),
   }),
@@ -21,6 +24,7 @@ export const inspectNode = procedure({
 
 interface InspectComponents extends Pick<FeatureContext, "clock" | "hasRoot" | "logger"> {
   readonly bootId: () => Promise<string | null>;
+  readonly shutdownBlocker: () => Promise<string | null>;
   readonly pins: Pick<PinsPort, "countReserved">;
   readonly clusters: Pick<ClustersPort, "countOwnPods">;
 }
@@ -34,9 +38,11 @@ export function implementInspect({
   hasRoot,
   logger,
   pins,
+  shutdownBlocker,
 }: InspectComponents): Implementation {
   return implement(inspectNode, async () => ({
     bootId: hasRoot() ? await bootId() : null,
+    blocker: hasRoot() ? await shutdownBlocker() : null,
     pins: pins.countReserved(),
     // A broken Kubernetes may be the very reason for the restart.
     pods: await within(clock, PODS_WITHIN_MS, "Counting pods", clusters.countOwnPods()).catch(

@@ -1,6 +1,6 @@
 import type { Collection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { RootClient } from "@pi-controller/hosts";
+import { type RootClient, refuseIfBlocked } from "@pi-controller/hosts";
 import { repeat, type Service, type Timer } from "@pi-controller/runtime";
 import type { PowerAction } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
@@ -49,13 +49,14 @@ export class LocalMachine implements Service {
   /**
    * Makes the outputs safe, then begins the restart or shutdown. Resolves once systemd has accepted it.
    *
-   * @throws MeshError if a pin cannot be made safe or systemd refuses; the node then keeps running
+   * @throws MeshError if a program blocks it, a pin cannot be made safe or systemd refuses; the node then keeps running
    */
   async goDownSafely(action: PowerAction): Promise<void> {
-    const { pins } = this.#components;
+    const { pins, root } = this.#components;
+    refuseIfBlocked(await root.shutdownBlocker());
     try {
       await pins.pause(`This node is ${action === "restart" ? "restarting" : "shutting down"}`);
-      await this.goDown(action);
+      await this.#request(action);
     } catch (error) {
       pins.resume();
       throw error;
@@ -64,6 +65,11 @@ export class LocalMachine implements Service {
 
   /** Like `goDownSafely`, but leaves the outputs to the peer's own shutdown, so that no pin can prevent it. */
   async goDown(action: PowerAction): Promise<void> {
+    refuseIfBlocked(await this.#components.root.shutdownBlocker());
+    await this.#request(action);
+  }
+
+  async #request(action: PowerAction): Promise<void> {
     const { events, host, nodes, now, root } = this.#components;
     const bootId = await root.bootId();
     await this.#announce({ action, since: new Date(now()).toISOString() });
@@ -77,15 +83,18 @@ export class LocalMachine implements Service {
       await this.#announce(undefined);
       throw error;
     }
-    this.#recoverIfStillRunning(bootId);
+    this.#recoverIfStillRunning(action, bootId);
   }
 
   /** This process normally ends now. It survives if the machine is simulated, or does not go down after all. */
-  #recoverIfStillRunning(bootId: string | null): void {
-    const { clock, logger, pins, root } = this.#components;
+  #recoverIfStillRunning(action: PowerAction, bootId: string | null): void {
+    const { clock, events, logger, nodes, pins, root } = this.#components;
     const deadlineMs = clock.monotonic() + DOWN_WITHIN_MS;
     const check = async () => {
-      if (clock.monotonic() < deadlineMs && (await root.bootId()) === bootId) return;
+      const isLate = clock.monotonic() >= deadlineMs;
+      const hasFailed = isLate || (action === "shutdown" && (await root.hasPowerOffFailed()));
+      if (!hasFailed && (await root.bootId()) === bootId) return;
+      if (hasFailed) events.emit("power.node.stayed-on", { node: nodes.self, data: {} });
       pins.resume();
       await this.#announce(undefined);
       this.#watch?.cancel();
@@ -93,7 +102,7 @@ export class LocalMachine implements Service {
     };
     this.#watch?.cancel();
     this.#watch = repeat(clock, POLL_INTERVAL_MS, check, (error) =>
-      logger.warn({ error }, "Could not read the boot id"),
+      logger.warn({ error }, "Could not check whether this node is going down"),
     );
   }
 

@@ -6,5 +6,8 @@ export const manifest = defineManifest({
   events: {
     "power.node.restarting": meshEvent({}, () => eventText.info("is restarting")),
     "power.node.shutting-down": meshEvent({}, () => eventText.warning("is shutting down")),
+    "power.node.stayed-on": meshEvent({}, () =>
+      eventText.warning("did not restart or shut down, and is still on"),
+    ),
   },
 });

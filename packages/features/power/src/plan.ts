@@ -63,7 +63,10 @@ function generalRemarks(action: PowerAction, nodes: Survey["ready"], self: NodeI
   if (own !== undefined)
     remarks.push(`You are connected to ${own.name}, and lose the connection when it goes down.`);
   if (action === "shutdown" && nodes.length > 0)
-    remarks.push("A node stays off until you unplug it and plug it in again.");
+    remarks.push(
+      "A node begins to shut down ten seconds after its step. Unplug it only when its activity light has stopped flashing.",
+      "A node stays off until you unplug it and plug it in again.",
+    );
   return remarks;
 }
 

@@ -13,7 +13,12 @@ function createNode() {
   const clock = new VirtualClock();
   const calls: string[] = [];
   const spy = (name: string) => vi.fn(async () => void calls.push(name));
-  const root = { bootId: vi.fn(async (): Promise<string | null> => "first"), powerOff: spy("power off") };
+  const root = {
+    bootId: vi.fn(async (): Promise<string | null> => "first"),
+    powerOff: spy("power off"),
+    shutdownBlocker: vi.fn(async (): Promise<string | null> => null),
+    hasPowerOffFailed: vi.fn(async () => false),
+  };
   const host = { reboot: spy("reboot") };
   const pins = { pause: spy("pause pins"), resume: () => void calls.push("resume pins") };
   const records = memoryCollection<Downtime>();
@@ -114,7 +119,35 @@ describe("the restart step", () => {
   });
 });
 
+describe("a program that blocks shutdowns", () => {
+  it.each(["power.restart", "power.shutdown"])("fails %s before any output is touched", async (step) => {
+    const { calls, root, run } = createNode();
+    root.shutdownBlocker.mockResolvedValue("APT (Installing)");
+    expect(await run(step)).toContain(
+      "pi-a stays on. Restarts and shutdowns are blocked by APT (Installing)",
+    );
+    expect(calls).toEqual([]);
+  });
+
+  it("refuses a restart without a plan", async () => {
+    const { calls, machine, root } = createNode();
+    root.shutdownBlocker.mockResolvedValue("APT (Installing)");
+    await expect(machine.goDown("restart")).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+    expect(calls).toEqual([]);
+  });
+});
+
 describe("the shutdown step", () => {
+  it("reports a scheduled shutdown that systemd refuses, and resumes the pins at once", async () => {
+    const { calls, clock, records, root, run } = createNode();
+    await run("power.shutdown");
+    await clock.advance(10_000);
+    root.hasPowerOffFailed.mockResolvedValue(true);
+    await clock.advance(2_000);
+    expect(calls.slice(-2)).toEqual(["power.node.stayed-on", "resume pins"]);
+    expect(records.all()).toEqual([]);
+  });
+
   it("is done as soon as the shutdown is scheduled, with the pins safe", async () => {
     const { calls, records, run } = createNode();
     expect(await run("power.shutdown")).toBe("done");

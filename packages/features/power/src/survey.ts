@@ -103,11 +103,12 @@ async function inspect(
   call: CallContext,
 ): Promise<ReadyNode | SkippedNode> {
   try {
-    const { bootId, ...load } = await calls.call(
+    const { blocker, bootId, ...load } = await calls.call(
       inspectNode,
       { node: node.id },
       { ...call, timeoutMs: ANSWER_WITHIN_MS },
     );
+    if (blocker) return { ...node, reason: `blocked by ${blocker}` };
     return bootId === null ? { ...node, reason: "has no root helper" } : { ...node, ...load, bootId };
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;

@@ -1,7 +1,7 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
-import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
+import { MeshError, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterRoleSchema, type NodeFinding } from "../contract/index.ts";
 import { type ClusterKey, clusterKeySchema, clustersCollection, type KubeNodeRecord } from "../records.ts";
@@ -83,7 +83,11 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
     if (!rebootNeeded) return;
     context.report("Restarting the node to turn on the memory cgroup");
     await own.put({ ...record, hasRebooted: true });
-    await host.reboot();
+    await host.reboot().catch(async (error: unknown) => {
+      // A restart that was refused does not count. Other errors may come from the restart itself.
+      if (error instanceof MeshError && error.code === "FAILED_PRECONDITION") await own.put(record);
+      throw error;
+    });
     // The reboot ends this process, and the step runs again when the node is back. Only a simulated one leaves it running.
     for (let waitedMs = 0; waitedMs < REBOOT_WITHIN_MS; waitedMs += 1_000) {
       if ((await host.facts()).memoryCgroup === "on") return;

@@ -1,13 +1,22 @@
-import { defineRootActions, rootAction, runChecked, type Simulation, succeeded } from "@pi-controller/hosts";
+import {
+  defineRootActions,
+  findShutdownBlocker,
+  rootAction,
+  runChecked,
+  type Simulation,
+  succeeded,
+} from "@pi-controller/hosts";
 
 const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
 /** Leaves the peer time to record its step, and the last node time to end the operation, before the machine goes off. */
 const DELAY_SECONDS = 10;
 const DELAY = `--on-active=${DELAY_SECONDS}s`;
+const UNIT = "pi-controller-power-off";
 
 const simulation: Simulation = {
   programs: {
+    "systemctl is-failed": () => ({ ...succeeded(), exitCode: 1 }),
     [`systemd-run ${DELAY}`]: (_args, machine) => {
       machine.clock.setTimer(() => machine.powerOff(), DELAY_SECONDS * 1_000);
       return succeeded();
@@ -26,13 +35,25 @@ export const powerActions = defineRootActions(
       run: async (access) => (await access.read(BOOT_ID))?.trim() ?? null,
     }),
 
+    /** The program that blocks restarts and shutdowns, with its reason; null if there is none. */
+    shutdownBlocker: rootAction({ effect: "read", run: findShutdownBlocker }),
+
     /** Schedules the shutdown and returns. The timer is transient, so it cannot fire in a later boot. */
     powerOff: rootAction({
       effect: "write",
       async run(access) {
-        const timer = [DELAY, "--timer-property=AccuracySec=1s", "--collect"];
+        // An earlier attempt that failed or is still pending would keep the unit's name.
+        await access.run("systemctl", ["stop", `${UNIT}.timer`]);
+        await access.run("systemctl", ["reset-failed", `${UNIT}.service`]);
+        const timer = [DELAY, "--timer-property=AccuracySec=1s", `--unit=${UNIT}`];
         await runChecked(access, "systemd-run", [...timer, "--", "systemctl", "poweroff"]);
       },
+    }),
+
+    /** Whether systemd has refused the scheduled shutdown. */
+    hasPowerOffFailed: rootAction({
+      effect: "read",
+      run: async (access) => (await access.run("systemctl", ["is-failed", `${UNIT}.service`])).exitCode === 0,
     }),
   },
   { simulation },

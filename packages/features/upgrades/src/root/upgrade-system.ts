@@ -71,7 +71,8 @@ keep() {
 give_back() {
   sh ./second-system.sh choose "$(cat from)" || return 1
   if runs from; then return 0; fi
-  reboot
+  # A program that blocks shutdowns must not keep the node on a system that has failed.
+  reboot || systemctl reboot --check-inhibitors=no
   exit 0
 }
 `,

@@ -301,6 +301,7 @@ case ${1-} in
     rm -rf "$work"
     problem="The card's first partition could not be written"
     choose "$this"
+    problem="The restart was refused. To see which program blocks it, run: systemd-inhibit --list"
     reboot "0 tryboot"
     ;;
   choose)

@@ -18,6 +18,7 @@ import {
   type ValidSignatures,
 } from "@pi-controller/access";
 import type { Membership, Network } from "@pi-controller/mesh";
+import type { JobRuns } from "@pi-controller/procedures";
 import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Events } from "@pi-controller/telemetry";
@@ -46,6 +47,7 @@ export interface AuthenticationComponents {
   readonly membership: Pick<Membership, "member">;
   readonly events: Pick<Events, "emit">;
   readonly validSignatures: ValidSignatures;
+  readonly jobRuns: JobRuns;
   /** Called while an admin's login has the mesh's authority key unsealed. */
   readonly onAuthorityUnlocked: (key: AuthorityKey) => Promise<void>;
 }
@@ -76,6 +78,7 @@ export interface Authentication {
 export function createAuthentication(config: Config, components: AuthenticationComponents): Authentication {
   const { component, events, membership, network, nodeKey, onAuthorityUnlocked, trust, validSignatures } =
     components;
+  const { jobRuns } = components;
   const { node } = nodeKey;
   const common = { ...component("sessions"), trust };
   const hasher = new PasswordHasher(component("users"));
@@ -101,14 +104,14 @@ export function createAuthentication(config: Config, components: AuthenticationC
     onAuthorityUnlocked,
   });
   const provider = oidcProvider(config);
-  const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node });
+  const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node, jobRuns });
   const isDown = (id: NodeId) => membership.member(id)?.state === "dead";
   const apiTokens = new ApiTokens({ trust, keyring }, { node });
   return {
     useCases: {
       authenticator,
       sessions,
-      evidence: createEvidence({ ...common, store, nodeKey, authenticator }),
+      evidence: createEvidence({ ...common, store, nodeKey, authenticator, jobRuns }),
       intents: new Intents({ trust, store, nodeKey }),
       oidc: createOidcLogins({ ...common, store }, { node, provider }),
       oidcProviders: new TrustedProviders({ ...common, keyring, store }, { provider }),

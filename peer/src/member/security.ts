@@ -36,7 +36,7 @@ import type { CoreParts, CoreSecurity } from "./core.ts";
 import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
 import { createMemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
-import { callAudit, userEvidence } from "./user-evidence.ts";
+import { callAudit, jobRunsOf, userEvidence } from "./user-evidence.ts";
 import { signedDigests, userSignatures, validSignatures } from "./user-signatures.ts";
 import { observeWitnesses, witnessesOf } from "./witnesses.ts";
 
@@ -88,6 +88,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const authentication = createAuthentication(config, {
     ...components,
     component,
+    jobRuns: jobRunsOf(features),
     validSignatures: () => validSignatures(features(), component("users").logger),
     // Signs what has been waiting for the authority key; usually nothing.
     async onAuthorityUnlocked(key) {

@@ -1,7 +1,7 @@
 import { earlierAuditMethod, type Principal, type SecurityUseCases } from "@pi-controller/access";
 import { listAuditRecords } from "@pi-controller/access/contract";
 import type { Feature } from "@pi-controller/feature";
-import type { CallAudit, Requester, UserEvidence } from "@pi-controller/procedures";
+import type { CallAudit, JobRuns, Requester, UserEvidence } from "@pi-controller/procedures";
 
 /**
  * Verifies a caller's identity and rights, using the security use cases.
@@ -33,6 +33,16 @@ export function userEvidence(
       const { isNodeMember, signer } = intents.recall(signature);
       return { isNodeMember, signer: signer && requesterOf(signer) };
     },
+  };
+}
+
+/** Security is assembled before the features, so the one that runs jobs is looked up at each use. */
+export function jobRunsOf(features: () => readonly Feature[]): JobRuns {
+  const provided = () => features().find(({ jobRuns }) => jobRuns !== undefined)?.jobRuns;
+  return {
+    ofToken: (token) => provided()?.ofToken(token),
+    ofEvidence: (evidence, from) => provided()?.ofEvidence(evidence, from),
+    evidenceFor: (run, audience) => provided()?.evidenceFor(run, audience) ?? "",
   };
 }
 

@@ -25,6 +25,7 @@ export interface JobDraft {
   readonly timeLimitMinutes: string;
   readonly retries: string;
   readonly maxParallel: string;
+  readonly role: string;
   /** One `NAME=VALUE` a line, like `secrets`. */
   readonly env: string;
   readonly secrets: string;
@@ -53,6 +54,7 @@ export function emptyDraft(timeZone: string): JobDraft {
     timeLimitMinutes: "",
     retries: "",
     maxParallel: "",
+    role: "",
     env: "",
     secrets: "",
   };
@@ -80,6 +82,7 @@ export function specOf(draft: JobDraft): JobSpec {
     timeLimitMs: numberOf("timeLimitMs", draft.timeLimitMinutes, 60_000),
     retries: when === "service" ? undefined : numberOf("retries", draft.retries),
     maxParallel: mayLimitParallel(draft) ? numberOf("maxParallel", draft.maxParallel) : undefined,
+    role: draft.role.trim() || undefined,
     env: variablesOf("env", draft.env),
   };
   return parseInput(jobSpecSchema, spec, "job");

@@ -99,6 +99,7 @@ function JobFacts({ job }: Pick<Properties, "job">) {
           nextRunAt !== null && ["Next run", <FromNow key="next" timestamp={nextRunAt} />],
           needs !== "" && ["Needs", needs],
           spec?.timeLimitMs !== undefined && ["Time limit", formatDuration(spec.timeLimitMs)],
+          spec?.role !== undefined && ["Role", spec.role],
           secretNames.length > 0 && ["Secrets", secretNames.join(", ")],
           ["Submitted", <TimeOfDay key="submitted" timestamp={job.submittedAt} />],
           ["By", job.submittedBy],

@@ -17,9 +17,15 @@ export function isConnectionError(error: unknown): error is MeshError {
 
 /** Returns the error with advice on what to type next, if there is any. */
 export function addAdvice(error: MeshError, connection: Connection): MeshError {
-  const advice = adviceFor(error, connection);
+  const advice = (connection.isFromEnvironment ? environmentAdvice : adviceFor)(error, connection);
   if (advice === undefined) return error;
   return new MeshError(error.code, `${error.message}\n${advice}`, { ...error.details, cause: error });
+}
+
+function environmentAdvice(error: MeshError): string | undefined {
+  if (error.code === "PERMISSION_DENIED") return undefined;
+  if (error.code === "UNAUTHENTICATED") return "pictl used the token in PICTL_TOKEN";
+  return "pictl used the address in PICTL_URL. For HTTPS, PICTL_CA_FILE must name the mesh's root certificate";
 }
 
 function adviceFor(error: MeshError, { socketPath, urls, userName }: Connection): string | undefined {

@@ -23,6 +23,8 @@ export interface Connection extends Pick<Context, "urls" | "rootCertificate" | "
   readonly token: string | null;
   /** The Unix socket of this machine's node, used instead of its port. */
   readonly socketPath?: string;
+  /** The token is from `PICTL_TOKEN`, so logging in would not replace it. */
+  readonly isFromEnvironment?: true;
 }
 
 const settingsSchema = z.object({
@@ -65,15 +67,29 @@ export async function writeSettings(file: string, settings: Settings): Promise<v
 }
 
 /**
- * The connection that commands use: a saved login, or else the Unix socket of this machine's node.
+ * The connection that commands use: the one that `PICTL_URL` and `PICTL_TOKEN` describe, a saved login, or else the Unix socket of this machine's node.
  *
  * @param wanted name of a context; the current one when left out
  * @throws UsageError when there is none, or none of that name
  */
 export async function connectionOf(env: NodeJS.ProcessEnv, wanted: string | undefined): Promise<Connection> {
+  if (wanted === undefined && (env["PICTL_URL"] || env["PICTL_TOKEN"])) return environmentConnection(env);
   const settings = await readSettings(settingsFile(env));
   const own = wanted === undefined && settings.current === null ? await ownNode(env) : undefined;
   return own ?? chosenContext(settings, wanted);
+}
+
+async function environmentConnection(env: NodeJS.ProcessEnv): Promise<Connection> {
+  const { PICTL_CA_FILE: caFile, PICTL_TOKEN: token, PICTL_URL: url } = env;
+  if (!url || !token) throw new UsageError("Set both PICTL_URL and PICTL_TOKEN, or neither");
+  if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
+    throw new UsageError("PICTL_URL must be a URL such as https://pi-a.local:8080");
+  const rootCertificate = caFile
+    ? await readFile(caFile, "utf8").catch((error: unknown) => {
+        throw unreadableFile(caFile, error);
+      })
+    : null;
+  return { urls: [url], rootCertificate, userName: "", token: token.trim(), isFromEnvironment: true };
 }
 
 function chosenContext({ contexts, current }: Settings, wanted: string | undefined): Context {

@@ -3,13 +3,13 @@ import type { RequestOrigin, UserId } from "@pi-controller/trust";
 
 /** An authenticated user, with the rights of the credential that they presented. */
 export interface Principal {
-  /** Null for a user who is known only to an OpenID provider, or only to this machine. */
+  /** Null for a user who is known only to an OpenID provider, or only to this machine, and for a job. */
   readonly userId: UserId | null;
   readonly userName: string;
   readonly roles: readonly string[];
   readonly rules: readonly Rule[];
-  readonly via: PrincipalView["via"] | "unix-group";
-  /** Identifies the session, token or certificate, so that it can be looked up and revoked. */
+  readonly via: PrincipalView["via"] | "unix-group" | "job";
+  /** Identifies the session, token, certificate or job run, so that it can be looked up and revoked. */
   readonly credentialId: string;
   /** The name of the API token or client certificate, for the audit log. */
   readonly credentialName?: string;

@@ -10,6 +10,7 @@ import type {
   CallContext,
   EarlierMethod,
   Implementation,
+  JobRuns,
   MeshNodes,
   Procedures,
   Requester,
@@ -80,6 +81,8 @@ export interface Feature {
   readonly alarmsBefore?: () => Promise<readonly ("hot" | "lowVoltage")[]>;
   /** Verifies a caller from another node that is not a user. @returns undefined for evidence of another kind */
   readonly verify?: (evidence: string) => Promise<Requester> | undefined;
+  /** Identifies the jobs that call the API with a role. Only one feature has it. */
+  readonly jobRuns?: JobRuns;
   /** Virtual IP addresses that any node may hold. They go into each node's certificate. */
   readonly sharedAddresses?: () => readonly string[];
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */

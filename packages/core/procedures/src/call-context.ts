@@ -81,6 +81,27 @@ export interface RecalledIntent {
   readonly isNodeMember: boolean;
 }
 
+/** A run of a job that has a role. The signatures behind it have not been verified yet. */
+export interface JobRun {
+  readonly id: string;
+  readonly jobName: string;
+  readonly role: string;
+  /** The run has only the rights that its role and each of these signers have. Never empty. */
+  readonly intents: readonly { readonly signature: string; readonly digest: string }[];
+  /** False once this node knows that the run has ended, or that its job has changed. */
+  isCurrent(): boolean;
+}
+
+/** Port: identifies callers that are jobs. The two lookups return undefined for a credential of another kind. */
+export interface JobRuns {
+  /** Finds the run on this node that was given a bearer token. Rejects with MeshError UNAUTHENTICATED. */
+  ofToken(token: string): Promise<JobRun> | undefined;
+  /** Finds the run on whose behalf another node calls. Rejects with MeshError UNAUTHENTICATED or UNAVAILABLE. */
+  ofEvidence(evidence: string, from: NodeId): Promise<JobRun> | undefined;
+  /** The evidence with which this node forwards a call of one of its runs. */
+  evidenceFor(run: string, audience: NodeId): string;
+}
+
 export interface Implementation {
   readonly definition: ProcedureDefinition;
   /** @param input already parsed by the definition's schema */

@@ -15,7 +15,7 @@ import { oldCopyWatch } from "./old-copy.ts";
 import type { LocksPort } from "./ports.ts";
 import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
-import { serveScheduler } from "./serve.ts";
+import { jobRunsOf, serveScheduler } from "./serve.ts";
 import { type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
 export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
@@ -45,7 +45,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const oldCopy = oldCopyWatch(context);
   const loader: SchedulerLoader = new SchedulerLoader(context, {
     databasePath: join(directory, "jobs.db"),
-    ports: () => ({ attachments, locks: ports.locks, oldCopy, pins, runner }),
+    ports: () => ({ apiUrl: context.apiUrl, attachments, locks: ports.locks, oldCopy, pins, runner }),
   });
   const attachments = jobAttachments(
     context,
@@ -74,6 +74,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       run: async (job, grant) => (await loader.load()).api.submissions.triggerGranted(job, grant),
       grantDigestOf,
     },
+    jobRuns: jobRunsOf(context, loader),
     uploads: attachments.uploads,
     downloads: attachments.downloads,
     storageServices: [oldCopy],

@@ -43,6 +43,7 @@ export const requests = peerMethods(
     "jobs.deliver": { input: signedJobSchema, output: statusSchema },
     "jobs.offer": { input: signedJobSchema, output: offerAnswerSchema },
     "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
+    "jobs.signed-job": { input: z.object({ evidence: z.string().max(256) }), output: signedJobSchema },
     "jobs.report": {
       input: z.object({ job: jobIdSchema, progress: progressSchema, runs: runRecordsSchema }),
       output: z.null(),

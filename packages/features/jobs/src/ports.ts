@@ -33,7 +33,10 @@ export interface SchedulerContext
   readonly roster: Pick<Context["roster"], "all" | "get">;
   readonly trust: {
     readonly clock: Pick<NodeClock, "status">;
-    readonly view: { readonly members: ReadonlyMap<NodeId, { readonly issuedAt: string }> };
+    readonly view: {
+      readonly members: ReadonlyMap<NodeId, { readonly issuedAt: string }>;
+      readonly roles: ReadonlyMap<string, unknown>;
+    };
   };
 }
 

@@ -27,6 +27,7 @@ import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
 import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
 import { RevocationWatch } from "./revocation.ts";
+import { JobRoles } from "./roles/job-roles.ts";
 import type { Runner } from "./runner/runner.ts";
 import { type Handlers, SchedulerRpc } from "./scheduler-rpc.ts";
 import { SignedJobs } from "./signed-jobs.ts";
@@ -42,12 +43,15 @@ export interface SchedulerPorts {
   /** Without it, jobs cannot have secrets or input files. */
   readonly attachments?: AttachmentsPort | undefined;
   readonly pins?: PinsPort | undefined;
+  /** Where runs reach this node's API. Without it, jobs cannot have a role. */
+  readonly apiUrl?: (() => string) | undefined;
 }
 
 /** One node's part in running jobs. It takes only ports, so it also runs in the simulation. */
 export class Scheduler implements Service {
   readonly name = "job scheduler";
   readonly api: JobsApi;
+  readonly roles: JobRoles;
   readonly #context: SchedulerContext & SchedulerPorts;
   readonly #store: JobStore;
   readonly #peers: SchedulerRpc;
@@ -84,6 +88,7 @@ export class Scheduler implements Service {
     });
     this.#custodian = new Custodian(parts);
     this.#revocations = new RevocationWatch(parts);
+    this.roles = new JobRoles({ ...base, lockHolder: (name) => this.lockHolder(name) });
     const handlers = this.#handlers(admission);
 
     const submissions = new Submissions({
@@ -201,6 +206,7 @@ export class Scheduler implements Service {
         ...this.#executor.status(job),
         witnessed: this.#store.witnessed(job, from),
       }),
+      "jobs.signed-job": ({ evidence }, from) => this.roles.signedJobFor(evidence, from),
       "jobs.report": (report, from) => {
         this.#custodian.receive(report, from);
         this.#executor.wake(report.job);

@@ -1,7 +1,9 @@
 import type { Feature } from "@pi-controller/feature";
+import type { JobRuns } from "@pi-controller/procedures";
 import { jobProcedures } from "./api/procedures.ts";
 import { type Method, requests } from "./messages.ts";
 import type { SchedulerContext } from "./ports.ts";
+import { runEvidence, runOfEvidence, runOfToken } from "./roles/credentials.ts";
 import type { SchedulerLoader } from "./scheduler-loader.ts";
 
 /** Connects a scheduler to users and other peers. It is loaded by the first request that needs it. */
@@ -17,4 +19,20 @@ export function serveScheduler(
     async () => (await loader.load()).api,
     () => loader.hasJobs,
   );
+}
+
+/** Lets the peer identify the runs that call its API. Other credentials do not load the scheduler. */
+export function jobRunsOf(
+  { signer }: Pick<SchedulerContext, "signer">,
+  loader: Pick<SchedulerLoader, "load">,
+): JobRuns {
+  return {
+    ofToken: (token) =>
+      runOfToken(token) === undefined ? undefined : loader.load().then(({ roles }) => roles.ofToken(token)),
+    ofEvidence: (evidence, from) =>
+      runOfEvidence(evidence) === undefined
+        ? undefined
+        : loader.load().then(({ roles }) => roles.ofEvidence(evidence, from)),
+    evidenceFor: (run, audience) => runEvidence(signer, run, audience),
+  };
 }

@@ -115,8 +115,10 @@ export class SignedJobs {
 }
 
 /** Leaves out the command, which needs another right to read and may contain a secret. */
-function describe({ id, spec: { schedule }, state }: AcceptedJob): string {
+function describe({ id, spec: { role, schedule }, state }: AcceptedJob): string {
   if (state === "deleted") return `Deletion of the job ${id}`;
-  const job = schedule === undefined ? `Service ${id}` : `Scheduled job ${id} (${schedule.cron})`;
+  const kind = schedule === undefined ? `Service ${id}` : `Scheduled job ${id} (${schedule.cron})`;
+  // Whoever renews the job lends it their rights.
+  const job = role === undefined ? kind : `${kind} with the role ${role}`;
   return state === "active" ? job : `${job}, ${state}`;
 }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import type { JobRun, JobRuns } from "@pi-controller/procedures";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
@@ -22,6 +23,8 @@ export interface AuthenticatorComponents {
   readonly node: NodeId;
   /** Limits invalid credentials by address. */
   readonly limit?: AddressLimit;
+  /** Without it, jobs' tokens are refused. */
+  readonly jobRuns?: Pick<JobRuns, "ofToken"> | undefined;
 }
 
 /** Size of the cache of principals, for each kind of credential. */
@@ -98,6 +101,8 @@ export class CredentialAuthenticator {
   }
 
   async #ofBearer(text: string, address: string): Promise<Principal> {
+    const run = this.#components.jobRuns?.ofToken(text);
+    if (run !== undefined) return this.#ofJob(await run);
     const { view, nowMs } = this.#freshView();
     const key = hash("sha256", text, "base64url");
     const kept = this.#bearers.get(key);
@@ -112,6 +117,14 @@ export class CredentialAuthenticator {
     // If the view has changed during verification, the result is not cached.
     if (view === this.#view) this.#bearers.set(key, principal);
     return principal;
+  }
+
+  /** Not cached, because a run ends without a change of the trust view. */
+  async #ofJob(run: JobRun): Promise<Principal> {
+    const { jobBearer } = await import("./job-bearer.ts");
+    const found = await jobBearer(run, this.#freshView().view);
+    this.#bearerOf.set(found.principal, found);
+    return found.principal;
   }
 
   #ofCertificate(fingerprint: string, address: string): Promise<Principal> {
@@ -139,6 +152,7 @@ export class CredentialAuthenticator {
         return principalOfCredential(view.clientCertificates.get(credentialId), view, nowMs);
       case "api-token":
       case "jwt":
+      case "job":
         return this.#bearerOf.get(principal)?.renewed(view, nowMs);
       case "unix-group":
         return principal;

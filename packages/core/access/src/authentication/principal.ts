@@ -164,8 +164,8 @@ export function principalView(
   return {
     ...principal,
     ...named,
-    // Clients of the first release do not know `unix-group`. They can tell by the name's prefix, `unix:`.
-    via: via === "unix-group" ? "session" : via,
+    // Released clients know neither `unix-group` nor `job`. They can tell by the name's prefix, `unix:` or `job:`.
+    via: via === "unix-group" ? "session" : via === "job" ? "jwt" : via,
     roles: [...roles],
     ...splitRules(rules),
   };

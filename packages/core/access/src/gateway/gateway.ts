@@ -148,6 +148,8 @@ export class Gateway implements Service {
     if (principal === undefined) throw notLoggedIn();
     if (principal.rulesOnly === true && right === "authenticated") {
       if (principal.via === "unix-group") throw needsLogin();
+      if (principal.via === "job")
+        throw new MeshError("PERMISSION_DENIED", "Only users can do this, not jobs");
       throw new MeshError("PERMISSION_DENIED", "This token can only be used for emergency stops");
     }
     const refusal = (access: Access) => this.#components.security.authorize(principal, access);

@@ -1,9 +1,11 @@
 import { hash } from "node:crypto";
+import type { JobRuns } from "@pi-controller/procedures";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { AddressLimit, type AttemptPolicy, type Trust, type TrustView } from "@pi-controller/trust";
 import type { CredentialAuthenticator } from "../authentication/authenticator.ts";
 import { principalOfJwt } from "../authentication/bearer.ts";
+import { timestamp } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import { EVIDENCE_TYPE } from "./jws.ts";
@@ -13,11 +15,15 @@ export interface EvidenceComponents extends JwtSourceComponents {
   readonly trust: Pick<Trust, "view" | "now" | "clock">;
   readonly clock: Pick<Clock, "monotonic">;
   readonly authenticator: Pick<CredentialAuthenticator, "stillValid">;
+  /** Without it, calls of jobs are neither forwarded nor accepted. */
+  readonly jobRuns?: Pick<JobRuns, "evidenceFor" | "ofEvidence"> | undefined;
 }
 
 const evidence: UserJwtKind = { type: EVIDENCE_TYPE, lifetimeMs: 5 * 60_000 };
 /** Minimum remaining lifetime of cached evidence, which allows for transit and for a receiver's clock that is ahead. */
 const LEFT_MS = 60_000;
+/** How long a job's calls are accepted before its node is asked again whether it still runs. */
+const JOB_RECHECK_MS = 10_000;
 /** Size of each cache: evidence signed here, per credential and node, and evidence verified here. */
 const MAX_KEPT = 1_024;
 
@@ -46,7 +52,7 @@ export type Evidence = ReturnType<typeof createEvidence>;
  * the cost of a call, so both sides cache evidence until it expires or the trust view changes.
  */
 export function createEvidence(components: EvidenceComponents) {
-  const { authenticator, nodeKey, trust } = components;
+  const { authenticator, jobRuns, nodeKey, trust } = components;
   const limit = new AddressLimit(components, { policy: LIMIT });
   const made = new RecentMap<string, Kept<string>>(MAX_KEPT);
   const verified = new RecentMap<string, Kept<Principal>>(MAX_KEPT);
@@ -60,6 +66,10 @@ export function createEvidence(components: EvidenceComponents) {
      */
     async of(acting: Acting, credentials: PresentedCredentials, audience: NodeId): Promise<string> {
       const { via, credentialId } = acting.principal;
+      if (via === "job" && jobRuns !== undefined) {
+        if (authenticator.stillValid(acting.principal)) return jobRuns.evidenceFor(credentialId, audience);
+        throw new MeshError("UNAUTHENTICATED", "The job's run has ended, or its rights have changed");
+      }
       const key = `${via} ${credentialId} ${audience}`;
       const { view, nowMs } = fresh();
       const aheadByMs = trust.clock.nowAt(audience) - nowMs;
@@ -95,6 +105,11 @@ export function createEvidence(components: EvidenceComponents) {
   };
 
   async function principalOf(text: string, from: NodeId, view: TrustView, nowMs: number): Promise<Principal> {
+    const run = await jobRuns?.ofEvidence(text, from);
+    if (run !== undefined) {
+      const { jobBearer } = await import("../authentication/job-bearer.ts");
+      return { ...(await jobBearer(run, view)).principal, expiresAt: timestamp(nowMs + JOB_RECHECK_MS) };
+    }
     const jwt = await verifyUserJwt(evidence, text, view, nowMs);
     if (jwt.payload.aud !== nodeKey.node) {
       throw new MeshError("UNAUTHENTICATED", "The forwarded credential was issued for another node");

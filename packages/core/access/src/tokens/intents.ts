@@ -155,6 +155,23 @@ export class Intents {
   }
 }
 
+/**
+ * Verifies a lasting signature once, for a caller that has to follow its signer's rights without waiting.
+ *
+ * @returns a function that gives the signer in a later view, or undefined if the signature has lapsed by then
+ * @throws MeshError UNAUTHENTICATED
+ */
+export async function lastingSigner(
+  text: string,
+  digest: string,
+  view: TrustView,
+): Promise<(later: TrustView) => Principal | undefined> {
+  const signedAtMs = claimsOf(text).iat * 1_000;
+  const isCarried = carriedSigner(text, digest, view) !== undefined;
+  const jwt = isCarried ? undefined : await verifyIntent(text, digest, view, signedAtMs);
+  return (later) => carriedSigner(text, digest, later) ?? (jwt && principalOfJwt(jwt, later, signedAtMs));
+}
+
 async function lastingSignerOf(text: string, digest: string, view: TrustView): Promise<Principal> {
   // The time is read before verification, which then covers the same text.
   return carriedSigner(text, digest, view) ?? signerOf(text, digest, view, claimsOf(text).iat * 1_000);

@@ -10,6 +10,8 @@ import { timesBetween } from "../model/cron.ts";
 import { parseJob } from "../model/definition.ts";
 import { rankNodes } from "../model/placement.ts";
 import { timestampOf } from "../model/runs.ts";
+import type { SchedulerContext } from "../ports.ts";
+import { requireRole } from "../roles/require-role.ts";
 import { combine, type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
 import type { Submissions } from "./submissions.ts";
 
@@ -20,7 +22,7 @@ const ALL_RUNS = { limit: 1_000 };
 type Input<Definition extends { input: z.ZodType }> = z.output<Definition["input"]>;
 type Output<Definition extends { output: z.ZodType }> = z.input<Definition["output"]>;
 
-export interface QueryComponents extends GatherComponents {
+export interface QueryComponents extends GatherComponents, Pick<SchedulerContext, "trust"> {
   readonly submissions: Pick<Submissions, "targetsOf">;
 }
 
@@ -112,6 +114,7 @@ export class Queries {
     // They have no bearing on placement, and earlier releases refuse the field.
     const { safeTransactions: _, ...needs } = spec.needs;
     checkSpec(spec, [], now());
+    requireRole(this.#components, spec);
     const targets = submissions.targetsOf(spec);
     const isAnywhere = placement.kind === "anywhere";
     const covered = isAnywhere

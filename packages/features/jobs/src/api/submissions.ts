@@ -26,6 +26,7 @@ import {
 import { DEFAULT_START_WITHIN_MS, rescheduleWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
+import { requireRole } from "../roles/require-role.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { Audience } from "../secrets/messages.ts";
 import type { StandingJobs } from "../standing-jobs.ts";
@@ -70,9 +71,14 @@ export class Submissions {
     call: CallContext,
   ): Promise<AcceptedJob> {
     checkSpec(spec, Object.keys(values), this.#components.now());
+    requireRole(this.#components, spec);
     if (paused && jobKindOf(spec) === "once")
       throw fieldError("Invalid job", "paused", "needs a schedule or a service");
-    const job: JobDefinition = { ...this.#define(spec, call), state: paused ? "paused" : "active" };
+    const job: JobDefinition = {
+      ...this.#define(spec, call),
+      state: paused ? "paused" : "active",
+      ...(spec.name !== undefined && jobKindOf(spec) === "once" && { isNamed: true }),
+    };
     if (spec.inputs.length > 0)
       await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
     const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);

@@ -13,6 +13,7 @@ export const jobFlags = {
   script: { value: "FILE", help: "Run this script; what follows -- are its arguments" },
   image: { value: "IMAGE", help: "Run a container" },
   root: { help: "Run as root, on nodes that allow it" },
+  role: { value: "ROLE", help: "Let the job use pictl and the API with this role's rights" },
   env: { value: "NAME[=VALUE]", short: "e", multiple: true, help: "Set a variable, or pass on your own" },
   secret: { value: "NAME", multiple: true, help: "Pass on a secret from your environment, or ask for it" },
   "secret-file": { value: "NAME=FILE", multiple: true, help: "Pass on a secret from a file" },

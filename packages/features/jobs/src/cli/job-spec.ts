@@ -76,6 +76,7 @@ export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec
     reschedule: options.reschedule,
     leaseMs: millisecondsOf("lease", options.lease),
     asRoot: options.root,
+    role: options.role,
     env: Object.fromEntries((options.env ?? []).map((entry) => variableOf(entry, surroundings.env))),
     outputs: options["output-file"],
   });

@@ -63,6 +63,7 @@ export async function jobText(job: JobDetails, width: number | undefined): Promi
     Image: spec?.image,
     Script: spec?.script && "shown with -o yaml",
     Command: spec && commandText(spec.command),
+    Role: spec?.role,
     Secrets: secretNames.join(", "),
     Where: placementText(job),
     When: scheduleText(job),

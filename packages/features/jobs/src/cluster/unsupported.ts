@@ -25,6 +25,7 @@ function unsupportedFields(spec: JobSpec): FieldProblem[] {
     ["script", spec.script !== undefined],
     ["service", spec.service, "is not supported in a cluster; use a Deployment"],
     ["asRoot", spec.asRoot],
+    ["role", spec.role !== undefined],
     ["priority", spec.priority !== defaults.priority],
     ["maxParallel", spec.maxParallel !== undefined],
     ["startWithinMs", spec.startWithinMs !== undefined],

@@ -1,6 +1,6 @@
 // The job specification that a user submits.
 import { safeTransactionProblems, safeTransactionSchema } from "@pi-controller/hardware/schemas";
-import { dnsLabelSchema, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
+import { dnsLabelSchema, nodeIdSchema, roleNameSchema, typedLabelsSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { inputFilesSchema, outputNamesSchema } from "./attachments.ts";
 
@@ -191,6 +191,9 @@ export const jobSpecSchema = z.strictObject({
     .default(30 * SECOND_MS)
     .describe("How long an “anywhere” job keeps running on a node that is cut off"),
   asRoot: z.boolean().default(false).describe("Run as root, on nodes that allow it"),
+  role: roleNameSchema
+    .optional()
+    .describe("Let the job call the API with this role's rights, as far as its signer has them too"),
   env: envSchema.default({}).describe("Environment variables"),
   inputs: inputFilesSchema.default([]).describe("Uploaded files to put into the working directory"),
   outputs: outputNamesSchema.default([]).describe("Files to keep from the working directory"),

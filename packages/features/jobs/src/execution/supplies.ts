@@ -1,16 +1,18 @@
-// A run's resources besides its program: input files, secrets and pins.
+// A run's resources besides its program: input files, secrets, a token for its role, and pins.
 import { abortable, sleep } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { type AcceptedJob, lockNameOf, runsAnywhere } from "../model/definition.ts";
 import { resourcesOf } from "../model/placement.ts";
 import type { AttachmentsPort, PinsPort, SchedulerContext } from "../ports.ts";
+import { runToken } from "../roles/credentials.ts";
 import type { RunRequest } from "../runner/runner.ts";
 
 const RETRY_MS = 3_000;
 /** The nodes that have a file or a secret may be away, and a pin may just have been taken. */
 const PASSING: readonly ErrorCode[] = ["UNAVAILABLE", "NOT_FOUND", "ALREADY_EXISTS"];
 
-export interface SupplyComponents extends Pick<SchedulerContext, "clock" | "evidence"> {
+export interface SupplyComponents extends Pick<SchedulerContext, "clock" | "evidence" | "signer"> {
+  readonly apiUrl?: (() => string) | undefined;
   readonly attachments?: AttachmentsPort | undefined;
   readonly pins?: PinsPort | undefined;
 }
@@ -37,7 +39,8 @@ export async function gatherSupplies(
   for (;;) {
     try {
       const attachments = await fetchAttachments(components, request.job, signal);
-      return { ...attachments, ...(await holdPins(components, request)) };
+      const role = roleAccess(components, request);
+      return combine([attachments, role, await holdPins(components, request)]);
     } catch (error) {
       if (!(error instanceof MeshError && PASSING.includes(error.code)) || signal.aborted) throw error;
       request.onBlocked(error.message);
@@ -49,6 +52,27 @@ export async function gatherSupplies(
 /** @returns the port if the job has pins or devices, so that other jobs never touch their owner */
 export function pinsFor({ pins }: SupplyComponents, { spec }: AcceptedJob): PinsPort | undefined {
   return resourcesOf(spec).length > 0 ? pins : undefined;
+}
+
+function combine(parts: readonly Supplies[]): Supplies {
+  return parts.reduce((all, part) => ({
+    ...all,
+    ...part,
+    ...(part.env && { env: { ...all.env, ...part.env } }),
+    ...(part.secrets && { secrets: { ...all.secrets, ...part.secrets } }),
+  }));
+}
+
+/** The variables that `pictl` reads in place of a login. */
+function roleAccess({ apiUrl, signer }: SupplyComponents, { job, runId }: SupplyRequest): Supplies {
+  if (job.spec.role === undefined) return {};
+  if (apiUrl === undefined) throw new MeshError("UNIMPLEMENTED", "This node does not support job roles");
+  const secrets = { PICTL_TOKEN: runToken(signer, runId, job.revision) };
+  try {
+    return { env: { PICTL_URL: apiUrl() }, secrets };
+  } catch (cause) {
+    throw new MeshError("UNAVAILABLE", "waiting for this node's API to start", { cause });
+  }
 }
 
 async function fetchAttachments(

@@ -5,7 +5,7 @@ import { type JobDefinition, parseJob, textOf } from "./definition.ts";
 const safeTransactions = { "spi-0.0": { transfers: [{ bytes: [0] }] } };
 const needs = { devices: ["spi-0.0"], safeTransactions };
 
-describe("a job with safe transactions", () => {
+describe("a job with fields that earlier releases lack", () => {
   const job: JobDefinition = {
     id: "pump",
     revision: 1,
@@ -25,6 +25,18 @@ describe("a job with safe transactions", () => {
   it("round-trips through its signed text", () => {
     const signed = { text: textOf(job), signature: "" };
     expect(parseJob(signed)).toEqual({ ...job, signed });
+  });
+
+  it.each([{}, { labels: "room=garden,pump" }])("keeps its role and name beside the needs %j", (needs) => {
+    const withRole = { ...job, isNamed: true as const, spec: { ...job.spec, needs, role: "r".repeat(63) } };
+    const signed = { text: textOf(withRole), signature: "" };
+    expect(parseJob(signed)).toStrictEqual({ ...withRole, signed });
+  });
+
+  it("stores its role as a label that no node of an earlier release has", () => {
+    const text = textOf({ ...job, isNamed: true, spec: { ...job.spec, role: "operator" } });
+    expect(JSON.parse(text)).toHaveProperty("spec.needs.labels", "needs-upgrade-for-role=operator");
+    expect(text).not.toMatch(/"(role|isNamed)"/);
   });
 
   it("is serialized without fields that earlier releases would reject", () => {

@@ -20,6 +20,7 @@ import {
   scheduleSchema,
 } from "../contract/spec.ts";
 import { jobIdSchema } from "../contract/views.ts";
+import { decodeNewFields, encodeNewFields } from "./new-fields.ts";
 
 export const MAX_CUSTODIANS = 3;
 
@@ -50,6 +51,8 @@ const definitionSchema = z
     secrets: secretsBindingSchema.optional(),
     /** The schedule that this job was triggered from, and whose secrets it uses. */
     copyOf: jobIdSchema.optional(),
+    /** Set for a one-off job whose name the user chose. */
+    isNamed: z.literal(true).optional(),
   })
   .refine(
     ({ expiresAtMs, id, spec }) =>
@@ -85,32 +88,21 @@ export const jobSummarySchema = z.object({
 export type JobSummary = z.infer<typeof jobSummarySchema>;
 
 export function summaryOf(job: AcceptedJob): JobSummary {
-  const { spec, secrets: _secrets, copyOf: _copyOf, signed: _signed, ...header } = job;
+  const { spec, secrets: _secrets, copyOf: _copyOf, isNamed: _isNamed, signed: _signed, ...header } = job;
   const { name, placement, priority, reschedule, schedule = null, startWithinMs } = spec;
   return { ...header, name, kind: jobKindOf(spec), placement, schedule, priority, reschedule, startWithinMs };
 }
 
-/**
- * The variable that carries `needs.safeTransactions` in a job's text. Earlier releases cannot read a stored job with an unknown
- * field, so a node could not go back to them.
- */
-const SAFE_TRANSACTIONS = "PICTL_SAFE_TRANSACTIONS";
-
 /** The text that is signed and stored. */
-export function textOf(job: JobDefinition): string {
-  const { safeTransactions, ...needs } = job.spec.needs;
-  if (safeTransactions === undefined) return JSON.stringify(job);
-  const env = { ...job.spec.env, [SAFE_TRANSACTIONS]: JSON.stringify(safeTransactions) };
-  return JSON.stringify({ ...job, spec: { ...job.spec, needs, env } });
+export function textOf({ isNamed, ...job }: JobDefinition): string {
+  return JSON.stringify({ ...job, spec: encodeNewFields(job.spec, isNamed === true) });
 }
 
 /** Does not verify the signature. @throws MeshError INVALID_ARGUMENT */
 export function parseJob(signed: SignedJob): AcceptedJob {
   const job = parseInput(definitionSchema, parseJson(signed.text), "job");
-  const { [SAFE_TRANSACTIONS]: carried, ...env } = job.spec.env;
-  if (carried === undefined) return { ...job, signed };
-  const needs = { ...job.spec.needs, safeTransactions: parseJson(carried) ?? carried };
-  return { ...parseInput(definitionSchema, { ...job, spec: { ...job.spec, needs, env } }, "job"), signed };
+  const decoded = decodeNewFields(job.spec);
+  return { ...(decoded ? parseInput(definitionSchema, { ...job, ...decoded }, "job") : job), signed };
 }
 
 /** The digest that the user signs. The prefix keeps a job's signature from being valid for anything else. */

@@ -1,0 +1,36 @@
+// Earlier releases cannot read a stored job with an unknown field, so a node could not go back to them. In a job's signed text,
+// newer fields therefore travel inside fields that those releases know.
+import { parseJson } from "@pi-controller/schema";
+import type { JobSpec } from "../contract/spec.ts";
+
+const SAFE_TRANSACTIONS_VARIABLE = "PICTL_SAFE_TRANSACTIONS";
+const NAMED_VARIABLE = "PICTL_JOB_IS_NAMED";
+/** No node has this label. An earlier release therefore does not run the job without its role, and shows the label as the reason. */
+const ROLE_LABEL = "needs-upgrade-for-role";
+const ROLE_TERM = new RegExp(`^(?:(.*),)?${ROLE_LABEL}=([^,]*)$`);
+
+/** @returns a specification that earlier releases can read */
+export function encodeNewFields({ role, ...spec }: JobSpec, isNamed: boolean): JobSpec {
+  const { safeTransactions, ...needs } = spec.needs;
+  const env = { ...spec.env };
+  if (safeTransactions !== undefined) env[SAFE_TRANSACTIONS_VARIABLE] = JSON.stringify(safeTransactions);
+  if (isNamed) env[NAMED_VARIABLE] = "true";
+  if (role !== undefined) needs.labels = [needs.labels ?? [], `${ROLE_LABEL}=${role}`].flat().join(",");
+  return { ...spec, needs, env };
+}
+
+/** Reverses `encodeNewFields`. @returns fields of a job, not validated yet; undefined if the specification carries none */
+export function decodeNewFields(spec: JobSpec): object | undefined {
+  const { [SAFE_TRANSACTIONS_VARIABLE]: transactions, [NAMED_VARIABLE]: named, ...env } = spec.env;
+  const { labels: allLabels = "", ...otherNeeds } = spec.needs;
+  const [, labels, role] = ROLE_TERM.exec(allLabels) ?? [];
+  if (transactions === undefined && named === undefined && role === undefined) return undefined;
+  const needs = {
+    ...(role === undefined ? spec.needs : { ...otherNeeds, ...(labels !== undefined && { labels }) }),
+    ...(transactions !== undefined && { safeTransactions: parseJson(transactions) ?? transactions }),
+  };
+  return {
+    spec: { ...spec, needs, env, ...(role !== undefined && { role }) },
+    ...(named !== undefined && { isNamed: true }),
+  };
+}

@@ -1,0 +1,122 @@
+import { hash } from "node:crypto";
+import type { JobRun } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { hasRunEnded } from "../contract/views.ts";
+import { checkDelegated, type DelegationComponents } from "../delegation.ts";
+import type { Members } from "../members.ts";
+import {
+  type AcceptedJob,
+  digestOf,
+  lockNameOf,
+  parseJob,
+  runsAnywhere,
+  type SignedJob,
+  supersedes,
+} from "../model/definition.ts";
+import type { SchedulerContext } from "../ports.ts";
+import { demandNotRevoked } from "../revocation.ts";
+import type { SchedulerRpc } from "../scheduler-rpc.ts";
+import { runEvidence, runOfEvidence, runOfToken, runToken } from "./credentials.ts";
+
+/** Other nodes cannot see a one-off job end, so they stop believing its node this long after it should have. */
+const ONE_OFF_GRACE_MS = 86_400_000;
+
+export interface JobRolesComponents extends DelegationComponents, Pick<SchedulerContext, "now"> {
+  readonly members: Pick<Members, "targetsOf" | "targetsOfJob">;
+  readonly peers: Pick<SchedulerRpc, "ask">;
+  readonly lockHolder: (name: string) => Promise<NodeId | undefined>;
+}
+
+/**
+ * Finds the signed job behind a call that a run makes. No node's word gives a run any right: the caller of these methods verifies
+ * the signatures in the result. Every method throws MeshError UNAUTHENTICATED.
+ */
+export class JobRoles {
+  readonly #components: JobRolesComponents;
+
+  constructor(components: JobRolesComponents) {
+    this.#components = components;
+  }
+
+  /** For a call by one of this node's runs. */
+  ofToken(token: string): JobRun {
+    const id = runOfToken(token) ?? "";
+    const job = this.#jobOf(id);
+    if (job === undefined || !isSame(token, runToken(this.#components.signer, id, job.revision)))
+      throw refused("its run has ended, is on another node, or its job has changed");
+    return this.#describe(id, job, () => this.#jobOf(id)?.revision === job.revision);
+  }
+
+  /** Answers the node to which this one has forwarded a run's call. The evidence keeps others from reading the job. */
+  signedJobFor(evidence: string, asker: NodeId): SignedJob {
+    const id = runOfEvidence(evidence) ?? "";
+    const job = this.#jobOf(id);
+    if (job === undefined || !isSame(evidence, runEvidence(this.#components.signer, id, asker)))
+      throw refused("its run has ended");
+    return job.signed;
+  }
+
+  /**
+   * For a call that another node has forwarded. That node may be stolen, so it has to be one on which the job may be running now.
+   *
+   * @throws MeshError UNAVAILABLE if that node or the lock's voters do not answer
+   */
+  async ofEvidence(evidence: string, from: NodeId): Promise<JobRun> {
+    const { lockHolder, members, now, peers } = this.#components;
+    const job = parseJob(await peers.ask(from, "jobs.signed-job", { evidence }));
+    const isPlaced = runsAnywhere(job)
+      ? (await lockHolder(lockNameOf(job))) === from
+      : members.targetsOfJob(job).includes(from);
+    if (!isPlaced) throw refused("its job does not run on the node that sent it");
+    const isCurrent = (): boolean => !this.#isReplaced(job) && now() <= latestEndOf(job);
+    if (!isCurrent()) throw refused("its job has ended or changed");
+    return this.#describe(runOfEvidence(evidence) ?? "", job, isCurrent);
+  }
+
+  /** The job of a run that is going on this node. */
+  #jobOf(id: string): AcceptedJob | undefined {
+    const { nodes, store } = this.#components;
+    const run = store.run(id);
+    const isGoing = run?.node === nodes.self && run.startedAt !== null && !hasRunEnded(run);
+    return isGoing ? store.job(run.job) : undefined;
+  }
+
+  #isReplaced(job: AcceptedJob): boolean {
+    const { store } = this.#components;
+    const known = store.job(job.id);
+    return store.isSpent(job.id) || (known !== undefined && supersedes(known, job));
+  }
+
+  #describe(id: string, job: AcceptedJob, isCurrent: () => boolean): JobRun {
+    const { name: jobName, role } = job.spec;
+    if (role === undefined || job.state !== "active") throw refused("its job is not active, or has no role");
+    // Triggering somebody else's schedule must not lend it more rights than they have.
+    const jobs = job.copyOf === undefined ? [job] : [job, this.#scheduleOf(job.copyOf, role)];
+    return { id, jobName, role, isCurrent, intents: jobs.map((each) => this.#intentOf(each)) };
+  }
+
+  #scheduleOf(name: string, role: string): AcceptedJob {
+    const schedule = this.#components.store.job(name);
+    if (schedule?.spec.role === role && schedule.state !== "deleted") return schedule;
+    throw refused(`the schedule ${name} was deleted, or has another role now`);
+  }
+
+  #intentOf(job: AcceptedJob): JobRun["intents"][number] {
+    const { signature, text } = job.signed;
+    demandNotRevoked(this.#components, job);
+    return checkDelegated(this.#components, job) ?? { signature, digest: digestOf(text) };
+  }
+}
+
+function latestEndOf({ expiresAtMs, spec: { retries, timeLimitMs = 0 } }: AcceptedJob): number {
+  return (expiresAtMs ?? Number.POSITIVE_INFINITY) + (retries + 1) * timeLimitMs + ONE_OFF_GRACE_MS;
+}
+
+/** Compares hashes, so that the time taken reveals nothing about the expected text. */
+function isSame(given: string, expected: string): boolean {
+  return hash("sha256", given) === hash("sha256", expected);
+}
+
+function refused(reason: string): MeshError {
+  return new MeshError("UNAUTHENTICATED", `The job's token is not valid: ${reason}`);
+}

@@ -4,6 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import type { SensorSource } from "@pi-controller/device-model";
 import { linuxI2c } from "@pi-controller/hardware/testing";
 import { directClient, localAccess } from "@pi-controller/hosts";
+import type { CallContext } from "@pi-controller/procedures";
 import { type Clock, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { type SensorRoot, sensorActions } from "@pi-controller/sensors/root";
 import { describeSensorsContract, LinuxDriver, NodeSensors } from "@pi-controller/sensors/testing";
@@ -128,9 +129,42 @@ describe("I2C chips", () => {
     await expect.poll(read).toEqual({ temperature: 25, humidity: 50 });
   });
 
-  it("fails on a BMP280 that was sold as a BME280", async () => {
+  it.each([
+    ["bme280", 0x58, "is really a BMP280. Choose the chip bmp280"],
+    ["bme280", 0x61, "is really a BME680 or BME688, which is not supported"],
+    ["bmp280", 0x55, "is really a BMP180, which is not supported"],
+  ])("fails on a %s whose chip id is %i", async (chip, id, message) => {
+    plugI2c(0x76, "bytes", { ...BMP280, 0xd0: [id] });
+    await expect((await open({ chip, bus }))()).rejects.toThrow(message);
+  });
+
+  it("fails on a BMP280 to which the BME280's driver is already bound", async () => {
     plugI2c(0x76, "bytes", BMP280);
-    await expect((await open({ chip: "bme280", bus }))()).rejects.toThrow("that it really is this chip");
+    await realRoot.bindI2cSensor({ chip: "bme280", bus, address: 0x76 });
+    await expect((await open({ chip: "bme280", bus }))()).rejects.toThrow("is really a BMP280");
+  });
+
+  it("reads a BME280 as a BMP280", async () => {
+    plugI2c(0x76, "bytes", BME280);
+    expect(await (await open({ chip: "bmp280", bus }))()).toEqual(
+      near({ temperature: 25.08, pressure: 1_006.53 }),
+    );
+  });
+
+  it.each([
+    [0x58, ["bmp280"]],
+    [0x60, ["bme280", "bmp280"]],
+    [0x61, []],
+  ])("suggests for the chip id %i only %j", async (id, chips) => {
+    plugI2c(0x76, "bytes", { ...BMP280, 0xd0: [id] });
+    const { items } = await createSensors().scan(undefined, {} as CallContext);
+    expect(items.find(({ location }) => location === `i2c-${bus}:0x76`)?.chips).toEqual(chips);
+  });
+
+  it("fails on an INA226 that is set up as an INA219", async () => {
+    // The mock has 128 registers, so 0xfe and 0xff are its last two.
+    plugI2c(0x40, "words", { 4: bigEndian(9_600), 0xfc: [0x5449, 0x2260].flatMap(bigEndian) });
+    await expect((await open({ chip: "ina219", bus }))()).rejects.toThrow("is really an INA226");
   });
 
   it("reinitializes a chip after it has lost power", async () => {
@@ -173,10 +207,21 @@ describe("a DS18B20", () => {
   it.each([
     ["a bad CRC", scratchpad(21.5).with(0, 0x59), "bad checksum"],
     ["its power-on value", scratchpad(85, 0x0c), "power-on value"],
+    ["127.94 °C from a lack of parasite power", scratchpad(127.9375), "too little power"],
     ["nine zeros", Array.from({ length: 9 }, () => 0), "only zeros"],
   ])("fails on %s", async (_, bytes, message) => {
     setScratchpad(2, bytes);
     await expect((await open(source))()).rejects.toThrow(message);
+  });
+
+  it("is read again at once after a bad CRC", async () => {
+    setScratchpad(2, scratchpad(21.5).with(0, 0x59));
+    const setTimer: Clock["setTimer"] = (callback, delayMs) => {
+      setScratchpad(2, scratchpad(21.5));
+      return hurriedClock.setTimer(callback, delayMs);
+    };
+    const read = await open(source, createSensors(realRoot, { ...hurriedClock, setTimer }));
+    expect(await read()).toEqual({ temperature: 21.5 });
   });
 
   it.each([85, 0])("reads a real %i °C", async (temperature) => {
@@ -210,6 +255,8 @@ describe("a DHT22", () => {
   const source = { chip: "dht22", gpio: 17 };
   /** 65.2 % and -10.1 °C. */
   const answer = [0x02, 0x8c, 0x80, 0x65, 0x73];
+  /** The driver repeats its last reading for two seconds. */
+  const PAST_CACHE = { timeout: 15_000, interval: 200 };
 
   it("fails when it is unplugged or sends a bad checksum, and is read once it works", async () => {
     const read = await open(source);
@@ -219,6 +266,17 @@ describe("a DHT22", () => {
     await expect(read()).rejects.toMatchObject({ code: "UNAVAILABLE" });
     setDht22(answer);
     await expect.poll(read).toEqual({ temperature: -10.1, humidity: 65.2 });
+  });
+
+  it("reads a temperature below zero in two's complement", async () => {
+    setDht22([0x02, 0x33, 0xff, 0xf7, 0x2b]);
+    await expect.poll(await open(source), PAST_CACHE).toEqual({ temperature: -0.9, humidity: 56.3 });
+  });
+
+  it("fails on five zeros, whose checksum is right", async () => {
+    setDht22([0, 0, 0, 0, 0]);
+    const read = await open(source);
+    await expect.poll(() => read().catch(String), PAST_CACHE).toContain("sent only zeros");
   });
 
   it("suggests the line for config.txt if its overlay cannot be loaded", async () => {

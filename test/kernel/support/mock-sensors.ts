@@ -42,11 +42,11 @@ function littleEndian(...words: readonly number[]): number[] {
   return words.flatMap((word) => bigEndian(word).toReversed());
 }
 
-/** The example in section 3.12 of the BMP280's data sheet: 25.08 °C and 100,653 Pa. */
+/** The example in section 3.12 of the BMP280's data sheet: 25.08 °C and 100,653 Pa. Real chips have zeros where a BME280 has its humidity. */
 export const BMP280 = {
   0x88: littleEndian(27_504, 26_435, -1_000, 36_477, -10_685, 3_024, 2_855, 140, -7, 15_500, -14_600, 6_000),
   0xd0: [0x58],
-  0xf7: [0x65, 0x5a, 0xc0, 0x7e, 0xed, 0x00, 0x80, 0x00],
+  0xf7: [0x65, 0x5a, 0xc0, 0x7e, 0xed, 0x00, 0x00, 0x00],
 };
 
 /** With dig_H2 = 256 and the other coefficients zero, the humidity is the raw value / 256: here 45.5 %. */

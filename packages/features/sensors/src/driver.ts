@@ -2,6 +2,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ResolvedSensor } from "./chips/describe.ts";
+import type { Identity } from "./chips/identity.ts";
 
 /** By channel, in the channel's unit. */
 export type Readings = Readonly<Record<string, number>>;
@@ -14,6 +15,8 @@ export type Detection =
       readonly address: number;
       /** The name of the kernel's device, if a driver is bound to this address. */
       readonly boundAs?: string;
+      /** What the chip says that it is, if it could be asked. */
+      readonly identity?: Identity | undefined;
     }
   | { readonly type: "1-wire"; readonly serial: string; readonly gpio?: number | undefined };
 
@@ -44,5 +47,14 @@ export function notAnswering(sensor: ResolvedSensor): MeshError {
     gpio: "Check its wiring and its pull-up resistor",
     "1-wire": "Check its wiring, its id and the 4.7 kΩ pull-up resistor",
   }[sensor.row.connection];
-  return sensorFailure(sensor, `is not responding. ${advice}`);
+  const { lookalike } = sensor.row;
+  return sensorFailure(
+    sensor,
+    `is not responding. ${advice}${lookalike === undefined ? "" : `. ${lookalike}`}`,
+  );
+}
+
+export function wrongChip(sensor: ResolvedSensor, { chips: [chip], title }: Identity): MeshError {
+  const advice = chip === undefined ? ", which is not supported" : `. Choose the chip ${chip}`;
+  return sensorFailure(sensor, `is really ${title}${advice}`);
 }

@@ -77,10 +77,11 @@ export class NodeSensors implements Sensors, Service {
       const source = { chip: "ds18b20", serial, ...(gpio === undefined ? {} : { gpio }) };
       return { connection: "1-wire", location, chips: [source.chip], source, inUse: open !== undefined };
     }
-    const { address, boundAs, bus } = detection;
+    const { address, boundAs, bus, identity } = detection;
     const chips = chipRows
       .filter(({ addresses, driver }) => addresses?.includes(address) && (boundAs ?? driver) === driver)
-      .map(({ id }) => id);
+      .map(({ id }) => id)
+      .filter((id) => identity?.chips.includes(id) ?? true);
     const [chip] = chips;
     return {
       connection: "i2c",

@@ -9,13 +9,16 @@ import { type I2cDriver, noSuchBus } from "./i2c-driver.ts";
 export interface LinuxI2cOptions {
   /** Numbers of the buses of the header. */
   readonly buses: readonly number[];
+  /** Lets transactions reach addresses that a kernel driver uses. Only safe for reads that change nothing. */
+  readonly forceAccess?: boolean;
 }
 
 /** I2C through `/dev/i2c-N`, using the npm package i2c-bus, which is loaded on first use. */
 export function linuxI2c(options: LinuxI2cOptions): I2cDriver {
+  const { forceAccess = false } = options;
   const keptOpen = (bus: number) =>
     new LazyDeviceFile<NativeI2cBus>({
-      open: () => native().openPromisified(bus),
+      open: () => native().openPromisified(bus, { forceAccess }),
       close: (open) => open.close(),
     });
   const buses = new Map(options.buses.map((bus) => [bus, keptOpen(bus)]));
@@ -161,7 +164,7 @@ export interface NativeI2cBus {
 
 export interface NativeI2c {
   /** Opens no file, so a missing bus is detected only on first use. */
-  openPromisified(bus: number): Promise<NativeI2cBus>;
+  openPromisified(bus: number, options?: { readonly forceAccess: boolean }): Promise<NativeI2cBus>;
 }
 
 /** Error codes for an unacknowledged transfer, which vary by controller. */

@@ -2,6 +2,7 @@
 // Documentation/hwmon/sysfs-interface.rst and Documentation/ABI/testing/sysfs-bus-iio.
 import type { SensorSource } from "@pi-controller/device-model";
 import type { Connection, Wire } from "../contract/index.ts";
+import { boschIdentity, type IdentityCheck, ina219Identity } from "./identity.ts";
 
 export interface ChipChannel {
   readonly name: string;
@@ -13,6 +14,8 @@ export interface ChipChannel {
   readonly file: string;
   /** An attribute to multiply the value by. */
   readonly scaleFile?: string;
+  /** Corrects the attribute's value where the driver misreads some chips. */
+  readonly correct?: (value: number) => number;
   /** Converts the kernel's unit to ours. */
   readonly factor: number | ((source: SensorSource) => number);
 }
@@ -25,6 +28,9 @@ export interface ChipRow {
   /** The name under which the kernel's driver knows the chip. */
   readonly driver: string;
   readonly addresses?: readonly number[];
+  readonly identity?: IdentityCheck;
+  /** Advice for a chip that does not respond, about a similar one that it may really be. */
+  readonly lookalike?: string;
   /** Settings beyond those of its connection, with their defaults. */
   readonly options?: Pick<SensorSource, "referenceVolts" | "shuntOhms">;
   /** Attributes that root writes after binding the driver, relative to the I2C device. */
@@ -33,6 +39,8 @@ export interface ChipRow {
   readonly minIntervalSeconds?: number;
   /** How often a read is tried before it counts as failed. */
   readonly attempts?: number;
+  /** Whether zero in every channel is a fault, which the checksum lets through. */
+  readonly rejectsZeros?: boolean;
   /** Replaces the usual wiring of its connection. */
   readonly wiring?: readonly Wire[];
   readonly notes: readonly string[];
@@ -50,6 +58,14 @@ function temperature(file: string, range: ChipChannel["range"]): ChipChannel {
 function humidity(file: string): ChipChannel {
   // Sensirion's formula gives up to 119 % when water condenses on the chip.
   return { name: "humidity", unit: "%", decimals: 1, range: [-6, 119], file, factor: MILLI };
+}
+
+/** 2^15 tenths of a degree, in thousandths. */
+const DHT22_SIGN_BIT = 3_276_800;
+
+/** Some DHT22 send temperatures below zero in two's complement, so the driver reports -0.1 °C as -3276.7 °C. */
+function correctDht22(millidegrees: number): number {
+  return millidegrees < -DHT22_SIGN_BIT / 2 ? -DHT22_SIGN_BIT - millidegrees : millidegrees;
 }
 
 /** The kernel reports kPa. */
@@ -101,8 +117,11 @@ export const chipRows: readonly ChipRow[] = [
     connection: "1-wire",
     driver: "w1_therm",
     channels: [temperature("w1_slave", [-55, 125])],
+    // 1-Wire is timed in software, so single reads fail on sound wiring too.
+    attempts: 2,
     notes: [
       "Put a 4.7 kΩ resistor between the data wire and 3.3 V.",
+      "Connect all three wires. Many copies of this chip fail on parasite power.",
       "Several sensors can share the same three wires.",
     ],
   },
@@ -112,10 +131,14 @@ export const chipRows: readonly ChipRow[] = [
     summary: "Temperature and humidity",
     connection: "gpio",
     driver: "dht11",
-    channels: [temperature("in_temp_input", [-40, 80]), humidity("in_humidityrelative_input")],
+    channels: [
+      { ...temperature("in_temp_input", [-40, 80]), correct: correctDht22 },
+      humidity("in_humidityrelative_input"),
+    ],
     minIntervalSeconds: 2,
     // Its protocol depends on microsecond timing, so a busy Pi loses some reads.
     attempts: 3,
+    rejectsZeros: true,
     notes: [
       "Put a 10 kΩ resistor between the data wire and 3.3 V. Modules with three pins have one built in.",
     ],
@@ -126,6 +149,7 @@ export const chipRows: readonly ChipRow[] = [
     summary: "Temperature, humidity and air pressure",
     connection: "i2c",
     driver: "bme280",
+    identity: boschIdentity,
     addresses: [0x76, 0x77],
     channels: [temperature("in_temp_input", [-40, 85]), humidity("in_humidityrelative_input"), pressure],
     notes: ["Many boards that are sold as BME280 carry a BMP280, which has no humidity sensor."],
@@ -136,6 +160,7 @@ export const chipRows: readonly ChipRow[] = [
     summary: "Temperature and air pressure",
     connection: "i2c",
     driver: "bmp280",
+    identity: boschIdentity,
     addresses: [0x76, 0x77],
     channels: [temperature("in_temp_input", [-40, 85]), pressure],
     notes: ["SDO to ground selects the address 0x76, and SDO to 3.3 V selects 0x77."],
@@ -146,6 +171,7 @@ export const chipRows: readonly ChipRow[] = [
     summary: "Temperature and humidity",
     connection: "i2c",
     driver: "sht3x",
+    lookalike: "If it is an SHT40, SHT41 or SHT45, choose the chip sht4x",
     addresses: [0x44, 0x45],
     channels: hwmonClimate([-40, 125]),
     notes: ["ADDR to 3.3 V selects the address 0x45."],
@@ -156,6 +182,7 @@ export const chipRows: readonly ChipRow[] = [
     summary: "Temperature and humidity",
     connection: "i2c",
     driver: "sht4x",
+    lookalike: "If it is an SHT30, SHT31 or SHT35, choose the chip sht3x",
     addresses: [0x44, 0x45, 0x46],
     channels: hwmonClimate([-40, 125]),
     minIntervalSeconds: 2,
@@ -167,6 +194,7 @@ export const chipRows: readonly ChipRow[] = [
     summary: "Temperature and humidity",
     connection: "i2c",
     driver: "aht20",
+    lookalike: "An AHT10 has the same address, but is not supported",
     addresses: [0x38],
     channels: hwmonClimate([-40, 85]),
     minIntervalSeconds: 2,
@@ -210,6 +238,7 @@ export const chipRows: readonly ChipRow[] = [
     summary: "DC voltage, current and power",
     connection: "i2c",
     driver: "ina219",
+    identity: ina219Identity,
     addresses: Array.from({ length: 16 }, (_, index) => 0x40 + index),
     options: { shuntOhms: BREAKOUT_SHUNT_OHMS },
     channels: [

@@ -7,8 +7,8 @@ import {
   type Random,
   sleep,
 } from "@pi-controller/runtime";
-import type { ResolvedSensor } from "../chips/describe.ts";
-import type { ChipChannel } from "../chips/table.ts";
+import { locationOf, type ResolvedSensor } from "../chips/describe.ts";
+import { type ChipChannel, chipRows } from "../chips/table.ts";
 import {
   type Detection,
   type Detections,
@@ -16,9 +16,11 @@ import {
   type Readings,
   type SensorDriver,
   sensorFailure,
+  wrongChip,
 } from "../driver.ts";
 import { AttributeError, AttributeReader } from "./attribute-reader.ts";
 import { Bindings, type BindingsComponents } from "./bindings.ts";
+import { identifyChip } from "./identify.ts";
 import { attributesOf, boundAddresses, hasOneWireBus, oneWireSensors } from "./sysfs.ts";
 import { parseW1Slave } from "./w1-slave.ts";
 
@@ -52,6 +54,8 @@ export class LinuxDriver implements SensorDriver {
   readonly #bindings: Bindings;
   readonly #reader = new AttributeReader();
   readonly #troubles = new WeakMap<ResolvedSensor, Trouble>();
+  /** Sensors that have proved to be the right chip, and have not failed since. */
+  readonly #identified = new WeakSet<ResolvedSensor>();
 
   constructor(components: LinuxDriverComponents) {
     this.#components = components;
@@ -68,12 +72,16 @@ export class LinuxDriver implements SensorDriver {
     const trouble = this.#troubles.get(sensor) ?? { failedReads: 0, binds: 0, nextBindMs: 0 };
     this.#troubles.set(sensor, trouble);
     try {
+      await this.#checkIdentity(sensor);
       const directory = await this.#locate(sensor, trouble, signal);
+      // It may have been plugged in only now.
+      await this.#checkIdentity(sensor);
       const readings = await this.#readWithRetries(sensor, directory, signal);
       this.#troubles.delete(sensor);
       return readings;
     } catch (error) {
       trouble.failedReads++;
+      this.#identified.delete(sensor);
       throw error;
     }
   }
@@ -93,7 +101,16 @@ export class LinuxDriver implements SensorDriver {
     for (const bus of i2cBuses) {
       found.push(...(await boundAddresses(bus)));
       try {
-        for (const address of await pins.scan(bus, context)) found.push({ type: "i2c", bus, address });
+        for (const address of await pins.scan(bus, context)) {
+          const check = chipRows.find(
+            ({ addresses, identity }) => identity?.isSafeInScan && addresses?.includes(address),
+          )?.identity;
+          const identity = check && (await identifyChip({ bus, address }, check));
+          const detection = { type: "i2c", bus, address, identity } as const;
+          found.push(detection);
+          if (identity?.chips.length === 0)
+            hints.push(`${locationOf(detection)} is ${identity.title}, which is not supported.`);
+        }
       } catch (error) {
         hints.push(`I2C bus ${bus} could not be scanned: ${errorMessage(error).slice(0, 400)}`);
       }
@@ -103,6 +120,16 @@ export class LinuxDriver implements SensorDriver {
       hints.push("1-Wire is off. To find DS18B20 sensors, scan with the GPIO of their data wire.");
     }
     return { found, hints };
+  }
+
+  /** @throws MeshError UNAVAILABLE if the chip says that it is another one */
+  async #checkIdentity(sensor: ResolvedSensor): Promise<void> {
+    const { claim, row } = sensor;
+    if (claim.type !== "i2c" || row.identity === undefined || this.#identified.has(sensor)) return;
+    const identity = await identifyChip(claim, row.identity);
+    if (identity === undefined) return;
+    if (!identity.chips.includes(row.id)) throw wrongChip(sensor, identity);
+    this.#identified.add(sensor);
   }
 
   /** @returns the directory with the sensor's attributes, after binding its driver if that is necessary and due */
@@ -127,10 +154,13 @@ export class LinuxDriver implements SensorDriver {
         for (const channel of sensor.row.channels) {
           readings[channel.name] = await this.#readChannel(sensor, directory, channel);
         }
+        if (sensor.row.rejectsZeros && Object.values(readings).every((value) => value === 0)) {
+          throw sensorFailure(sensor, "sent only zeros. Check its power supply and the pull-up resistor");
+        }
         return readings;
       } catch (error) {
-        if (!(error instanceof AttributeError)) throw error;
-        if (attempt >= (sensor.row.attempts ?? 1)) throw explain(sensor, error);
+        if (attempt >= (sensor.row.attempts ?? 1))
+          throw error instanceof AttributeError ? explain(sensor, error) : error;
       }
       await sleep(this.#components.clock, RETRY_PAUSE_MS, signal);
     }
@@ -145,8 +175,8 @@ export class LinuxDriver implements SensorDriver {
         throw sensorFailure(sensor, `sent no ${channel.name}. Check its wiring`);
       return Number(text);
     };
-    const { factor, file, scaleFile } = channel;
-    const value = (await read(file)) * (scaleFile === undefined ? 1 : await read(scaleFile));
+    const { correct = (value) => value, factor, file, scaleFile } = channel;
+    const value = correct(await read(file)) * (scaleFile === undefined ? 1 : await read(scaleFile));
     return value * (typeof factor === "number" ? factor : factor(sensor.source));
   }
 }

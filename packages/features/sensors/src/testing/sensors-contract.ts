@@ -84,7 +84,7 @@ export function describeSensorsContract(name: string, createRig: () => SensorsRi
       await read();
       expect(await atAddress()).toMatchObject([{ inUse: true }]);
       await sensor.close();
-      expect(await atAddress()).toMatchObject([{ chips: ["bme280", "bmp280"], inUse: false }]);
+      expect(await atAddress()).toMatchObject([{ chips: expect.arrayContaining(["bmp280"]), inUse: false }]);
       expect((await scan()).find(({ location }) => location === rig.ds18b20.serial)).toMatchObject({
         source: rig.ds18b20,
       });

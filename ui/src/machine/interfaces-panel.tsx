@@ -19,7 +19,8 @@ const pinsOf = ({ name }: InterfaceState) =>
   headerInterfaces[name].pins.map((pin) => `GPIO${pin}`).join(", ");
 const actionOf = ({ afterRestart }: InterfaceState) => (afterRestart ? "Turn off" : "Turn on");
 
-function stateText({ active, afterRestart }: InterfaceState): string {
+function stateText({ active, afterRestart, forSensors }: InterfaceState): string {
+  if (forSensors) return "on, for sensors";
   if (active === afterRestart) return active ? "on" : "off";
   return afterRestart ? "on after a restart" : "off after a restart";
 }

@@ -16,6 +16,8 @@ export const storageDeviceSchema = z.object({
   bytes: z.int().nonnegative(),
   /** True when the root file system is on it. */
   root: z.boolean(),
+  /** True if it is not the system disk, but holds the volumes of K3s. */
+  volumes: z.boolean().optional(),
 });
 
 /** A machine's hardware and system, detected at start-up. */

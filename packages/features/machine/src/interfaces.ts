@@ -5,7 +5,7 @@ import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { changeInterface, type NodeInterfaces, setInterface, showInterfaces } from "./contract/index.ts";
-import { headerInterfaces, type InterfaceName } from "./contract/interface-types.ts";
+import { awaitsRestart, headerInterfaces, type InterfaceName } from "./contract/interface-types.ts";
 import { machineActions } from "./root/index.ts";
 
 export type InterfacesContext = Pick<
@@ -28,7 +28,7 @@ export function interfacesFeature(
     const items = await root.interfaces();
     return {
       items,
-      restartNeeded: items.some(({ active, afterRestart }) => active !== afterRestart),
+      restartNeeded: items.some(awaitsRestart),
       simulated: isSimulated,
       ...(hasRoot() ? {} : { obstacle: `Changing interfaces from here needs ${NO_HELPER}` }),
     };
@@ -36,7 +36,9 @@ export function interfacesFeature(
 
   /** After the restart, the interface would drive whatever is connected to such a pin. */
   async function requireFreePins(name: InterfaceName, context: CallContext): Promise<void> {
-    if ((await root.interfaces()).some((state) => state.name === name && state.active)) return;
+    const state = (await root.interfaces()).find((each) => each.name === name);
+    // A sensor's bus may be on another pin.
+    if (state?.active && !state.forSensors) return;
     const { label, pins } = headerInterfaces[name];
     const reserved = (await reservedPins(context)).find((pin) => pins.includes(pin));
     if (reserved === undefined) return;

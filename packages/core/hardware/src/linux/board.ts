@@ -40,7 +40,10 @@ export async function detectBoard(
     memoryBytes: decoded?.memoryBytes ?? (await attempt("memory size", () => memoryBytes(files), 0)),
     gpioChips: await attempt("GPIO chips", () => findGpioChips(files), []),
     i2cBuses: devices.flatMap((name) => /^i2c-(\d+)$/.exec(name)?.slice(1).map(Number) ?? []),
-    spiDevices: devices.flatMap((name) => /^spidev(\d+\.\d+)$/.exec(name)?.slice(1) ?? []),
+    spiDevices: [
+      ...devices.flatMap((name) => /^spidev(\d+\.\d+)$/.exec(name)?.slice(1) ?? []),
+      ...(await attempt("SPI sensors", () => spiSensors(files), [])),
+    ].toSorted(),
     uarts: await attempt("UARTs", () => headerUarts(files), []),
     pwmChips: await attempt("PWM chips", () => pwmChips(files), []),
     storage: await attempt("storage", () => findStorage(files), []),
@@ -65,6 +68,16 @@ async function serialNumber(files: FileTree, cpuInfo: string): Promise<string | 
 
 async function memoryBytes(files: FileTree): Promise<number> {
   return parseMemory((await files.text("proc/meminfo")) ?? "").totalBytes;
+}
+
+/** The SPI devices that a sensor's driver has. They have no device file, but a sensor device can use them. */
+async function spiSensors(files: FileTree): Promise<string[]> {
+  const sensors: string[] = [];
+  for (const name of await files.list("sys/bus/spi/devices")) {
+    const entries = await files.list(`sys/bus/spi/devices/${name}`);
+    if (entries.some((entry) => entry.startsWith("iio:device"))) sensors.push(name.slice("spi".length));
+  }
+  return sensors;
 }
 
 async function pwmChips(files: FileTree): Promise<Board["pwmChips"]> {

@@ -10,20 +10,28 @@ type StorageDevice = Board["storage"][number];
 const NOT_STORAGE = /^(loop|ram|zram|sr|fd|dm-|md|nbd)|^mmcblk\d+(boot|rpmb)/;
 /** The unit of `size` and `stat` in /sys/block, regardless of the device's sector size. */
 const SECTOR_BYTES = 512;
+/** Where K3s keeps persistent volumes. */
+const VOLUMES_FOLDER = "/var/lib/rancher/k3s/storage";
 
-/** Disks of the machine, from /sys/block, and which one the root file system is on. */
+/** Disks of the machine, from /sys/block, and which ones hold the root file system and K3s' volumes. */
 export async function findStorage(files: FileTree): Promise<StorageDevice[]> {
   const names = (await files.list("sys/block")).filter((name) => !NOT_STORAGE.test(name));
-  const rootPartition = await rootDevice(files);
+  const mountInfo = (await files.text("proc/self/mountinfo")) ?? "";
+  const rootPartition = await rootDevice(mountInfo, files);
+  const volumesPartition = await volumesDevice(mountInfo, files);
   const devices = await Promise.all(
     names.map(async (name): Promise<StorageDevice> => {
       const sectors = (await files.number(`sys/block/${name}/size`)) ?? 0;
       const partitions = await files.list(`sys/block/${name}`);
+      const holds = (partition?: string) =>
+        partition !== undefined && [name, ...partitions].includes(partition);
+      const root = holds(rootPartition);
       return {
         name,
         type: await storageType(files, name),
         bytes: sectors * SECTOR_BYTES,
-        root: rootPartition !== undefined && (rootPartition === name || partitions.includes(rootPartition)),
+        root,
+        ...(!root && holds(volumesPartition) && { volumes: true }),
       };
     }),
   );
@@ -43,9 +51,22 @@ async function storageType(files: FileTree, name: string): Promise<StorageDevice
 }
 
 /** The system partition or disk, such as `mmcblk0p2`. If `/` is in memory, it is the one mounted at `/usr`. */
-async function rootDevice(files: FileTree): Promise<string | undefined> {
-  const mountInfo = (await files.text("proc/self/mountinfo")) ?? "";
+async function rootDevice(mountInfo: string, files: FileTree): Promise<string | undefined> {
   return (await deviceAt("/", mountInfo, files)) ?? (await deviceAt("/usr", mountInfo, files));
+}
+
+/** The partition or disk that is mounted at or above K3s' volumes, which need not exist yet; undefined if that is `/`. */
+async function volumesDevice(mountInfo: string, files: FileTree): Promise<string | undefined> {
+  let resolved: string | undefined;
+  for (let path = VOLUMES_FOLDER; resolved === undefined && path !== "/"; path = dirname(path)) {
+    // The folder may be a link to another disk, or closed to this user.
+    resolved = await files.resolve(path).catch(() => undefined);
+  }
+  for (let path = resolved ?? "/"; path !== "/" && path !== ""; path = dirname(path)) {
+    const device = await deviceAt(path, mountInfo, files);
+    if (device !== undefined) return device;
+  }
+  return undefined;
 }
 
 async function deviceAt(directory: string, mountInfo: string, files: FileTree): Promise<string | undefined> {

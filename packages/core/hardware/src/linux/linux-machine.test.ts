@@ -122,6 +122,28 @@ describe("linuxMachine", () => {
     ]);
   });
 
+  it.each(["/var/lib/rancher/k3s", "/var"])(
+    "finds K3s' volumes on a disk that is mounted at %s",
+    async (path) => {
+      const mounts = [
+        "28 1 179:2 / / rw - ext4 /dev/mmcblk0p2 rw",
+        `31 28 8:0 / ${path} rw - ext4 /dev/sda rw`,
+      ];
+      const files = { "proc/self/mountinfo": `${mounts.join("\n")}\n`, "var/lib/rancher/k3s/lost+found": "" };
+      const { storage } = await machineWith({ ...pi4, ...files }).machine.detect();
+      expect(storage.filter(({ volumes }) => volumes).map(({ name }) => name)).toEqual(["sda"]);
+    },
+  );
+
+  it("lists an SPI device that a sensor's driver has, but not a display's", async () => {
+    const { machine } = machineWith({
+      ...pi4,
+      "sys/bus/spi/devices/spi1.0/iio:device0/name": "mcp3008\n",
+      "sys/bus/spi/devices/spi1.1/graphics/fb1": "",
+    });
+    expect((await machine.detect()).spiDevices).toEqual(["0.0", "0.1", "1.0"]);
+  });
+
   it("distinguishes eMMC from an SD card", async () => {
     const { machine } = machineWith({ ...pi4, "sys/block/mmcblk0/device/type": "MMC\n" });
     expect((await machine.detect()).storage[0]?.type).toBe("emmc");

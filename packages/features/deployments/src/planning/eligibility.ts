@@ -29,9 +29,14 @@ export function eligibleNodes(
   };
 }
 
-/** The type of the disk that holds the node's system, and with it K3s' volumes. */
+/** The type of the disk that holds the node's system. */
 export function systemDisk({ board }: PlanNode): string {
   return board?.storage.find(({ root }) => root)?.type ?? "unknown";
+}
+
+/** The type of the disk that holds K3s' volumes. */
+export function volumesDisk(node: PlanNode): string {
+  return node.board?.storage.find(({ volumes }) => volumes)?.type ?? systemDisk(node);
 }
 
 /**

@@ -206,6 +206,15 @@ describe("planning the object store", () => {
     expect(result.units[0]?.store).toMatchObject({ replicas: 3, nodes: ["a-1", "a-3", "a-4"] });
   });
 
+  it("runs etcd on a node that boots from a card and keeps its volumes on an SSD", () => {
+    const storage = [
+      { name: "mmcblk0", type: "sd-card", bytes: 32e9, root: true },
+      { name: "nvme0n1", type: "nvme", bytes: 256e9, root: false, volumes: true },
+    ] as const;
+    const cluster = sampleCluster("a", [{ board: sampleBoard({ storage: [...storage] }) }]);
+    expect(plan([cluster], { consistency: "strong" }).obstacles).toEqual([]);
+  });
+
   it("replicates etcd by default and keeps it off SD cards", () => {
     expect(plan([home], { consistency: "strong" }).units[0]?.store).toMatchObject({
       engine: "etcd",

@@ -105,8 +105,9 @@ export class Planner {
       ]),
     );
     if (request.class.state !== null) {
-      const { image } = ENGINES[engineFor(request.class.state.consistency)];
-      lookups.set(image, image);
+      const { image, formerImage = image } = ENGINES[engineFor(request.class.state.consistency)];
+      const isUploaded = (await this.#components.images.find(image)) !== undefined;
+      lookups.set(image, isUploaded ? image : formerImage);
     }
     const images = new Map<string, UploadedImage>();
     for (const [reference, lookup] of lookups) {

@@ -9,7 +9,7 @@ import {
   type StoreEngine,
   type StoreLayout,
 } from "../store/engines.ts";
-import { eligibleNodes, imageProblem, systemDisk } from "./eligibility.ts";
+import { eligibleNodes, imageProblem, volumesDisk } from "./eligibility.ts";
 import {
   type Findings,
   type PlanCluster,
@@ -134,7 +134,7 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
 }
 
 function isOnCard(node: PlanNode): boolean {
-  return systemDisk(node) === "sd-card";
+  return volumesDisk(node) === "sd-card";
 }
 
 function countsFor(engine: StoreEngine, nodes: number): readonly number[] {

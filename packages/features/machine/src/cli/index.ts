@@ -49,8 +49,11 @@ export const cli: FeatureCli = {
       rows: ({ items }) => items,
       columns: [
         { title: "Interface", of: ({ name }) => name },
-        { title: "Now", of: ({ active }) => (active ? "on" : "off") },
-        { title: "After a restart", of: ({ afterRestart }) => (afterRestart ? "on" : "off") },
+        { title: "Now", of: ({ active, forSensors }) => stateText(active, forSensors) },
+        {
+          title: "After a restart",
+          of: ({ afterRestart, forSensors }) => stateText(afterRestart, forSensors),
+        },
         {
           title: "Default pins",
           of: ({ name }) => headerInterfaces[name].pins.map((pin) => `GPIO${pin}`).join(" "),
@@ -64,6 +67,11 @@ export const cli: FeatureCli = {
     command(restartNode, { emptyText: "The node is restarting" }),
   ],
 };
+
+function stateText(isOn: boolean, forSensors = false): string {
+  if (forSensors) return "on, for sensors";
+  return isOn ? "on" : "off";
+}
 
 /** Printed below the table, so that a command is not truncated to the width of a column. */
 function checksNote({ checks, simulated }: CheckResults): string | null {

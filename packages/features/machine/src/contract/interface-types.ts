@@ -22,8 +22,15 @@ export const interfaceStateSchema = z.object({
   active: z.boolean(),
   /** Whether it will be on after the next boot. */
   afterRestart: z.boolean(),
+  /** Set if config.txt leaves it off, but it was started while the system runs, as sensors do after every boot. */
+  forSensors: z.boolean().optional(),
 });
 export type InterfaceState = z.infer<typeof interfaceStateSchema>;
+
+/** Whether config.txt has a change for this interface that is not in effect yet. */
+export function awaitsRestart({ active, afterRestart, forSensors = false }: InterfaceState): boolean {
+  return active !== afterRestart && !forSensors;
+}
 
 export const interfaceChangeSchema = z.strictObject({
   name: interfaceNameSchema.describe("The interface"),

@@ -1,4 +1,4 @@
-import { headerInterfaces, type InterfaceState } from "../contract/interface-types.ts";
+import { awaitsRestart, headerInterfaces, type InterfaceState } from "../contract/interface-types.ts";
 import type { ExaminedMachine } from "./examined-machine.ts";
 import { type Finding, failed, ok, skipped, warning } from "./finding.ts";
 import { outputOf } from "./programs.ts";
@@ -17,7 +17,7 @@ export async function checkDevices(machine: ExaminedMachine): Promise<Finding> {
   const paths = [
     ...board.gpioChips.map(({ name }) => `/dev/${name}`),
     ...board.i2cBuses.map((bus) => `/dev/i2c-${bus}`),
-    ...board.spiDevices.map((device) => `/dev/spidev${device}`),
+    ...(await spidevDevices(machine)).map((device) => `/dev/spidev${device}`),
     ...board.pwmChips.map(({ name }) => `/sys/class/pwm/${name}/export`),
   ];
   const account = await accountOf(machine);
@@ -40,6 +40,17 @@ export async function checkDevices(machine: ExaminedMachine): Promise<Finding> {
   );
 }
 
+/** The SPI devices, without those that another driver has instead of spidev, such as an MCP3008's. */
+async function spidevDevices({ access, board }: ExaminedMachine): Promise<readonly string[]> {
+  const devices: string[] = [];
+  for (const device of board.spiDevices) {
+    const path = `/sys/bus/spi/devices/spi${device}`;
+    const isTaken = (await access.exists(`${path}/driver`)) && !(await access.exists(`${path}/spidev`));
+    if (!isTaken) devices.push(device);
+  }
+  return devices;
+}
+
 export async function checkGroups(machine: ExaminedMachine): Promise<Finding> {
   if (machine.board.gpioChips.length === 0) return skipped("This machine has no GPIO controller.");
   const { groups, name } = await accountOf(machine);
@@ -52,7 +63,8 @@ export async function checkGroups(machine: ExaminedMachine): Promise<Finding> {
   );
 }
 
-export async function checkModules({ access, board, interfaces }: ExaminedMachine): Promise<Finding> {
+export async function checkModules(machine: ExaminedMachine): Promise<Finding> {
+  const { access, board, interfaces } = machine;
   if (interfaces.length === 0) return skipped("This machine has no config.txt.");
   // The peer's unit may not read this folder, which is not the same as a missing file.
   const modules = await access.read(`/lib/modules/${board.kernel}/modules.order`).catch(() => "");
@@ -69,7 +81,8 @@ export async function checkModules({ access, board, interfaces }: ExaminedMachin
       `echo i2c-dev | sudo tee /etc/modules-load.d/i2c.conf && sudo modprobe i2c-dev && ${RESTART_PEER}`,
     );
   }
-  if (isActive("spi") && !(await access.exists("/sys/class/spidev"))) {
+  const isAllSensors = board.spiDevices.length > 0 && (await spidevDevices(machine)).length === 0;
+  if (isActive("spi") && !isAllSensors && !(await access.exists("/sys/class/spidev"))) {
     return warning(
       "SPI is on, but the module spidev is not loaded.",
       `Remove overlays that give the bus to another driver, or run: sudo modprobe spidev && ${RESTART_PEER}`,
@@ -86,10 +99,9 @@ export function checkInterfaces({ interfaces }: ExaminedMachine): Finding {
       .map(({ name }) => headerInterfaces[name].label)
       .join(", ") || "none";
   const summary = `On: ${labels(({ active }) => active)}. Off: ${labels(({ active }) => !active)}.`;
-  const isPending = ({ active, afterRestart }: InterfaceState) => active !== afterRestart;
-  if (!interfaces.some(isPending)) return ok(summary);
+  if (!interfaces.some(awaitsRestart)) return ok(summary);
   return warning(
-    `${summary} Changed in config.txt but not applied yet: ${labels(isPending)}.`,
+    `${summary} Changed in config.txt but not applied yet: ${labels(awaitsRestart)}.`,
     "Restart the machine. If that does not help, look in config.txt for another overlay that uses the same pins.",
   );
 }

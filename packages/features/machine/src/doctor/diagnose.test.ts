@@ -91,6 +91,17 @@ describe("diagnose", () => {
     expect(await notOk()).toEqual([]);
   });
 
+  it("does not miss spidev where an MCP3008's driver has the SPI device", async () => {
+    for (const path of ["/dev/spidev0.0", "/sys/class/spidev"]) files.delete(path);
+    files.set("/sys/bus/spi/devices/spi0.0/driver", "");
+    expect(await notOk()).toEqual([]);
+  });
+
+  it("asks for no restart because of a 1-Wire bus that a sensor has started", async () => {
+    change({ interfaces: [{ name: "1-wire", active: true, afterRestart: false, forSensors: true }] });
+    expect(await notOk()).toEqual([]);
+  });
+
   it("reports which memory settings the peer has chosen", async () => {
     expect((await diagnose(machine)).checks.find(({ name }) => name === "Memory")?.detail).toBe(
       "The peer may use 436 MB, and runs with the settings for a small machine.",

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { directClient, type LocalFiles, localFiles } from "@pi-controller/hosts";
+import { directClient, type LocalFiles, localFiles, succeeded } from "@pi-controller/hosts";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type InterfaceName, interfaceNames } from "../contract/interface-types.ts";
+import { awaitsRestart, type InterfaceName, interfaceNames } from "../contract/interface-types.ts";
 import type { MachineClient } from "./index.ts";
 import { machineActions } from "./index.ts";
 
@@ -42,6 +42,20 @@ describe("interfaces in config.txt", () => {
     await write(CONFIG, STOCK);
   });
   afterEach(() => rmSync(root, { recursive: true }));
+
+  it.each([
+    ["0_dht11\n1_w1-gpio\n", false],
+    ["0_w1-gpio-pi5\n", false],
+    ["0_dht11\n", true],
+  ])(
+    "with 1-Wire on, no line for it and the overlays %j, asks for a restart: %s",
+    async (overlays, expected) => {
+      await write("/sys/bus/w1/devices/w1_bus_master1", "");
+      await write("/sys/kernel/config/device-tree/overlays/any", "");
+      const access = { ...files, simulated: true, run: async () => succeeded(overlays) };
+      expect((await directClient(machineActions, access).interfaces()).some(awaitsRestart)).toBe(expected);
+    },
+  );
 
   it("writes each switch below the user's lines, with parameters before overlays", async () => {
     for (const name of interfaceNames) await set(name, true);

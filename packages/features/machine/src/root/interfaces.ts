@@ -11,11 +11,13 @@ import { effectiveLines, splitBlock, withBlock } from "./config-txt.ts";
 import { type InterfaceSetting, interfaceSetting, isEnabledBy } from "./interface-settings.ts";
 import { findPlace, settingsFile } from "./system-protection.ts";
 
-type Reading = Pick<RootAccess, "read" | "exists">;
+type Reading = Pick<RootAccess, "read" | "exists" | "run">;
 
 /** Current and older location of the running system's boot partition. */
 const BOOT_DIRECTORIES = ["/boot/firmware", "/boot"];
 const BACKUP_SUFFIX = ".pi-controller-backup";
+/** Has a folder such as `0_w1-gpio` for each overlay that was loaded at run time. */
+const LOADED_OVERLAYS = "/sys/kernel/config/device-tree/overlays";
 
 interface BootConfig {
   readonly directory: string;
@@ -33,9 +35,16 @@ export async function readInterfaces(access: Reading): Promise<readonly Interfac
   for (const name of interfaceNames) {
     const setting = interfaceSetting(name, config.model);
     const active = await isActive(access, setting);
-    states.push({ name, active, afterRestart: isEnabledBy(lines, setting) ?? active });
+    const afterRestart = isEnabledBy(lines, setting) ?? active;
+    const forSensors = name === "1-wire" && active && !afterRestart && (await hasOneWireOverlay(access));
+    states.push({ name, active, afterRestart, ...(forSensors && { forSensors }) });
   }
   return states;
+}
+
+async function hasOneWireOverlay(access: Reading): Promise<boolean> {
+  if (!(await access.exists(LOADED_OVERLAYS))) return false;
+  return /^\d+_w1-gpio/m.test((await access.run("ls", ["-1", LOADED_OVERLAYS])).stdout);
 }
 
 export async function setInterface(access: RootAccess, change: InterfaceChange): Promise<void> {

@@ -1,4 +1,4 @@
-import { formatKubeconfig, parseKubeconfig, withKube } from "@pi-controller/kube";
+import { formatKubeconfig, KubeError, parseKubeconfig, withKube } from "@pi-controller/kube";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { askServer, noServerError } from "./ask-server.ts";
@@ -83,7 +83,12 @@ function ownNodeProcedures({
     implement(readHostFacts, () => host.facts(K3S_PORTS)),
     implement(readKubeNodes, async ({ id }) => {
       const { network } = requireOwnServer(id);
-      const nodes = await withKube(host, listKubeNodes);
+      const nodes = await withKube(host, listKubeNodes).catch((error: unknown) => {
+        // K3s may still be starting. The caller then asks another server.
+        throw error instanceof KubeError
+          ? new MeshError("UNAVAILABLE", error.message, { cause: error })
+          : error;
+      });
       return nodes.map((node) => ({
         kubeName: node.metadata.name,
         isReady: isUp(node, network),

@@ -52,7 +52,7 @@ export function releasesFeature(
   const transfers = new ReleaseTransfers(components);
   const adding = { files, catalogue, transfers, website, importDirectory: options.importDirectory };
   const downloader = new OfficialFileDownloader({ ...components, website });
-  const provide = new ReleaseProvider({ clock, files, catalogue, downloader, website });
+  const provide = new ReleaseProvider({ clock, files, catalogue, downloader, transfers, website });
 
   async function list(): Promise<ReleaseList> {
     return {

@@ -6,11 +6,13 @@ import type { K3sReleases } from "../ports.ts";
 import { compareVersions } from "../survey/k3s-version.ts";
 import type { OfficialFileDownloader } from "./official-file-downloader.ts";
 import type { HashedFile, ReleaseCatalogue } from "./release-catalogue.ts";
+import type { ReleaseTransfers } from "./release-transfers.ts";
 import { fileNamesOf, type ReleaseWebsite } from "./release-website.ts";
 
 export interface ProvideReleasesComponents extends Pick<FeatureContext, "clock" | "files"> {
   readonly catalogue: ReleaseCatalogue;
   readonly downloader: OfficialFileDownloader;
+  readonly transfers: Pick<ReleaseTransfers, "isTransferring">;
   readonly website: Pick<ReleaseWebsite, "versions" | "checksums">;
 }
 
@@ -39,7 +41,9 @@ export class ReleaseProvider implements K3sReleases {
       const programs = await Promise.all(
         architectures.map((architecture) => catalogue.find(version, architecture, "program")),
       );
-      if (programs.every((program) => program !== undefined)) return version;
+      if (programs.includes(undefined)) continue;
+      await this.check(version, architectures);
+      return version;
     }
     const [recommended] = await this.available();
     if (recommended !== undefined) return recommended;
@@ -50,7 +54,16 @@ export class ReleaseProvider implements K3sReleases {
   }
 
   async check(version: string, architectures: readonly ReleaseArchitecture[]): Promise<void> {
-    for (const architecture of new Set(architectures)) await this.#wantedFiles(version, architecture);
+    for (const architecture of new Set(architectures)) {
+      const [, images] = await this.#wantedFiles(version, architecture);
+      // The program is smaller and arrives first. Nodes that were installed now would get no images.
+      if (images === undefined && this.#components.transfers.isTransferring(version)) {
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          `The files of K3s ${version} are still being transferred. Try again when that has finished`,
+        );
+      }
+    }
   }
 
   has(version: string, architecture: ReleaseArchitecture): boolean {

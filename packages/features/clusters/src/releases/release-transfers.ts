@@ -41,6 +41,11 @@ export class ReleaseTransfers {
     return this.#transfers;
   }
 
+  /** Whether a file of this version is being transferred, or waits for its turn. */
+  isTransferring(version: string): boolean {
+    return this.#transfers.some((each) => each.version === version && !hasEnded(each));
+  }
+
   /**
    * Runs a transfer and tracks its progress.
    *

@@ -87,6 +87,28 @@ describe("K3s releases", () => {
     expect(b.releases.provide.has(VERSION, "arm64")).toBe(true);
   });
 
+  it("cannot be chosen while their images are still arriving", async () => {
+    const [a] = (await mesh.start(1)) as [ReleaseNode];
+    await upload(a, "k3s-arm64", programFor(ARM64));
+    const [begun, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    async function* content() {
+      begun.resolve();
+      await resumed.promise;
+      yield images;
+    }
+    const input = { version: VERSION, fileName: "k3s-airgap-images-arm64.tar.zst" };
+    const uploading = a.releases.uploads[0]?.run(
+      input,
+      { bytes: images.byteLength, content: content() },
+      context(),
+    );
+    await begun.promise;
+    await expect(a.releases.provide.newest(["arm64"])).rejects.toThrow("still being transferred");
+    resumed.resolve();
+    await uploading;
+    expect(await a.releases.provide.newest(["arm64"])).toBe(VERSION);
+  });
+
   it("are downloaded only once when several nodes need the same one", async () => {
     const nodes = await mesh.start(4);
     const provided = await Promise.all(

@@ -20,6 +20,7 @@ import {
   writeRecord,
 } from "@pi-controller/hosts/k3s";
 import type { K3sConfiguration, K3sFiles } from "../contract/k3s-schemas.ts";
+import { pinsCachedImages } from "../survey/k3s-version.ts";
 import { installCommands } from "./k3s-commands.ts";
 import { clearLeftovers } from "./k3s-leftovers.ts";
 
@@ -41,7 +42,8 @@ export async function installK3s(access: RootAccess, files: K3sFiles): Promise<v
   await installCommands(access);
   if (images !== null) {
     await copyUnlessThere(access, images, `${IMAGES_FOLDER}/${images.fileName}`, 0o644);
-    await access.write(IMPORT_CACHE, "", 0o644);
+    if (pinsCachedImages(version)) await access.write(IMPORT_CACHE, "", 0o644);
+    else await access.remove(IMPORT_CACHE);
   }
   const old = previous?.imagesFileName ?? null;
   if (old !== null && old !== images?.fileName) await access.remove(`${IMAGES_FOLDER}/${old}`);

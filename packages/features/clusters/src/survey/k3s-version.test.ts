@@ -1,7 +1,23 @@
 import { describe, expect, it } from "vitest";
-import { checkNewClusterVersion, checkUpgrade, compareVersions, isSameMinor } from "./k3s-version.ts";
+import {
+  checkNewClusterVersion,
+  checkUpgrade,
+  compareVersions,
+  isSameMinor,
+  pinsCachedImages,
+} from "./k3s-version.ts";
 
 describe("K3s versions", () => {
+  it.each([
+    ["v1.32.12+k3s1", false],
+    ["v1.34.9+k3s1", false],
+    ["v1.34.10+k3s1", true],
+    ["v1.36.2+k3s1", false],
+    ["v1.37.0+k3s1", true],
+  ])("such as %s keep cached images pinned: %s", (version, expected) => {
+    expect(pinsCachedImages(version)).toBe(expected);
+  });
+
   it("sort numerically, with release candidates before the release", () => {
     const inOrder = [
       "v1.9.9+k3s1",

@@ -2,6 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 
 interface Version {
   readonly minor: number;
+  readonly patch: number;
   /** Major, minor, patch, release candidate and K3s build, compared from the left. */
   readonly order: readonly number[];
 }
@@ -11,7 +12,7 @@ function parse(version: string): Version {
     /^v(\d+)\.(\d+)\.(\d+)(?:-rc(\d+))?\+k3s(\d+)$/.exec(version) ?? [];
   // A release comes after its candidates.
   const order = [major, minor, patch, candidate ?? Number.POSITIVE_INFINITY, build].map(Number);
-  return { minor: Number(minor), order };
+  return { minor: Number(minor), patch: Number(patch), order };
 }
 
 /** Compares versions such as `v1.37.2+k3s1`. @returns a negative number if `a` is older */
@@ -59,4 +60,17 @@ export function checkUpgrade(from: string, to: string): void {
   if (parse(to).minor > next) {
     fail(`This cluster runs ${from}: upgrade to v1.${next} first, as minor versions cannot be skipped`);
   }
+}
+
+/** For each minor version, the first patch that pins cached images again (k3s-io/k3s issue 14265). */
+const FIRST_PINNING_PATCH: Readonly<Record<number, number>> = { 34: 10, 35: 7, 36: 3 };
+const FIRST_PINNING_MINOR = 37;
+
+/**
+ * Whether this version's images stay pinned if it skips their import. K3s unpins them at every start, and the kubelet
+ * deletes unpinned images when the disk fills up.
+ */
+export function pinsCachedImages(version: string): boolean {
+  const { minor, patch } = parse(version);
+  return minor >= FIRST_PINNING_MINOR || patch >= (FIRST_PINNING_PATCH[minor] ?? Number.POSITIVE_INFINITY);
 }

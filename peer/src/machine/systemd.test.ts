@@ -1,8 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { comesBack } from "./systemd.ts";
+import { comesBack, systemdNotifier } from "./systemd.ts";
 
 let directory: string;
 beforeEach(() => {
@@ -19,4 +21,23 @@ it("expects to come back only from a restart with a valid configuration", async 
   expect(await comesBack(sources, async () => false)).toBe(false);
   writeFileSync(config, "prot: 8080\n");
   expect(await comesBack(sources, isRestarted)).toBe(false);
+});
+
+it.each([
+  ["READY=1", ["0 READY=1", "3 READY=1", "63 WATCHDOG=1"]],
+  ["WATCHDOG=1", ["0 READY=1", "60 WATCHDOG=1", "63 WATCHDOG=1"]],
+])("sends %s again within seconds after it has failed", async (failing, expected) => {
+  const clock = new VirtualClock();
+  const startedMs = clock.monotonic();
+  const sent: string[] = [];
+  const failures = new Set([failing]);
+  const env = { NOTIFY_SOCKET: "/run/systemd/notify", WATCHDOG_USEC: "120000000" };
+  const notifier = systemdNotifier({ clock, logger: silentLogger }, env, async (state) => {
+    sent.push(`${(clock.monotonic() - startedMs) / 1_000} ${state}`);
+    if (failures.delete(state)) throw new Error("Timed out");
+  });
+  await notifier.start();
+  await clock.advance(100_000);
+  expect(sent).toEqual(expected);
+  await notifier.stop();
 });

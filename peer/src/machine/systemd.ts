@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
-import { type Clock, type Logger, repeat, type Timer } from "@pi-controller/runtime";
+import type { Clock, Logger, Timer } from "@pi-controller/runtime";
 import { type ConfigSources, loadConfig } from "../config/config.ts";
 
 export interface SystemdComponents {
@@ -9,44 +9,66 @@ export interface SystemdComponents {
   readonly logger: Logger;
 }
 
+/** Starting a program can take this long on a Pi that swaps. */
+const NOTIFY_WITHIN_MS = 20_000;
+/** Shorter, because systemd gives the whole stop only 20 s. */
+const NOTIFY_STOP_WITHIN_MS = 5_000;
+const RETRY_MS = 3_000;
+
+async function runNotify(state: string, timeoutMs: number): Promise<void> {
+  await promisify(execFile)("systemd-notify", [`--pid=${process.pid}`, state], { timeout: timeoutMs });
+}
+
 /**
  * Tells systemd that the peer is ready, alive and stopping (sd_notify(3)); does nothing when the peer does
  * not run under it. Node cannot open the datagram socket that systemd listens on, so `systemd-notify` speaks
- * for us: the unit needs `NotifyAccess=all`.
+ * for us: the unit needs `NotifyAccess=all`. A message that fails is sent again within seconds, before systemd kills the peer.
  */
 export function systemdNotifier(
   { clock, logger }: SystemdComponents,
   env: NodeJS.ProcessEnv,
+  send = runNotify,
 ): { start(): Promise<void>; stop(): Promise<void> } {
   const isActive = env.NOTIFY_SOCKET !== undefined && env.NOTIFY_SOCKET !== "";
-  let watchdog: Timer | undefined;
-  const notify = async (state: string) => {
+  // Half the time that systemd allows, as sd_watchdog_enabled(3) advises.
+  const intervalMs = Number(env.WATCHDOG_USEC ?? 0) / 1000 / 2;
+  let timer: Timer | undefined;
+  let isStopping = false;
+
+  /** @returns whether it was sent */
+  async function notify(state: string, timeoutMs: number): Promise<boolean> {
     try {
-      await promisify(execFile)("systemd-notify", [`--pid=${process.pid}`, state], { timeout: 5_000 });
+      await send(state, timeoutMs);
+      return true;
     } catch (error) {
       logger.warn({ error, state }, "Failed to notify systemd; check that systemd-notify is installed");
+      return false;
     }
-  };
+  }
+
+  async function keepNotifying(state: string): Promise<void> {
+    const wasSent = await notify(state, NOTIFY_WITHIN_MS);
+    if (isStopping) return;
+    if (!wasSent) timer = clock.setTimer(() => void keepNotifying(state), RETRY_MS);
+    else if (intervalMs > 0) timer = clock.setTimer(() => void keepNotifying("WATCHDOG=1"), intervalMs);
+  }
+
   return {
     /** Call once the peer is serving. */
     async start(): Promise<void> {
-      if (!isActive) return;
-      await notify("READY=1");
-      // Half the time that systemd allows, as sd_watchdog_enabled(3) advises.
-      const intervalMs = Number(env.WATCHDOG_USEC ?? 0) / 1000 / 2;
-      const tellAlive = () => notify("WATCHDOG=1");
-      if (!(intervalMs > 0)) return;
-      watchdog = repeat(clock, intervalMs, tellAlive, () => {});
+      if (isActive) await keepNotifying("READY=1");
     },
     /** Call when the process is about to exit. */
     async stop(): Promise<void> {
-      watchdog?.cancel();
-      if (isActive) await notify("STOPPING=1");
+      isStopping = true;
+      timer?.cancel();
+      if (isActive) await notify("STOPPING=1", NOTIFY_STOP_WITHIN_MS);
     },
   };
 }
 
-const LOOK_WITHIN_MS = 1_000;
+/** During an upgrade, dpkg has just written the package, so a slow card is at its busiest. */
+const LOOK_WITHIN_MS = 5_000;
 
 /**
  * Whether systemd is stopping this process in order to restart it, as for an upgrade or new settings. False if that

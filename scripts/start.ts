@@ -179,7 +179,8 @@ function watchSwitch(peer: Peer, launch: () => ChildProcess): void {
   const file = switchOf(peer);
   // Remove the file left by an earlier run.
   rmSync(file, { force: true });
-  watchFile(file, { interval: SWITCH_CHECK_MS, persistent: false }, ({ size }) => {
+  // The watch keeps this program running while every peer is switched off.
+  watchFile(file, { interval: SWITCH_CHECK_MS }, ({ size }) => {
     if (size === 0 || state.stopping) return;
     const position = readFileSync(file, "utf8").trim();
     if (position === "off" && !peer.exited) {

@@ -54,7 +54,9 @@ async function startSystem(files: Files, root: string): Promise<void> {
 async function startInterfaces(files: Files): Promise<void> {
   // Simulated boards have these two buses.
   if (!(await files.exists(CONFIG))) await files.write(CONFIG, "dtparam=i2c_arm=on\ndtparam=spi=on\n", 0o644);
-  for (const { name, active, afterRestart } of await readInterfaces(files)) {
+  // No overlay is loaded yet at boot, so there are none to list.
+  const states = await readInterfaces({ ...files, run: async () => succeeded() });
+  for (const { name, active, afterRestart } of states) {
     const [device = ""] = interfaceSetting(name, "").devices;
     if (active !== afterRestart) await (afterRestart ? files.write(device, "", 0o644) : files.remove(device));
   }

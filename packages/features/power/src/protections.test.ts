@@ -17,7 +17,10 @@ const ports: PowerPorts = {
   },
 };
 /** Planning needs only this root action. */
-const root = { hasRoot: () => true, rootClient: () => ({ bootId: async () => "boot-1" }) as never };
+const root = {
+  hasRoot: () => true,
+  rootClient: () => ({ shutdownBlocker: async () => null, bootId: async () => "boot-1" }) as never,
+};
 
 async function startMesh(...names: string[]) {
   const mesh = new TestMesh({

@@ -73,16 +73,18 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
     expect((await connectTls(laptop, at(first))).protocol).toBe("TLSv1.3");
   });
 
-  it("can verify every node by name and by address, once an admin has logged in anywhere", async () => {
+  it("can verify every node by address at once, and by all its names once an admin has logged in anywhere", async () => {
     const ca = (await secure(first, "/root.pem")).text;
     const trusted = { protocol: "TLSv1.3", problem: null };
     expect(await connectTls(laptop, { ...at(first), ca })).toMatchObject(trusted);
-    // It joined by a token, which cannot sign certificates.
-    expect(await connectTls(laptop, { ...at(second), ca })).not.toMatchObject(trusted);
+    // It joined by a token, whose authority cannot cover bare names.
+    expect(await connectTls(laptop, { ...at(second), ca })).toMatchObject(trusted);
+    const byBareName = { ...at(second), ca, servername: second.name };
+    expect(await connectTls(laptop, byBareName)).not.toMatchObject(trusted);
     await logIn(first, first.access);
     await waitFor(
-      "pi-b serves a certificate of the mesh",
-      async () => (await connectTls(laptop, { ...at(second), ca })).problem === null,
+      "pi-b serves a certificate of its own authority",
+      async () => (await connectTls(laptop, byBareName)).problem === null,
       { everyMs: 500 },
     );
     for (const peer of [first, second]) {

@@ -90,13 +90,10 @@ describe("pictl", () => {
     });
     const root = new X509Certificate(await (await fetch(`${first().url}/root.pem`)).text());
     // pi-b joined by token, and no admin has logged in since.
-    const uncertified = peers.at(-1)?.url.replace("http:", "https:") ?? "";
+    const joined = peers.at(-1)?.url.replace("http:", "https:") ?? "";
     expect(
-      await pictl("login", uncertified, "--user", "admin", "--fingerprint", root.fingerprint256),
-    ).toMatchObject({
-      code: 3,
-      stderr: expect.stringContaining("has no certificate from its mesh yet"),
-    });
+      await pictl("login", joined, "--user", "admin", "--fingerprint", root.fingerprint256),
+    ).toMatchObject({ code: 0 });
     expect(await login(root.fingerprint256)).toMatchObject({ code: 0, stderr: "Logged in to home\n" });
     const file = join(cleanup.temporaryDirectory(), "root.pem");
     writeFileSync(file, root.toString());

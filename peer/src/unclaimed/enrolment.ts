@@ -74,6 +74,7 @@ export function createUnclaimedEnrolment(
       secrets,
       announcer,
       certificateRequest: () => certificates.certificateRequest(self, nodeKey),
+      certifyWithToken: (view, token) => certificates.certifyWithToken(self, view, token),
     },
     {
       ...enrolmentSecretsOptions(config),

@@ -2,7 +2,7 @@ import type { Host } from "../namespaces.ts";
 import type { Cleanup } from "../peer-process.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
 import { adminOf, createCluster, importRelease, writeClusterRelease } from "./machine-cluster.ts";
-import { logIn, type MachineMesh, startMachineMesh } from "./machine-mesh.ts";
+import { type MachineMesh, startMachineMesh } from "./machine-mesh.ts";
 
 /** The machines of each cluster. The first one is its server. */
 const CLUSTERS = { home: ["pi-a", "pi-b", "pi-c"], edge: ["pi-d"] } as const;
@@ -22,8 +22,6 @@ export interface TwoClusters extends MachineMesh {
 /** Needs `capabilities.kubernetesMachines`. @returns the clusters, once they accept pods and volume claims */
 export async function startTwoClusters(cleanup: Cleanup): Promise<TwoClusters> {
   const mesh = await startMachineMesh(cleanup, Object.values(CLUSTERS).flat());
-  // Nodes that joined with a token get their certificates at the next login of an admin, and pods check those.
-  await logIn(mesh.machines[0], mesh.access);
   await importRelease(mesh, await writeClusterRelease(cleanup));
   const laptop = mesh.lan.addHost("laptop");
   const start = async (id: keyof typeof CLUSTERS): Promise<ClusterAdmin> => {

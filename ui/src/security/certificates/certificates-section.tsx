@@ -55,9 +55,9 @@ function Certificates({ loaded }: { readonly loaded: Loaded<CertificateList> }) 
           <>
             {waiting.length > 0 && (
               <p class="warning">
-                <b>Waiting for an admin’s password:</b> {waiting.map(nameOf).join(", ")}. These nodes joined
-                with a token and use self-signed certificates for now. Their certificates are signed when an
-                admin next logs in with a password or approves a node.
+                <b>Waiting for an admin’s password:</b> {waiting.map(nameOf).join(", ")}. These nodes are new,
+                or have a new name or address. Their own certificates are signed when an admin next logs in
+                with a password or approves a node.
               </p>
             )}
             <ListTable

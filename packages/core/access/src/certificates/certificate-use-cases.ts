@@ -62,7 +62,7 @@ export class CertificateUseCases {
       this.#parsed.set(statement, certificate);
       return viewOf(certificate, "node-authority", statement.node);
     });
-    const renewsAt = new Date(renewsAtMs).toISOString();
+    const renewsAt = renewsAtMs === undefined ? null : new Date(renewsAtMs).toISOString();
     return {
       items: [
         viewOf(readCertificate(view.rootCertificate), "root", null),

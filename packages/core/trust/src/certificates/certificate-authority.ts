@@ -11,7 +11,6 @@ import type { Trust } from "../statements/trust.ts";
 import type { TrustView } from "../statements/view.ts";
 import { newKeyPair } from "./certificate-files.ts";
 import { type CertificateNames, isEmpty, normalNames } from "./certificate-names.ts";
-import type { NodeCertificates } from "./node-certificates.ts";
 import { nodeAuthorityTemplate, rootCommonName, rootTemplate } from "./profiles.ts";
 import { readCertificate, readRequest } from "./read-certificate.ts";
 import { type Claim, privateNetworks, type ReviewPolicy, reviewRequest } from "./request-review.ts";
@@ -79,12 +78,7 @@ export async function certifyWaiting(
   const { view } = trust;
   const waiting = waitingRequests(view);
   if (waiting.length === 0) return;
-  const claims = [...view.members.keys()].map((node) => ({
-    node,
-    name: nodeName(node),
-    requested: normalNames(view.certificateRequests.get(node) ?? NO_NAMES),
-    certified: certifiedNames(view.certificates.get(node)),
-  }));
+  const claims = claimsOf(view, nodeName);
   const certifier = { root: rootIssuer(view, authority), policy: ownPolicy(sharedAddresses?.()), logger };
   const envelopes: Envelope[] = [];
   for (const request of waiting) {
@@ -105,13 +99,23 @@ export async function certifyWaiting(
 
 const NO_NAMES: CertificateNames = { dnsNames: [], ipAddresses: [] };
 
+/** The names that each member holds and requests. */
+export function claimsOf(view: TrustView, nodeName: AuthorityComponents["nodeName"]): Claim[] {
+  return [...view.members.keys()].map((node) => ({
+    node,
+    name: nodeName(node),
+    requested: normalNames(view.certificateRequests.get(node) ?? NO_NAMES),
+    certified: certifiedNames(view.certificates.get(node)),
+  }));
+}
+
 function certifiedNames(statement: StatementOf<"certificate"> | undefined): CertificateNames {
   return statement === undefined ? NO_NAMES : normalNames(readCertificate(statement.certificate).names);
 }
 
 export interface FirstCertificateComponents {
   /** The node's certificates from before it joins a mesh. */
-  readonly certificates: Pick<NodeCertificates, "certificateRequest">;
+  readonly certificates: { certificateRequest(node: NodeId, key: NodeKey): Promise<Envelope> };
   readonly nodeKey: NodeKey;
   readonly nodeName: string;
   readonly now: () => number;
@@ -159,7 +163,7 @@ export interface Certifier {
 }
 
 /** Nodes get their own names and private addresses, and no others. */
-function ownPolicy(shared: readonly string[] = []): ReviewPolicy {
+export function ownPolicy(shared: readonly string[] = []): ReviewPolicy {
   return { domains: [], allowsAddress: addressFilter(privateNetworks), shared };
 }
 

@@ -12,9 +12,11 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MESH_HOST_NAME, MeshError, type NodeId } from "@pi-controller/schema";
+import type { JoinTokenSecret } from "../crypto/index.ts";
 import { signStatement } from "../statements/signed-statement.ts";
 import type { Envelope, SigningKey, StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
+import type { TrustView } from "../statements/view.ts";
 import {
   type CertificateFiles,
   keepLeaf,
@@ -32,7 +34,9 @@ import {
   stateOf,
   targetOf,
 } from "./leaves.ts";
+import { isTokenAuthority } from "./profiles.ts";
 import { type CertificateFacts, readCertificate } from "./read-certificate.ts";
+import { provisionalLeaf } from "./token-authority.ts";
 
 /** This node's current names. */
 export interface NodeNames {
@@ -69,9 +73,10 @@ export interface NodeCertificatesOptions extends CertificateFiles {
 
 export interface ServedCertificates {
   readonly leaf: CertificateFacts;
-  /** This node's CA, if it issued the leaf. */
+  /** The CA that issued the leaf: this node's or its join token's. Undefined if the leaf is self-signed. */
   readonly authority: CertificateFacts | undefined;
-  readonly renewsAtMs: number;
+  /** Undefined for a provisional leaf, which cannot be renewed. */
+  readonly renewsAtMs: number | undefined;
 }
 
 const CHECK_INTERVAL_MS = 60_000;
@@ -162,14 +167,30 @@ export class NodeCertificates implements Service {
   served(): ServedCertificates {
     const served = this.#served;
     if (served === undefined) throw notStarted();
-    return { leaf: served.leaf, authority: served.authority, renewsAtMs: renewalTimeMs(served.leaf) };
+    const { authority, leaf } = served;
+    return { leaf, authority, renewsAtMs: isProvisional(served) ? undefined : renewalTimeMs(leaf) };
   }
 
-  /** Issues a new leaf now. @throws MeshError FAILED_PRECONDITION if it cannot be written */
+  /** Issues a new leaf now, unless it has to keep a provisional one. @throws MeshError FAILED_PRECONDITION if it cannot be written */
   renew(): Promise<void> {
     return this.#queue.run(async () => {
       const situation = this.#situation();
+      if (this.#keepsProvisionalLeaf(situation)) return;
       await this.#replaceLeaf(situation, targetOf(stateOf(situation, this.#served)));
+    });
+  }
+
+  /**
+   * Gets a provisional leaf from the CA of the token with which this node has just joined, if the token has one.
+   *
+   * @param view the statements with which it was admitted
+   * @throws MeshError as `provisionalLeaf`; FAILED_PRECONDITION if the leaf cannot be written
+   */
+  certifyWithToken(node: NodeId, view: TrustView, token: JoinTokenSecret): Promise<void> {
+    return this.#queue.run(async () => {
+      const own = { node, name: this.#components.names.nodeName(), names: this.#currentNames().value };
+      const served = await provisionalLeaf(view, token, own);
+      if (served !== undefined) await this.#serve(served);
     });
   }
 
@@ -229,15 +250,26 @@ export class NodeCertificates implements Service {
    */
   async #updateLeaf(): Promise<void> {
     const situation = this.#situation();
+    if (this.#keepsProvisionalLeaf(situation)) return;
     const plan = planLeaf(stateOf(situation, this.#served));
     if (plan === undefined) return;
     this.#components.logger.info({ ...plan }, "Issuing a certificate");
     await this.#replaceLeaf(situation, plan);
   }
 
+  /** Without a CA of its own, the node could only replace it with a self-signed one. */
+  #keepsProvisionalLeaf({ authority, nowMs }: LeafSituation): boolean {
+    const served = this.#served;
+    if (authority !== undefined || served === undefined) return false;
+    return isProvisional(served) && nowMs < served.leaf.notAfterMs;
+  }
+
   async #replaceLeaf(situation: LeafSituation, target: LeafContent): Promise<void> {
+    await this.#serve(await makeLeaf(situation, target));
+  }
+
+  async #serve(served: ServedLeaf): Promise<void> {
     const isFirst = this.#served === undefined;
-    const served = await makeLeaf(situation, target);
     this.#served = served;
     this.#changes.emit();
     if (!isFirst) this.#components.onRenewed?.(new Date(served.leaf.notAfterMs).toISOString());
@@ -312,6 +344,10 @@ export class NodeCertificates implements Service {
     if (this.#authorityKey === undefined) throw notStarted();
     return this.#authorityKey;
   }
+}
+
+function isProvisional({ authority }: ServedLeaf): boolean {
+  return authority !== undefined && isTokenAuthority(authority);
 }
 
 const notStarted = () => new MeshError("FAILED_PRECONDITION", "The certificates are not loaded yet");

@@ -9,6 +9,9 @@ const BACKDATE_MS = DAY_MS;
 const AUTHORITIES_BEGIN_MS = Date.UTC(2026, 0, 1);
 const ROOT_LIFE_DAYS = 3_652;
 const LEAF_LIFE_MS = 30 * DAY_MS;
+/** Cannot be renewed, so it has to last until an admin logs in. Apple's systems reject more than 825 days. */
+const PROVISIONAL_LIFE_MS = 365 * DAY_MS;
+const TOKEN_AUTHORITY_PREFIX = "Join token ";
 
 export const rootCommonName = (meshName: string) => `${meshName.slice(0, 45)} Pi-Controller root`;
 
@@ -63,6 +66,41 @@ export function leafTemplate(
     usage: "server",
     names: withLoopback(leaf.names),
   };
+}
+
+/** A join token's CA, for server certificates. It outlasts the token by the lifetime of a provisional certificate. */
+export function tokenAuthorityTemplate(
+  token: {
+    readonly id: string;
+    readonly expiresAtMs: number;
+    readonly key: KeyObject;
+    readonly permitted: CertificateNames;
+    readonly excluded: CertificateNames;
+  },
+  root: { readonly notAfterMs: number },
+): CertificateTemplate {
+  return {
+    commonName: TOKEN_AUTHORITY_PREFIX + token.id,
+    subjectKey: token.key,
+    notBeforeMs: AUTHORITIES_BEGIN_MS,
+    notAfterMs: Math.min(token.expiresAtMs + PROVISIONAL_LIFE_MS, root.notAfterMs),
+    authority: { pathLength: 0, permitted: withLoopback(token.permitted), excluded: token.excluded },
+    usage: "server",
+  };
+}
+
+export function isTokenAuthority({ commonName }: { readonly commonName: string }): boolean {
+  return commonName.startsWith(TOKEN_AUTHORITY_PREFIX);
+}
+
+/** The template of the server certificate that a join token's CA issues. */
+export function provisionalLeafTemplate(
+  leaf: Parameters<typeof leafTemplate>[0],
+  authority: { readonly notAfterMs: number },
+  nowMs: number,
+): CertificateTemplate {
+  const notAfterMs = Math.min(nowMs + PROVISIONAL_LIFE_MS, authority.notAfterMs);
+  return { ...leafTemplate(leaf, nowMs), notAfterMs };
 }
 
 /** The template of a client certificate. It expires no later than the root. */

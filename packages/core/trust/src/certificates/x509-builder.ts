@@ -36,7 +36,7 @@ import {
   Validity,
   Version,
 } from "@peculiar/asn1-x509";
-import type { CertificateNames } from "./certificate-names.ts";
+import { type CertificateNames, isEmpty } from "./certificate-names.ts";
 
 // This file loads the ASN.1 structures, so import it lazily, only when it is needed.
 
@@ -55,8 +55,12 @@ export interface CertificateTemplate {
   readonly subjectKey: KeyObject;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** Makes this a CA certificate. `permitted` holds its name constraints. */
-  readonly authority?: { readonly pathLength: number; readonly permitted?: CertificateNames };
+  /** Makes this a CA certificate. `permitted` and `excluded` are its name constraints, whose addresses may be networks. */
+  readonly authority?: {
+    readonly pathLength: number;
+    readonly permitted?: CertificateNames;
+    readonly excluded?: CertificateNames;
+  };
   readonly usage?: "server" | "client";
   readonly names?: CertificateNames;
 }
@@ -153,7 +157,8 @@ function extensionsOf(template: CertificateTemplate, issuer: Issuer): Extension[
     usage && extension(id_ce_extKeyUsage, new ExtendedKeyUsage([purpose]), false),
     extension(id_ce_subjectKeyIdentifier, subjectKey, false),
     extension(id_ce_authorityKeyIdentifier, new AuthorityKeyIdentifier({ keyIdentifier: issuerKey }), false),
-    authority?.permitted && extension(id_ce_nameConstraints, nameConstraints(authority.permitted), true),
+    authority?.permitted &&
+      extension(id_ce_nameConstraints, nameConstraints(authority.permitted, authority.excluded), true),
     names && extension(id_ce_subjectAltName, new SubjectAlternativeName(generalNames(names)), false),
   ].filter((each) => each !== undefined);
 }
@@ -162,12 +167,24 @@ function extension(extnID: string, value: object, critical: boolean): Extension 
   return new Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
-/** Permits these names and their subdomains, and exactly these addresses. */
-function nameConstraints({ dnsNames, ipAddresses }: CertificateNames): NameConstraints {
-  const networks = ipAddresses.map((address) => `${address}/${address.includes(":") ? 128 : 32}`);
+function nameConstraints(
+  permitted: CertificateNames,
+  excluded: CertificateNames | undefined,
+): NameConstraints {
+  return new NameConstraints({
+    permittedSubtrees: subtreesOf(permitted),
+    // RFC 5280 does not allow an empty list.
+    ...(excluded !== undefined && !isEmpty(excluded) && { excludedSubtrees: subtreesOf(excluded) }),
+  });
+}
+
+/** Matches these names and their subdomains, and exactly these addresses and networks. */
+function subtreesOf({ dnsNames, ipAddresses }: CertificateNames): GeneralSubtrees {
+  const networks = ipAddresses.map((address) =>
+    address.includes("/") ? address : `${address}/${address.includes(":") ? 128 : 32}`,
+  );
   const bases = generalNames({ dnsNames, ipAddresses: networks });
-  const subtrees = bases.map((base) => new GeneralSubtree({ base, minimum: 0 }));
-  return new NameConstraints({ permittedSubtrees: new GeneralSubtrees(subtrees) });
+  return new GeneralSubtrees(bases.map((base) => new GeneralSubtree({ base, minimum: 0 })));
 }
 
 function generalNames({ dnsNames, ipAddresses }: CertificateNames): GeneralName[] {

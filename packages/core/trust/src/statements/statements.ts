@@ -122,6 +122,18 @@ export const joinTokenSchema = statement("join-token", {
   uses: z.int().min(1).max(10_000),
   revoked: z.boolean(),
   datedBy: datedBySchema.optional(),
+  /** The CA that gives joining nodes their first certificate. Earlier releases ignore it. */
+  authority: z
+    .object({
+      /** In PEM format. */
+      certificate: z.string(),
+      /** PKCS #8, sealed with a key that is derived from the token. */
+      sealedKey: blob,
+      /** The names and addresses that the certificate excludes. */
+      excluded: z.array(z.string()),
+      sharedAddresses: z.array(z.string()),
+    })
+    .optional(),
 });
 
 export const userSchema = statement("user", {

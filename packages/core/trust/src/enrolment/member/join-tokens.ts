@@ -36,7 +36,7 @@ export function listJoinTokens({ trust }: EnrolmentComponents): JoinTokenView[] 
  * @throws MeshError as `Keyring`
  */
 export function createJoinToken(
-  { keyring, nodeKey, trust }: EnrolmentComponents,
+  { certifyJoinToken, keyring, nodeKey, trust }: EnrolmentComponents,
   request: JoinTokenRequest,
   acting: ActingUser,
 ): Promise<NewJoinToken> {
@@ -45,6 +45,8 @@ export function createJoinToken(
     const secret = { id: newTokenId(), seed: newSeed(), meshId };
     const nowMs = trust.now();
     const createdAt = new Date(nowMs).toISOString();
+    const expiresAtMs = nowMs + request.expiresInHours * HOUR_MS;
+    const tokenAuthority = await certifyJoinToken?.(authority, { ...secret, expiresAtMs });
     const statement: StatementOf<"join-token"> = {
       kind: "join-token",
       version: 1,
@@ -54,10 +56,11 @@ export function createJoinToken(
       label: request.label ?? "",
       createdAt,
       createdBy: authority.user.user.id,
-      expiresAt: new Date(nowMs + request.expiresInHours * HOUR_MS).toISOString(),
+      expiresAt: new Date(expiresAtMs).toISOString(),
       uses: request.uses,
       revoked: false,
       ...datedBy(trust.clock, nodeKey.node),
+      ...(tokenAuthority && { authority: tokenAuthority }),
     };
     await trust.publish([trust.sign(statement, [authority])]);
     return { ...viewOf(statement, trust.view, nowMs), token: formatJoinToken(secret) };
@@ -86,7 +89,8 @@ export async function revokeJoinToken(
   return withAuthority(keyring, acting, password, async (authority) => {
     const token = trust.view.joinTokens.get(id);
     if (token === undefined || token.revoked) return;
-    const { version: _version, issuedAt: _issuedAt, ...rest } = token;
+    // Without its sealed key, the token's CA is out of reach for anyone who finds the token later.
+    const { authority: _authority, version: _version, issuedAt: _issuedAt, ...rest } = token;
     await trust.publish([trust.sign({ ...rest, revoked: true }, [authority])]);
   });
 }

@@ -16,6 +16,7 @@ import type {
   RevocationQuestion,
   RevocationRequest,
 } from "@pi-controller/schema";
+import type { ExpiringToken, TokenAuthority } from "../../certificates/token-authority.ts";
 import type { NodeKey } from "../../crypto/index.ts";
 import type { AuthorityKey, Keyring } from "../../keys.ts";
 import type { KnownSecrets } from "../../statements/building/authority.ts";
@@ -75,6 +76,10 @@ export interface EnrolmentComponents {
   readonly enterNode: (node: NodeId, wish: NodeWish) => Promise<void>;
   /** Signs outstanding certificate requests. Omitted if certificates are not used. */
   readonly signCertificates?: ((authority: AuthorityKey) => Promise<void>) | undefined;
+  /** Runs `createTokenAuthority` for a new join token. Omitted if certificates are not used. */
+  readonly certifyJoinToken?:
+    | ((authority: AuthorityKey, token: ExpiringToken) => Promise<TokenAuthority | undefined>)
+    | undefined;
   /** Sends statements to a connected node. Resolves quickly, whether or not they arrive. */
   readonly tellBeforeCut: (node: NodeId, envelopes: readonly Envelope[]) => Promise<void>;
   /** Resolves when another member has these statements (by default the last published), or on timeout. */

@@ -67,7 +67,7 @@ export function alreadyMember(): MeshError {
  *
  * @param meshId the id authenticated by the set-up code or the join token
  * @param token the join token, if it is what admits the node; the authority must have signed its key
- * @returns the statements to store
+ * @returns the statements to store, and what follows from them
  * @throws MeshError FAILED_PRECONDITION if verification fails, DATA_LOSS if the secret cannot be opened
  */
 export async function verifyAdmission(
@@ -75,7 +75,7 @@ export async function verifyAdmission(
   envelopes: readonly Envelope[],
   nodeKey: NodeKey,
   token: JoinTokenSecret | undefined,
-): Promise<readonly Envelope[]> {
+): Promise<{ readonly envelopes: readonly Envelope[]; readonly view: TrustView }> {
   const { view, envelopes: standing } = verifyAll(envelopes, meshId);
   const member = view.members.get(nodeKey.node);
   if (member === undefined) throw refused("it has no valid entry for this node");
@@ -89,7 +89,7 @@ export async function verifyAdmission(
       throw refused("this node was admitted with a different join token");
   }
   await ownMeshSecret(view, nodeKey);
-  return standing;
+  return { envelopes: standing, view };
 }
 
 function refused(why: string): MeshError {

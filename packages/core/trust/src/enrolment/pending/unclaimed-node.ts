@@ -9,8 +9,9 @@ import {
   type Timer,
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { fingerprintOf, toBase64Url } from "../../crypto/index.ts";
+import { fingerprintOf, type JoinTokenSecret, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
+import type { TrustView } from "../../statements/view.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
 import { EnrolmentResponder } from "./enrolment-responder.ts";
 import {
@@ -42,6 +43,8 @@ export interface UnclaimedNodeComponents
   readonly forgetSecrets?: (() => Promise<void>) | undefined;
   /** Creates this node's signed request for a CA certificate. Omitted if certificates are not used. */
   readonly certificateRequest?: (() => Promise<Envelope>) | undefined;
+  /** Gets this node its first certificate after a token has admitted it. Omitted if certificates are not used. */
+  readonly certifyWithToken?: ((view: TrustView, token: JoinTokenSecret) => Promise<void>) | undefined;
 }
 
 export interface UnclaimedNodeOptions extends EnrolmentSecretsOptions, Omit<SetupOptions, "setupCode"> {
@@ -112,7 +115,12 @@ export class UnclaimedNode implements Service {
         accept: async (meshId, envelopes, by) => {
           const token = by === "join-token" ? joinToken : undefined;
           const verified = await verifyAdmission(meshId, envelopes, nodeKey, token);
-          await components.store(meshId, verified);
+          await components.store(meshId, verified.envelopes);
+          if (token === undefined) return;
+          // The node is a member by now, and an admin's next login certifies it in any case.
+          await components.certifyWithToken?.(verified.view, token).catch((error: unknown) => {
+            logger.warn({ error }, "Failed to get a certificate with the join token");
+          });
         },
         onAdmitted: ({ by, meshId, member }) => this.#onEnrolled({ meshId, by, nodeName: undefined }, member),
       },

@@ -1,0 +1,167 @@
+import { createPrivateKey, createPublicKey } from "node:crypto";
+import { readdirSync } from "node:fs";
+import { silentLogger } from "@pi-controller/runtime";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { deriveKey, newSeed, newTokenId, publicKeyOfSeed, toBase64Url, unseal } from "../crypto/index.ts";
+import {
+  certificateMesh,
+  DAY_MS,
+  opensslVerify,
+  START_MS,
+  startCertified,
+  TestNames,
+  temporaryDirectory,
+} from "../testing/certificates.ts";
+import { newKeyPair } from "./certificate-files.ts";
+import { NodeCertificates } from "./node-certificates.ts";
+import { leafTemplate } from "./profiles.ts";
+import { readCertificate } from "./read-certificate.ts";
+import { createTokenAuthority } from "./token-authority.ts";
+import { buildCertificate } from "./x509-builder.ts";
+
+const VIRTUAL_ADDRESS = "192.168.1.9";
+
+/** A mesh with the certified member `door`, and a join token that was created after that. */
+async function meshWithToken({ hasAuthority = true } = {}) {
+  const mesh = await certificateMesh();
+  const { authorityKey, clock, roster, rootPem, trust } = mesh;
+  await startCertified(mesh, "door", ["192.168.1.20", "fd00::20"]);
+  const token = { id: newTokenId(), seed: newSeed(), meshId: trust.view.meshId };
+  const expiresAtMs = START_MS + DAY_MS;
+  const authority = await createTokenAuthority(
+    {
+      trust,
+      logger: silentLogger,
+      nodeName: (id) => roster.get(id),
+      sharedAddresses: () => [VIRTUAL_ADDRESS],
+    },
+    authorityKey,
+    { ...token, expiresAtMs },
+  );
+  if (authority === undefined) throw new Error("The token has no authority");
+  const statement = {
+    kind: "join-token",
+    id: token.id,
+    publicKey: toBase64Url(publicKeyOfSeed(token.seed)),
+    label: "",
+    createdAt: new Date(START_MS).toISOString(),
+    createdBy: authorityKey.user.user.id,
+    expiresAt: new Date(expiresAtMs).toISOString(),
+    uses: 2,
+    revoked: false,
+    ...(hasAuthority && { authority }),
+  } as const;
+  await trust.publish([trust.sign(statement, [authorityKey])]);
+
+  /** Takes a node through its unclaimed stage, with a clock in 1970, and starts it as a member. */
+  async function join(name: string, addresses: readonly string[]) {
+    const directory = temporaryDirectory();
+    const names = new TestNames(name, addresses);
+    const unclaimed = new NodeCertificates(
+      { clock, logger: silentLogger, names, now: () => 0 },
+      { directory },
+    );
+    await unclaimed.start();
+    const node = await mesh.admit(name);
+    await unclaimed.certifyWithToken(node.node, trust.view, token);
+    await unclaimed.stop();
+    const certificates = mesh.certificatesOf(node, names, directory);
+    await certificates.start();
+    onTestFinished(() => certificates.stop());
+    await certificates.settled();
+    const verify = (...options: string[]) =>
+      opensslVerify(certificates.secureContext().cert, rootPem, clock.now(), [
+        "-purpose",
+        "sslserver",
+        ...options,
+      ]);
+    return { certificates, directory, names, verify };
+  }
+  return { ...mesh, authority, join, token };
+}
+
+describe("a node that has joined with a token", () => {
+  it("is trusted under its name, its addresses and those of the whole mesh", async () => {
+    const { verify } = await (await meshWithToken()).join("gate-1", ["192.168.1.21", "fd00::21"]);
+    for (const name of ["gate-1.local", "pi-controller.local", "localhost"])
+      expect(verify("-verify_hostname", name)).toBe("OK");
+    for (const address of ["192.168.1.21", "fd00::21", VIRTUAL_ADDRESS, "127.0.0.1"])
+      expect(verify("-verify_ip", address)).toBe("OK");
+  });
+
+  it("leaves out public addresses and those of other members", async () => {
+    const { join } = await meshWithToken();
+    await join("shed", ["10.0.0.7"]);
+    const { certificates, verify } = await join("door", [
+      "192.168.1.20",
+      "10.0.0.7",
+      "203.0.113.5",
+      "10.0.0.8",
+    ]);
+    expect(verify()).toBe("OK");
+    expect(certificates.served().leaf.names).toEqual({
+      dnsNames: ["pi-controller.local", "localhost"],
+      ipAddresses: ["10.0.0.8", VIRTUAL_ADDRESS, "127.0.0.1", "::1"],
+    });
+  });
+
+  it("stays trusted under its name after a new address, a renewal and most of a year", async () => {
+    const { clock, join } = await meshWithToken();
+    const { certificates, names, verify } = await join("gate", ["192.168.1.21"]);
+    names.rename("gate", ["192.168.1.77"]);
+    await clock.advance(360 * DAY_MS);
+    await certificates.renew();
+    expect(verify("-verify_hostname", "gate.local")).toBe("OK");
+  });
+
+  it("changes to its own authority once that is certified", async () => {
+    const { authorityKey, join, signCertificates } = await meshWithToken();
+    const { certificates, verify } = await join("gate", ["192.168.1.21"]);
+    await signCertificates(authorityKey);
+    await certificates.settled();
+    expect(certificates.served().authority?.commonName).toBe("gate authority");
+    expect(verify("-verify_ip", "192.168.1.21")).toBe("OK");
+  });
+
+  it("stores no key besides its own two", async () => {
+    const { certificates, directory } = await (await meshWithToken()).join("gate", []);
+    const { authority } = certificates.served();
+    expect(readdirSync(directory).sort()).toEqual(["node-authority.key", "tls-leaf.pem"]);
+    expect(authority?.parsed.checkPrivateKey(createPrivateKey(certificates.secureContext().key))).toBe(false);
+  });
+
+  it("serves a self-signed certificate if an earlier release made the token", async () => {
+    const { certificates } = await (await meshWithToken({ hasAuthority: false })).join("gate", []);
+    expect(certificates.served().authority).toBeUndefined();
+  });
+});
+
+describe("a join token's authority", () => {
+  it.each([
+    ["bank.example", "permitted"],
+    ["203.0.113.5", "permitted"],
+    ["2001:db8::1", "permitted"],
+    ["door.local", "excluded"],
+    ["first.local", "excluded"],
+    ["192.168.1.20", "excluded"],
+    ["fd00::20", "excluded"],
+  ])("cannot issue a valid certificate for %s", async (name, subtree) => {
+    const { authority, rootPem, token } = await meshWithToken();
+    const der = unseal(deriveKey(token.seed, "join token authority"), authority.sealedKey, token.id);
+    const privateKey = createPrivateKey({ key: Buffer.from(der), format: "der", type: "pkcs8" });
+    const { commonName } = readCertificate(authority.certificate);
+    const isHostName = /[a-z]$/.test(name);
+    const names = { dnsNames: isHostName ? [name] : [], ipAddresses: isHostName ? [] : [name] };
+    const leaf = buildCertificate(
+      leafTemplate({ name: "other", key: newKeyPair().publicKey, names }, START_MS),
+      {
+        commonName,
+        privateKey,
+        publicKey: createPublicKey(privateKey),
+      },
+    );
+    expect(opensslVerify(leaf + authority.certificate, rootPem, START_MS)).toContain(
+      `${subtree} subtree violation`,
+    );
+  });
+});

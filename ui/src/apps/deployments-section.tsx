@@ -46,7 +46,11 @@ export function DeploymentsSection() {
           },
           {
             label: "Replicas ready",
-            cell: ({ status }) => readyText(status.units.flatMap(({ functions }) => functions)),
+            cell: ({ status }) =>
+              readyText(
+                status.units.flatMap(({ functions }) => functions),
+                status.units,
+              ),
           },
           { label: "Clusters", cell: ({ status }) => status.units.map(({ cluster }) => cluster).join(", ") },
           { label: "Package", cell: ({ revision }) => revision && `${revision.package}@${revision.version}` },

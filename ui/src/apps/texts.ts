@@ -5,10 +5,14 @@ export function formatPercent(fraction: number): string {
   return `${Math.floor(Number((fraction * 1e6).toPrecision(12))) / 1e4}%`;
 }
 
-/** Sums replica counts, as in `2 of 3`. */
-export function readyText(counts: readonly { readonly ready: number; readonly desired: number }[]): string {
+/** Sums replica counts, as in `2 of 3`; `? of 3` if one of their clusters is not reporting. */
+export function readyText(
+  counts: readonly { readonly ready: number; readonly desired: number }[],
+  units: readonly Pick<UnitView, "state">[],
+): string {
   const sum = (field: "desired" | "ready") => counts.reduce((total, each) => total + each[field], 0);
-  return `${sum("ready")} of ${sum("desired")}`;
+  const ready = units.some(({ state }) => state === "Unknown") ? "?" : sum("ready");
+  return `${ready} of ${sum("desired")}`;
 }
 
 export function requirementTexts(requirements: RevisionView["requirements"]): readonly string[] {

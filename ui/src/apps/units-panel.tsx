@@ -29,11 +29,11 @@ export function UnitsPanel({ units }: { readonly units: readonly UnitView[] }) {
           { label: "Revision", cell: ({ revision }) => revision ?? "none yet" },
           {
             label: "Replicas ready",
-            cell: ({ functions, store }) => (
+            cell: ({ functions, state, store }) => (
               <List
                 look="plain"
                 items={[...functions, ...(store === null ? [] : [{ ...store, name: "object store" }])].map(
-                  (part) => `${part.name}: ${readyText([part])}`,
+                  (part) => `${part.name}: ${readyText([part], [{ state }])}`,
                 )}
               />
             ),

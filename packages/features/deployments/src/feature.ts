@@ -65,7 +65,11 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
         (collection) => context.documents.mesh.collection(collection).all().length === 0,
       ),
   };
-  const watch = new RecordWatch({ ...context, ...ports, onClusterUsed: () => cluster.load() });
+  const watch = new RecordWatch({
+    ...context,
+    ...ports,
+    onClusterUsed: () => Promise.all([cluster.load(), gateway.watchReplicas()]),
+  });
 
   return {
     procedures: [

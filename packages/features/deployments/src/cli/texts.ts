@@ -42,7 +42,14 @@ export const packageColumns: readonly Column<PackageSummary>[] = [
 export const deploymentColumns: readonly Column<DeploymentSummary>[] = [
   { title: "Name", of: ({ id }) => id },
   { title: "State", of: ({ status }) => status.state },
-  { title: "Ready", of: ({ status }) => readyText(status.units.flatMap(({ functions }) => functions)) },
+  {
+    title: "Ready",
+    of: ({ status }) =>
+      readyText(
+        status.units.flatMap(({ functions }) => functions),
+        status.units,
+      ),
+  },
   { title: "Clusters", of: ({ status }) => status.units.map(({ cluster }) => cluster).join(", ") },
   { title: "Package", of: ({ revision }) => revision && `${revision.package}@${revision.version}` },
   { title: "Revision", of: ({ revision }) => revision?.number },
@@ -72,15 +79,20 @@ const unitColumns: readonly Column<UnitView>[] = [
   { title: "Revision", of: ({ revision }) => revision },
   {
     title: "Functions",
-    of: ({ functions }) => functions.map((each) => `${each.name} ${readyText([each])}`).join(", "),
+    of: (unit) => unit.functions.map((each) => `${each.name} ${readyText([each], [unit])}`).join(", "),
   },
-  { title: "Store", of: ({ store }) => store && readyText([store]) },
+  { title: "Store", of: (unit) => unit.store && readyText([unit.store], [unit]) },
   { title: "Reason", of: ({ reason }) => reason },
 ];
 
-export function readyText(counts: readonly { readonly ready: number; readonly desired: number }[]): string {
+/** Sums replica counts, as in `2/3`; `?/3` if one of their clusters is not reporting. */
+export function readyText(
+  counts: readonly { readonly ready: number; readonly desired: number }[],
+  units: readonly Pick<UnitView, "state">[],
+): string {
   const sum = (field: "desired" | "ready"): number => counts.reduce((total, each) => total + each[field], 0);
-  return counts.length === 0 ? "" : `${sum("ready")}/${sum("desired")}`;
+  const ready = units.some(({ state }) => state === "Unknown") ? "?" : sum("ready");
+  return counts.length === 0 ? "" : `${ready}/${sum("desired")}`;
 }
 
 export async function packageText(view: PackageView, width?: number): Promise<string> {

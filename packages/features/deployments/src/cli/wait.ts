@@ -84,7 +84,7 @@ function outcomeOf(
 }
 
 function unitText({ functions, message, revision, state, store }: UnitView): string {
-  const ready = readyText([...functions, ...(store === null ? [] : [store])]);
+  const ready = readyText([...functions, ...(store === null ? [] : [store])], [{ state }]);
   const facts = [state, revision !== null && `revision ${revision}`, ready && `${ready} ready`];
   return [facts.filter(Boolean).join(", "), state !== "Available" && message].filter(Boolean).join(". ");
 }

@@ -22,7 +22,7 @@ export type CallGatewayComponents = Pick<DeploymentsComponents, "nodes"> &
 
 /**
  * Takes calls to functions and objects, from users, pods and other nodes. It delivers a call itself if this node's cluster
- * serves it, and otherwise forwards it. The code that delivers is loaded only then.
+ * serves it, and otherwise forwards it. The code that delivers is loaded only in a cluster that has deployments.
  */
 export class CallGateway implements Service {
   readonly name = "call gateway";
@@ -81,6 +81,11 @@ export class CallGateway implements Service {
     }
     const clusters = sites.map(({ cluster }) => cluster.id).join(" or ");
     throw failure ?? new NotDelivered(`No node of cluster ${clusters} is available to deliver the call`);
+  }
+
+  /** Prepares this node to deliver calls in its cluster, even if the Kubernetes API goes down before the first one. */
+  async watchReplicas(): Promise<void> {
+    await (await this.#delivery.load()).watchReplicas();
   }
 
   /** Answers `deployments.call`. A call that has been forwarded is never forwarded again. */

@@ -11,6 +11,8 @@ export interface GatewayFeature extends Required<Pick<Feature, "metrics" | "rela
   readonly service: Service;
   /** The counters of the calls that this node has delivered. */
   readonly ownFigures: () => NodeFigures;
+  /** See `CallGateway.watchReplicas`. */
+  readonly watchReplicas: () => Promise<void>;
 }
 
 /** The part of the gateway that every peer has from its start: routes and handlers that load the rest when they are used. */
@@ -28,6 +30,7 @@ export function gatewayFeature(
     relays: gatewayRelays(() => gateway.load()),
     metrics: () => gateway.loaded?.meter.metrics(ownNode.get()?.cluster.id ?? "") ?? [],
     ownFigures,
+    watchReplicas: async () => (await gateway.load()).watchReplicas(),
     service: {
       name: gateway.name,
       async start() {

@@ -81,6 +81,7 @@ export function sampleCluster(id: string, nodes: readonly (number | Partial<Plan
       observedMs: 0,
       downMs: 0,
       isAlive: true,
+      isServer: false,
       board: sampleBoard(),
       pins: undefined,
       ...(typeof node === "number" ? { uptime: node } : node),

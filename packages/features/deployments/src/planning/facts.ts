@@ -17,6 +17,7 @@ export interface PlanNode extends Uptime {
   /** Its name in Kubernetes. */
   readonly name: string;
   readonly isAlive: boolean;
+  readonly isServer: boolean;
   /** Undefined until the node has described its board. */
   readonly board: Pick<Board, "architecture" | "cpuCores" | "memoryBytes" | "storage"> | undefined;
   /** Undefined if the node did not answer, or the deployment claims no pin or bus. */

@@ -300,3 +300,31 @@ describe("choosing clusters", () => {
     expect(plan([], {}).obstacles).toEqual(["The mesh has no cluster. Create one first."]);
   });
 });
+
+describe("a cluster's servers", () => {
+  const planWith = (servers: number, changes: { readonly consistency?: "none" }) => {
+    const nodes = [0, 1, 2].map((index) => ({ isServer: index < servers }));
+    return makePlan(
+      sampleFacts([sampleCluster("home", nodes)], { ...changes, requirements: { availability: 0.999 } }),
+    );
+  };
+
+  it("limit the availability of objects, with a warning", () => {
+    const plan = planWith(1, { consistency: "none" });
+    expect(plan.availability).toBeCloseTo(0.99 * 0.999702, 6);
+    expect(plan.obstacles).toEqual([]);
+    expect(plan.warnings).toContain(
+      "Requests for objects in home reach only 98.97%, not 99.9%, because they depend on its 1 server. Use a cluster with 3 servers.",
+    );
+  });
+
+  it("cause no warning if they meet the target", () => {
+    const plan = planWith(3, { consistency: "none" });
+    expect(plan.availability).toBeGreaterThan(0.999);
+    expect(plan.warnings.join()).not.toContain("server");
+  });
+
+  it("do not count for an app without objects", () => {
+    expect(planWith(1, {}).availability).toBeCloseTo(0.9999, 6);
+  });
+});

@@ -58,10 +58,11 @@ export class Planner {
       call,
     );
     const needsPins = input.request.functions.some(({ placement }) => claimsDevices(placement));
-    const described = nodes.map(async ({ kubeName, node }) => ({
+    const described = nodes.map(async ({ kubeName, node, role }) => ({
       ...uptimeOf(node),
       name: kubeName,
       isAlive: components.nodes.isAlive(node),
+      isServer: role === "server",
       board: components.boardOf(node),
       pins: needsPins ? await this.#pinsOf(node, input, call) : undefined,
     }));

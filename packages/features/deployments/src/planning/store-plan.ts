@@ -95,7 +95,9 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
   const sizing = sizeStore(uptimesOf(candidates), { counts, mayDrop: existing === undefined, target });
   const { availability = 0, dropped = 0, replicas = counts[0] ?? 1 } = sizing ?? {};
   const allowed = candidates.slice(dropped);
-  const worstCase = sizing ? allowed.slice(0, replicas) : [];
+  const replicaNodes = sizing ? allowed.slice(0, replicas) : [];
+  const servers = throughServers(cluster, availability, target);
+  const worstCase = [...replicaNodes, ...servers.nodes];
   const store = {
     engine,
     image: image?.pinnedReference ?? ENGINES[engine].image,
@@ -110,15 +112,22 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
   ];
   const explanation = [
     `${counted(replicas, "replica")} of ${engine}, ${existing ? "as before" : "a number that cannot be changed later"}.`,
-    ...(sizing ? [`${availabilitySentence(worstCase)} ${againstTarget(target)}`] : []),
+    ...(sizing
+      ? [`${availabilitySentence(replicaNodes)} ${againstTarget(target)}`, ...servers.explanation]
+      : []),
     ...(excluded.length > 0 ? [`Not on ${excluded.join("; ")}.`] : []),
   ];
-  const calculation = { subject: `Store in ${cluster.id}`, replicas, availability, explanation };
+  const calculation = {
+    subject: `Store in ${cluster.id}`,
+    replicas,
+    availability: servers.availability,
+    explanation,
+  };
   const obstacle =
     obstacleOf(store, existing) ?? (sizing ? undefined : tooFewNodes(store, cluster, allowed, excluded));
   if (obstacle !== undefined) return { store, calculation, worstCase, obstacles: [obstacle] };
 
-  const warnings = warningsOf(store, cluster, allowed);
+  const warnings = [...warningsOf(store, cluster, allowed), ...servers.warnings];
   if (target === undefined || meets(availability, target)) return { store, calculation, worstCase, warnings };
   const problem = `The store cannot reach ${exactPercent(target)} in ${cluster.id}: the best is ${percent(availability)}, with ${counted(replicas, "replica")}.`;
   const shortfall = `${problem} ${existing ? "An existing store cannot grow." : adviceFor(candidates, counts, fixed, target)}`;
@@ -131,6 +140,31 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
     worstCase,
     ...(isKnown ? { warnings: [...warnings, shortfall] } : { warnings, shortfalls: [shortfall] }),
   };
+}
+
+/**
+ * Counts the cluster's servers, through which the gateway reaches objects. The product is a lower bound if servers hold
+ * replicas too. Missing the target only because of them is a warning, since an app's own containers reach the store directly.
+ *
+ * @param ofReplicas the availability of the store itself
+ */
+function throughServers(cluster: PlanCluster, ofReplicas: number, target: number | undefined) {
+  const nodes = cluster.nodes.filter(({ isServer }) => isServer);
+  if (nodes.length === 0) return { nodes, availability: ofReplicas, explanation: [], warnings: [] };
+  const availability = ofReplicas * majorityUp(uptimesOf(nodes));
+  const explanation = [
+    `Requests for objects also need ${majorityOf(nodes.length)} of the cluster's ${counted(nodes.length, "server")}, ` +
+      `${withUptimes(nodes)}, which leaves at least ${percent(availability)}.`,
+  ];
+  const advice = nodes.length < 3 ? "Use a cluster with 3 servers" : "Use more reliable servers";
+  const warnings =
+    target !== undefined && meets(ofReplicas, target) && !meets(availability, target)
+      ? [
+          `Requests for objects in ${cluster.id} reach only ${percent(availability)}, not ${exactPercent(target)}, ` +
+            `because they depend on its ${counted(nodes.length, "server")}. ${advice}.`,
+        ]
+      : [];
+  return { nodes, availability, explanation, warnings };
 }
 
 function isOnCard(node: PlanNode): boolean {

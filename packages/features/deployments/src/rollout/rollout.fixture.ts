@@ -35,6 +35,7 @@ export class TestCluster {
   /** The revision of each spec that was written. */
   readonly writes: number[] = [];
   objectDeletions = 0;
+  isStoreReplicaDown = false;
   #storeSecret: object | undefined;
 
   constructor(id: string, clock: VirtualClock) {
@@ -107,7 +108,18 @@ export class TestCluster {
       observedGeneration: this.runtime.metadata.generation,
       message: state === "Degraded" ? "web crashes" : "",
     };
-    this.#set({ ...this.runtime, status });
+    const counts = { replicas: 3, readyReplicas: 2 };
+    const storeHealth = {
+      state: "Degraded",
+      reason: "NodeLost",
+      message: "a store replica is down",
+    } as const;
+    const withStore = {
+      ...storeHealth,
+      store: { ...storeHealth, ...counts },
+      functions: [{ key: "web", workload: "web", autoscaler: "none", ...status, ...counts } as const],
+    };
+    this.#set({ ...this.runtime, status: { ...status, ...(this.isStoreReplicaDown && withStore) } });
   }
 
   #set(runtime: ClassRuntime): void {

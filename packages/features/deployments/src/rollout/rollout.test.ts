@@ -50,6 +50,22 @@ describe("a first deployment", () => {
   });
 });
 
+describe("an update while a store replica is down", () => {
+  it.each([
+    ["better", "complete", 2],
+    ["bad", "rolled-back", 1],
+  ])("to the image %s ends %s", async (image, rollout, revision) => {
+    const mesh = await RolloutMesh.start(["a"]);
+    mesh.deploy("good", { consistency: "none" });
+    await mesh.run(4);
+    mesh.cluster("a").isStoreReplicaDown = true;
+    mesh.deploy(image, { consistency: "none" });
+    await mesh.run(1_000);
+    expect(mesh.status).toMatchObject({ state: "Degraded", rollout });
+    expect(mesh.revisions).toEqual([revision]);
+  });
+});
+
 describe("an update", () => {
   it("reaches the next cluster once the first has stayed available", async () => {
     const mesh = await running();

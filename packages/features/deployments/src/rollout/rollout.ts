@@ -9,7 +9,14 @@ import { ClusterOutageTracker, RECHECK_MS } from "./cluster-outage-tracker.ts";
 import { judge, recordHealth, type Trial } from "./health-gate.ts";
 import { isWaiting, NO_PROGRESS, nextStep, type RemoveStep, type RunStep } from "./next-step.ts";
 import { isRetainedAfter, retainObjects, type SecretApi } from "./retained-objects.ts";
-import { healthOf, isAsWanted, progressOf, shortened, wantedRuntime } from "./runtime-record.ts";
+import {
+  gateHealthOf,
+  healthOf,
+  isAsWanted,
+  progressOf,
+  shortened,
+  wantedRuntime,
+} from "./runtime-record.ts";
 import { emitChanges, type StatusEventsComponents } from "./status-events.ts";
 import { StatusPublisher, type StatusPublisherComponents } from "./status-publisher.ts";
 import { StatusReader, type StatusReaderComponents } from "./status-reader.ts";
@@ -112,7 +119,7 @@ export class Rollout implements Service {
     const { events, nodes, runtimes } = this.#components;
     const wanted = wantedRuntime(step);
     if (found !== undefined && isAsWanted(found, wanted)) {
-      this.#judge(step, healthOf(found, deployment));
+      this.#judge(step, healthOf(found, deployment), gateHealthOf(found, deployment, step));
       return false;
     }
     try {
@@ -121,7 +128,7 @@ export class Rollout implements Service {
         isCurrent && step.progress.hasPassed && runtime.metadata.generation !== found?.metadata.generation;
       const data = { deployment: deployment.name, cluster: this.#cluster };
       if (hasDrifted) events.emit("deployments.unit.restored", { node: nodes.self, data });
-      this.#judge(step, healthOf(runtime, deployment));
+      this.#judge(step, healthOf(runtime, deployment), gateHealthOf(runtime, deployment, step));
       return false;
     } catch (error) {
       if (!(error instanceof KubeError && REFUSALS.has(error.status))) throw error;
@@ -132,8 +139,8 @@ export class Rollout implements Service {
     }
   }
 
-  /** Publishes the unit's health, with the gate's verdict if there is one. */
-  #judge(step: RunStep, health: Health): void {
+  /** Publishes the unit's health, with the gate's verdict if there is one. @param judged the health that the gate sees */
+  #judge(step: RunStep, health: Health, judged: Health = health): void {
     const { progress, revision } = step;
     const { name } = revision;
     const before = this.#trials.get(name);
@@ -143,8 +150,8 @@ export class Rollout implements Service {
       return;
     }
     const nowMs = this.#components.clock.monotonic();
-    const trial = recordHealth(before, revision.id, health, nowMs);
-    const verdict = judge(trial, step, health, nowMs);
+    const trial = recordHealth(before, revision.id, judged, nowMs);
+    const verdict = judge(trial, step, judged, nowMs);
     if (verdict.kind === "failed") {
       const failure = {
         revision: keyOf(revision),

@@ -1,12 +1,14 @@
 // Rollout state that is written to and read from a ClassRuntime.
 import { isDeepStrictEqual } from "node:util";
 import { parseJson } from "@pi-controller/schema";
+import { worst } from "../operator/workload-health.ts";
 import type { StoredDeployment } from "../registry/revisions.ts";
 import { type ClassRuntime, currentStatus } from "../runtime/class-runtime.ts";
 import type { WantedRuntime } from "../runtime/leader-term.ts";
 import { GROUP, NAMESPACE } from "../runtime/names.ts";
 import { MAX_SCALING_STEPS, type WorkloadStatus } from "../runtime/status.ts";
 import { NO_PROGRESS, newestKnown, type RunStep } from "./next-step.ts";
+import { fallbackOf, unitIn } from "./revision-facts.ts";
 import { runtimeSpec } from "./runtime-spec.ts";
 import {
   compareRevisions,
@@ -75,6 +77,26 @@ export function healthOf(runtime: ClassRuntime, { revisions }: StoredDeployment)
     }),
     store: store === undefined ? null : counts(store),
     ...scalingOf(runtime),
+  };
+}
+
+/**
+ * The state by which the health gate judges a revision. A store that the revision leaves as it was is not its fault, and a
+ * rollback would not bring back a replica whose node is down.
+ */
+export function gateHealthOf(runtime: ClassRuntime, deployment: StoredDeployment, { unit }: RunStep): Health {
+  const health = healthOf(runtime, deployment);
+  const { functions = [], message, store } = currentStatus(runtime);
+  const fallback = fallbackOf(deployment);
+  const before = fallback && unitIn(fallback, unit.cluster)?.store;
+  const isStoreToBlame = store !== undefined && store.state !== "Available" && store.message === message;
+  if (!isStoreToBlame || before?.image !== unit.store?.image) return health;
+  const ofFunctions = worst(functions);
+  return {
+    ...health,
+    state: ofFunctions.state,
+    reason: ofFunctions.reason ?? "",
+    message: ofFunctions.message ?? "",
   };
 }
 

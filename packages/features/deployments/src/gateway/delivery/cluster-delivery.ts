@@ -58,6 +58,11 @@ export class ClusterDelivery implements Service {
     await this.#close();
   }
 
+  /** Keeps track of the replicas in this node's cluster from now on. */
+  watchReplicas(): Promise<void> {
+    return this.#open().endpoints.start();
+  }
+
   /** @param site in this node's cluster @throws NotDelivered; any other MeshError if the call may have run */
   async deliver(call: Call, site: Site): Promise<RelayResponse> {
     const parts = this.#open();

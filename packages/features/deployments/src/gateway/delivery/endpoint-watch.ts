@@ -47,7 +47,7 @@ const INGRESS_KEPT_MS = 30_000;
 const MISSING_INGRESS_KEPT_MS = 1_000;
 
 /**
- * Knows the ready pods of each function, from one watch that starts with the first call. A connection to a Service's own
+ * Knows the ready pods of each function, from one watch. A connection to a Service's own
  * address would stay with one pod for as long as it is kept alive. While the API is down, the last known pods are used.
  */
 export class EndpointWatch {
@@ -75,6 +75,13 @@ export class EndpointWatch {
     });
   }
 
+  /** Starts the watch unless it is running. The first call would start it too, but the API may be down by then. */
+  async start(): Promise<void> {
+    if (this.#state !== "idle") return;
+    this.#state = "listing";
+    await this.#watch.start();
+  }
+
   stop(): Promise<void> {
     return this.#watch.stop();
   }
@@ -92,10 +99,7 @@ export class EndpointWatch {
   }
 
   async #firstList(): Promise<void> {
-    if (this.#state === "idle") {
-      this.#state = "listing";
-      await this.#watch.start();
-    }
+    await this.start();
     await unlessLate(this.#components.clock, FIRST_LIST_MS, this.#listed.promise, () => {
       const reason = this.#refusal ?? "the Kubernetes API is not responding";
       return Promise.reject(new NotDelivered(`could not find its replicas: ${reason}`));

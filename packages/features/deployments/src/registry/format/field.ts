@@ -2,6 +2,7 @@
 import { didYouMean, withoutQuotes } from "@pi-controller/runtime";
 import { isEmpty, matchKey, type TypedNode, USE_QUOTES, uncutText } from "@pi-controller/runtime/yaml";
 import { MeshError } from "@pi-controller/schema";
+import { adviceForUnsupported, isDescriptive } from "./unsupported.ts";
 
 /** YAML aliases let a small file stand for a huge one. */
 const MAX_EXPANDED_LENGTH = 512 * 1024;
@@ -15,6 +16,8 @@ export interface Reading {
   readonly warnings: string[];
   /** The number of characters read so far, with aliases expanded. */
   length: number;
+  /** Whether unknown fields are errors. Not so in the formats of oaas-rs, which skips fields that it does not know. */
+  isStrict: boolean;
 }
 
 interface Location {
@@ -46,6 +49,10 @@ export class Field {
   warn(remark: string): void {
     const { warnings } = this.#reading;
     if (warnings.length < MAX_WARNINGS) warnings.push(this.#sentence(remark));
+  }
+
+  get isStrict(): boolean {
+    return this.#reading.isStrict;
   }
 
   /** The value as it was typed, so that `1.0` stays `1.0`. */
@@ -141,9 +148,18 @@ export class Fields {
     }
   }
 
-  /** A misspelt field is an error. Others only get a warning, because oaas-rs skips fields that it does not know. */
+  /** An unknown field is an error if the app may behave differently without it. Others get a warning. */
   reportUnknown(): void {
+    const withContent = this.#unknown().filter(([, { node }]) => !isEmpty(node) && !isEmptyCollection(node));
+    for (const [typed, field] of withContent) {
+      const advice = adviceForUnsupported(typed);
+      if (advice !== undefined) field.fail(`is not supported: ${advice}`);
+    }
     this.#refuseMisspelling([...this.#known]);
+    for (const [typed, field] of withContent) {
+      if (field.isStrict && !isDescriptive(typed))
+        field.fail("is not a known field. Remove it, or start its name with x- if it is only a note");
+    }
     for (const [, field] of this.#unknown()) field.warn("is not a known field, and is ignored");
   }
 

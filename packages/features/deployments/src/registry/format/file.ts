@@ -52,19 +52,20 @@ export function parseFile(text: string, findPackage: PackageLookup): ParsedFile 
   if (problem !== undefined)
     throw new MeshError("INVALID_ARGUMENT", `Line ${problem.line} ${problem.message}`);
   if (root === undefined) throw new MeshError("INVALID_ARGUMENT", "The file is empty");
-  const reading: Reading = { warnings: [], length: 0 };
+  const reading: Reading = { warnings: [], length: 0, isStrict: false };
   const file = new Field(root, reading);
   const definitions =
     root.kind === "list"
       ? { package: undefined, deployments: readDeployments(file, findPackage) }
-      : file.object((fields) => readDefinitions(fields, findPackage));
+      : file.object((fields) => readDefinitions(fields, findPackage, reading));
   return { ...definitions, warnings: reading.warnings };
 }
 
-function readDefinitions(fields: Fields, findPackage: PackageLookup): Definitions {
+function readDefinitions(fields: Fields, findPackage: PackageLookup, reading: Reading): Definitions {
   if (fields.has("package_name", "class_key"))
     return { package: undefined, deployments: [readDeployment(fields, findPackage)] };
   if (fields.has("classes", "functions", "deployments")) return readPackageFile(fields, findPackage);
+  reading.isStrict = true;
   return readWebApp(fields);
 }
 

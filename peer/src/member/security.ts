@@ -15,6 +15,7 @@ import {
   type ActingUser,
   type AuthorityKey,
   certifyWaiting,
+  createTokenAuthority,
   type Enrolment,
   NodeCertificates,
   type NodeNames,
@@ -34,6 +35,7 @@ import { AcceptedSignatures } from "./accepted-signatures.ts";
 import { createAuthentication } from "./authentication.ts";
 import type { CoreParts, CoreSecurity } from "./core.ts";
 import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
+import { entryNodes } from "./entry-nodes.ts";
 import { createMemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
 import { callAudit, jobRunsOf, userEvidence } from "./user-evidence.ts";
@@ -108,6 +110,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     openPendingNetwork: () => openPendingNetwork(component("network")),
     wipe: () => markForgetting(config.dataDir),
     signCertificates,
+    certifyJoinToken: (key, token) => createTokenAuthority(certifier, key, token),
   });
   const inquiry = createRevocationInquiry(config, components);
   const useCases: SecurityUseCases = {
@@ -119,14 +122,16 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       { hsts: config.hsts },
     ),
     audit: auditLog,
-    status: (principal) =>
-      sessionStatus(principal, {
+    status: (principal) => ({
+      ...sessionStatus(principal, {
         trust,
         node,
         nodeName: names.nodeName(),
         oidcLabel,
         rememberDays: config.sessionRememberDays,
       }),
+      ...(principal !== undefined && { nodes: entryNodes(components) }),
+    }),
   };
   const accepted = new AcceptedSignatures(
     { ...component("peer"), digestsInUse: () => signedDigests(features()) },

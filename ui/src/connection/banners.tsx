@@ -6,9 +6,14 @@ import { Parts } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
 import { pageWithoutPrefix } from "../route/location.ts";
-import { useAge, useNameOf, useNodes, usePeerDisplayName, useSession } from "../session/session-context.ts";
+import {
+  useAge,
+  useNameOf,
+  useOtherPeers,
+  usePeerDisplayName,
+  useSession,
+} from "../session/session-context.ts";
 import { DuplicateBanner } from "./duplicate-banner.tsx";
-import { otherPeers } from "./other-peers.ts";
 
 /** Warnings shown on every page, such as a lost connection or a network partition. */
 export function Banners() {
@@ -62,11 +67,11 @@ function LostBanner() {
 
 /** Every peer serves the same UI, so the user can continue on any other one. */
 function OtherPeers() {
-  const others = otherPeers(useNodes(), pageWithoutPrefix.value);
+  const others = useOtherPeers(pageWithoutPrefix.value);
   if (others.length === 0) return null;
   return (
     <p class="others">
-      <span>Open this page on another node:</span>
+      <span>Open this page on another node, and log in there:</span>
       {others.map(({ id, name, url }) => (
         <a key={id} class="button" href={url}>
           {name} <Icon name="external" />

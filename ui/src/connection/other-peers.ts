@@ -1,4 +1,4 @@
-import { MeshError, type NodeView } from "@pi-controller/schema";
+import { type EntryNode, MeshError, type NodeView } from "@pi-controller/schema";
 import type { Departure } from "../identity/phase.ts";
 
 /** A link to the current page on another peer. */
@@ -17,10 +17,19 @@ const MAX_OTHERS = 8;
  * @param page the current URL, whose host and path determine the links
  */
 export function otherPeers(nodes: readonly NodeView[], page: URL): readonly OtherPeer[] {
+  const others = nodes.filter(({ self }) => !self);
+  return linksTo(
+    others.map(({ apiUrls, id, membership, name }) => ({ apiUrls, id, name, state: membership.state })),
+    page,
+  );
+}
+
+/** Like `otherPeers`, for nodes that do not include this one. */
+export function linksTo(nodes: readonly EntryNode[], page: URL): readonly OtherPeer[] {
   const order = ["alive", "suspect", "unknown"];
   return nodes
-    .filter((node) => !node.self && order.includes(node.membership.state))
-    .sort((left, right) => order.indexOf(left.membership.state) - order.indexOf(right.membership.state))
+    .filter(({ state }) => order.includes(state))
+    .sort((left, right) => order.indexOf(left.state) - order.indexOf(right.state))
     .flatMap((node) => {
       const url = bestUrl(node.apiUrls, page);
       return url === undefined ? [] : [{ id: node.id, name: node.name, url: url.href }];

@@ -2,6 +2,7 @@ import type { CallOptions, Client } from "@pi-controller/client";
 import { MeshError, type MeshEvent, type NodeView } from "@pi-controller/schema";
 import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { linksTo, type OtherPeer, otherPeers } from "../connection/other-peers.ts";
 import { ageOf } from "../connection/peer-clock.ts";
 import { useIdentity, useProvided } from "../context.ts";
 import { newestEvent } from "../events/event-feed.ts";
@@ -34,6 +35,14 @@ export function useMetricsAge(node: NodeView): number | null {
 /** The last known nodes. Empty before the first refresh, and for a user who may not list them. */
 export function useNodes(): readonly NodeView[] {
   return useSession().nodes.value?.value ?? [];
+}
+
+/** Links to a page on other nodes. A user who may not list nodes gets those that the session status names. */
+export function useOtherPeers(page: URL): readonly OtherPeer[] {
+  const nodes = useNodes();
+  const status = useIdentity().status.value;
+  if (nodes.length > 0) return otherPeers(nodes, page);
+  return linksTo(status?.nodes?.filter(({ id }) => id !== status.node) ?? [], page);
 }
 
 /** The name of the serving peer. */

@@ -1,11 +1,10 @@
 import type { NodeId } from "@pi-controller/schema";
 import { useContext, useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
-import { otherPeers } from "../connection/other-peers.ts";
 import { useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
-import { useSession } from "../session/session-context.ts";
+import { useOtherPeers, useSession } from "../session/session-context.ts";
 import { outputsOf, useStops } from "./active-stops.ts";
 import { StopPassContext, stopAnywhere, stopLink } from "./stop-elsewhere.ts";
 
@@ -34,11 +33,11 @@ export function StopButton({ node }: Properties) {
 }
 
 function StopDialog({ node, onClose }: Properties & { readonly onClose: () => void }) {
-  const { client, nodes, lost } = useSession();
+  const { client, lost } = useSession();
   const pass = useContext(StopPassContext);
   const stops = useStops();
   const [{ reason }, field] = useDraft({ reason: "" });
-  const there = otherPeers(nodes.value?.value ?? [], new URL(window.location.href));
+  const there = useOtherPeers(new URL(window.location.href));
   // Stop passes are not forwarded between nodes, so a single-node stop must be sent to that node.
   const others = node === null ? there : there.filter(({ id }) => id === node.id);
   const outputs = outputsOf(node?.name ?? null);

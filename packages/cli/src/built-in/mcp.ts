@@ -1,5 +1,5 @@
 import { type CustomCommand, contextFlag, readArguments } from "@pi-controller/cli-kit";
-import { connectionOf } from "../connection/contexts.ts";
+import { liveConnectionOf } from "../connection/known-nodes.ts";
 
 const flags = {
   "allow-changes": { help: "Let the agent make any change that your role allows, each after a confirmation" },
@@ -14,7 +14,7 @@ export const mcpCommand: CustomCommand = {
   example: "--allow-changes",
   async run(args, { env, terminal }) {
     const { values } = readArguments(args, flags, 0);
-    const connection = await connectionOf(env, values.context);
+    const connection = await liveConnectionOf(env, values.context);
     const { relayMcp } = await import("../connection/mcp-relay.ts");
     await relayMcp(connection, {
       input: process.stdin,

@@ -32,12 +32,12 @@ function adviceFor(error: MeshError, { socketPath, urls, userName }: Connection)
   const { code, message } = error;
   const logInAt = (url = "ADDRESS") => `${LOG_IN} ${url} --user ${userName}`;
   if (message === UNKNOWN_TOKEN) {
-    return `Revoking a node ends the logins that were made on it. Log in again on another node: ${logInAt()}`;
+    return `Revoking a node ends the logins that were made on it. Log in again: ${logInAt(urls[0])}`;
   }
   if (code === "UNAUTHENTICATED") return `Log in again: ${logInAt(urls[0])}`;
   if (message === NOT_SET_UP || isSelfSignedError(error)) {
     if (socketPath !== undefined) return undefined;
-    return `The node may have been revoked, or have left the mesh. Log in on another node: ${logInAt(urls[1])}`;
+    return `The node may have been revoked, or have left the mesh. Log in on another node: ${logInAt()}`;
   }
   if (code !== "PERMISSION_DENIED")
     return `Check that the nodes are running and that this computer is on their network. To use another node: ${LOG_IN} ADDRESS`;

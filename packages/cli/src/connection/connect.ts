@@ -1,8 +1,7 @@
-import type { Socket } from "node:net";
 import type { MeshOptions } from "@pi-controller/cli-kit";
 import { type Client, type ClientFetch, createClient } from "@pi-controller/client";
 import type { Connection } from "./contexts.ts";
-import { dial, Failover } from "./failover.ts";
+import { Failover } from "./failover.ts";
 import { socketClassOf, transportOf } from "./transport.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -16,7 +15,7 @@ export interface ConnectOptions extends MeshOptions {
   readonly retryMaximumMs?: number;
 }
 
-/** Creates a client for the first node of the mesh that is reachable. It moves on if that node goes down. */
+/** Creates a client for the first node of a connection. It moves on if that node goes down. */
 export async function connectTo(
   { rootCertificate, socketPath, token, urls }: Connection,
   {
@@ -27,7 +26,7 @@ export async function connectTo(
     ...timing
   }: ConnectOptions = {},
 ): Promise<Client> {
-  const baseUrl = await reachableUrl(urls);
+  const [baseUrl = ""] = urls;
   const failover = new Failover(staysOnNode ? [baseUrl] : urls, baseUrl);
   const transport = {
     fetch: withFailover(transportOf(rootCertificate, socketPath, keepAlive).fetch, failover, repeatable),
@@ -55,38 +54,4 @@ export function withFailover(
       signal,
     );
   };
-}
-
-/** Delay before the next node is tried. A running node on a LAN accepts within a few ms. */
-const NEXT_AFTER_MS = 300;
-const GIVE_UP_AFTER_MS = 5_000;
-
-/**
- * Picks the first node that accepts a connection, so that one that is off does not delay the command.
- *
- * @returns the first URL if none answers, so that its error is reported
- */
-export async function reachableUrl(urls: readonly string[]): Promise<string> {
-  const [first = ""] = urls;
-  if (urls.length < 2) return first;
-  const { promise, resolve } = Promise.withResolvers<string>();
-  const attempts = urls.map((url, index) => {
-    const start = () => dial(url).once("connect", () => resolve(url));
-    if (index === 0) return { socket: start() };
-    const attempt: { socket?: Socket; timer?: NodeJS.Timeout } = {};
-    attempt.timer = setTimeout(() => {
-      attempt.socket = start();
-    }, index * NEXT_AFTER_MS);
-    return attempt;
-  });
-  const end = setTimeout(() => resolve(first), GIVE_UP_AFTER_MS);
-  try {
-    return await promise;
-  } finally {
-    clearTimeout(end);
-    for (const attempt of attempts) {
-      if ("timer" in attempt) clearTimeout(attempt.timer);
-      attempt.socket?.destroy();
-    }
-  }
 }

@@ -91,7 +91,7 @@ export class Failover {
 }
 
 /** Opens a TCP connection to the host and port of a URL. */
-export function dial(url: string): Socket {
+function dial(url: string): Socket {
   const { hostname, port, protocol } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, "");
   return connect({ host, port: Number(port) || (protocol === "https:" ? 443 : 80) }).on("error", () => {});
@@ -105,4 +105,37 @@ function acceptsConnections(node: string): Promise<boolean> {
       () => false,
     )
     .finally(() => socket.destroy());
+}
+
+/** Delay before the next node is tried. A running node on a LAN accepts within a few ms. */
+const NEXT_AFTER_MS = 300;
+const GIVE_UP_AFTER_MS = 5_000;
+
+/**
+ * Picks the first node that accepts a connection, so that one that is off does not delay the command.
+ *
+ * @returns undefined if there are several and none answers
+ */
+export async function reachableUrl(urls: readonly string[]): Promise<string | undefined> {
+  if (urls.length < 2) return urls[0];
+  const { promise, resolve } = Promise.withResolvers<string | undefined>();
+  const attempts = urls.map((url, index) => {
+    const start = () => dial(url).once("connect", () => resolve(url));
+    if (index === 0) return { socket: start() };
+    const attempt: { socket?: Socket; timer?: NodeJS.Timeout } = {};
+    attempt.timer = setTimeout(() => {
+      attempt.socket = start();
+    }, index * NEXT_AFTER_MS);
+    return attempt;
+  });
+  const end = setTimeout(() => resolve(undefined), GIVE_UP_AFTER_MS);
+  try {
+    return await promise;
+  } finally {
+    clearTimeout(end);
+    for (const attempt of attempts) {
+      if ("timer" in attempt) clearTimeout(attempt.timer);
+      attempt.socket?.destroy();
+    }
+  }
 }

@@ -6,6 +6,7 @@ import { type ApiTokenRequest, isSelfSignedError, MeshError } from "@pi-controll
 import { type Login, logInByBrowser } from "./browser-login.ts";
 import { type Context, readSettings, settingsFile, writeSettings } from "./contexts.ts";
 import { chooseAddress } from "./discover.ts";
+import { LOOPBACK, refreshConnection } from "./known-nodes.ts";
 import { quickFetch, transportOf, trustIn } from "./transport.ts";
 import { rootCertificateOf } from "./trust-on-first-use.ts";
 
@@ -15,8 +16,6 @@ type ApiTokenTerms = Pick<ApiTokenRequest, "name" | "expiresInDays">;
 const DEFAULT_PORT = 8080;
 /** This machine's peer, which serves plain HTTP on loopback. */
 export const OWN_PEER = `http://127.0.0.1:${DEFAULT_PORT}`;
-const MAX_URLS = 8;
-const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
 export interface LoginOptions {
   /** A URL, host name or address; when left out this machine's own peer, or one that is chosen on the network. */
@@ -57,23 +56,18 @@ export async function login(
   const created = byBrowser
     ? await logInByBrowser(anonymous, request, pagesOf(url), terminal)
     : await logInByPassword(url, rootCertificate, { ...request, userName }, { env, terminal });
-  const context = { urls: [baseOf(url)], rootCertificate, userName: created.userName, token: created.token };
-  const contextName = name ?? meshName;
-  const save = async (urls: readonly string[]) => {
-    // Another login may have changed the file in the meantime.
-    const { contexts } = await readSettings(file);
-    const kept: Context = { ...context, urls: [...urls], tokenExpiresAt: created.expiresAt };
-    return writeSettings(file, { current: contextName, contexts: { ...contexts, [contextName]: kept } });
+  const context: Context = {
+    urls: [baseOf(url)],
+    rootCertificate,
+    userName: created.userName,
+    token: created.token,
+    tokenExpiresAt: created.expiresAt,
   };
-  await save(context.urls);
-  if (url.protocol === "https:") {
-    const credentials = { bearer: created.token };
-    const client = createClient({ baseUrl: url, ...transportOf(rootCertificate), credentials });
-    // Without the right to list nodes, keep only the one that we know.
-    const nodes = await client.nodes.list({ state: "alive" }).catch(() => ({ items: [] }));
-    const others = nodes.items.flatMap(({ apiUrls }) => apiUrls.slice(0, 1));
-    await save([...new Set([...context.urls, ...others])].slice(0, MAX_URLS));
-  }
+  const contextName = name ?? meshName;
+  // Another login may have changed the file in the meantime.
+  const { contexts } = await readSettings(file);
+  await writeSettings(file, { current: contextName, contexts: { ...contexts, [contextName]: context } });
+  await refreshConnection(context, file);
   return contextName;
 }
 
@@ -81,7 +75,7 @@ export async function login(
 function notCertified({ host }: URL, cause: unknown): MeshError {
   return new MeshError(
     "UNAVAILABLE",
-    `${host} has no certificate from its mesh yet, which is normal after joining with a token.\n` +
+    `${host} has no certificate from its mesh yet, which is normal if an earlier release made its join token.\n` +
       "It gets one when an admin logs in on another node, or on its own web page. Then try again.",
     { cause },
   );

@@ -7,7 +7,6 @@ import { type ClientFetch, errorOfAnswer } from "@pi-controller/client";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { addAdvice, isConnectionError } from "./advice.ts";
-import { reachableUrl } from "./connect.ts";
 import type { Connection } from "./contexts.ts";
 import { Failover } from "./failover.ts";
 import { transportOf } from "./transport.ts";
@@ -49,7 +48,7 @@ type NodeResponse = Awaited<ReturnType<ClientFetch>>;
 
 /** Relays messages until the input ends and every request has been answered. */
 export async function relayMcp(connection: Connection, options: RelayOptions): Promise<void> {
-  const relay = new Relay(connection, await reachableUrl(connection.urls), options);
+  const relay = new Relay(connection, options);
   const pending = new Set<Promise<void>>();
   for await (const line of linesOf(options.input)) {
     if (line.trim() === "") continue;
@@ -69,7 +68,8 @@ class Relay {
   readonly #requests = new Map<string | number, AbortController>();
   #sessionId: string | null = null;
 
-  constructor(connection: Connection, baseUrl: string, { isReadOnly, terminal }: RelayOptions) {
+  constructor(connection: Connection, { isReadOnly, terminal }: RelayOptions) {
+    const [baseUrl = ""] = connection.urls;
     this.#connection = connection;
     this.#terminal = terminal;
     this.#url = new URL(`${baseUrl.replace(/\/$/, "")}/mcp?readOnly=${isReadOnly}`);

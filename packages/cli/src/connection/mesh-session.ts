@@ -6,7 +6,8 @@ import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
 import { type ConnectOptions, connectTo } from "./connect.ts";
-import { type Connection, connectionOf } from "./contexts.ts";
+import type { Connection } from "./contexts.ts";
+import { liveConnectionOf } from "./known-nodes.ts";
 
 /** The mesh as one command sees it. It connects at the first request, so that a usage error needs no connection. */
 export class MeshSession implements Mesh {
@@ -16,7 +17,7 @@ export class MeshSession implements Mesh {
 
   /** @param context the value of `--context` */
   constructor(env: NodeJS.ProcessEnv, context: string | undefined, options: ConnectOptions = {}) {
-    this.#connection = once(() => connectionOf(env, context));
+    this.#connection = once(() => liveConnectionOf(env, context));
     this.client = once(async () => connectTo(await this.#connection(), options));
   }
 

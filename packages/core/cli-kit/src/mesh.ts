@@ -29,6 +29,6 @@ export interface Mesh extends Caller {
 export interface MeshOptions {
   /** Reuse connections, which saves a TLS handshake for each request. For commands that send many. */
   readonly keepAlive?: boolean;
-  /** Idempotent procedures that, like all GET requests, are repeated on another node if theirs goes down. */
+  /** Procedures that are safe to repeat and, like all GET requests, are repeated on another node if theirs goes down. */
   readonly repeatable?: readonly { readonly http?: { readonly method: string; readonly path: string } }[];
 }

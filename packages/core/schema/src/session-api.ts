@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { ruleSchema, userNameSchema } from "./access.ts";
 import { newPasswordSchema, passwordSchema, setupCodeSchema } from "./credentials.ts";
+import { membershipStateSchema } from "./membership.ts";
 import {
   countSchema,
   displayNameSchema,
@@ -97,6 +98,15 @@ export const storageAdvice: Readonly<
   },
 };
 
+/** A node through which a client can reach the mesh. */
+const entryNodeSchema = z.object({
+  id: nodeIdSchema,
+  name: z.string(),
+  state: membershipStateSchema,
+  apiUrls: z.array(z.string()),
+});
+export type EntryNode = z.infer<typeof entryNodeSchema>;
+
 /** Response of `GET /api/v1/session`, which needs no login. The web UI chooses its first page from it. */
 export const sessionStatusSchema = z.object({
   /** An `unclaimed` node belongs to no mesh yet, and shows only its set-up page. */
@@ -110,6 +120,8 @@ export const sessionStatusSchema = z.object({
   /** Omitted if it equals `meshName`. */
   meshDisplayName: z.string().optional(),
   principal: principalViewSchema.nullable(),
+  /** Up to 16 nodes, alive ones first, so that any user can go on if this one goes down. Omitted without a login. */
+  nodes: z.array(entryNodeSchema).optional(),
   /** The name of the OpenID provider, if one is configured. */
   oidc: z.object({ label: z.string() }).nullable(),
   /** How many days a login with `remember` lasts. 0 or omitted if this node does not offer that. */

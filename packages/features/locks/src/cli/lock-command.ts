@@ -8,7 +8,7 @@ import {
   splitCommand,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { releaseLock, renewLock } from "../contract/index.ts";
+import { acquireLock, releaseLock, renewLock } from "../contract/index.ts";
 import { DEFAULT_TTL_MS, MAX_TTL_MS, MIN_TTL_MS } from "../limits.ts";
 
 const flags = {
@@ -46,7 +46,8 @@ export const lockCommand: CustomCommand = {
     return environment.withMesh(
       values.context,
       (mesh) => runLocked(mesh, request, { program, args: programArgs }, environment),
-      { keepAlive: true, repeatable: [renewLock, releaseLock] },
+      // If a node goes down just after it has granted the lock, the repeated request waits for that lease to expire.
+      { keepAlive: true, repeatable: [acquireLock, renewLock, releaseLock] },
     );
   },
 };

@@ -32,6 +32,15 @@ describe("a command", () => {
     expect(() => findCommand(["clusters", "paint"])).toThrow(/Choose one of: .*create/);
   });
 
+  it.each([
+    ["services", "jobs"],
+    ["ps", "jobs"],
+    ["exec", "run"],
+    ["ssh", "shell"],
+  ])("is suggested for %s, which other tools have", (typed, suggested) => {
+    expect(() => findCommand([typed], ["run", "shell"])).toThrow(`Did you mean “${suggested}”?`);
+  });
+
   it("has a unique verb that is not a synonym of a standard verb", () => {
     const shown = commands.map(({ name }) => `${nounOf(name)} ${verbOf(name)}`);
     expect(new Set(shown).size).toBe(commands.length);

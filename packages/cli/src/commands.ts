@@ -28,13 +28,23 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ["remove", "delete"],
   ["rm", "delete"],
   ["show", "get"],
+  ["start", "resume"],
   ["view", "get"],
 ]);
 
-/** Names that the web UI uses, each mapped to the pictl command for the same thing. */
+/** Names that the web UI or other tools use, each mapped to the pictl command for the same thing. */
 const otherNames: ReadonlyMap<string, string> = new Map([
   ["app", "deployments"],
   ["apps", "deployments"],
+  ["cron", "jobs"],
+  ["crontab", "jobs"],
+  ["exec", "run"],
+  ["ps", "jobs"],
+  ["schedule", "jobs"],
+  ["schedules", "jobs"],
+  ["service", "jobs"],
+  ["services", "jobs"],
+  ["ssh", "shell"],
 ]);
 
 export interface FoundCommand {

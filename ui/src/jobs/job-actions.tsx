@@ -12,7 +12,7 @@ import { useClient } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
-import { jobPath, useMayRunJobs } from "./parts.tsx";
+import { useMayRunJobs } from "./parts.tsx";
 
 const cancelTexts = { once: "Cancel job", schedule: "Cancel run", service: "Restart" } as const;
 
@@ -26,12 +26,14 @@ export function JobActions({ job, onChange }: { readonly job: Job; readonly onCh
   const button = (text: string, action: () => Promise<unknown>) => (
     <Button text={text} disabled={submission.busy} onClick={() => void submission.run(action)} />
   );
-  const isActive = state === "waiting" || state === "running";
+  // A paused schedule can have a triggered run.
+  const isActive = [job, ...job.latestRuns].some(
+    (each) => each.state === "waiting" || each.state === "running",
+  );
   return (
     <div class="title-actions">
       <SubmissionError of={submission} />
-      {kind === "schedule" &&
-        button("Run now", async () => navigate(jobPath((await client.call(triggerJob, { id })).id)))}
+      {kind === "schedule" && button("Run now", () => client.call(triggerJob, { id }))}
       {isActive && button(cancelTexts[kind], () => client.call(cancelJob, { id }))}
       {state === "paused" && button("Resume", () => client.call(resumeJob, { id }))}
       {kind !== "once" && state !== "paused" && button("Pause", () => client.call(pauseJob, { id }))}

@@ -129,6 +129,7 @@ interface TableProperties extends Pick<Properties, "runs"> {
 
 function RunTable({ isScheduled, onShow, runs }: TableProperties) {
   const time = (timestamp: string | null) => (timestamp === null ? "–" : <TimeOfDay timestamp={timestamp} />);
+  const due = ({ scheduledFor, trigger }: Run) => (trigger === undefined ? time(scheduledFor) : "Triggered");
   const took = (run: Run) => {
     const durationMs = runDurationMs(run);
     return durationMs === null ? "–" : formatDuration(durationMs);
@@ -156,7 +157,7 @@ function RunTable({ isScheduled, onShow, runs }: TableProperties) {
             </span>
           ),
         },
-        ...(isScheduled ? [{ label: "Due", cell: ({ scheduledFor }: Run) => time(scheduledFor) }] : []),
+        ...(isScheduled ? [{ label: "Due", cell: due }] : []),
         { label: "Started", cell: ({ startedAt }) => time(startedAt) },
         { label: "Took", cell: took },
       ]}

@@ -61,7 +61,8 @@ export function useMayRunJobs(): boolean {
 /** A dependency for `useLoaded`. It polls rarely, because each request about jobs asks every node. */
 export function useJobChanges(id?: string): string {
   return useChanges(
-    ({ data, type }) => type.startsWith("jobs.") && (id === undefined || data["job"] === id),
+    ({ data, type }) =>
+      type.startsWith("jobs.") && (id === undefined || data["job"] === id || data["name"] === id),
     3,
   );
 }

@@ -37,7 +37,7 @@ function hintOf(error: MeshError): string {
   return problem === undefined ? error.message : `No preview yet. ${sentence(problem)} (${problem.field}).`;
 }
 
-function PreviewTable({ preview: { nextRuns, nodes } }: { readonly preview: Preview }) {
+function PreviewTable({ preview: { nextRuns, nodes, notes = [] } }: { readonly preview: Preview }) {
   const unlimited = nodes.filter(({ enforcesLimits, isChosen }) => isChosen && enforcesLimits === false);
   return (
     <>
@@ -57,6 +57,11 @@ function PreviewTable({ preview: { nextRuns, nodes } }: { readonly preview: Prev
           <List look="bullets" items={nextRuns.map(formatMoment)} />
         </div>
       )}
+      {notes.map((note) => (
+        <p key={note} class="notice">
+          {note}
+        </p>
+      ))}
       <LimitsNotice nodeNames={unlimited.map(({ name }) => name)} />
     </>
   );

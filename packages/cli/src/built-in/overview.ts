@@ -17,6 +17,7 @@ import { listStops } from "@pi-controller/pins/contract";
 import { MeshError, membershipStateLabels } from "@pi-controller/schema";
 import { withMesh } from "../connection/mesh-session.ts";
 import { VERSION } from "../version.ts";
+import { readStandingJobs, standingJobsText } from "./job-status.ts";
 import { countLapsedSignatures } from "./lapsed-signatures.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
@@ -77,12 +78,13 @@ export const versionCommand: CustomCommand = {
 
 /** A part that the user has no right to see is null. */
 async function readStatus(client: Client) {
-  const [session, nodes, clusters, stops, operations, lapsedSignatures] = await Promise.all([
+  const [session, nodes, clusters, stops, operations, jobs, lapsedSignatures] = await Promise.all([
     client.session.status(),
     ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
     ifAllowed(client.call(listClusters, {})),
     ifAllowed(client.call(listStops, {})),
     ifAllowed(client.call(listOperations, { state: "running" })),
+    readStandingJobs(client),
     countLapsedSignatures(client),
   ]);
   return {
@@ -107,6 +109,7 @@ async function readStatus(client: Client) {
       ...stops.nodes.filter((node) => node.stops.length > 0).map(({ nodeName }) => nodeName),
     ],
     operations: operations?.items.map(({ title }) => title) ?? null,
+    jobs,
     lapsedSignatures,
   };
 }
@@ -131,6 +134,7 @@ function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
       listText(clusters.map((cluster) => marked(`${cluster.name}: ${cluster.state}`, cluster.simulated))),
     "Emergency stops": emergencyStops && listText(emergencyStops),
     Operations: operations && listText(operations),
+    Jobs: status.jobs && standingJobsText(status.jobs),
     Signatures:
       (lapsedSignatures ?? 0) > 0 ? `${lapsedSignatures} lapsed; see pictl signatures list --lapsed` : null,
   };

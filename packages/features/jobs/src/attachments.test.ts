@@ -27,6 +27,7 @@ const anywhere: Audience = { kind: "lock", name: "jobs/backup" };
 async function startMesh(count: number) {
   const ids = Array.from({ length: count }, (_, index) => sampleNodeId(index));
   const facts = {
+    finished: new Set<string>(),
     holders: new Map<string, NodeId>(),
     matching: new Set<NodeId>(),
     needed: new Set<string>(),
@@ -44,6 +45,7 @@ async function startMesh(count: number) {
         {
           vault,
           isNeeded: (digest) => facts.needed.has(digest),
+          hasFinished: async (lock) => facts.finished.has(lock),
           matches: (_selector, asker) => facts.matching.has(asker),
           lockHolder: async (name) => facts.holders.get(name),
           outputFiles: async () => (node.id === ids[1] ? facts.outputs : []),
@@ -242,6 +244,14 @@ describe("stored secrets", () => {
     const add = vi.spyOn(DepositStore.prototype, "add").mockRejectedValue(full);
     onTestFinished(() => add.mockRestore());
     await expect(mesh.distribute(anywhere)).rejects.toThrow("at most 2048 jobs");
+  });
+
+  it("are deleted before they expire if their job has finished", async () => {
+    const mesh = await startMesh(1);
+    await mesh.distribute(anywhere);
+    mesh.finished.add("jobs/backup");
+    await mesh.clock.advance(SWEEP_INTERVAL_MS);
+    await expect.poll(() => mesh.filesOf(sampleNodeId(0))).toEqual([]);
   });
 
   it("are deleted once they have expired and no job needs them", async () => {

@@ -7,12 +7,13 @@ import { backgroundService } from "@pi-controller/runtime";
 import { uploadJobFile } from "./contract/attachments.ts";
 import { InputFiles } from "./files/input-files.ts";
 import { type OutputFilesComponents, outputFileProcedures } from "./files/output-files.ts";
-import { DepositStore } from "./secrets/deposit-store.ts";
+import { DepositStore, type DepositStoreComponents } from "./secrets/deposit-store.ts";
 import { JobSecrets, type JobSecretsComponents } from "./secrets/job-secrets.ts";
 import { admitLock, depositSecrets, shareMethod } from "./secrets/messages.ts";
 
 export interface AttachmentPorts
   extends Pick<JobSecretsComponents, "lockHolder" | "matches">,
+    Pick<DepositStoreComponents, "hasFinished">,
     Pick<OutputFilesComponents, "outputFiles"> {
   readonly vault: Vault;
   /** Whether a job that this node knows still names this hash, as the digest of its secrets or as an input file. */

@@ -54,6 +54,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       // If the scheduler could not start, nothing is thrown away.
       isNeeded: (sha256) => loader.loaded?.needs(sha256) ?? loader.hasJobs,
       matches: (selector, node) => selector === "" || labelMatcher(selector)(context.roster.get(node).value),
+      hasFinished: async (lock) => (await loader.load()).hasFinished(lock),
       lockHolder: async (name) => (await loader.load()).lockHolder(name),
       outputFiles: (id) => runner.outputFiles(id),
     },

@@ -7,6 +7,7 @@ import { jobSignalSchema, READ_JOB_CONTENTS, RUN_JOBS } from "./contract/jobs.ts
 import { jobNameSchema, jobSpecSchema } from "./contract/spec.ts";
 import { jobIdSchema, MAX_REASON_LENGTH, outputPageSchema, runIdSchema } from "./contract/views.ts";
 import { jobSummarySchema, signedJobSchema } from "./model/definition.ts";
+import { claimSchema } from "./model/overlap.ts";
 import { progressSchema, runKeySchema } from "./model/progress.ts";
 import { runRecordsSchema } from "./model/runs.ts";
 
@@ -44,6 +45,15 @@ export const requests = peerMethods(
     "jobs.offer": { input: signedJobSchema, output: offerAnswerSchema },
     "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
     "jobs.signed-job": { input: z.object({ evidence: z.string().max(256) }), output: signedJobSchema },
+    "jobs.claim": {
+      input: z.object({ schedule: jobIdSchema, claim: claimSchema }),
+      output: z.object({
+        /** Those of the node's own runs. */
+        claims: z.array(claimSchema).max(2_048),
+        /** Runs that other nodes have reported to it as started, and not as ended. */
+        reported: z.array(claimSchema.extend({ node: nodeIdSchema })).max(2_048),
+      }),
+    },
     "jobs.report": {
       input: z.object({ job: jobIdSchema, progress: progressSchema, runs: runRecordsSchema }),
       output: z.null(),

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { listJobs } from "./contract/index.ts";
+import { listJobs, readRunOutput } from "./contract/index.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
@@ -45,6 +45,43 @@ describe("the result of a job on all nodes", () => {
     await mesh.clock.advance(120_000);
     const { state, targets } = await mesh.job(id);
     expect([state, ...targets.map(({ name }) => name)]).toEqual(["succeeded", ...ABC]);
+  });
+
+  it("is a failure if the submitter is removed before it has reported its run", async () => {
+    const mesh = await JobMesh.start(ABC);
+    const { id } = await mesh.submit({ command: ["sleep", "10"], placement }, "pi-b");
+    await mesh.clock.advance(1_000);
+    mesh.powerOff("pi-b");
+    await mesh.clock.advance(15_000);
+    await mesh.remove("pi-b");
+    await mesh.clock.advance(120_000);
+    expect(await mesh.job(id)).toMatchObject({
+      state: "failed",
+      reason: "a removed node: its result is unknown",
+    });
+  });
+
+  it("is a failure at once where root is not allowed", async () => {
+    const mesh = await JobMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ command: ["id"], placement, asRoot: true });
+    await mesh.clock.advance(100);
+    expect(await mesh.job(id)).toMatchObject({
+      state: "failed",
+      reason: expect.stringContaining("allow-root: true"),
+    });
+  });
+
+  it("says that a power cut has lost the output", async () => {
+    const mesh = await JobMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ command: ["sleep", "10"], placement });
+    await mesh.clock.advance(1_000);
+    mesh.powerOff("pi-a");
+    await mesh.boot("pi-a");
+    await mesh.clock.advance(1_000);
+    const { chunks } = await mesh.call(readRunOutput, { id, run: mesh.started[0]?.request.id ?? "" });
+    expect(chunks.map(({ base64 }) => atob(base64))).toEqual([
+      expect.stringContaining("The output was lost"),
+    ]);
   });
 
   it("is not reported as a failure while it is unknown", async () => {

@@ -16,6 +16,7 @@ const TIMEOUT_MS: Readonly<Record<Method, number>> = {
   "jobs.deliver": 3_000,
   "jobs.offer": 8_000,
   "jobs.status": 2_000,
+  "jobs.claim": 2_000,
   "jobs.report": 3_000,
   "jobs.signed-job": 2_000,
 };

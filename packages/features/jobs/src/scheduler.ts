@@ -14,6 +14,7 @@ import { Custodian } from "./custody/custodian.ts";
 import { CapacityTracker } from "./execution/capacity.ts";
 import { Executor } from "./execution/executor.ts";
 import { removeOrphans } from "./execution/orphans.ts";
+import { OverlapGuard } from "./execution/overlap-guard.ts";
 import { StartupCheck } from "./execution/startup-check.ts";
 import { type Duty, JobStore } from "./history/job-store.ts";
 import { Journal } from "./history/journal.ts";
@@ -81,15 +82,17 @@ export class Scheduler implements Service {
     this.#retention = retention;
     this.#standing = new StandingJobs(parts);
     const startupCheck = new StartupCheck({ ...parts, standing: this.#standing });
+    const overlap = new OverlapGuard(parts);
     this.#executor = new Executor({
       ...parts,
+      overlap,
       startupCheck,
       onRoom: () => this.#custodian.offerWaitingJobs(),
     });
     this.#custodian = new Custodian(parts);
     this.#revocations = new RevocationWatch(parts);
     this.roles = new JobRoles({ ...base, lockHolder: (name) => this.lockHolder(name) });
-    const handlers = this.#handlers(admission);
+    const handlers = this.#handlers(admission, overlap);
 
     const submissions = new Submissions({
       ...parts,
@@ -98,12 +101,13 @@ export class Scheduler implements Service {
       stopping: this.#stopping.signal,
     });
     const queries = new Queries({ ...parts, submissions });
+    const history = new LocalHistory(parts);
     this.api = {
       capacity: parts.capacity,
-      controls: new JobControls({ ...parts, queries, submissions }),
+      controls: new JobControls({ ...parts, history, queries, submissions }),
       executor: this.#executor,
       followers: new Followers({ ...parts, queries }),
-      history: new LocalHistory(parts),
+      history,
       queries,
       submissions,
     };
@@ -165,8 +169,12 @@ export class Scheduler implements Service {
   /** The node that may run a job now, by the name of the job's lock. Nobody may run a one-off job that has finished. */
   async lockHolder(name: string): Promise<NodeId | undefined> {
     const { holder, note } = await this.#context.locks.inspect(name);
-    const { latest } = parseNote(note);
-    return latest?.slot === 0 && latest.phase === "done" ? undefined : holder;
+    return isFinal(note) ? undefined : holder;
+  }
+
+  /** Whether the one-off job that has this lock has finished. @throws MeshError UNAVAILABLE without a majority of voters */
+  async hasFinished(lock: string): Promise<boolean> {
+    return isFinal((await this.#context.locks.inspect(lock)).note);
   }
 
   metrics(): MetricFamily[] {
@@ -186,11 +194,13 @@ export class Scheduler implements Service {
     else this.#executor.wake(id);
     if (duties.includes("custody")) this.#custodian.attend(id);
     else this.#custodian.wake(id);
+    // The triggered runs of a schedule end with it.
+    if (state === "deleted" && isStanding(job)) this.#executor.wakeAll();
     if (state === "deleted") this.#retention.pruneNow();
     else this.#retention.pruneSoon();
   }
 
-  #handlers(admission: Admission): Handlers {
+  #handlers(admission: Admission, overlap: OverlapGuard): Handlers {
     const { self } = this.#context.nodes;
     return {
       "jobs.deliver": async (signed) => {
@@ -207,6 +217,7 @@ export class Scheduler implements Service {
         witnessed: this.#store.witnessed(job, from),
       }),
       "jobs.signed-job": ({ evidence }, from) => this.roles.signedJobFor(evidence, from),
+      "jobs.claim": (request, from) => overlap.answer(request, from),
       "jobs.report": (report, from) => {
         this.#custodian.receive(report, from);
         this.#executor.wake(report.job);
@@ -214,4 +225,10 @@ export class Scheduler implements Service {
       },
     };
   }
+}
+
+/** Whether a lock's note has the result of a one-off job. */
+function isFinal(note: string | null | undefined): boolean {
+  const { latest } = parseNote(note);
+  return latest?.slot === 0 && latest.phase === "done";
 }

@@ -16,7 +16,9 @@ const id = "task";
 
 const startTimes = ({ started }: JobMesh) => started.map(({ at }) => at.slice(5, 16));
 const history = async (mesh: JobMesh) =>
-  (await mesh.runs(id)).map(({ scheduledFor, state }) => `${scheduledFor?.slice(11, 16)} ${state}`);
+  (await mesh.runs(id)).map(
+    ({ scheduledFor, state }) => `${scheduledFor?.slice(11, 16) ?? "triggered"} ${state}`,
+  );
 
 describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) => {
   async function start(
@@ -133,7 +135,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     expect(await mesh.call(triggerJob, { id })).toMatchObject({ name: id, kind: "once" });
     await mesh.call(resumeJob, { id });
     await mesh.clock.advance(10 * MINUTE_MS);
-    expect(await history(mesh)).toEqual(["00:30 succeeded"]);
+    expect(await history(mesh)).toEqual(["triggered succeeded", "00:30 succeeded"]);
     await mesh.call(deleteJob, { id });
     await mesh.clock.advance(20 * MINUTE_MS);
     expect(startTimes(mesh)).toEqual(["01-01T00:25", "01-01T00:30"]);
@@ -195,6 +197,34 @@ describe("a service", () => {
     await mesh.clock.advance(20_000);
     expect(mesh.started.map(({ at }) => at.slice(17, 19))).toEqual(["00", "01", "03", "07", "15"]);
   });
+
+  it.each(["all", "anywhere"] as const)(
+    "placed on %s shows how often it has crashed, and its next start",
+    async (kind) => {
+      const mesh = await JobMesh.start(["pi-a"]);
+      mesh.behaviourOf = () => ({ exitCode: 3, durationMs: 10 });
+      await mesh.submit({ ...SERVICE, placement: { kind }, retryDelayMs: MINUTE_MS });
+      await mesh.clock.advance(4 * MINUTE_MS);
+      expect(await mesh.job(id)).toMatchObject({
+        state: "waiting",
+        reason: "pi-a: failed 3 times in a row (exited with code 3)",
+        nextRunAt: expect.stringContaining("T00:07:00"),
+        latestRuns: [{ restart: { count: 3, exitCode: 3 } }],
+      });
+    },
+  );
+
+  it.each(["all", "anywhere"] as const)(
+    "placed on %s skips its backoff when a user restarts it",
+    async (kind) => {
+      const mesh = await JobMesh.start(["pi-a"]);
+      await mesh.submit({ ...SERVICE, command: ["false"], placement: { kind }, retryDelayMs: 4 * MINUTE_MS });
+      await mesh.clock.advance(10_000);
+      await mesh.call(cancelJob, { id });
+      await mesh.clock.advance(10_000);
+      expect(mesh.started).toHaveLength(2);
+    },
+  );
 
   it("runs on the right nodes after label changes, updates, a pause and a reboot", async () => {
     const mesh = await JobMesh.start(ABC);

@@ -6,7 +6,7 @@ import type { Members } from "../members.ts";
 import type { Account } from "../messages.ts";
 import type { JobSummary, SignedJob } from "../model/definition.ts";
 import { jobView } from "../model/job-view.ts";
-import { mergeRuns, type RunRecord } from "../model/runs.ts";
+import { belongsTo, mergeRuns, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { failureOf } from "../scheduler-rpc.ts";
 
@@ -78,7 +78,7 @@ export function combine(
     const summary = newest?.summary;
     if (summary === undefined || summary.state === "deleted") return [];
     const waitingReason = group.find((each) => each.waitingReason !== null)?.waitingReason ?? null;
-    const runs = mergeRuns(group).filter(({ job }) => job === summary.id);
+    const runs = mergeRuns(group).filter((run) => belongsTo(run, summary.id));
     // A node that was only offered a one-off job may remember it for longer than those that know what became of it.
     const isOrphan =
       summary.kind === "once" &&
@@ -94,10 +94,13 @@ export function viewOf({ members, nodes, now }: GatherComponents, job: Omit<Know
   const { kind, placement, targets } = job.summary;
   const ids = kind === "once" ? targets : members.targetsOf(placement);
   const current = new Set(nodes.all());
+  const removed = ids.filter((id) => !current.has(id));
   const named = ids.map((id) => {
-    // Only its runs still have the name of a node that has been removed.
-    const formerName = current.has(id) ? undefined : job.runs.find(({ node }) => node === id)?.nodeName;
-    return formerName === undefined ? members.named(id) : { id, name: formerName };
+    const { name } = members.named(id);
+    if (!removed.includes(id)) return { id, name };
+    // Only its runs may still have the name of a node that has been removed.
+    const formerName = job.runs.find(({ node }) => node === id)?.nodeName ?? name;
+    return { id, name: formerName === id ? "a removed node" : formerName };
   });
-  return jobView({ ...job, targets: named, nowMs: now() });
+  return jobView({ ...job, removed, targets: named, nowMs: now() });
 }

@@ -8,11 +8,13 @@ import { signalAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
+import type { LocalHistory } from "./local-history.ts";
 import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
 export interface ControlComponents extends GatherComponents {
   readonly admission: Pick<Admission, "authenticate" | "isSignatureValid">;
+  readonly history: Pick<LocalHistory, "latestRuns">;
   readonly peers: Pick<SchedulerRpc, "ask">;
   readonly queries: Pick<Queries, "find">;
   readonly store: JobStore;
@@ -33,14 +35,11 @@ export class JobControls {
 
   /** The job as this node knows it, without asking others. */
   localView(job: AcceptedJob): Job {
-    const { store } = this.#components;
-    const runs = store
-      .latestRuns(job.id)
-      .sort((one, other) => other.slot - one.slot || other.attempt - one.attempt);
+    const { history, store } = this.#components;
     return viewOf(this.#components, {
       summary: summaryOf(job),
       waitingReason: store.waitingReason(job.id),
-      runs,
+      runs: history.latestRuns(job),
     });
   }
 

@@ -4,7 +4,7 @@ import { hasJobEnded, hasRunEnded, type JobProgress, type OutputChunk } from "..
 import { Wakeup } from "../job-loops.ts";
 import { followAtNode, type News } from "../messages.ts";
 import type { JobSummary } from "../model/definition.ts";
-import { isAsRecent, mergeRuns, type RunRecord } from "../model/runs.ts";
+import { belongsTo, isAsRecent, mergeRuns, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { failureOf } from "../scheduler-rpc.ts";
 import { type GatherComponents, viewOf } from "./accounts.ts";
@@ -161,7 +161,7 @@ export class JobFollower {
     if (summary?.id === this.#summary.id && summary.revision > this.#summary.revision)
       this.#summary = summary;
     source.waitingReason = waitingReason;
-    for (const run of runs.filter(({ job }) => job === this.#summary.id)) {
+    for (const run of runs.filter((each) => belongsTo(each, this.#summary.id))) {
       if (run.node !== node) this.#noteCopy(run);
       else if (!hasOutput(run)) source.runs.set(run.id, run);
       else {

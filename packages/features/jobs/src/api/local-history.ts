@@ -1,5 +1,5 @@
 import type { CallContext } from "@pi-controller/procedures";
-import { fieldError, MeshError } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { READ_JOB_CONTENTS, RUN_JOBS } from "../contract/jobs.ts";
 import { hasRunEnded, type OutputChunk, type OutputPage } from "../contract/views.ts";
@@ -7,7 +7,7 @@ import type { JobStore } from "../history/job-store.ts";
 import { Wakeup } from "../job-loops.ts";
 import type { Account, findAtNode, followAtNode, listAtNode, News, readAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
-import type { RunRecord } from "../model/runs.ts";
+import { belongsTo, NODE_RESTARTED, newestFirst, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { isRevoked, REVOKED } from "../revocation.ts";
 import type { Runner } from "../runner/runner.ts";
@@ -44,7 +44,7 @@ export class LocalHistory {
       ...standing.filter(({ id }) => name === undefined || id === name),
       ...store.oneOffJobs({ before, limit, name }),
     ];
-    return jobs.map((job) => this.#accountOf(job, store.latestRuns(job.id)));
+    return jobs.map((job) => this.#accountOf(job, this.latestRuns(job)));
   }
 
   find({ history, id }: Input<typeof findAtNode>, { requester }: CallContext): Account[] {
@@ -53,9 +53,19 @@ export class LocalHistory {
     const exact = store.job(id);
     const jobs = [...(exact === undefined ? [] : [exact]), ...store.oneOffJobs({ name: id, limit: 1 })];
     return jobs.map((job) => {
-      const runs = history ? store.runs(job.id, history.limit, history.node) : store.latestRuns(job.id);
+      const runs = history ? this.#history(job, history.limit, history.node) : this.latestRuns(job);
       return { ...this.#accountOf(job, runs), ...(maySee && { signed: job.signed }) };
     });
+  }
+
+  /** The runs that have not ended, and on each node the newest one and the newest that has started. Newest first. */
+  latestRuns({ id, spec }: AcceptedJob): RunRecord[] {
+    const { store } = this.#components;
+    const triggered = spec.schedule === undefined ? [] : store.latestTriggeredRuns(id);
+    const runs = [...store.latestRuns(id), ...triggered].sort(newestFirst);
+    const isNewest = (run: RunRecord): boolean =>
+      runs.find((each) => each.node === run.node && (hasOutput(each) || !hasOutput(run))) === run;
+    return runs.filter((run) => !hasRunEnded(run) || isNewest(run));
   }
 
   /** @throws MeshError NOT_FOUND; INVALID_ARGUMENT for the cursor */
@@ -84,6 +94,13 @@ export class LocalHistory {
     return this.#poll({ ...input, signal }, () => this.#news(input));
   }
 
+  #history({ id }: AcceptedJob, limit: number, node: NodeId | undefined): RunRecord[] {
+    const { store } = this.#components;
+    return [...store.runs(id, limit, node), ...store.triggeredRuns(id, limit, node)]
+      .sort(newestFirst)
+      .slice(0, limit);
+  }
+
   async #news({
     cursor,
     job: id,
@@ -94,7 +111,7 @@ export class LocalHistory {
     const job = store.job(id);
     const { runs, sequence } =
       cursor === undefined && job !== undefined && isStanding(job)
-        ? { runs: store.latestRuns(id), sequence: store.lastSequence() }
+        ? { runs: this.latestRuns(job), sequence: store.lastSequence() }
         : store.changedRuns(id, offsetOf(cursor ?? "0"), limit);
     const open = new Map<RunRecord, string>();
     for (const [runId, offset] of Object.entries({
@@ -102,7 +119,7 @@ export class LocalHistory {
       ...outputs,
     })) {
       const run = store.run(runId);
-      if (run?.job === id && run.node === nodes.self && hasOutput(run)) open.set(run, offset);
+      if (run?.node === nodes.self && belongsTo(run, id) && hasOutput(run)) open.set(run, offset);
     }
     const pages: News["pages"] = Object.keys(outputs)
       .filter((runId) => store.run(runId) === undefined)
@@ -166,6 +183,9 @@ export class LocalHistory {
     const chunks = page.chunks.map(({ data, stream }) => chunkOf(stream, data));
     if (page.skippedBytes > 0)
       chunks.unshift(chunkOf("system", `${page.skippedBytes} bytes of output were discarded\n`));
+    // The output of a run is kept in memory until the run ends.
+    if (offset === 0 && chunks.length === 0 && run.reason === NODE_RESTARTED)
+      chunks.push(chunkOf("system", "The output was lost when the node restarted or lost power\n"));
     // The runner signals the end with an empty page, which is not worth another round trip.
     const isDone = hasRunEnded(run) && (page.isEnd || (await this.#endsAt(run, page.cursor)));
     return { chunks, cursor: String(page.cursor), isDone };

@@ -15,6 +15,7 @@ import {
 } from "../contract/index.ts";
 import { shellCommand } from "../terminal/shell-command.ts";
 import { logsFlags, runFlags } from "./flags.ts";
+import { restartCommand, stopCommand, unconfirmedTexts } from "./lifecycle.ts";
 import { jobColumns, jobText, previewText, runColumns, unreachableText } from "./texts.ts";
 
 const runCommand: CustomCommand = {
@@ -41,7 +42,13 @@ const logsCommand: CustomCommand = {
 };
 
 export const cli: FeatureCli = {
-  customCommands: { run: runCommand, shell: shellCommand, "jobs logs": logsCommand },
+  customCommands: {
+    run: runCommand,
+    shell: shellCommand,
+    "jobs logs": logsCommand,
+    "jobs restart": restartCommand,
+    "jobs stop": stopCommand,
+  },
   commonCommands: [
     { topic: "Jobs", rank: 35, usage: "run --all -- COMMAND", summary: "Run a command on every node" },
     { topic: "Jobs", rank: 36, usage: "jobs list", summary: "List jobs, schedules and services" },
@@ -67,12 +74,15 @@ export const cli: FeatureCli = {
       emptyText: "The job has not run yet",
     }),
     command([submitJob, pauseJob, resumeJob, triggerJob], { rows: (job) => [job], columns: jobColumns }),
+    command(triggerJob, {
+      note: ({ name }) =>
+        `If an earlier run has not finished, the overlap policy applies. See pictl jobs runs ${name}`,
+    }),
     command(submitJob, { example: "--placement all --command uptime" }),
     command(planJob, { example: "--command uptime --needs.architecture arm64", text: previewText }),
     command([cancelJob, deleteJob], {
       text: async () => "",
-      problems: ({ unreachable }) =>
-        unreachable.map(({ name }) => `${name} did not respond, and may still be running the job`),
+      problems: unconfirmedTexts,
     }),
     command(signalJob, {
       example: "nightly-backup SIGHUP",

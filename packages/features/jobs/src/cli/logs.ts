@@ -12,6 +12,7 @@ import { MeshError } from "@pi-controller/schema";
 import { getJob, type Job, listRuns, type Run } from "../contract/index.ts";
 import { readOutput } from "../follow/index.ts";
 import { logsFlags } from "./flags.ts";
+import { runText } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
 import { StatusNotes } from "./status-notes.ts";
@@ -68,14 +69,22 @@ async function printRuns(
   const problems = [unreachableText({ unreachable })].filter((text) => text !== null);
   if (runs.length === 0 && problems.length === 0) {
     if (wanted !== undefined) throw new MeshError("NOT_FOUND", `${job.name} has no run ${wanted}`);
-    terminal.note(
-      `${plainText(`${job.name} has not run yet${job.reason === null ? "" : `: ${job.reason}`}`)}\n`,
-    );
+    const reason = job.reason ?? items[0]?.reason;
+    const text = `${job.name} has not run ${node === undefined ? "yet" : "on that node"}`;
+    terminal.note(`${plainText(reason ? `${text}: ${reason}` : text)}\n`);
   }
   printer.align(runs.map(({ nodeName }) => nodeName));
   for (const run of runs) {
     try {
-      for await (const output of readOutput(mesh, run, { follow, signal })) await printer.print(output);
+      const streams = new Set<string>();
+      for await (const output of readOutput(mesh, run, { follow, signal })) {
+        for (const { stream } of output) streams.add(stream);
+        await printer.print(output);
+      }
+      if (streams.size === 0) terminal.note(`${plainText(noOutputText(job, run))}\n`);
+      // A notice in place of the output says why it is gone.
+      else if (streams.size === 1 && streams.has("system"))
+        problems.push(`The output from ${run.nodeName} is missing`);
     } catch (error) {
       if (!(error instanceof MeshError && ["UNAVAILABLE", "NOT_FOUND"].includes(error.code))) throw error;
       problems.push(`Could not read the output from ${run.nodeName}: ${error.message}`);
@@ -83,6 +92,11 @@ async function printRuns(
     await printer.flush();
   }
   return problems;
+}
+
+function noOutputText({ name }: Job, run: Run): string {
+  const others = run.attempt > 1 ? `. To find earlier runs: pictl jobs runs ${name}` : "";
+  return `No output from ${runText(run)}${others}`;
 }
 
 /** The last run that started on each node; for a job that moves between nodes, the last of all. @param runs newest first */

@@ -33,7 +33,7 @@ import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
 import { wouldReplace } from "./replacement.ts";
 import { StatusNotes } from "./status-notes.ts";
-import { previewProblem, previewText, submittedText } from "./texts.ts";
+import { notesText, previewProblem, previewText, submittedText } from "./texts.ts";
 
 type RunOptions = ReturnType<typeof readArguments<typeof runFlags>>["values"] & JobOptions;
 
@@ -119,6 +119,11 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
   if (replaces) terminal.note(`Replaced the existing job ${job.id}.\n`);
   if (options.output === undefined) terminal.note(submittedText(job));
+  if (spec.placement.kind === "cluster" && spec.schedule !== undefined) {
+    // The job exists by now, so a failure here must not look like its own.
+    const plan = await mesh.call(planJob, spec).catch(() => undefined);
+    terminal.note(notesText(plan?.notes ?? []));
+  }
   return exitCodes.done;
 }
 

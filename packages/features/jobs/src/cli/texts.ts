@@ -19,13 +19,23 @@ export const jobColumns: readonly Column<Job>[] = [
   { title: "Age", of: ({ submittedAt }) => ageText(submittedAt) },
   { title: "By", isWide: true, of: ({ submittedBy }) => submittedBy },
   { title: "Id", of: ({ id }) => id },
-  { title: "Details", isOptional: true, of: ({ reason }) => reason },
+  { title: "Details", isOptional: true, of: detailsText },
 ];
+
+function detailsText({ kind, nextRunAt, reason }: Job): string | null {
+  const isRestarting = kind === "service" && reason !== null && nextRunAt !== null;
+  return isRestarting ? `${reason}; next start at ${timeText(nextRunAt)}` : reason;
+}
 
 export const runColumns: readonly Column<Run>[] = [
   { title: "Node", of: ({ nodeName }) => nodeName },
   { title: "State", of: ({ state }) => state },
-  { title: "Due", isOptional: true, of: ({ scheduledFor }) => scheduledFor && timeText(scheduledFor) },
+  {
+    title: "Due",
+    isOptional: true,
+    of: ({ scheduledFor, trigger }) =>
+      trigger === undefined ? scheduledFor && timeText(scheduledFor) : "triggered",
+  },
   { title: "Started", of: ({ startedAt }) => startedAt && `${ageText(startedAt)} ago` },
   {
     title: "Took",
@@ -78,7 +88,7 @@ export async function jobText(job: JobDetails, width: number | undefined): Promi
 }
 
 export async function previewText(
-  { nextRuns, nodes }: PlacementPreview,
+  { nextRuns, nodes, notes = [] }: PlacementPreview,
   width: number | undefined,
 ): Promise<string> {
   const columns: readonly Column<(typeof nodes)[number]>[] = [
@@ -92,7 +102,13 @@ export async function previewText(
   ];
   const table = await tableText(nodes, columns, width);
   const times = nextRuns.map((time) => `  ${timeText(time)}\n`).join("");
-  return [nodes.length === 0 ? "" : table, times && `Next runs:\n${times}`].filter(Boolean).join("\n");
+  return [nodes.length === 0 ? "" : table, times && `Next runs:\n${times}`, notesText(notes)]
+    .filter(Boolean)
+    .join("\n");
+}
+
+export function notesText(notes: readonly string[]): string {
+  return notes.map((note) => `${plainText(note)}\n`).join("");
 }
 
 export function previewProblem({ nodes }: PlacementPreview): string | null {

@@ -9,6 +9,7 @@ import {
   type JobDetails,
   type JobSpecInput,
   pauseJob,
+  planJob,
   submitJob,
   triggerJob,
 } from "../contract/index.ts";
@@ -59,6 +60,7 @@ async function setUp() {
       return meshJob({ id });
     }),
     implement(getJob, meshJob),
+    implement(planJob, () => ({ nodes: [], nextRuns: [] })),
     ...[pauseJob, triggerJob].map((definition) => implement(definition, meshJob)),
     implement(deleteJob, () => ({ unreachable: [] })),
   ];
@@ -147,14 +149,31 @@ describe("a named schedule", () => {
     await submit(first);
   });
 
-  it("cannot be created while a cluster that may have the same name is unreachable", async () => {
-    const { mesh, meshJobs, submit } = await setUp();
-    await submit(inCluster);
+  it("can be created in the mesh while a cluster is unreachable", async () => {
+    const { mesh, submit } = await setUp();
     mesh.network.kill(SERVER);
-    await expect(submit(inMesh)).rejects.toThrow(
-      "Cluster home did not respond, and may already have a schedule named nightly",
-    );
-    expect(meshJobs.size).toBe(0);
+    expect(await submit(inMesh)).toMatchObject({ id });
+  });
+
+  it("is refused in a dry run if it would move into a cluster", async () => {
+    const { mesh, submit } = await setUp();
+    await submit(inMesh);
+    await expect(mesh.call(planJob, inCluster)).rejects.toThrow("cannot move");
+  });
+
+  it("cannot be triggered in a cluster while its previous run is active", async () => {
+    const { mesh, submit } = await setUp();
+    await submit(inCluster);
+    await mesh.call(triggerJob, { id });
+    await expect(mesh.call(triggerJob, { id })).rejects.toThrow("its previous run has not finished");
+  });
+
+  it("takes its triggered Jobs along when it is deleted from a cluster", async () => {
+    const { mesh, objects, submit } = await setUp();
+    await submit(inCluster);
+    await mesh.call(triggerJob, { id });
+    await mesh.call(deleteJob, { id });
+    expect([...objects.keys()]).toEqual([]);
   });
 
   it("can be replaced in the mesh while a cluster is unreachable", async () => {

@@ -21,12 +21,12 @@ import {
   triggerJob,
 } from "../contract/index.ts";
 import { checkSpec } from "../model/check-spec.ts";
-import { timesBetween } from "../model/cron.ts";
 import type { ClusterJob, ClusterJobComponents } from "./cluster-job.ts";
 import { findInClusters, listInClusters } from "./cluster-search.ts";
+import { clusterNotes, kubernetesTimes, kubernetesTiming } from "./cron-schedule.ts";
 import { CURSOR_PREFIX } from "./follow.ts";
 import { mergePage } from "./merge-pages.ts";
-import { type NameSearch, refuseMove } from "./name-conflicts.ts";
+import { refuseMove } from "./name-conflicts.ts";
 import { type JobAction, submitOnServer } from "./procedures.ts";
 import { firstFound, route } from "./route.ts";
 import { type ServerComponents, serverProcedures } from "./server.ts";
@@ -76,27 +76,29 @@ export function implementClusterJobs(
 
 function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Implementation[] {
   const { clusters, newId, now } = components;
-  const check = (spec: JobSpec, cluster: string, secretNames: readonly string[]) => {
-    checkClusterSpec(spec);
-    checkSpec(spec, secretNames, now());
-    if (!clusters.names().includes(cluster)) throw new MeshError("NOT_FOUND", `Cluster ${cluster} not found`);
-  };
-  const searchName = async (id: string, call: CallContext): Promise<NameSearch> => {
-    const [inClusters, job] = await Promise.all([
-      findInClusters(components, id, call),
-      inMesh(getJob, { id }, call).catch(unlessUnknown),
-    ]);
-    return { inClusters, isInMesh: job?.id === id };
+  /** What both a dry run and a submission refuse. @returns the job's cluster; undefined for the mesh's nodes */
+  const check = async (spec: JobSpec, secretNames: readonly string[], call: CallContext) => {
+    const cluster = spec.placement.kind === "cluster" ? spec.placement.cluster : undefined;
+    if (cluster !== undefined) {
+      checkClusterSpec(spec);
+      checkSpec(spec, secretNames, now());
+      if (!clusters.names().includes(cluster))
+        throw new MeshError("NOT_FOUND", `Cluster ${cluster} not found`);
+    }
+    const id = standingNameOf(spec);
+    if (id !== undefined && clusters.names().length > 0) {
+      const [{ found }, job] = await Promise.all([
+        findInClusters(components, id, call),
+        inMesh(getJob, { id }, call).catch(unlessUnknown),
+      ]);
+      refuseMove(id, cluster, { inClusters: found, isInMesh: job?.id === id });
+    }
+    return cluster;
   };
   return [
     implement(submitJob, async (input, call) => {
       const { paused, secrets = {}, ...spec } = input;
-      const cluster = spec.placement.kind === "cluster" ? spec.placement.cluster : undefined;
-      const standingName = jobKindOf(spec) === "once" ? undefined : spec.name;
-      if (cluster !== undefined) check(spec, cluster, Object.keys(secrets));
-      if (standingName !== undefined && clusters.names().length > 0) {
-        refuseMove(standingName, cluster, await searchName(standingName, call));
-      }
+      const cluster = await check(spec, Object.keys(secrets), call);
       if (cluster === undefined) return inMesh(submitJob, input, call);
       if (paused === true) {
         throw fieldError(
@@ -105,18 +107,21 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
           "is not supported in a cluster; pause it afterwards",
         );
       }
-      const id = standingName ?? newId();
+      const id = standingNameOf(spec) ?? newId();
       return sendSigned(components, submitOnServer, { cluster, id, body: { spec, secrets } }, call);
     }),
-    implement(planJob, (spec, call) => {
-      if (spec.placement.kind !== "cluster") return inMesh(planJob, spec, call);
-      check(spec, spec.placement.cluster, []);
-      const times = spec.schedule
-        ? timesBetween(spec.schedule, now(), Number.POSITIVE_INFINITY, PREVIEWED_RUNS)
-        : [];
-      return { nodes: [], nextRuns: times.map((ms) => new Date(ms).toISOString()) };
+    implement(planJob, async (spec, call) => {
+      if ((await check(spec, [], call)) === undefined) return inMesh(planJob, spec, call);
+      if (spec.schedule === undefined) return { nodes: [], nextRuns: [] };
+      const times = kubernetesTimes(kubernetesTiming(spec.schedule), now(), PREVIEWED_RUNS);
+      const nextRuns = times.map((ms) => new Date(ms).toISOString());
+      return { nodes: [], nextRuns, notes: clusterNotes(spec.schedule, now()) };
     }),
   ];
+}
+
+function standingNameOf(spec: JobSpec): string | undefined {
+  return jobKindOf(spec) === "once" ? undefined : spec.name;
 }
 
 function existingJobProcedures(components: ClusterJobsComponents, inMesh: InMesh): Implementation[] {
@@ -165,7 +170,9 @@ function existingJobProcedures(components: ClusterJobsComponents, inMesh: InMesh
   ];
 }
 
+/** A node that is down, or a caller who may only list jobs, leaves the name unknown too. */
 function unlessUnknown(error: unknown): undefined {
-  if (error instanceof MeshError && error.code === "NOT_FOUND") return undefined;
+  const codes = ["NOT_FOUND", "PERMISSION_DENIED", "UNAVAILABLE"];
+  if (error instanceof MeshError && codes.includes(error.code)) return undefined;
   throw error;
 }

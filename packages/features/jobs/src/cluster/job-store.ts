@@ -1,5 +1,5 @@
 import { createInNamespace, type KubeApi, unlessConflict, unlessNotFound } from "@pi-controller/kube";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, ulidSchema } from "@pi-controller/schema";
 import type { Schedule, SecretValues } from "../contract/index.ts";
 import {
   CANCELLED_ANNOTATION,
@@ -55,7 +55,10 @@ export class JobStore {
               pods: pods.filter((pod) => own.some((job) => isOwnedBy(pod, job))),
             },
           ];
-    const jobsOf = (cronJob: CronJob) => jobs.filter((job) => isOwnedBy(job, cronJob));
+    const jobsOf = (cronJob: CronJob) =>
+      jobs.filter(
+        (job) => isOwnedBy(job, cronJob) || submissionOf(job.metadata)?.copyOf === cronJob.metadata.name,
+      );
     return [
       ...cronJobs.flatMap((cronJob) => stored(cronJob, jobsOf(cronJob), submissionOf(cronJob.metadata))),
       // Kubernetes sorts by name, and the names of one-off jobs are ULIDs.
@@ -67,7 +70,9 @@ export class JobStore {
   async find(id: string): Promise<StoredJob | undefined> {
     // Our ids may end in a hyphen, which is a syntax error in a selector.
     if (id.endsWith("-")) return undefined;
-    return (await this.list(`${ID_LABEL}=${id}`))[0] ?? (await this.list(`${NAME_LABEL}=${id}`))[0];
+    // A schedule's id is its name, which its triggered Jobs have too.
+    const label = ulidSchema.safeParse(id).success ? ID_LABEL : NAME_LABEL;
+    return (await this.list(`${label}=${id}`))[0];
   }
 
   /** Creates a Job, or creates or replaces a CronJob. @throws MeshError RESOURCE_EXHAUSTED */
@@ -122,9 +127,11 @@ export class JobStore {
   }
 
   /** Kubernetes then stops and deletes its pods, and deletes its Secret. */
-  delete({ submission }: StoredJob): Promise<void> {
+  async delete({ jobs, submission }: StoredJob): Promise<void> {
+    for (const { metadata } of jobs.filter((job) => submissionOf(job.metadata)?.copyOf === submission.id))
+      await this.#deleteWithChildren(`${JOBS_PATH}/${metadata.name}`);
     const collection = submission.spec.schedule === undefined ? JOBS_PATH : CRON_JOBS_PATH;
-    return this.#deleteWithChildren(`${collection}/${objectNameOf(submission)}`);
+    await this.#deleteWithChildren(`${collection}/${objectNameOf(submission)}`);
   }
 
   /** @returns undefined if the pod is gone */

@@ -33,6 +33,8 @@ export const submissionSchema = z.object({
   submittedBy: z.string(),
   submittedAt: timestampSchema,
   correlationId: correlationIdSchema,
+  /** The schedule that this job was triggered from. */
+  copyOf: jobIdSchema.optional(),
 });
 export type Submission = z.infer<typeof submissionSchema>;
 
@@ -53,7 +55,7 @@ export interface KubeJob {
 
 export interface CronJob {
   readonly metadata: Metadata;
-  readonly spec: { readonly suspend?: boolean };
+  readonly spec: { readonly schedule: string; readonly timeZone?: string; readonly suspend?: boolean };
 }
 
 export interface Pod {
@@ -67,7 +69,7 @@ export interface StoredJob {
   readonly submission: Submission;
   /** Undefined for a one-off job. */
   readonly cronJob: CronJob | undefined;
-  /** The one Job of a one-off job, or those that the CronJob has created. */
+  /** The one Job of a one-off job, or a schedule's: those that its CronJob has created, and triggered ones. */
   readonly jobs: readonly KubeJob[];
   readonly pods: readonly Pod[];
 }

@@ -2,6 +2,7 @@
 import type { JobSpec, Needs, Schedule, SecretValues } from "../contract/index.ts";
 import { nameOf } from "../model/check-spec.ts";
 import { resolveLimits } from "../runner/limits.ts";
+import { kubernetesTiming } from "./cron-schedule.ts";
 import {
   CONTAINER,
   ID_LABEL,
@@ -32,13 +33,14 @@ export function jobManifest(submission: Submission): object {
 }
 
 export function cronJobManifest(submission: Submission, schedule: Schedule): object {
+  const { cron, timeZone } = kubernetesTiming(schedule);
   return {
     apiVersion: "batch/v1",
     kind: "CronJob",
     metadata: metadataOf(submission),
     spec: {
-      schedule: schedule.cron,
-      timeZone: schedule.timeZone,
+      schedule: cron,
+      timeZone,
       concurrencyPolicy: CONCURRENCY[schedule.overlap],
       startingDeadlineSeconds: schedule.missed === "skip" ? LATE_SECONDS : undefined,
       successfulJobsHistoryLimit: KEEP_SCHEDULED,

@@ -1,19 +1,19 @@
 import type { ClusterAccess } from "@pi-controller/kube";
 import { type Answer, type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   hasRunEnded,
   type Job,
-  type JobSpec,
   type OutputPage,
   READ_JOB_CONTENTS,
   type SecretValues,
 } from "../contract/index.ts";
 import { checkSpec } from "../model/check-spec.ts";
 import { JobStore } from "./job-store.ts";
-import type { CronJob, StoredJob } from "./kube-objects.ts";
+import { type CronJob, outcomeOf, type StoredJob, type Submission, submissionOf } from "./kube-objects.ts";
 import { formatPosition, LOG_START, parsePosition } from "./log-pages.ts";
 import {
   challengeOnServer,
@@ -45,6 +45,8 @@ export interface ServerComponents extends VerifierComponents {
 export function serverProcedures(components: ServerComponents): Implementation[] {
   const { clusters, now } = components;
   const verifier = new RequestVerifier(components);
+  // One at a time, so that each sees the Job of the one before.
+  const triggers = new SerialQueue();
   const withServer = <T>(
     { cluster }: { readonly cluster: string },
     work: (server: ClusterJobServer) => Promise<T>,
@@ -68,7 +70,9 @@ export function serverProcedures(components: ServerComponents): Implementation[]
       server.submit({ id, ...parseInput(submitBodySchema, parseJson(body), "job") }, call),
     ),
     signed(triggerOnServer, (server, { body, id }, call) =>
-      server.trigger(id, parseInput(triggerBodySchema, parseJson(body), "trigger").copyId, call),
+      triggers.run(() =>
+        server.trigger(id, parseInput(triggerBodySchema, parseJson(body), "trigger").copyId, call),
+      ),
     ),
     ...(Object.keys(changeOnServer) as JobAction[]).map((action) =>
       signed(changeOnServer[action], (server, { id }) => server.change(id, action)),
@@ -90,13 +94,19 @@ class ClusterJobServer {
   }
 
   async submit(
-    { id, secrets, spec }: { readonly id: string; readonly spec: JobSpec; readonly secrets: SecretValues },
+    {
+      copyOf,
+      id,
+      secrets,
+      spec,
+    }: Pick<Submission, "copyOf" | "id" | "spec"> & { readonly secrets: SecretValues },
     { correlationId, requester }: CallContext,
   ): Promise<Job> {
     checkClusterSpec(spec);
     checkSpec(spec, Object.keys(secrets), this.#nowMs);
     const submission = {
       id,
+      copyOf,
       spec,
       secretNames: Object.keys(secrets),
       submittedBy: requester.userName,
@@ -107,11 +117,21 @@ class ClusterJobServer {
     return this.#viewOf(await this.#get(id));
   }
 
+  /** @throws MeshError FAILED_PRECONDITION if the overlap policy forbids another run now. Kubernetes cannot queue one */
   async trigger(id: string, copyId: string, call: CallContext): Promise<Job> {
     const stored = await this.#get(id);
     cronJobOf(stored);
-    const { schedule: _schedule, ...spec } = stored.submission.spec;
-    return this.submit({ id: copyId, spec, secrets: await this.#store.secretsOf(stored) }, call);
+    const { schedule, ...spec } = stored.submission.spec;
+    // The request may be a repetition.
+    const others = stored.jobs.filter(({ metadata }) => submissionOf(metadata)?.id !== copyId);
+    if (schedule?.overlap === "replace") await this.#store.cancel({ ...stored, jobs: others });
+    else if (schedule?.overlap !== "allow" && others.some((job) => outcomeOf(job) === undefined)) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `Job ${id} was not started, because its previous run has not finished`,
+      );
+    }
+    return this.submit({ id: copyId, copyOf: id, spec, secrets: await this.#store.secretsOf(stored) }, call);
   }
 
   async list(): Promise<Job[]> {

@@ -1,5 +1,7 @@
 import { type FieldProblem, MeshError, problemText } from "@pi-controller/schema";
 import { type JobSpec, jobSpecSchema } from "../contract/index.ts";
+import { scheduleProblem } from "../model/cron.ts";
+import { untranslatable } from "./cron-schedule.ts";
 
 /** Kubernetes appends 11 characters to the name of a CronJob to name its Jobs. */
 const MAX_CRON_JOB_NAME_LENGTH = 52;
@@ -19,6 +21,9 @@ export function checkClusterSpec(spec: JobSpec): void {
 
 function unsupportedFields(spec: JobSpec): FieldProblem[] {
   const { needs, schedule } = spec;
+  // `checkSpec` reports a schedule that is not valid anywhere.
+  const isValid = schedule !== undefined && scheduleProblem(schedule, 0) === undefined;
+  const cronProblem = isValid ? untranslatable(schedule.cron) : undefined;
   const claimInstead = "is not supported in a cluster; write a pod with a ResourceClaim";
   const rules: readonly (readonly [field: string, isBroken: boolean, message?: string])[] = [
     ["image", spec.image === undefined, "is required in a cluster"],
@@ -44,6 +49,7 @@ function unsupportedFields(spec: JobSpec): FieldProblem[] {
       schedule !== undefined && (spec.name ?? "").length > MAX_CRON_JOB_NAME_LENGTH,
       `must be at most ${MAX_CRON_JOB_NAME_LENGTH} characters for a schedule in a cluster`,
     ],
+    ["schedule.cron", cronProblem !== undefined, cronProblem ?? ""],
     [
       "schedule.overlap",
       schedule?.overlap === "queue" && schedule.missed === "skip",

@@ -2,8 +2,18 @@
 import { describeExit, diagnosePod } from "@pi-controller/kube/pod-diagnosis";
 import { type Job, jobKindOf, MAX_REASON_LENGTH, type Run } from "../contract/index.ts";
 import { nameOf } from "../model/check-spec.ts";
-import { nextTime } from "../model/cron.ts";
-import { isCancelled, isOwnedBy, type KubeJob, outcomeOf, type Pod, type StoredJob } from "./kube-objects.ts";
+import { lastFailureText } from "../model/job-view.ts";
+import { kubernetesTimes } from "./cron-schedule.ts";
+import {
+  type CronJob,
+  isCancelled,
+  isOwnedBy,
+  type KubeJob,
+  outcomeOf,
+  type Pod,
+  type StoredJob,
+  submissionOf,
+} from "./kube-objects.ts";
 
 const SCHEDULED_FOR = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
@@ -29,8 +39,7 @@ export function jobViewOf(stored: StoredJob, cluster: string, nowMs: number): Jo
   const { correlationId, id, spec, submittedAt, submittedBy } = stored.submission;
   const runs = runsOf(stored, cluster);
   const { reason, state } = jobStateOf(stored, runs);
-  const nextMs =
-    spec.schedule === undefined || state === "paused" ? undefined : nextTime(spec.schedule, nowMs);
+  const nextMs = stored.cronJob && state !== "paused" ? nextTimeOf(stored.cronJob, nowMs) : undefined;
   return {
     id,
     name: nameOf(spec),
@@ -49,6 +58,15 @@ export function jobViewOf(stored: StoredJob, cluster: string, nowMs: number): Jo
   };
 }
 
+function nextTimeOf({ spec: { schedule, timeZone = "UTC" } }: CronJob, nowMs: number): number | undefined {
+  try {
+    return kubernetesTimes({ cron: schedule, timeZone }, nowMs, 1)[0];
+  } catch {
+    // Somebody has edited the CronJob into a form that only Kubernetes reads, such as `@every 1h`.
+    return undefined;
+  }
+}
+
 function jobStateOf({ cronJob, jobs }: StoredJob, runs: readonly Run[]): Pick<Job, "state" | "reason"> {
   const latest = runs.at(-1);
   if (cronJob?.spec.suspend === true) return { state: "paused", reason: null };
@@ -57,7 +75,8 @@ function jobStateOf({ cronJob, jobs }: StoredJob, runs: readonly Run[]): Pick<Jo
     return { state: "waiting", reason: latest?.state === "waiting" ? latest.reason : null };
   }
   const [job] = jobs;
-  if (cronJob !== undefined || job === undefined) return { state: "scheduled", reason: null };
+  if (cronJob !== undefined || job === undefined)
+    return { state: "scheduled", reason: lastFailureText(runs.slice(-1)) };
   if (isCancelled(job)) return { state: "cancelled", reason: null };
   const outcome = outcomeOf(job);
   if (outcome?.type === "Complete") return { state: "succeeded", reason: null };
@@ -69,7 +88,9 @@ function runOf(pod: Pod, job: KubeJob): Omit<Run, "job" | "attempt"> {
   const { reason, state } = runStateOf(pod);
   const startedAt = timestamp(running?.startedAt ?? terminated?.startedAt);
   const hasEnded = state !== "waiting" && state !== "running";
+  const { copyOf, submittedAt = "" } = submissionOf(job.metadata) ?? {};
   return {
+    ...(copyOf !== undefined && { trigger: { schedule: copyOf, at: submittedAt } }),
     id: pod.metadata.name,
     node: null,
     nodeName: pod.spec.nodeName ?? "",

@@ -192,7 +192,7 @@ export const triggerJob = procedure({
   name: "jobs.trigger",
   summary: "Run a scheduled job now",
   description:
-    "Submits a one-off copy with the same name, which the schedule's overlap policy does not cover.",
+    "Submits a one-off copy with the same name. Its runs are listed with the schedule's, and follow its overlap policy.",
   input: z.strictObject({ id }),
   output: jobSchema,
   returns: "The one-off job",

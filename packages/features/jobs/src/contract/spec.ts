@@ -3,6 +3,7 @@ import { safeTransactionProblems, safeTransactionSchema } from "@pi-controller/h
 import { dnsLabelSchema, nodeIdSchema, roleNameSchema, typedLabelsSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { inputFilesSchema, outputNamesSchema } from "./attachments.ts";
+import { standardCronLine } from "./cron-line.ts";
 
 const SECOND_MS = 1_000;
 const DAY_MS = 86_400_000;
@@ -125,7 +126,13 @@ export const needsSchema = z
 export type Needs = z.infer<typeof needsSchema>;
 
 export const scheduleSchema = z.strictObject({
-  cron: z.string().trim().min(1).max(200).describe("Five cron fields such as “30 2 * * *”, or @daily"),
+  cron: z
+    .string()
+    .trim()
+    .overwrite(standardCronLine)
+    .min(1)
+    .max(200)
+    .describe("Five cron fields such as “30 2 * * *”, or @daily"),
   timeZone: z.string().min(1).max(64).default("UTC").describe("An IANA time zone, such as Europe/Berlin"),
   missed: z
     .enum(["run-once", "skip"])
@@ -134,7 +141,7 @@ export const scheduleSchema = z.strictObject({
   overlap: z
     .enum(["skip", "queue", "replace", "allow"])
     .default("skip")
-    .describe("What happens to a run that is due while the previous one has not ended"),
+    .describe("What happens to a run that is due or triggered while the previous one has not ended"),
 });
 export type Schedule = z.infer<typeof scheduleSchema>;
 

@@ -51,6 +51,20 @@ export const runSchema = z.object({
   fencingToken: z.string().max(40).nullable(),
   /** Whether its node enforces CPU and memory limits. Null until it starts. */
   enforcesLimits: z.boolean().nullable(),
+  /** Set if a user or a rule started this run of a schedule. Its `job` may then be the one-off job that the trigger returned. */
+  trigger: z.object({ schedule: jobIdSchema, at: timestampSchema }).optional(),
+  /** Set if this run restarts a service that has ended. */
+  restart: z
+    .object({
+      /** How many runs in a row have ended. One that lasts a minute resets the count. */
+      count: z.int().positive(),
+      /** How the previous run ended. */
+      exitCode: z.int().nullable(),
+      reason: reasonSchema.nullable(),
+      /** When this run is due to start. */
+      at: timestampSchema,
+    })
+    .optional(),
 });
 export type Run = z.infer<typeof runSchema>;
 
@@ -93,12 +107,13 @@ export const jobSchema = z.object({
   name: z.string().max(63),
   kind: jobKindSchema,
   state: jobStateSchema,
-  /** Why it waits or has failed, such as `pi-c: not enough memory`. */
+  /** Why it waits, has failed or keeps failing, such as `pi-c: not enough memory`. */
   reason: reasonSchema.nullable(),
   placement: placementSchema,
   /** The nodes that each run it. Empty if it runs anywhere or in a cluster. */
   targets: z.array(z.object({ id: nodeIdSchema, name: z.string() })),
   schedule: scheduleSchema.nullable(),
+  /** The next scheduled time, or when a service that has ended starts again. */
   nextRunAt: timestampSchema.nullable(),
   priority: z.int(),
   submittedBy: z.string().max(256),
@@ -140,6 +155,8 @@ export const placementPreviewSchema = z.object({
   ),
   /** The next five times of a schedule. */
   nextRuns: z.array(timestampSchema),
+  /** For a schedule in a cluster: how Kubernetes will treat it differently. */
+  notes: z.array(z.string()).optional(),
 });
 export type PlacementPreview = z.infer<typeof placementPreviewSchema>;
 

@@ -12,6 +12,7 @@ import {
   type SignedJob,
 } from "../model/definition.ts";
 import { timeUntilDue } from "../model/due-work.ts";
+import { mismatches } from "../model/placement.ts";
 import { type Progress, parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { shortened } from "../model/runs.ts";
 import type { Lease } from "../ports.ts";
@@ -86,12 +87,17 @@ export class Executor {
     return { revision: job?.revision ?? 0, progress: store.progress(id), isExecuting, runs };
   }
 
-  /** Signals or stops this node's runs of a job. @returns their number */
+  /** Signals or stops this node's runs of a job, including triggered ones. @returns their number */
   async signal(id: string, signal: JobSignal | "stop"): Promise<number> {
     const { nodes, runner, store } = this.#components;
-    if (signal === "stop")
-      return this.#workers.get(id)?.stopRuns({ state: "cancelled", reason: "stopped by a user" }) ?? 0;
-    const running = store.openRuns(id, nodes.self).filter(({ state }) => state === "running");
+    const ids = [id, ...[...this.#workers.keys()].filter((each) => store.job(each)?.copyOf === id)];
+    if (signal === "stop") {
+      const ending = { state: "cancelled", reason: "stopped by a user" } as const;
+      return ids.reduce((sum, each) => sum + (this.#workers.get(each)?.stopRuns(ending) ?? 0), 0);
+    }
+    const running = ids
+      .flatMap((each) => store.openRuns(each, nodes.self))
+      .filter(({ state }) => state === "running");
     await Promise.all(running.map((run) => runner.signal(run.id, signal)));
     return running.length;
   }
@@ -105,7 +111,7 @@ export class Executor {
   }
 
   async #claim(offered: AcceptedJob): Promise<OfferAnswer> {
-    const { admission, capacity, journal, now, store } = this.#components;
+    const { admission, capacity, journal, members, now, overlap, store } = this.#components;
     const { id } = offered;
     const survey = await capacity.survey(offered.spec);
     const job = store.job(id) === undefined ? offered : admission.accept(offered);
@@ -117,7 +123,9 @@ export class Executor {
       return { result: "accepted", status: this.status(id) };
     if (hasExpired(job, now())) return refused("the job has expired");
     if (this.#loops.has(id)) return refused("is still stopping an earlier run");
-    const reasons = capacity.obstacles(job.spec, survey);
+    const reasons = overlap.hasRival(job)
+      ? mismatches(job.spec, members.ownFacts())
+      : capacity.obstacles(job.spec, survey);
     if (reasons.length > 0) return refused(reasons.join(", "));
     capacity.reserve(id, job.spec);
     try {

@@ -11,8 +11,8 @@ import {
   objectionTo,
 } from "../model/findings.ts";
 import { mismatches } from "../model/placement.ts";
-import { type Progress, unfinishedAttempt } from "../model/progress.ts";
-import { type Ending, endRun, type RunRecord } from "../model/runs.ts";
+import { type Attempt, type Progress, unfinishedAttempt } from "../model/progress.ts";
+import { type Ending, endRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { isRevoked, REVOKED } from "../revocation.ts";
@@ -164,8 +164,10 @@ export class JobWorker {
     return Math.max(this.#unselectedAtMs, historyLostAtMs, joinedAtMs <= now() ? joinedAtMs : 0);
   }
 
-  #apply(job: AcceptedJob, progress: Progress, { cursorMs, queuedMs, skipped, start }: DueWork): void {
+  #apply(job: AcceptedJob, progress: Progress, work: DueWork): void {
     const { journal, nodes, now, store } = this.#components;
+    const { cursorMs, queuedMs, skipped } = work;
+    const start = work.start && this.#withoutBackoffAfterStop(job, work.start);
     if (queuedMs !== undefined) this.#queuedMs = queuedMs;
     if (queuedMs !== undefined && job.spec.schedule?.overlap === "replace") {
       this.stopRuns(cancelled("replaced by the next scheduled run"));
@@ -190,6 +192,13 @@ export class JobWorker {
       progress: { revision: job.revision, cursorMs, ...(latest && { latest }) },
     });
     for (const run of runs) this.#launch(job, run, { isInherited: false });
+  }
+
+  /** A service that a user has restarted starts at once, however often it had failed. */
+  #withoutBackoffAfterStop(job: AcceptedJob, next: Attempt): Attempt {
+    const { nodes, store } = this.#components;
+    const previous = store.run(runIdOf(job.id, { ...next, attempt: next.attempt - 1 }, nodes.self));
+    return job.spec.service && previous?.state === "cancelled" ? { ...next, failures: 0 } : next;
   }
 
   #launch(job: AcceptedJob, run: RunRecord, { isInherited }: { readonly isInherited: boolean }): void {
@@ -236,6 +245,10 @@ export class JobWorker {
   /** A scheduled run may finish after its job was paused or changed. */
   #reasonToStop(job: AcceptedJob, task: Task, isSelected: boolean): Ending | undefined {
     if (job.state === "cancelled" || job.state === "deleted") return cancelled(`the job was ${job.state}`);
+    const schedule = job.copyOf === undefined ? undefined : this.#components.store.job(job.copyOf);
+    // A copy that is newer belongs to a schedule of the same name, which has not arrived yet.
+    if (schedule?.state === "deleted" && schedule.submittedAtMs >= job.submittedAtMs)
+      return cancelled("the job was deleted");
     if (this.#lock?.isLost) return LOCK_LOST;
     if (task.hasStarted && isRevoked(this.#components, task.job)) return cancelled(REVOKED);
     if (runsAnywhere(job) !== (this.#lock !== undefined)) return cancelled("the job's placement has changed");

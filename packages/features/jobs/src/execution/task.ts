@@ -5,8 +5,10 @@ import type { Journal } from "../history/journal.ts";
 import { Wakeup } from "../job-loops.ts";
 import { type AcceptedJob } from "../model/definition.ts";
 import { DEFAULT_START_WITHIN_MS } from "../model/due-work.ts";
+import { ROOT_NOT_ALLOWED } from "../model/placement.ts";
 import type { LatestAttempt, Progress } from "../model/progress.ts";
 import {
+  asRestart,
   type Ending,
   endingOf,
   endRun,
@@ -22,6 +24,7 @@ import { demandNotRevoked } from "../revocation.ts";
 import type { RunExit, Runner } from "../runner/runner.ts";
 import type { CapacityTracker } from "./capacity.ts";
 import type { JobLock } from "./job-lock.ts";
+import type { OverlapGuard } from "./overlap-guard.ts";
 import { runRequestOf } from "./run-request.ts";
 import { gatherSupplies, pinsFor, type Supplies, type SupplyComponents } from "./supplies.ts";
 import { awaitTurn, type TurnComponents } from "./turns.ts";
@@ -34,6 +37,7 @@ const RUN_OVERHEAD_BYTES = 4_096;
 export interface TaskComponents extends SupplyComponents, TurnComponents, Pick<SchedulerContext, "now"> {
   readonly capacity: CapacityTracker;
   readonly journal: Journal;
+  readonly overlap: OverlapGuard;
   readonly runner: Runner;
   readonly store: Pick<JobStore, "progress">;
 }
@@ -85,6 +89,16 @@ export class Task {
 
   /** @param signal leaves the run as it is, for the next process to pick up */
   async run(signal: AbortSignal): Promise<void> {
+    const { overlap } = this.#components;
+    overlap.enter(this, this.#run);
+    try {
+      await this.#runAttempts(signal);
+    } finally {
+      overlap.leave(this);
+    }
+  }
+
+  async #runAttempts(signal: AbortSignal): Promise<void> {
     for (let hasNext = true; hasNext; ) {
       const { id } = this.#run;
       try {
@@ -161,7 +175,10 @@ export class Task {
     const onBlocked = (reason: string): void => this.#explain(reason);
     // An earlier process may have reserved them, and they would count as taken.
     await pinsFor(this.#components, job)?.release(this.#run.id);
-    const objection = await abortable(this.#objectionTo(this.#run), signal);
+    const objection =
+      (await abortable(this.#objectionTo(this.#run), signal)) ??
+      (await this.#rootRefusal()) ??
+      (await this.#components.overlap.admit(this, onBlocked, signal));
     if (objection !== undefined) return objection;
     if (this.#lock === undefined) {
       if (this.#run.attempt === 1)
@@ -174,6 +191,14 @@ export class Task {
     // A renewal is overdue, so the run would be killed at once.
     while (this.#lock?.isHeld === false && !this.#lock.isLost) await wakeup.sleep(RETRY_MS, signal);
     return isNoted && this.#lock?.isLost !== true ? supplies : LOCK_LOST;
+  }
+
+  /** Only the node's owner can allow root, so a run waits for that only if it is a service's, or was told to wait. */
+  async #rootRefusal(): Promise<Ending | undefined> {
+    const { asRoot, service, startWithinMs } = this.job.spec;
+    if (!asRoot || service || startWithinMs !== undefined) return undefined;
+    const { allowsRoot } = await this.#components.runner.capabilities();
+    return allowsRoot ? undefined : { state: "failed", reason: `the node ${ROOT_NOT_ALLOWED}` };
   }
 
   /** @param isInherited whether an earlier process started the run */
@@ -221,7 +246,7 @@ export class Task {
     // The next holder of the lock decides about a lost run.
     const isHandedOver = this.#lock !== undefined && ending.state === "lost";
     const retry = this.#stop === undefined && !isHandedOver ? retryOf(this.job.spec, ended) : undefined;
-    let next = retry && journal.newRun(this.job, retry);
+    let next = retry && asRestart(this.job.spec, journal.newRun(this.job, retry), ended);
     let progress: Progress | undefined;
     if (next !== undefined) progress = this.#progressAt("pending", next);
     else if (!isHandedOver && !this.job.spec.service) progress = this.#progressAt("done", ended, ending);

@@ -9,7 +9,7 @@ function linesOf(...chunks: readonly Uint8Array[]): string[] {
 it.each([
   ["keeps tabs, empty lines and an unterminated last line", "a\tb\n\nc", ["a\tb", "", "c"]],
   ["handles Windows line endings", "a\r\n\r\nb\r\r\n", ["a", "", "b"]],
-  ["starts a new line at a carriage return", "10%\rpi-b | ok\n", ["10%", "pi-b | ok"]],
+  ["keeps only the last state of a progress line", "\r5%\r10%\r100%\r\nnext\r", ["100%", "next"]],
   ["removes colours and cursor movement", "\x1b[31mred\x1b[0m\x1b[1A\x1b[2K\x1bM\x1b(0!\n", ["red!"]],
   ["removes titles and links", "\x1b]0;title\x07a\x1b]8;;file:///x\x1b\\b\n", ["ab"]],
   ["replaces other control characters", "a\b\x9b\v\u2028\x1b\n", [`a${"\ufffd".repeat(5)}`]],

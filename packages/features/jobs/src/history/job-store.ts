@@ -11,6 +11,10 @@ export type Duty = "execution" | "custody";
 
 const DUTY_COLUMN: Readonly<Record<Duty, string>> = { execution: "is_executing", custody: "is_in_custody" };
 
+/** Selects the triggered runs of the schedule `?1`. The index on names finds its copies. */
+const IS_TRIGGERED =
+  "job IN (SELECT id FROM jobs WHERE name = ?1 AND id != ?1) AND record ->> '$.trigger.schedule' = ?1";
+
 /** Writes that belong together. */
 export interface JobUpdate {
   readonly runs?: readonly RunRecord[];
@@ -163,7 +167,9 @@ export class JobStore {
       if (progress) this.#sql.run("UPDATE jobs SET progress = ? WHERE id = ?", JSON.stringify(progress), id);
     };
     this.#sql.transaction(write, { isDurable });
-    if (runs.length > 0) this.#notify(id);
+    const [run] = runs;
+    if (run !== undefined) this.#notify(id);
+    if (run?.trigger !== undefined) this.#notify(run.trigger.schedule);
   }
 
   run(id: string): RunRecord | undefined {
@@ -202,10 +208,30 @@ export class JobStore {
     );
   }
 
-  /** The runs that have changed since a sequence number, oldest change first, and the number to continue from. */
+  /** A schedule's triggered runs, newest first. */
+  triggeredRuns(schedule: string, limit: number, node?: NodeId): RunRecord[] {
+    return this.#runs(
+      `SELECT record FROM runs WHERE ${IS_TRIGGERED} AND ?2 IN ('', node) ORDER BY job DESC, attempt DESC LIMIT ?3`,
+      ...[schedule, node ?? "", limit],
+    );
+  }
+
+  /** Of a schedule's triggered runs on each node: the newest that has started, the newest that has not, and all open ones. */
+  latestTriggeredRuns(schedule: string): RunRecord[] {
+    return this.#runs(
+      `SELECT record FROM (
+         SELECT record, ended_ms, row_number() OVER newest AS place FROM runs WHERE ${IS_TRIGGERED}
+         WINDOW newest AS (PARTITION BY node, record ->> '$.startedAt' IS NULL ORDER BY job DESC, attempt DESC))
+       WHERE place = 1 OR ended_ms IS NULL`,
+      schedule,
+    );
+  }
+
+  /** A job's own and triggered runs that have changed since a sequence number, oldest change first, and the number to continue from. */
   changedRuns(job: string, after: number, limit: number): { runs: RunRecord[]; sequence: number } {
     const rows = this.#sql.all<{ record: string; sequence: number }>(
-      "SELECT record, sequence FROM runs WHERE job = ? AND sequence > ? ORDER BY sequence LIMIT ?",
+      `SELECT record, sequence FROM runs WHERE job = ?1 AND sequence > ?2 UNION ALL
+       SELECT record, sequence FROM runs WHERE ${IS_TRIGGERED} AND sequence > ?2 ORDER BY sequence LIMIT ?3`,
       ...[job, after, limit],
     );
     return { runs: rows.map(recordOf), sequence: rows.at(-1)?.sequence ?? after };

@@ -23,6 +23,10 @@ const IDLE_MS = 6 * 3_600_000;
 /** This much new output triggers pruning before the next regular pass. */
 const URGENT_BYTES = 16 * 2 ** 20;
 const IS_CLOSED = "NOT (is_executing OR is_in_custody)";
+/** The triggered copies whose runs were listed under a schedule that has been deleted. */
+const COPIES_OF_DELETED = `
+  SELECT runs.job FROM jobs AS schedule JOIN jobs AS copy ON copy.name = schedule.id JOIN runs ON runs.job = copy.id
+  WHERE schedule.expires_ms IS NULL AND schedule.state = 'deleted' AND runs.record ->> '$.trigger.schedule' = schedule.id`;
 
 export interface RetentionComponents extends Pick<SchedulerContext, "clock" | "logger" | "now" | "random"> {
   readonly sql: Sql;
@@ -110,6 +114,7 @@ export class Retention {
       `SELECT id, expires_ms AS expiresAtMs FROM jobs WHERE ${IS_CLOSED} AND (
          (expires_ms < ?1 AND rowid <= ?3
            AND NOT EXISTS (SELECT 1 FROM runs WHERE job = jobs.id AND (ended_ms >= ?1 OR sequence > ?4)))
+         OR id IN (${COPIES_OF_DELETED})
          OR id IN (SELECT id FROM jobs WHERE expires_ms IS NOT NULL ORDER BY rowid DESC LIMIT -1 OFFSET ?2))`,
       ...[oldestMs, RETENTION.oneOffJobs, old.jobRow, old.runSequence],
     );

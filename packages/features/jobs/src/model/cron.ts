@@ -1,11 +1,11 @@
-// When a schedule is due. Daylight saving time is handled as in Debian's cron: a fixed time in a skipped hour runs when that
+// When a schedule is due. A line means what it means in a crontab. As in Debian's cron, a fixed time in a skipped hour runs when that
 // hour ends, and one in a repeated hour runs once.
 import { errorMessage, isTimeZone, RecentMap } from "@pi-controller/runtime";
 import type { FieldProblem } from "@pi-controller/schema";
-import { Cron } from "croner";
+import { Cron, CronPattern } from "croner";
 import type { Schedule } from "../contract/spec.ts";
 
-type Timing = Pick<Schedule, "cron" | "timeZone">;
+export type Timing = Pick<Schedule, "cron" | "timeZone">;
 
 const MINUTE_MS = 60_000;
 const parsed = new RecentMap<string, Cron>(256);
@@ -54,6 +54,8 @@ export function scheduleProblem(timing: Timing, nowMs: number): FieldProblem | u
   }
   const field = "schedule.cron";
   const expected = "must be five cron fields such as “30 2 * * *”, or a shortcut such as @daily";
+  if (timing.cron.toLowerCase() === "@reboot")
+    return { field, message: "cannot be @reboot; make the job a service to start it with its node" };
   // croner would take a date for a schedule that is due once.
   if (!/^(@\w+|[^\s:]+(\s+[^\s:]+){4})$/.test(timing.cron)) return { field, message: expected };
   try {
@@ -63,9 +65,37 @@ export function scheduleProblem(timing: Timing, nowMs: number): FieldProblem | u
   }
 }
 
+/**
+ * Whether a day has to match both day fields. Cron lets either one match, unless one of them starts with a star, as the day of
+ * the week does in the usual line for the first Sunday of a month.
+ */
+export function needsBothDayFields(cron: string): boolean {
+  const [, , dayOfMonth = "*", , dayOfWeek = "*"] = cron.split(/\s+/);
+  return /^[*?]/.test(dayOfMonth) || /^[*?+]/.test(dayOfWeek);
+}
+
 function cronOf({ cron, timeZone }: Timing): Cron {
   const key = `${timeZone} ${cron}`;
-  const pattern = parsed.get(key) ?? new Cron(cron, { timezone: timeZone, fixedTimeRule: "no-wildcard" });
+  const pattern =
+    parsed.get(key) ??
+    new Cron(withTimesListed(cron), {
+      timezone: timeZone,
+      fixedTimeRule: "no-wildcard",
+      domAndDow: needsBothDayFields(cron),
+    });
   parsed.set(key, pattern);
   return pattern;
+}
+
+/** Cron counts hours such as `2-14/12` as fixed times when the clocks change. croner does so only if they are a list. */
+function withTimesListed(cron: string): string {
+  const fields = cron.split(/\s+/);
+  if (fields.length === 1 || fields.slice(0, 2).some((field) => /^[*?]/.test(field))) return cron;
+  const { hour, minute } = new CronPattern(cron);
+  return [listOf(minute), listOf(hour), ...fields.slice(2)].join(" ");
+}
+
+/** Writes one of croner's parsed fields, which has a flag for each value from 0, as a list such as `1,3,5`. */
+export function listOf(flags: readonly number[]): string {
+  return flags.flatMap((flag, value) => (flag === 0 ? [] : [value])).join(",");
 }

@@ -148,6 +148,11 @@ export function isTargetedSchedule(job: Pick<JobDefinition, "spec">): boolean {
   return job.spec.schedule !== undefined && !runsAnywhere(job);
 }
 
+/** The schedule that a job is, or was triggered from; undefined for any other job. */
+export function scheduleNameOf({ copyOf, id, spec }: JobDefinition): string | undefined {
+  return spec.schedule === undefined ? copyOf : id;
+}
+
 export function lockNameOf({ copyOf, id }: Pick<JobDefinition, "copyOf" | "id">): string {
   return copyOf === undefined ? `jobs/${id}` : `jobs/${copyOf}/${id}`;
 }

@@ -2,6 +2,7 @@
 import { type JobSpec, jobKindOf, type Schedule } from "../contract/spec.ts";
 import { lastTime, nextTime, timesBetween } from "./cron.ts";
 import { hasExpired, hasMissedStart, type JobDefinition } from "./definition.ts";
+import { OVERLAPPED } from "./overlap.ts";
 import { type Attempt, type LatestAttempt, type Progress, unfinishedAttempt } from "./progress.ts";
 
 /** How long a run may wait to start, unless its job says otherwise. */
@@ -130,9 +131,7 @@ function scheduledWork(job: Job, schedule: Schedule, progress: Progress, situati
   if (lastKnownMs === undefined) return { skipped: [], cursorMs: progress.cursorMs };
   const slot = times.length > MAX_SKIP_RECORDS + 1 ? lastTime(schedule, lastKnownMs, nowMs) : lastKnownMs;
   const isOverlapping = isBusy && schedule.overlap !== "allow";
-  const reason = isOverlapping
-    ? "the previous run had not finished"
-    : "missed: no node could start it on time";
+  const reason = isOverlapping ? OVERLAPPED.reason : "missed: no node could start it on time";
   const skipped = skipRecords(times, slot, reason);
 
   if (isOverlapping && schedule.overlap !== "skip") {

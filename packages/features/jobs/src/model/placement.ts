@@ -9,6 +9,9 @@ const SYSTEM_MEMORY_BYTES = 256 * 2 ** 20;
 /** Bounds the runs that reserve nothing. */
 const RUNS_PER_CORE = 8;
 
+export const ROOT_NOT_ALLOWED =
+  "does not allow jobs to run as root; that needs allow-root: true in its /etc/pi-controller/jobs.yaml";
+
 export type Demand = Pick<JobSpec, "asRoot" | "image" | "needs">;
 
 /** Facts about a node that every peer knows. */
@@ -56,7 +59,7 @@ export function mismatches({ needs }: Demand, { board, hasLabels }: NodeFacts): 
 export function obstacles(demand: Demand, node: NodeFacts, usage: NodeUsage): string[] {
   const reasons = mismatches(demand, node);
   if (demand.image !== undefined && !usage.capabilities.hasPodman) reasons.push("podman is not installed");
-  if (demand.asRoot && !usage.capabilities.allowsRoot) reasons.push("does not allow jobs to run as root");
+  if (demand.asRoot && !usage.capabilities.allowsRoot) reasons.push(ROOT_NOT_ALLOWED);
   return reasons.length > 0 ? reasons : [...shortages(demand, node, usage), ...pinConflicts(demand, usage)];
 }
 

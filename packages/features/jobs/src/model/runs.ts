@@ -14,7 +14,9 @@ const MAX_RETRY_DELAY_MS = 300_000;
 /** Keeps a service that fails at once from spinning. */
 const MIN_RESTART_DELAY_MS = 1_000;
 /** A service that ran for this long was healthy, so its next restart is quick again. */
-const HEALTHY_AFTER_MS = 60_000;
+export const HEALTHY_AFTER_MS = 60_000;
+
+export const NODE_RESTARTED = "its node restarted or lost power";
 
 /** A run that waits and has `startedAt` is being started. */
 export const runRecordSchema = runSchema
@@ -45,7 +47,7 @@ export function isRunId(id: string): boolean {
 }
 
 export function newRun(
-  job: Pick<JobDefinition, "id" | "spec">,
+  job: Pick<JobDefinition, "copyOf" | "id" | "spec" | "submittedAtMs">,
   attempt: Attempt,
   node: { readonly id: NodeId; readonly name: string },
   nowMs: number,
@@ -68,7 +70,27 @@ export function newRun(
     endedAt: null,
     fencingToken: null,
     enforcesLimits: null,
+    ...(job.copyOf !== undefined && {
+      trigger: { schedule: job.copyOf, at: timestampOf(job.submittedAtMs) },
+    }),
   };
+}
+
+/** Whether a run is listed under a job: its own, or the schedule that it was triggered from. */
+export function belongsTo({ job, trigger }: RunRecord, id: string): boolean {
+  return job === id || trigger?.schedule === id;
+}
+
+/** Orders the runs of a job: the time of a trigger, and otherwise the slot. */
+export function dueMsOf({ slot, trigger }: RunRecord): number {
+  return trigger === undefined ? slot : Date.parse(trigger.at);
+}
+
+/** Notes on a service's next run why and when it restarts, so that one record tells the whole story. */
+export function asRestart(spec: JobSpec, next: RunRecord, { exitCode, reason }: RunRecord): RunRecord {
+  if (!spec.service) return next;
+  const at = timestampOf(Date.parse(next.createdAt) + retryDelayOf(spec, next));
+  return { ...next, restart: { count: next.failures, exitCode, reason, at } };
 }
 
 export function endRun(run: RunRecord, ending: Ending, nowMs: number): RunRecord {
@@ -104,7 +126,7 @@ export function endingOf({ exitCode, reason, signal }: RunExit, stop: Ending | u
     case "deadline":
       return ending("lost", "its node could not renew the job's lock in time");
     case "lost":
-      return ending("lost", "its node restarted or lost power");
+      return ending("lost", NODE_RESTARTED);
   }
 }
 
@@ -152,8 +174,10 @@ export function mergeRuns(
   return [...new Map([...copies, ...own]).values()].sort(newestFirst);
 }
 
-function newestFirst(one: RunRecord, other: RunRecord): number {
-  return other.slot - one.slot || other.attempt - one.attempt || one.nodeName.localeCompare(other.nodeName);
+export function newestFirst(one: RunRecord, other: RunRecord): number {
+  return (
+    dueMsOf(other) - dueMsOf(one) || other.attempt - one.attempt || one.nodeName.localeCompare(other.nodeName)
+  );
 }
 
 export function timestampOf(timeMs: number): string {

@@ -22,6 +22,8 @@ export interface DepositStoreComponents {
   readonly vault: Vault;
   /** Whether a job that this node knows still names these secrets. */
   readonly isNeeded: (digest: string) => boolean;
+  /** Whether the one-off job that has this lock has finished. */
+  readonly hasFinished: (lock: string) => Promise<boolean>;
 }
 
 const MAX_DEPOSITS = 2_048;
@@ -33,13 +35,15 @@ export class DepositStore implements Service {
   readonly #directory: string;
   readonly #fileNames = new Set<string>();
   readonly #changes = new SerialQueue();
+  readonly #sweeps = new SerialQueue();
   readonly #sweeper: Sweeper;
+  #isStopped = false;
 
   /** @param directory created on first use */
   constructor(components: DepositStoreComponents, directory: string) {
     this.#components = components;
     this.#directory = directory;
-    this.#sweeper = new Sweeper(components, () => this.#changes.run(() => this.#sweep()));
+    this.#sweeper = new Sweeper(components, () => this.#sweeps.run(() => this.#sweep()));
   }
 
   async start(): Promise<void> {
@@ -48,7 +52,9 @@ export class DepositStore implements Service {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true;
     this.#sweeper.stop();
+    await this.#sweeps.drained();
     await this.#changes.drained();
   }
 
@@ -110,14 +116,26 @@ export class DepositStore implements Service {
   }
 
   async #sweep(): Promise<boolean> {
-    const { isNeeded, now } = this.#components;
+    const { isNeeded } = this.#components;
     for (const name of this.#fileNames) {
       if (isNeeded(name)) continue;
       const deposit = await this.get(name);
-      if (deposit !== undefined && deposit.keepUntilMs > now()) continue;
-      await rm(join(this.#directory, name), { force: true });
-      this.#fileNames.delete(name);
+      if (deposit !== undefined && (await this.#mayBeNeeded(deposit))) continue;
+      // Only this step is queued, so that waiting for the voters holds up no submission.
+      await this.#changes.run(async () => {
+        if (isNeeded(name)) return;
+        await rm(join(this.#directory, name), { force: true });
+        this.#fileNames.delete(name);
+      });
     }
     return this.#fileNames.size > 0;
+  }
+
+  /** A keeper need not know the job, but the job's lock tells it when the job has finished. */
+  async #mayBeNeeded({ audience, keepUntilMs }: Deposit): Promise<boolean> {
+    const { hasFinished, now } = this.#components;
+    if (keepUntilMs <= now()) return false;
+    if (audience.kind !== "lock" || this.#isStopped) return true;
+    return !(await hasFinished(audience.name).catch(() => false));
   }
 }

@@ -1,0 +1,31 @@
+import type { Client } from "@pi-controller/client";
+import type { Job } from "@pi-controller/jobs/contract";
+import { MeshError } from "@pi-controller/schema";
+
+/** Longer than a node waits for others, or for a cluster. */
+const TIMEOUT_MS = 6_000;
+
+type JobStatus = Pick<Job, "kind" | "name" | "reason" | "state">;
+
+/** The schedules and services. @returns null if the node cannot tell, or the user may not list jobs */
+export async function readStandingJobs(client: Pick<Client, "call">): Promise<JobStatus[] | null> {
+  const { listJobs } = await import("@pi-controller/jobs/contract");
+  try {
+    const { items } = await client.call(listJobs, { limit: 1 }, { timeoutMs: TIMEOUT_MS });
+    return items
+      .filter(({ kind }) => kind !== "once")
+      .map(({ kind, name, reason, state }) => ({ name, kind, state, reason }));
+  } catch (error) {
+    if (error instanceof MeshError) return null;
+    throw error;
+  }
+}
+
+/** Counts them, and names those that have a problem. @returns null if there are none */
+export function standingJobsText(jobs: readonly JobStatus[]): string | null {
+  const counts = [...Map.groupBy(jobs, ({ kind }) => kind)].map(
+    ([kind, { length }]) => `${length} ${kind}${length === 1 ? "" : "s"}`,
+  );
+  const problems = jobs.flatMap(({ name, reason }) => (reason === null ? [] : `${name}: ${reason}`));
+  return jobs.length === 0 ? null : [counts.toSorted().join(", "), ...problems].join("; ");
+}

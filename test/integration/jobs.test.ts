@@ -109,7 +109,7 @@ describe("pictl run", () => {
     const { code, stderr, stdout } = await pictl(
       "run --all",
       "printf",
-      "%s\r\x1b[2K%s",
+      "%s\n10%%\r\x1b[2K%s",
       "$HOME; *",
       "--help",
     );

@@ -39,7 +39,8 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
       const id = "nightly";
       // Due in about half a year, whenever the test runs.
       const cron = `30 2 1 ${((new Date().getMonth() + 6) % 12) + 1} *`;
-      const spec = { ...inCluster, name: id, schedule: { cron, timeZone: "Europe/Berlin" } };
+      const schedule = { cron, timeZone: "europe/berlin", overlap: "allow" };
+      const spec = { ...inCluster, name: id, schedule };
       await submit({ ...spec, secrets: { OLD: "first-secret" } });
       const job = await submit({ ...spec, command: ["true"], secrets: { KEY: "second-secret" } });
       expect(job).toMatchObject({ id, kind: "schedule", state: "scheduled", nextRunAt: expect.any(String) });

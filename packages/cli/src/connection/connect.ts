@@ -48,7 +48,12 @@ export function withFailover(
   return (url, request) => {
     const { method, signal } = request;
     const isRepeatable = method === "GET" || routes.some((route) => route.test(`${method} ${url.pathname}`));
-    if (!isRepeatable) return fetch(failover.locate(url), request);
+    if (!isRepeatable) {
+      const replaced = new AbortController();
+      const unsubscribe = failover.onReplaced(() => replaced.abort());
+      const sent = { ...request, signal: AbortSignal.any([signal, replaced.signal]) };
+      return fetch(failover.locate(url), sent).finally(unsubscribe);
+    }
     return failover.repeat(
       (replaced) => fetch(failover.locate(url), { ...request, signal: AbortSignal.any([signal, replaced]) }),
       signal,

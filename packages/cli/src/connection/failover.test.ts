@@ -1,7 +1,11 @@
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
 import type { ClientFetch, ClientRequest } from "@pi-controller/client";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { WebSocketServer } from "ws";
 import { withFailover } from "./connect.ts";
 import { Failover } from "./failover.ts";
+import { socketClassOf } from "./transport.ts";
 
 const A = "https://pi-a:8080";
 const B = "https://pi-b/mesh";
@@ -58,4 +62,28 @@ it("waits for a node that is slow but up", async () => {
 
 it("fails if no node is up", async () => {
   await expect(meshWith("refuses", []).request("GET", "/jobs")).rejects.toThrow("No answer");
+});
+
+it("gives up a request that is unsafe to repeat once another request has replaced its node", async () => {
+  const { request, sent } = meshWith("hangs", [A]);
+  const failed = expect(request("POST", "/gpio")).rejects.toThrow("No answer");
+  void request("GET", "/jobs");
+  await vi.advanceTimersByTimeAsync(2_000);
+  await failed;
+  expect(sent).toEqual([`${B}/gpio`, `${B}/jobs`, `${A}/jobs`]);
+});
+
+it("closes an open WebSocket when its node is replaced", async () => {
+  vi.useRealTimers();
+  const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
+  onTestFinished(() => server.close());
+  await once(server, "listening");
+  const silent = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const failover = new Failover([silent, A], silent, async (node) => node === A);
+  const Socket = await socketClassOf(failover, null);
+  const socket = new Socket(new URL(silent.replace("http", "ws")));
+  await once(socket, "open");
+  const closed = once(socket, "close");
+  await expect(failover.monitor(() => Promise.reject(new Error("No answer")))).rejects.toThrow();
+  await closed;
 });

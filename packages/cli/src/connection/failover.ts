@@ -15,6 +15,7 @@ export class Failover {
   readonly #isUp: Probe;
   #current: string;
   #checking: Promise<void> | undefined;
+  readonly #onReplaced = new Set<() => void>();
 
   /** @param nodes base URLs. @param first the one to start with */
   constructor(nodes: readonly string[], first: string, isUp: Probe = acceptsConnections) {
@@ -22,6 +23,16 @@ export class Failover {
     this.#first = first;
     this.#current = first;
     this.#isUp = isUp;
+  }
+
+  /**
+   * Calls back once when the current node is replaced. Its connections stay open if its link is down, and have to be given up.
+   *
+   * @returns a function that unsubscribes
+   */
+  onReplaced(listener: () => void): () => void {
+    this.#onReplaced.add(listener);
+    return () => void this.#onReplaced.delete(listener);
   }
 
   /** Translates a URL of the first node to the current node. */
@@ -86,7 +97,12 @@ export class Failover {
       if (await this.#isUp(node)) return node;
       throw new Error(`${node} is unreachable`);
     });
-    this.#current = await Promise.any(probes).catch(() => this.#current);
+    const next = await Promise.any(probes).catch(() => undefined);
+    if (next === undefined) return;
+    this.#current = next;
+    const listeners = [...this.#onReplaced];
+    this.#onReplaced.clear();
+    for (const listener of listeners) listener();
   }
 }
 

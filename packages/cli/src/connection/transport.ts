@@ -53,6 +53,10 @@ export async function socketClassOf(
       // `ws` throws an error that has no listener. A `close` event follows each one.
       this.on("error", () => {});
       this.on("unexpected-response", (_request, answer) => void this.#refused(answer));
+      this.once(
+        "close",
+        failover.onReplaced(() => this.terminate()),
+      );
       failover
         .monitor((signal) => once(this, "open", { signal }))
         .catch(() => {

@@ -52,6 +52,43 @@ describe("closing a connection", () => {
     await eventually(() => expect(node.reserved).toEqual([]));
   });
 
+  it.for(["end", "destroy"] as const)(
+    "runs every command that was sent before the socket's %s",
+    async (how) => {
+      const { node, open } = await startTestBridge();
+      const { socket } = await open();
+      socket.write(Buffer.concat([4, 17, 18].map((gpio) => frame("WRITE", gpio, 1))), () => socket[how]());
+      await eventually(() => expect(node.highs).toBe(3));
+      if (how === "end") await eventually(() => expect(socket.bytesRead).toBe(3 * 16));
+    },
+  );
+
+  it("runs the commands that follow a delay", async () => {
+    const { node, open, finish } = await startTestBridge();
+    const connection = await open();
+    const answers = [
+      connection.send("WRITE", 17, 1),
+      connection.send("MILS", 10_000),
+      connection.send("WRITE", 17, 0),
+    ];
+    connection.socket.end();
+    expect(await finish(Promise.all(answers))).toEqual([0, 0, 0]);
+    expect(node.driven).toEqual(["GPIO17 high", "GPIO17 low"]);
+  });
+
+  it("drops a write that is still waiting for the node", async () => {
+    const { node, clock, open, close, warnings } = await startTestBridge({ keep: true });
+    const connection = await open();
+    node.crash();
+    void connection.send("WRITE", 17, 1);
+    await eventually(() => expect(warnings).toHaveLength(1));
+    await close(connection);
+    node.isDown = false;
+    await clock.advance(10_000);
+    expect(node.highs).toBe(0);
+    expect(warnings[1]).toContain("WRITE: The program has disconnected");
+  });
+
   it("changes nothing with --keep", async () => {
     const { node, clock, program } = await startTestBridge({ keep: true });
     const { send, end } = await program();
@@ -59,6 +96,39 @@ describe("closing a connection", () => {
     await end();
     await clock.advance(5_000);
     expect(node.modeOf(17)).toMatchObject(HIGH);
+  });
+});
+
+describe("a library's first bank read", () => {
+  it("reserves nothing if it follows the notifications, as in C", async () => {
+    const { node, open } = await startTestBridge();
+    const [commands, notifications] = [await open(), await open()];
+    await notifications.send("NOIB");
+    await commands.send("BR1");
+    expect(node.reserved).toEqual([]);
+  });
+
+  it("reserves nothing if it precedes the second connection, as with several nodes of Node-RED", async () => {
+    const { node, clock, open } = await startTestBridge();
+    const connections = [await open(), await open(), await open()];
+    const answers = connections.map((connection) => connection.send("BR1"));
+    await Promise.all(connections.map(async () => (await open()).send("NOIB")));
+    await clock.advance(100);
+    await Promise.all(answers);
+    expect(node.reserved).toEqual([]);
+  });
+
+  it("is not confused with the bank read of a Python program", async () => {
+    const { node, program } = await startTestBridge();
+    node.edge(17, "high", 1);
+    expect(await (await program()).send("BR1")).toBe(1 << 17);
+  });
+
+  it("is not confused with the bank read of pigs beside an idle program", async () => {
+    const { node, program, pigs } = await startTestBridge();
+    await program();
+    node.edge(17, "high", 1);
+    expect(await pigs("BR1")).toBe(1 << 17);
   });
 });
 

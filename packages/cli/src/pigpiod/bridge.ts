@@ -3,6 +3,7 @@ import { type Clock, errorMessage, repeat, type Timer } from "@pi-controller/run
 import { MeshError } from "@pi-controller/schema";
 import type { Context } from "./commands/context.ts";
 import { execute } from "./commands/execute.ts";
+import { Handshakes } from "./handshakes.ts";
 import { type Listener, listenOnLoopback } from "./listen.ts";
 import { Notifier } from "./notifier.ts";
 import type { BridgeOptions } from "./options.ts";
@@ -52,6 +53,7 @@ export class Bridge {
       options,
       pins,
       sessions: this.#sessions,
+      handshakes: new Handshakes(clock),
       i2c: new Devices(parts, "i2c"),
       spi: new Devices(parts, "spi"),
       edges: new EdgeStream({ ...parts, pins }),
@@ -60,10 +62,11 @@ export class Bridge {
 
   /** @returns the port @throws MeshError if the node lacks one of the pins, or the port is taken */
   async start(): Promise<number> {
-    const { node, options, clock, warn } = this.#context;
+    const { node, options, pins, clock, warn } = this.#context;
     const missing = options.pins.find((gpio) => !node.board.header.some((pin) => pin.gpio === gpio));
     if (missing !== undefined)
       throw new MeshError("NOT_FOUND", `${node.board.nodeName} has no GPIO${missing}`);
+    for (const pin of pins.values()) pin.assumePowerUpLevel();
     this.#listener = await listenOnLoopback(options.port, (socket) => {
       if (this.#sessions.size < MAX_CONNECTIONS) return this.#accept(socket);
       warn(`Refused a connection: ${MAX_CONNECTIONS} are open`);
@@ -83,7 +86,7 @@ export class Bridge {
     const { pins, i2c, spi, edges, notifier } = this.#context;
     this.#listener?.close();
     this.#checks?.cancel();
-    for (const { socket } of this.#sessions) socket.destroy();
+    for (const session of this.#sessions) session.close();
     await Promise.all(this.#serving);
     await Promise.all([...[...pins.values()].map((pin) => pin.close()), i2c.closeAll(), spi.closeAll()]);
     edges.close();
@@ -97,14 +100,16 @@ export class Bridge {
 
   async #serve(socket: Socket): Promise<void> {
     const context = this.#context;
-    const { pins, i2c, spi, notifier, options } = context;
+    const { handshakes, pins, i2c, spi, notifier, options } = context;
     const session = new Session(
       { ...context, execute: (request, from) => execute(request, from, context) },
       socket,
     );
     this.#sessions.add(session);
+    handshakes.add(session);
     const { isOneShot } = await session.serve();
     this.#sessions.delete(session);
+    handshakes.delete(session);
     notifier.closeAllOf(socket);
     const keep = isOneShot || options.keep;
     await Promise.all([

@@ -23,7 +23,7 @@ export async function listenOnLoopback(port: number, onSocket: (socket: Socket) 
     for (const server of servers) server.close();
   };
   const listen = async (host: string, at: number) => {
-    const server = createServer({ noDelay: true }, onSocket).listen(at, host);
+    const server = createServer({ noDelay: true, allowHalfOpen: true }, onSocket).listen(at, host);
     await once(server, "listening");
     servers.push(server);
     return (server.address() as AddressInfo).port;

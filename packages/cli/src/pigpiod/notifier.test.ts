@@ -9,7 +9,7 @@ it("drops the reports of a slow reader, and then sends it the current levels", a
   const clock = new VirtualClock();
   const notifier = new Notifier({ clock, ticks: new Ticks(clock), warn: () => {} });
   const socket = new PassThrough({ highWaterMark: 1_024 });
-  notifier.begin(notifier.open(socket), 1);
+  await notifier.begin(notifier.open(socket), 1, async () => {});
   for (let edge = 0; edge <= 20_000; edge++) notifier.edge(0, edge % 2 === 0 ? "high" : "low", edge);
   expect(socket.writableLength).toBeLessThan(66_000);
 

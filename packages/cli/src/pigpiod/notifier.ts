@@ -15,10 +15,11 @@ interface Subscriber {
   readonly socket: Writable;
   /** The pins that it watches, as bits. */
   mask: number;
+  /** The pins whose watch is still being set up, as bits. */
+  starting: number;
   /** The levels that it knows. Clients find edges by comparing a report with the one before. */
   levels: number;
   sequence: number;
-  isPaused: boolean;
   isBehind: boolean;
 }
 
@@ -55,7 +56,7 @@ export class Notifier {
   open(socket: Writable): number {
     this.#keepAlive.ensure(KEEP_ALIVE_MS);
     const levels = this.#levels;
-    return this.#subscribers.add({ socket, mask: 0, levels, sequence: 0, isPaused: false, isBehind: false });
+    return this.#subscribers.add({ socket, mask: 0, starting: 0, levels, sequence: 0, isBehind: false });
   }
 
   /** @throws CommandError BAD_HANDLE, as do the other methods that take a handle */
@@ -63,15 +64,23 @@ export class Notifier {
     this.#subscribers.get(handle);
   }
 
-  /** @param mask the pins to report from now on, as bits */
-  begin(handle: number, mask: number): void {
+  /**
+   * @param mask the pins to report from now on, as bits
+   * @param setUp has the node watch them. A level that it finds is where a watch starts, and is not reported
+   */
+  async begin(handle: number, mask: number, setUp: () => Promise<void>): Promise<void> {
     const subscriber = this.#subscribers.get(handle);
-    Object.assign(subscriber, { mask, isPaused: false });
-    this.#update(subscriber, mask);
+    subscriber.starting = mask & ~subscriber.mask;
+    subscriber.mask = mask;
+    try {
+      await setUp();
+    } finally {
+      subscriber.starting = 0;
+    }
   }
 
   pause(handle: number): void {
-    Object.assign(this.#subscribers.get(handle), { mask: 0, isPaused: true });
+    this.#subscribers.get(handle).mask = 0;
   }
 
   close(handle: number): void {
@@ -85,18 +94,16 @@ export class Notifier {
 
   /** Reports an edge to those who watch the pin. */
   edge(gpio: number, level: Level, tick: number): void {
-    this.#setLevel(gpio, level);
+    if (!this.#setLevel(gpio, level)) return;
     for (const subscriber of this.#subscribers.all())
-      this.#update(subscriber, subscriber.mask & (1 << gpio), tick);
+      this.#report(subscriber, subscriber.mask & (1 << gpio), tick);
   }
 
-  /**
-   * Reports a level that was read or written, even to those who do not watch the pin. A client that starts to watch it with a
-   * stale level would miss the first edge.
-   */
+  /** Notes a level that was read or written. A change is reported to those who were already watching the pin. */
   observed(gpio: number, level: Level): void {
-    this.#setLevel(gpio, level);
-    for (const subscriber of this.#subscribers.all()) this.#update(subscriber, 1 << gpio);
+    if (!this.#setLevel(gpio, level)) return;
+    for (const subscriber of this.#subscribers.all())
+      this.#report(subscriber, subscriber.mask & ~subscriber.starting & (1 << gpio));
   }
 
   /** Reports whenever the pin has not changed for `timeoutMs`; 0 ends that. */
@@ -119,18 +126,27 @@ export class Notifier {
     for (const { timer } of this.#watchdogs.values()) timer.cancel();
   }
 
-  #setLevel(gpio: number, level: Level): void {
+  /** @returns whether the level has changed */
+  #setLevel(gpio: number, level: Level): boolean {
     const levels = level === "high" ? this.#levels | (1 << gpio) : this.#levels & ~(1 << gpio);
+    if (levels === this.#levels) return false;
     const watchdog = this.#watchdogs.get(gpio);
-    if (levels !== this.#levels) watchdog?.timer.set(watchdog.timeoutMs);
+    watchdog?.timer.set(watchdog.timeoutMs);
     this.#levels = levels;
+    return true;
   }
 
-  /** Sends the levels if the subscriber's differ in any of these bits. */
-  #update(subscriber: Subscriber, bits: number, tick?: number): void {
-    if (subscriber.isPaused || ((subscriber.levels ^ this.#levels) & bits) === 0) return;
-    subscriber.levels = this.#levels;
-    this.#send(subscriber, FLAGS.level, tick);
+  /** @param bit the pin that has changed; 0 if the subscriber is not to hear of it */
+  #report(subscriber: Subscriber, bit: number, tick?: number): void {
+    if (bit === 0) return;
+    const flip = () => {
+      // Other watched pins stay as the client knows them, or it would see edges there too.
+      subscriber.levels = ((subscriber.levels ^ bit) & subscriber.mask) | (this.#levels & ~subscriber.mask);
+      this.#send(subscriber, FLAGS.level, tick);
+    };
+    // A client that has set a pull since its bank read would miss this edge, unless it first learns the level before it.
+    if (((subscriber.levels ^ this.#levels) & bit) === 0) flip();
+    flip();
   }
 
   #sendKeepAlives(): void {
@@ -145,7 +161,7 @@ export class Notifier {
     const { socket, sequence } = subscriber;
     subscriber.sequence = (sequence + 1) & 0xffff;
     if (subscriber.isBehind) return;
-    socket.write(encodeReport({ sequence, flags, tick: tick >>> 0, levels: this.#levels }));
+    socket.write(encodeReport({ sequence, flags, tick: tick >>> 0, levels: subscriber.levels }));
     if (socket.writableLength <= MAX_UNSENT_BYTES) return;
     subscriber.isBehind = true;
     this.#components.warn("Dropping notifications for a program that reads them too slowly");

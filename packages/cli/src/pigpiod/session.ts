@@ -1,6 +1,5 @@
-import { once } from "node:events";
 import type { Socket } from "node:net";
-import { type Clock, errorMessage } from "@pi-controller/runtime";
+import { type Clock, errorMessage, sleep } from "@pi-controller/runtime";
 import { encodeResponse, type Request, type Result, requestDecoder } from "./frames.ts";
 
 interface Components {
@@ -15,15 +14,18 @@ const MAX_QUEUED = 16;
 /** `pigs` sends the few commands of its command line back to back, and leaves. */
 const ONE_SHOT = { maxIdleMs: 2_000, maxCommands: 1_000 };
 
-/** One connection. Its commands run one at a time, in order, as in pigpiod. */
+/** One connection. As in pigpiod, its commands run one at a time and in order, even those that the client does not wait for. */
 export class Session {
   readonly socket: Socket;
   /** Whether it has used a pin or a device. */
   hasUsedHardware = false;
   /** Whether it belongs to a pigpio library, all of which open a notification connection before they use a pin. */
   isLibrary = false;
+  /** Whether a command was given up because the client had left. */
+  wasInterrupted = false;
   readonly #components: Components;
-  readonly #closed = new AbortController();
+  readonly #left = new AbortController();
+  readonly #delays = new AbortController();
   readonly #queue: Request[] = [];
   #working: Promise<void> | undefined;
   #idleSinceMs = 0;
@@ -35,9 +37,9 @@ export class Session {
     this.socket = socket;
   }
 
-  /** Aborts when the connection closes. */
+  /** Aborts when the client has stopped sending. Its remaining commands still run, but do not wait for a node that is down. */
   get signal(): AbortSignal {
-    return this.#closed.signal;
+    return this.#left.signal;
   }
 
   /** The number of commands that it has started. */
@@ -46,7 +48,7 @@ export class Session {
   }
 
   /**
-   * Serves the connection until it closes and its last command has ended.
+   * Serves the connection until the client stops sending and its last command has ended.
    *
    * @returns whether it was a one-shot client such as `pigs` that ran to its end, rather than a program
    */
@@ -57,13 +59,27 @@ export class Session {
     socket.on("data", (chunk: Buffer) => this.#receive(() => decode(chunk)));
     // A reset is how the connection of a killed program ends, and `close` follows.
     socket.on("error", () => {});
-    await new Promise((resolve) => socket.once("close", resolve));
-    this.#closed.abort(new Error("The program has disconnected"));
-    const wasInterrupted = this.#working !== undefined;
-    if (!wasInterrupted) this.#countIdleTime();
+    await new Promise((resolve) => socket.once("end", resolve).once("close", resolve));
+    this.#left.abort(new Error("The program has disconnected"));
+    // `pigs` waits for each answer, so nothing follows the delay during which it is killed.
+    if (this.#queue.length === 0) this.#delays.abort(this.signal.reason);
+    if (this.#working === undefined) this.#countIdleTime();
     await this.#working;
+    socket.destroySoon();
     const wasBrief = this.#idleMs <= ONE_SHOT.maxIdleMs && this.#commands <= ONE_SHOT.maxCommands;
-    return { isOneShot: wasBrief && !wasInterrupted && !this.isLibrary };
+    return { isOneShot: wasBrief && !this.wasInterrupted && !this.isLibrary };
+  }
+
+  /** @throws the reason of `signal` if the client leaves with no command waiting for the delay's end */
+  delay(durationMs: number): Promise<void> {
+    return sleep(this.#components.clock, durationMs, this.#delays.signal);
+  }
+
+  /** Closes the connection, and drops the commands that have not started. */
+  close(): void {
+    this.#queue.length = 0;
+    this.socket.destroy();
+    if (this.signal.aborted) this.#delays.abort(this.signal.reason);
   }
 
   #receive(decode: () => void): void {
@@ -71,7 +87,7 @@ export class Session {
       decode();
     } catch (error) {
       this.#components.warn(`Closed a connection: ${errorMessage(error)}`);
-      this.socket.destroy();
+      this.close();
       return;
     }
     if (this.#queue.length > MAX_QUEUED) this.socket.pause();
@@ -79,20 +95,22 @@ export class Session {
   }
 
   async #work(): Promise<void> {
-    const { socket, signal } = this;
     this.#countIdleTime();
     for (let request = this.#queue.shift(); request !== undefined; request = this.#queue.shift()) {
       this.#commands++;
       const result = await this.#components.execute(request, this);
-      if (socket.destroyed) return;
-      if (!socket.write(encodeResponse(request, result))) {
-        const isDrained = await once(socket, "drain", { signal }).catch(() => false);
-        if (isDrained === false) return;
-      }
+      await this.#send(encodeResponse(request, result));
     }
     this.#working = undefined;
     this.#idleSinceMs = this.#components.clock.monotonic();
-    socket.resume();
+    this.socket.resume();
+  }
+
+  /** Waits for a client that reads slowly. A write's callback is also called when the connection breaks. */
+  #send(response: Buffer): Promise<void> {
+    return new Promise((resolve) => {
+      if (!this.socket.writable || this.socket.write(response, () => resolve())) resolve();
+    });
   }
 
   #countIdleTime(): void {

@@ -2,6 +2,7 @@ import type { command } from "@pi-controller/hardware/pigpio-wire";
 import type { Clock } from "@pi-controller/runtime";
 import { CommandError, inRange } from "../command-error.ts";
 import type { Request, Result } from "../frames.ts";
+import type { Handshakes } from "../handshakes.ts";
 import type { Notifier } from "../notifier.ts";
 import { type BridgeOptions, LAST_USER_GPIO } from "../options.ts";
 import type { Devices } from "../remote/devices.ts";
@@ -24,6 +25,7 @@ export interface Context {
   readonly clock: Clock;
   readonly warn: (message: string) => void;
   readonly sessions: ReadonlySet<Session>;
+  readonly handshakes: Handshakes;
   /** The pins that programs may use. */
   readonly pins: ReadonlyMap<number, RemotePin>;
   readonly i2c: Devices<null>;

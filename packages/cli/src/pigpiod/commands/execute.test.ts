@@ -125,11 +125,10 @@ describe("pin commands", () => {
 describe("notifications", () => {
   const BIT = 1 << 17;
 
-  it("report a pull change and edges with their original timing", async () => {
+  it("report edges with their original timing", async () => {
     const { node, program } = await startTestBridge();
     const { send, handle, reports } = await program();
     await send("PUD", 17, 2);
-    await eventually(() => expect(reports).toMatchObject([{ levels: BIT }]));
     await send("FG", 17, 2_500);
     await send("NB", handle, BIT);
     expect(node.modeOf(17)).toMatchObject({ edges: "both", debounceMs: 2.5 });
@@ -143,6 +142,45 @@ describe("notifications", () => {
       ]),
     );
     expect(await send("TICK")).toBe(583);
+  });
+
+  it("report nothing while a pin is set up, and only real edges from the second start on", async () => {
+    const { node, program } = await startTestBridge();
+    const start = async () => {
+      const started = await program();
+      const { handle, send } = started;
+      await Promise.all([
+        send("MODES", 17, 0),
+        send("PUD", 17, 2),
+        send("FG", 17, 25),
+        send("NB", handle, BIT),
+      ]);
+      return started;
+    };
+    const first = await start();
+    await first.end();
+    await eventually(() => expect(node.reserved).toEqual([]));
+    const second = await start();
+    node.edge(17, "low", 1);
+    await eventually(() => expect(second.reports).toMatchObject([{ sequence: 0, levels: 0 }]));
+    expect(first.reports).toEqual([]);
+  });
+
+  it("do not report the level that a pin had before its watch, even along with another pin's edge", async () => {
+    const { node, program } = await startTestBridge();
+    const { send, handle, reports } = await program();
+    node.edge(17, "high", 1);
+    await send("NB", handle, BIT | (1 << 4));
+    node.edge(4, "high", 2);
+    await eventually(() => expect(reports).toMatchObject([{ sequence: 0, levels: 1 << 4 }]));
+  });
+
+  it("report a pull that changes the level of a watched pin", async () => {
+    const { program } = await startTestBridge();
+    const { send, handle, reports } = await program();
+    await send("NB", handle, BIT);
+    await send("PUD", 17, 2);
+    await eventually(() => expect(reports).toMatchObject([{ levels: BIT }]));
   });
 
   it("report a watchdog's timeouts, and keep the connection alive", async () => {

@@ -1,5 +1,4 @@
 import { BRIDGE_VERSION, command, commandName } from "@pi-controller/hardware/pigpio-wire";
-import { sleep } from "@pi-controller/runtime";
 import { CommandError, inRange, toCommandError } from "../command-error.ts";
 import type { Request, Result } from "../frames.ts";
 import type { Session } from "../session.ts";
@@ -15,10 +14,8 @@ const generalCommands: Handlers = {
   TICK: (_request, _session, { ticks }) => ticks.now(),
   HWVER: (_request, _session, { node }) => node.revision,
   PIGPV: () => BRIDGE_VERSION,
-  MICS: ({ p1 }, { signal }, { clock }) =>
-    sleep(clock, inRange(p1, [0, 1_000_000], "BAD_MICS_DELAY", "delay") / 1_000, signal),
-  MILS: ({ p1 }, { signal }, { clock }) =>
-    sleep(clock, inRange(p1, [0, 60_000], "BAD_MILS_DELAY", "delay"), signal),
+  MICS: ({ p1 }, session) => session.delay(inRange(p1, [0, 1_000_000], "BAD_MICS_DELAY", "delay") / 1_000),
+  MILS: ({ p1 }, session) => session.delay(inRange(p1, [0, 60_000], "BAD_MILS_DELAY", "delay")),
 };
 
 const hardwareHandlers = byNumber({ ...levelCommands, ...pwmCommands, ...i2cCommands, ...spiCommands });
@@ -26,14 +23,17 @@ const otherHandlers = byNumber({ ...generalCommands, ...notificationCommands });
 
 /** Runs a command. A failure is explained by `warn`, and has pigpio's error code as its result. */
 export async function execute(request: Request, session: Session, context: Context): Promise<Result> {
-  session.hasUsedHardware ||= hardwareHandlers.has(request.command);
+  const usesHardware = hardwareHandlers.has(request.command);
+  session.hasUsedHardware ||= usesHardware;
   const handler = hardwareHandlers.get(request.command) ?? otherHandlers.get(request.command) ?? unsupported;
   try {
     await startPreparedOutputs(request, session, context);
     return (await handler(request, session, context)) ?? 0;
   } catch (cause) {
     const { code, errorName, message } = toCommandError(cause);
-    if (!session.signal.aborted)
+    session.wasInterrupted ||= cause === session.signal.reason;
+    // A program that has left cannot learn that a write has failed, but its closed handles are no news.
+    if (usesHardware || !session.signal.aborted)
       context.warn(`${commandName(request.command)}: ${message} (PI_${errorName})`);
     return code;
   }

@@ -73,8 +73,8 @@ export const levelCommands: Handlers = {
     await write(pin, level === "high" ? "low" : "high", session);
   },
 
-  BR1: (_request, session, context) =>
-    isHandshake(session, context) ? context.notifier.levels : readBank(session, context),
+  BR1: async (_request, session, context) =>
+    (await context.handshakes.onBankRead(session)) ? context.notifier.levels : readBank(session, context),
   BS1: writeBank("high"),
   BC1: writeBank("low"),
   BR2: () => 0,
@@ -105,15 +105,6 @@ function levelOf(value: number): Level {
 
 function write(pin: RemotePin, level: Level, session: Session): Promise<void> {
   return pin.drive(session, (state) => ({ ...state, signal: { kind: "output" }, level }));
-}
-
-/**
- * Whether a bank read is part of a library's start-up, which must not reserve every pin. It is then the first command on a
- * second connection, while the library's first connection is still unused.
- */
-function isHandshake(session: Session, { sessions }: Context): boolean {
-  const isUnused = (other: Session) => other !== session && other.commands === 0;
-  return session.commands === 1 && [...sessions].some(isUnused);
 }
 
 /** The protocol has no way to fail here, so a pin that cannot be read is low. */

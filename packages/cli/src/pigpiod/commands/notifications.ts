@@ -7,7 +7,8 @@ const MAX_WATCHDOG_MS = 60_000;
 
 /** Edge notifications, with their filters and watchdogs. */
 export const notificationCommands: Handlers = {
-  NOIB(_request, session, { notifier, sessions }) {
+  NOIB(_request, session, { handshakes, notifier, sessions }) {
+    handshakes.onNotifications(session);
     // The protocol does not say which connection is the library's other one, but that has used no pin yet.
     for (const other of sessions) other.isLibrary ||= other === session || !other.hasUsedHardware;
     return notifier.open(session.socket);
@@ -16,10 +17,11 @@ export const notificationCommands: Handlers = {
   async NB({ p1: handle, p2: bits }, session, context) {
     const { edges, notifier } = context;
     const { pins, mask } = pinsIn(bits, context);
-    notifier.begin(handle, mask);
-    // The stream comes first, so that no edge falls between a pin's level and the stream's start.
-    if (mask !== 0) await edges.open(session.signal);
-    await forAll(pins, (pin) => pin.configure(session));
+    await notifier.begin(handle, mask, async () => {
+      // The stream comes first, so that no edge falls between a pin's level and the stream's start.
+      if (mask !== 0) await edges.open(session.signal);
+      await forAll(pins, (pin) => pin.configure(session));
+    });
     if (mask !== bits) throw somePermitted();
   },
 

@@ -65,9 +65,10 @@ export class EdgeStream {
     const { pins, ticks } = this.#components;
     const lastEdge = changes.findLast((change) => change.kernelTimestampNs !== null)?.kernelTimestampNs;
     if (typeof lastEdge === "string") ticks.align(lastEdge);
-    for (const { gpio, reservation, level, kernelTimestampNs } of changes) {
+    for (const change of changes) {
+      const { gpio, kernelTimestampNs } = change;
       const tick = kernelTimestampNs === null ? ticks.now() : ticks.ofEdge(kernelTimestampNs);
-      if (level !== null) pins.get(gpio)?.onChange(reservation, level, tick);
+      pins.get(gpio)?.onChange(change, tick);
     }
   }
 }

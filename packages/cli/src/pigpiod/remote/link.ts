@@ -87,7 +87,6 @@ export class Link {
   async persist<T>(action: () => Promise<T>, signal: AbortSignal): Promise<T> {
     let failures = 0;
     for (;;) {
-      signal.throwIfAborted();
       await this.whenUp(signal);
       try {
         return await action();

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { GpioMode, Level } from "@pi-controller/hardware/schemas";
+import type { GpioChange, GpioMode, Level } from "@pi-controller/hardware/schemas";
 import { type Clock, errorMessage, SerialQueue, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Notifier } from "../notifier.ts";
@@ -24,7 +24,7 @@ interface Components {
   readonly warn: (message: string) => void;
 }
 
-/** A connection. Its signal aborts when it closes. */
+/** A connection. Its signal aborts when its client has left. */
 export interface User {
   readonly signal: AbortSignal;
 }
@@ -80,6 +80,11 @@ export class RemotePin {
 
   get isInUse(): boolean {
     return this.#isKept || this.#users.size > 0;
+  }
+
+  /** For a pin that is not reserved, whose level a library's first bank read nevertheless asks for. */
+  assumePowerUpLevel(): void {
+    this.#noteLevel(this.features.powerUpPull === "up" ? "high" : "low");
   }
 
   /** Changes settings. A halted output stays halted. @throws MeshError, and then changes nothing */
@@ -142,8 +147,10 @@ export class RemotePin {
   }
 
   /** Takes a change from the node's stream. Those of other reservations are ignored. */
-  onChange(reservation: string | null, level: Level, tick: number): void {
-    if (reservation !== this.#lease.id || !this.#isWatched) return;
+  onChange({ cause, level, reservation }: GpioChange, tick: number): void {
+    if (level === null || reservation !== this.#lease.id || !this.#isWatched) return;
+    // The news of an input's earlier modes may arrive after its watch has begun.
+    if (cause !== "edge" && this.#state.signal.kind === "input") return;
     this.#edges++;
     this.#components.notifier.edge(this.gpio, level, tick);
   }
@@ -176,6 +183,8 @@ export class RemotePin {
     await this.#inBackground(async () => {
       const isOutput = this.#state.signal.kind !== "input";
       if (isUnused || (wasLastDriver && isOutput)) this.#state = initialState(this.features);
+      // An input's level is remembered instead: the next program will probably set the same pull.
+      if (isUnused && isOutput) this.assumePowerUpLevel();
       if (isUnused) await this.#release();
       else if (this.#isMaintained) await this.#apply();
     });

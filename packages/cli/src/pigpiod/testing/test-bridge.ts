@@ -109,9 +109,20 @@ export async function startTestBridge(options: Partial<BridgeOptions> = {}) {
     };
   }
 
+  /** Lets the time pass in which a connection could become half of a library's pair. */
+  async function outwaitHandshake(): Promise<void> {
+    // Connections are accepted in order, so the bridge has seen the others once this one is answered.
+    const last = await open();
+    await last.send("BR2");
+    await close(last);
+    await clock.advance(250);
+  }
+
   /** Sends one command on a connection of its own. */
   async function pigs(...request: Parameters<typeof frame>) {
     const connection = await open();
+    // A bank read waits a moment for a library's second connection.
+    if (request[0] === "BR1") await outwaitHandshake();
     const result = await connection.send(...request);
     await close(connection);
     return result;

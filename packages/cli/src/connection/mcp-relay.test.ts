@@ -20,6 +20,7 @@ async function startRelay(answer: (response: ServerResponse, request: IncomingMe
   const relayed = relayMcp(connection, { input, terminal, isReadOnly: true });
   return {
     server,
+    printed,
     send: (message: unknown) => input.write(`${JSON.stringify(message)}\n`),
     async end() {
       input.end();
@@ -68,5 +69,35 @@ describe("the MCP relay", () => {
     relay.send({ jsonrpc: "2.0", method: "notifications/cancelled", params: { requestId: 1 } });
     await once(response, "close");
     expect(await relay.end()).toEqual([]);
+  });
+
+  describe("with a question to the user", () => {
+    const question = { jsonrpc: "2.0", id: "q", method: "elicitation/create" };
+    const withdrawal = { jsonrpc: "2.0", method: "notifications/cancelled", params: { requestId: "q" } };
+    const ask = (response: ServerResponse) =>
+      void response
+        .writeHead(200, { "content-type": "text/event-stream" })
+        .write(`data: ${JSON.stringify(question)}\n\n`);
+
+    it("withdraws it when the call is cancelled", async () => {
+      const relay = await startRelay(ask);
+      relay.send(ping);
+      await expect.poll(() => relay.printed).toEqual([question]);
+      relay.send({ ...withdrawal, params: { requestId: 1 } });
+      await expect.poll(() => relay.printed).toEqual([question, withdrawal]);
+    });
+
+    it("exits when the input ends", async () => {
+      const relay = await startRelay(ask);
+      relay.send(ping);
+      await expect.poll(() => relay.printed).toEqual([question]);
+      expect(await relay.end()).toEqual([question, withdrawal]);
+    });
+
+    it("does not ask it after the input has ended", async () => {
+      const relay = await startRelay(ask);
+      relay.send(ping);
+      expect(await relay.end()).toEqual([]);
+    });
   });
 });

@@ -20,6 +20,9 @@ export interface RelayOptions {
 
 const PARSE_ERROR = -32_700;
 const INTERNAL_ERROR = -32_603;
+const CANCELLED = "notifications/cancelled";
+/** How long requests may still take after the input has ended. A script that pipes them in wants their answers. */
+const SHUTDOWN_GRACE_MS = 5_000;
 const VERSION_KEY = "io.modelcontextprotocol/protocolVersion";
 
 const idSchema = z.union([z.string(), z.number()]);
@@ -44,9 +47,10 @@ const messageSchema = z.object({
     .catch(undefined),
 });
 type Message = z.output<typeof messageSchema>;
+type Id = z.output<typeof idSchema>;
 type NodeResponse = Awaited<ReturnType<ClientFetch>>;
 
-/** Relays messages until the input ends and every request has been answered. */
+/** Relays messages until the input ends. Requests that are open then get a few seconds, unless they wait for the user. */
 export async function relayMcp(connection: Connection, options: RelayOptions): Promise<void> {
   const relay = new Relay(connection, options);
   const pending = new Set<Promise<void>>();
@@ -55,7 +59,10 @@ export async function relayMcp(connection: Connection, options: RelayOptions): P
     const relayed: Promise<void> = relay.relay(line).finally(() => pending.delete(relayed));
     pending.add(relayed);
   }
+  relay.onInputEnded();
+  const deadline = setTimeout(() => relay.cancelAll(), SHUTDOWN_GRACE_MS);
   await Promise.all(pending);
+  clearTimeout(deadline);
 }
 
 class Relay {
@@ -65,7 +72,11 @@ class Relay {
   readonly #fetch: ClientFetch;
   /** Plans exist only on the node that made them, so the relay stays there until that node goes down. */
   readonly #failover: Failover;
-  readonly #requests = new Map<string | number, AbortController>();
+  readonly #requests = new Map<Id, AbortController>();
+  /** The node's open questions to the user, each with the request that waits for the reply. */
+  readonly #questions = new Map<Id, Id>();
+  readonly #stopped = new AbortController();
+  #hasInput = true;
   #sessionId: string | null = null;
 
   constructor(connection: Connection, { isReadOnly, terminal }: RelayOptions) {
@@ -77,30 +88,64 @@ class Relay {
     this.#failover = new Failover(connection.urls, baseUrl);
   }
 
+  /** Cancels the requests that wait for a reply, which can no longer come. */
+  onInputEnded(): void {
+    this.#hasInput = false;
+    for (const request of this.#questions.values()) this.#requests.get(request)?.abort();
+  }
+
+  cancelAll(): void {
+    this.#stopped.abort();
+  }
+
   /** Sends one message, and prints what comes back. A failure becomes the request's error. */
   async relay(line: string): Promise<void> {
     const message = messageSchema.safeParse(parseJson(line)).data;
     if (message === undefined)
       return this.#printError(null, PARSE_ERROR, "Expected one JSON-RPC message per line");
     // Over HTTP, a request is cancelled by disconnecting.
-    if (message.method === "notifications/cancelled")
-      return this.#requests.get(message.params?.requestId ?? "")?.abort();
+    if (message.method === CANCELLED) return this.#requests.get(message.params?.requestId ?? "")?.abort();
     const id = message.method === undefined ? undefined : (message.id ?? undefined);
-    const cancelled = new AbortController();
-    if (id !== undefined) this.#requests.set(id, cancelled);
+    if (message.method === undefined) this.#questions.delete(message.id ?? "");
+    const request = new AbortController();
+    const cancelled = AbortSignal.any([request.signal, this.#stopped.signal]);
+    if (id !== undefined) this.#requests.set(id, request);
     try {
       await this.#failover.monitor(async (replaced) => {
-        const response = await this.#post(line, message, AbortSignal.any([cancelled.signal, replaced]));
+        const response = await this.#post(line, message, AbortSignal.any([cancelled, replaced]));
         await this.#printResponse(response, id);
-      }, cancelled.signal);
+      }, cancelled);
     } catch (error) {
-      if (cancelled.signal.aborted) return;
+      if (cancelled.aborted) return;
       const text = this.#explain(error);
       if (id === undefined) this.#terminal.note(`${plainText(text)}\n`);
       else this.#printError(id, INTERNAL_ERROR, text);
     } finally {
-      if (id !== undefined) this.#requests.delete(id);
+      if (id !== undefined) this.#forget(id);
     }
+  }
+
+  /** Withdraws the request's open questions, since the node can no longer do so. */
+  #forget(id: Id): void {
+    this.#requests.delete(id);
+    for (const [requestId, request] of this.#questions) {
+      if (request !== id) continue;
+      this.#questions.delete(requestId);
+      this.#terminal.print(
+        `${JSON.stringify({ jsonrpc: "2.0", method: CANCELLED, params: { requestId } })}\n`,
+      );
+    }
+  }
+
+  /** Prints a message from the stream that answers a request. */
+  #printStreamed(line: string, request: Id | undefined): void {
+    const { id, method, params } = messageSchema.safeParse(parseJson(line)).data ?? {};
+    if (method === CANCELLED) this.#questions.delete(params?.requestId ?? "");
+    else if (method !== undefined && id !== undefined && id !== null && request !== undefined) {
+      if (!this.#hasInput) return this.#requests.get(request)?.abort();
+      this.#questions.set(id, request);
+    }
+    this.#terminal.print(`${line}\n`);
   }
 
   #post(body: string, { method, params }: Message, signal: AbortSignal): Promise<NodeResponse> {
@@ -127,12 +172,12 @@ class Relay {
     });
   }
 
-  async #printResponse(response: NodeResponse, id: string | number | undefined): Promise<void> {
+  async #printResponse(response: NodeResponse, id: Id | undefined): Promise<void> {
     this.#sessionId = response.headers.get("mcp-session-id") ?? this.#sessionId;
     if (response.headers.get("content-type") === "text/event-stream") {
       // A node writes each message as one line of data.
       for await (const line of linesOf(Readable.fromWeb(response.body as ReadableStream))) {
-        if (line.startsWith("data: ")) this.#terminal.print(`${line.slice("data: ".length)}\n`);
+        if (line.startsWith("data: ")) this.#printStreamed(line.slice("data: ".length), id);
       }
       return;
     }
@@ -154,7 +199,7 @@ class Relay {
     return (isConnectionError(failure) ? addAdvice(failure, this.#connection) : failure).message;
   }
 
-  #printError(id: string | number | null, code: number, message: string): void {
+  #printError(id: Id | null, code: number, message: string): void {
     this.#terminal.print(`${JSON.stringify({ jsonrpc: "2.0", id, error: { code, message } })}\n`);
   }
 }

@@ -17,6 +17,13 @@ export interface CallOrigin {
   readonly correlationId: string;
   /** Set by a caller that may retry, so that the request runs only once. */
   readonly idempotencyKey: string | undefined;
+  /**
+   * To be called after a wait, such as in a queue, just before the first effect. Once it has returned it never throws again, so
+   * that a change of several steps is finished.
+   *
+   * @throws MeshError CANCELLED or DEADLINE_EXCEEDED if the caller no longer waits for the result
+   */
+  readonly beginChange?: (() => void) | undefined;
 }
 
 /** How a request reached the node that the user is connected to. */
@@ -37,6 +44,8 @@ export interface CallContext extends CallOrigin {
   readonly isNested?: true;
   /** Aborts when the caller stops waiting. Only set for procedures that yield, and for downloads. */
   readonly signal?: AbortSignal | undefined;
+  /** Whether the client has cancelled the call or disconnected. Edges set it, and handlers use `beginChange`. */
+  readonly isAbandoned?: (() => boolean) | undefined;
   /** Revisions that the call may change; any other gives FAILED_PRECONDITION. Undefined allows all. */
   readonly ifMatch?: readonly string[] | undefined;
   /** Reports facts that are not part of the output to the edge. */

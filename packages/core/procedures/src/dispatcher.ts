@@ -3,6 +3,7 @@ import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime"
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallContext, Implementation } from "./call-context.ts";
+import { guardChange } from "./change-guard.ts";
 import { Follower, type FollowingComponents, type StreamReader } from "./following.ts";
 import { Idempotency, nestedKey } from "./idempotency.ts";
 import { answerCalls, type CallAnswererComponents } from "./mesh/call-answerer.ts";
@@ -83,7 +84,7 @@ export class Dispatcher implements Procedures {
       ...this.#components,
       find: (name) => this.#implementations.get(name)?.definition,
       run: (definition, input, context) =>
-        this.#inTime(definition, context, this.#run(definition, input, context)),
+        this.#inTime(definition, context, (guarded) => this.#run(definition, input, guarded)),
     });
   }
 
@@ -98,13 +99,14 @@ export class Dispatcher implements Procedures {
     const context = given.isNested ? nested(given, definition, parsed) : given;
     const node = definition.at?.(parsed);
     if (node === undefined || node === this.#components.network.self) {
-      const done = this.#run(definition, parsed, context);
-      return (await this.#inTime(definition, context, done)) as z.output<Output>;
+      const run = (guarded: CallContext) => this.#run(definition, parsed, guarded);
+      return (await this.#inTime(definition, context, run)) as z.output<Output>;
     }
     const isAnswer = (output: unknown) =>
       this.#implementations.get(name)?.isAnswer?.(output, parsed) !== false;
-    const answer = this.#forward(definition, { input, node, context, isAnswer });
-    return this.#inTime(definition, context, answer);
+    return this.#inTime(definition, context, (guarded) =>
+      this.#forward(definition, { input, node, context: guarded, isAnswer }),
+    );
   }
 
   follow<Input extends z.ZodObject, Change>(
@@ -162,10 +164,16 @@ export class Dispatcher implements Procedures {
   }
 
   /** Enforces the deadline, even if a disk, hardware or another node hangs. */
-  #inTime<T>(definition: ProcedureDefinition, { timeoutMs }: CallContext, work: Promise<T>): Promise<T> {
+  #inTime<T>(
+    definition: ProcedureDefinition,
+    context: CallContext,
+    run: (context: CallContext) => Promise<T>,
+  ): Promise<T> {
+    const { clock } = this.#components;
+    const work = guardChange(clock, definition, context, run);
     if (definition.isUntimed === true) return work;
     const what = "The request may still take effect: it";
-    return within(this.#components.clock, Math.ceil(timeoutMs), what, work, "DEADLINE_EXCEEDED");
+    return within(clock, Math.ceil(context.timeoutMs), what, work, "DEADLINE_EXCEEDED");
   }
 }
 

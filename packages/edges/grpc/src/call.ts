@@ -1,6 +1,11 @@
 import type { Socket } from "node:net";
 import type { Metadata, ServerInterceptingCallInterface, StatusObject } from "@grpc/grpc-js";
-import { auditTargetOf, type Endpoint, type GatewayCaller } from "@pi-controller/access";
+import {
+  auditTargetOf,
+  type Endpoint,
+  type GatewayCaller,
+  type GatewayCallOptions,
+} from "@pi-controller/access";
 import type { InspectedRequest } from "@pi-controller/http";
 import {
   accessOf,
@@ -35,11 +40,14 @@ export interface RunOptions {
   readonly isCleanUp?: true;
 }
 
-/** The endpoint of health, reflection and other descriptions of the API, which any user may read. */
+/** The endpoint of reflection and other descriptions of the API, which any user may read. */
 export const LOGGED_IN: Endpoint = { name: "describe the gRPC API", right: "authenticated", effect: "read" };
 
 /** Its procedure may be exempt from the user's rate limit, as an emergency stop is, but is only named in the message. */
 const GENERIC_CALL = "/pi_controller.v1.ProcedureService/Call";
+
+/** Like `/readyz`, it needs no login, because load balancers have none. */
+const HEALTH_CHECK = "/grpc.health.v1.Health/Check";
 
 const keySchema = z.object({ "idempotency-key": idempotencyKeySchema.optional() });
 /** Shared, because creating an error for each call would cost a stack trace. */
@@ -213,8 +221,11 @@ export class Call {
     const { path, transport } = this.#request;
     this.#caller = { ...this.#caller, credentials: this.#inspected.admit() };
     await port.run(async () => {
-      await this.#authenticate({ right: "authenticated", isUrgent: path === GENERIC_CALL || undefined });
-      this.#inspected.onAuthenticated();
+      const right = path === HEALTH_CHECK ? "public" : "authenticated";
+      await this.#authenticate({ right, isUrgent: path === GENERIC_CALL || undefined });
+      // Strangers must not keep a connection, or use up the requests in flight by holding back their messages.
+      if (this.#caller.principal === undefined) this.#landed.resolve();
+      else this.#inspected.onAuthenticated();
       if (this.signal.aborted) return;
       this.#messageTimer = clock.setTimer(() => {
         const late = new MeshError("DEADLINE_EXCEEDED", "The request took too long to arrive");
@@ -238,12 +249,13 @@ export class Call {
   }
 
   /** @throws MeshError INVALID_ARGUMENT for a malformed idempotency key */
-  #clientOptions(definition: ProcedureDefinition): { idempotencyKey?: string; timeoutMs?: number } {
+  #clientOptions(definition: ProcedureDefinition): GatewayCallOptions {
     // grpc-js uses the system clock, and returns Infinity if there is no deadline.
     const leftMs = Number(this.#request.transport.getDeadline()) - Date.now();
     const key = takesKey(definition) ? this.idempotencyKey : undefined;
     if (key !== undefined) parseInput(keySchema, { "idempotency-key": key }, "metadata");
     return {
+      isAbandoned: () => this.signal.aborted,
       ...(key === undefined ? {} : { idempotencyKey: key }),
       ...(Number.isFinite(leftMs) ? { timeoutMs: Math.max(leftMs, 1) } : {}),
     };

@@ -15,7 +15,10 @@ import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { BadRequestSchema, RetryInfoSchema, StatusSchema } from "./generated/google/rpc/status_pb.ts";
-import { Health } from "./generated/grpc/health/v1/health_pb.ts";
+import {
+  Health,
+  HealthCheckResponse_ServingStatus as Serving,
+} from "./generated/grpc/health/v1/health_pb.ts";
 import { ProcedureService } from "./generated/pi_controller/v1/procedures_pb.ts";
 import { selfSigned, startEdge, type TestEdge } from "./testing/start-edge.ts";
 
@@ -61,10 +64,10 @@ async function handshake({ port }: Pick<TestEdge, "port">, ALPNProtocols: string
 }
 
 /** Sends the headers of a call, and holds back its message. */
-function stall({ port }: TestEdge, headers: Readonly<Record<string, string>>) {
+function stall({ port }: TestEdge, headers: Readonly<Record<string, string>>, method = "List") {
   const session = connectHttp2(`https://127.0.0.1:${port}`, { rejectUnauthorized: false });
   onTestFinished(() => session.destroy());
-  const path = "/grpc.health.v1.Health/Check";
+  const path = `/grpc.health.v1.Health/${method}`;
   const stream = session.request({
     ":method": "POST",
     ":path": path,
@@ -192,6 +195,22 @@ describe("admission", () => {
     expect(await code).toBe(status.UNAUTHENTICATED);
     await vi.waitFor(() => expect(stream.closed).toBe(true), PATIENT);
     expect([stream.rstCode, session.destroyed]).toEqual([0, false]);
+  });
+
+  it("answers a health check without a login", async () => {
+    const edge = await startEdge();
+    expect(await edge.connect().call(check, {})).toMatchObject({ status: Serving.SERVING });
+    edge.state.ready = false;
+    expect(await edge.connect().call(check, {})).toMatchObject({ status: Serving.NOT_SERVING });
+  });
+
+  it("gives no request slot to a stranger's stalled health check", async () => {
+    const edge = await startEdge([], { limits: { maxRequestsInFlight: 1 } });
+    const stalled = stall(edge, {}, "Check");
+    await vi.waitFor(() => expect(edge.security.presented).toHaveLength(1), PATIENT);
+    await edge.connect("ada").call(check, {});
+    stalled.finish();
+    await stalled.code;
   });
 
   it("uses a client certificate only for its own connection, and prefers a token", async () => {

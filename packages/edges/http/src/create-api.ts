@@ -15,7 +15,7 @@ import {
 } from "./prometheus/peer-metrics.ts";
 import { prometheusText } from "./prometheus/text.ts";
 import { createRoutes, type RouteComponents } from "./routes/create-routes.ts";
-import { mcpRoute } from "./routes/mcp-route.ts";
+import { isOAuthPath, mcpRoute, noOAuth } from "./routes/mcp-route.ts";
 import { channelSources } from "./stream/channel-sources.ts";
 import { eventStreams } from "./stream/event-streams.ts";
 import { handshakes } from "./stream/handshakes.ts";
@@ -99,8 +99,9 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
         const objection = principal && gateway.objection(principal);
         if (objection !== undefined) throw objection;
       },
-      unknownPath: (path) => new MeshError("NOT_FOUND", `${path} not found`),
-      isReserved: () => false,
+      unknownPath: (path) =>
+        isOAuthPath(path) ? noOAuth() : new MeshError("NOT_FOUND", `${path} not found`),
+      isReserved: isOAuthPath,
       onUpgrade: handshakes({ requestFilter, gateway, node, streams, isStopping, random, logger }),
       onHttp2: grpc && ((socket) => grpc.accept(socket)),
     },

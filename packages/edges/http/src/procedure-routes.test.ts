@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
-import { type Arrival, implement, procedure, takesKey } from "@pi-controller/procedures";
+import { type Arrival, type CallContext, implement, procedure, takesKey } from "@pi-controller/procedures";
 import type { Problem } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
@@ -25,6 +25,29 @@ describe("a procedure's route", () => {
     expect(await text.text()).toBe("size: 12\n");
     const removed = await fetch(`${url}/api/v1/things/jar?force=true`, { method: "DELETE" });
     expect([removed.status, await removed.text()]).toEqual([204, ""]);
+  });
+
+  it("tells the procedure when its client has given up", async () => {
+    const called = Promise.withResolvers<CallContext>();
+    const done = Promise.withResolvers<null>();
+    const wait = procedure({
+      name: "things.wait",
+      summary: "Wait",
+      input: z.strictObject({}),
+      output: z.null(),
+      right: { verb: "update", resource: "jobs" },
+      http: { method: "POST", path: "/api/v1/wait" },
+    });
+    const more = [implement(wait, (_, context) => (called.resolve(context), done.promise))];
+    const { url, fetch } = await startApi({ more });
+    const client = new AbortController();
+    const response = fetch(`${url}/api/v1/wait`, { method: "POST", signal: client.signal });
+    const { isAbandoned } = await called.promise;
+    expect(isAbandoned?.()).toBe(false);
+    client.abort();
+    await expect(response).rejects.toThrow();
+    await expect.poll(() => isAbandoned?.()).toBe(true);
+    done.resolve(null);
   });
 
   it("passes on connection details, and closes the connection if the procedure asks to", async () => {

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { CLIENT_CAPABILITIES_META_KEY, CLIENT_INFO_META_KEY } from "@modelcontextprotocol/server";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
@@ -43,14 +44,16 @@ export function clientOfEnvelope(body: unknown): Client | undefined {
 
 /**
  * An earlier client describes itself only in `initialize`, but repeats its session id in every request. So the id holds the
- * description. It grants nothing, needs no memory here, and stays valid after a restart and on other nodes.
+ * description. It grants nothing, needs no memory here, and stays valid after a restart and on other nodes. It is unique, so
+ * that a client cancels only its own calls.
  *
  * @returns undefined for any other message
  */
 export function sessionIdOf(body: unknown): string | undefined {
   const params = initializeSchema.safeParse(body).data?.params;
   if (params === undefined) return undefined;
-  return Buffer.from(JSON.stringify(clientOf(params.clientInfo, params.capabilities))).toString("base64url");
+  const session = { ...clientOf(params.clientInfo, params.capabilities), id: randomUUID() };
+  return Buffer.from(JSON.stringify(session)).toString("base64url");
 }
 
 export function clientOfSession(sessionId: string | null): Client | undefined {

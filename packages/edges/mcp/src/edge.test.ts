@@ -1,9 +1,10 @@
+import { once } from "node:events";
 import type { ElicitResult } from "@modelcontextprotocol/client";
 import type { Rule } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { CALL_RATE } from "./client-limits.ts";
 import { PLAN_LIFETIME_MS } from "./plans.ts";
-import { type Agent, agree, post, revisions, startEdge } from "./testing/test-edge.ts";
+import { type Agent, type AgentOptions, agree, post, revisions, startEdge } from "./testing/test-edge.ts";
 
 const fanOn = { node: "garden", pin: "fan", value: "high" };
 const reading: readonly Rule[] = [{ verbs: ["get", "list", "watch"], resources: ["*"] }];
@@ -78,6 +79,59 @@ describe.each(revisions)("a client of revision %s", (revision) => {
     const answers = await Promise.all([agent.call("apply_plan", { id }), agent.call("apply_plan", { id })]);
     expect(answers.map(({ data }) => data)).toMatchObject([{ changed: true }, { error: "NOT_FOUND" }]);
     expect(changes).toHaveLength(1);
+  });
+});
+
+describe("a cancellation in revision 2025-11-25", () => {
+  const revision = "2025-11-25";
+  const call = { name: "set_pin", arguments: fanOn };
+
+  /** Starts a call, and resolves when its question is on the screen. */
+  async function ask(connect: (options: AgentOptions) => Promise<Agent>) {
+    const [asked, reply] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<ElicitResult>()];
+    const { client } = await connect({
+      revision,
+      reply: (_text, withdrawn) => (asked.resolve(withdrawn), reply.promise),
+    });
+    const cancelled = new AbortController();
+    const result = client.callTool(call, { signal: cancelled.signal }).catch(() => "cancelled");
+    return {
+      withdrawn: await asked.promise,
+      cancel: () => cancelled.abort(),
+      confirm: () => reply.resolve(agree()),
+      result,
+    };
+  }
+
+  it("withdraws the call's question, and leaves another client's call with the same id alone", async () => {
+    const { changes, connect } = await startEdge();
+    const [first, second] = [await ask(connect), await ask(connect)];
+    first.cancel();
+    await once(first.withdrawn, "abort");
+    first.confirm();
+    expect(second.withdrawn.aborted).toBe(false);
+    second.confirm();
+    expect(await second.result).not.toHaveProperty("isError", true);
+    expect(changes).toHaveLength(1);
+  });
+
+  it("stops a plan from being applied even if it overtakes the call", async () => {
+    const { changes, connect, edge } = await startEdge();
+    const id = (await (await connect()).call("set_pin", fanOn)).data.plan?.id;
+    const headers = new Headers({
+      accept: "application/json, text/event-stream",
+      "content-type": "application/json",
+      "mcp-session-id": "session",
+    });
+    await post(
+      edge,
+      { jsonrpc: "2.0", method: "notifications/cancelled", params: { requestId: 7 } },
+      headers,
+    );
+    const params = { name: "apply_plan", arguments: { id } };
+    const response = await post(edge, { jsonrpc: "2.0", id: 7, method: "tools/call", params }, headers);
+    expect(await response.text()).toContain("CANCELLED");
+    expect(changes).toEqual([]);
   });
 });
 

@@ -46,9 +46,9 @@ export class McpEdge {
   async answer({ body, caller, closed, headers, isReadOnly }: McpRequest): Promise<Response> {
     const { logger, version } = this.#components;
     const owner = ownerOf(caller.principal);
-    const serverFor: ServerFactory = (client, askUser) =>
+    const serverFor: ServerFactory = (client, askUser, ended) =>
       createServer(version, {
-        mesh: new GatewayMesh(this.#components, { caller, client, closed, isReadOnly }),
+        mesh: new GatewayMesh(this.#components, { caller, client, ended, isReadOnly }),
         plans: this.#plans.of(owner),
         limit: (work) => this.#limits.run(owner, work),
         askUser: client?.canAskUser === true ? askUser : undefined,
@@ -59,7 +59,7 @@ export class McpEdge {
     if (await isLegacyRequest(request, body)) {
       return this.#legacy.answer({ request, body, owner, closed }, serverFor);
     }
-    const handler = createMcpHandler(() => serverFor(clientOfEnvelope(body), "input-required"), {
+    const handler = createMcpHandler(() => serverFor(clientOfEnvelope(body), "input-required", closed), {
       legacy: "reject",
     });
     return handler.fetch(request, { parsedBody: body });

@@ -40,7 +40,8 @@ interface Options {
   readonly caller: GatewayCaller & { readonly principal: Principal };
   readonly client: Client | undefined;
   readonly isReadOnly: boolean;
-  readonly closed: AbortSignal;
+  /** Aborts when the client has cancelled the call, or has disconnected. */
+  readonly ended: AbortSignal;
 }
 
 const POLL_INTERVAL_MS = 500;
@@ -51,6 +52,7 @@ export class GatewayMesh implements Mesh {
   readonly omitted: string[] = [];
   readonly #components: Components;
   readonly #options: Options;
+  #hasChanged = false;
 
   constructor(components: Components, options: Options) {
     this.#components = components;
@@ -70,7 +72,7 @@ export class GatewayMesh implements Mesh {
     input: z.input<Input>,
   ): Promise<z.output<Output>> {
     const { gateway } = this.#components;
-    const { caller, isReadOnly } = this.#options;
+    const { caller, ended, isReadOnly } = this.#options;
     let target = auditTargetOf(procedure, input);
     let code: ErrorCode | undefined;
     try {
@@ -79,7 +81,12 @@ export class GatewayMesh implements Mesh {
       const objection = gateway.objection(caller.principal);
       if (objection !== undefined) throw objection;
       gateway.authorize(caller.principal, procedure, input);
+      // A change of several steps is finished once it has begun.
+      const isAbandoned = this.#hasChanged ? undefined : () => ended.aborted;
+      if (isAbandoned?.() === true) throw new MeshError("CANCELLED", "The call was cancelled");
+      this.#hasChanged ||= procedure.effect !== "read";
       return await gateway.dispatch(caller, procedure, input, {
+        isAbandoned,
         tell(facts) {
           target = facts.target ?? target;
         },
@@ -101,7 +108,7 @@ export class GatewayMesh implements Mesh {
     const untilMs = clock.monotonic() + forMs;
     for (;;) {
       const result = await read();
-      if (isDone(result) || clock.monotonic() >= untilMs || this.#options.closed.aborted) return result;
+      if (isDone(result) || clock.monotonic() >= untilMs || this.#options.ended.aborted) return result;
       await sleep(clock, POLL_INTERVAL_MS);
     }
   }

@@ -17,7 +17,8 @@ import { type OwnPlans, propose } from "./plans.ts";
 import { definitionOf, isOffered, type Tool } from "./tool.ts";
 import { tools } from "./tools/index.ts";
 
-export type ServerFactory = (client: Client | undefined, askUser: AskUser) => McpServer;
+/** @param ended aborts when the client no longer waits for the request */
+export type ServerFactory = (client: Client | undefined, askUser: AskUser, ended: AbortSignal) => McpServer;
 
 /** The context of the MCP server that handles one request. */
 interface Exchange {

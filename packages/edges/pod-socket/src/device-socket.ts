@@ -5,6 +5,7 @@ import type { Gateway } from "@pi-controller/access";
 import {
   clientGone,
   correlationIdOf,
+  hasGivenUp,
   loggedProblem,
   methodNotAllowed,
   parseJson,
@@ -66,6 +67,10 @@ export async function openDeviceSocket(
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const correlationId = correlationIdOf(request.headers["x-correlation-id"], random);
     const guard = guardOf(gateway, device, correlationId);
+    const startedMs = clock.monotonic();
+    const beginChange = () => {
+      if (hasGivenUp(response, clock.monotonic() - startedMs)) throw clientGone();
+    };
     response.on("error", () => undefined);
     try {
       const message = `More than ${requestsPerSecond} requests a second for ${device.name}`;
@@ -77,7 +82,7 @@ export async function openDeviceSocket(
         await guard(watchPins, () => stream(device, closing.signal, response));
         return;
       }
-      const result = await answerDevice(device, guard, request, path);
+      const result = await answerDevice(device, { beginChange, guard }, request, path);
       const isText = typeof result === "string";
       response
         .writeHead(200, { "content-type": isText ? "text/plain; charset=utf-8" : "application/json" })
@@ -141,7 +146,7 @@ const PATHS = "/, /value, /changes, /i2c and /spi";
  */
 async function answerDevice(
   device: HeldDevice,
-  guard: Guard,
+  { beginChange, guard }: { readonly beginChange: () => void; readonly guard: Guard },
   request: IncomingMessage,
   path: string,
 ): Promise<unknown> {
@@ -164,14 +169,14 @@ async function answerDevice(
       const schema = i2cTransactionSchema.omit({ token: true });
       return guard(transferI2c, async () => {
         const { operations } = parseInput(schema, parseJson(await readBody()), "transaction");
-        return busResultSchema.parse(await device.i2c(address, operations));
+        return busResultSchema.parse(await device.i2c(address, operations, beginChange));
       });
     }
     case "spi": {
       is("POST");
       const schema = spiTransactionSchema.omit({ token: true });
       return guard(transferSpi, async () =>
-        device.spi(parseInput(schema, parseJson(await readBody()), "transaction")),
+        device.spi(parseInput(schema, parseJson(await readBody()), "transaction"), beginChange),
       );
     }
     default:

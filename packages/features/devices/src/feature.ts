@@ -117,17 +117,21 @@ function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {
 
 function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
   return [
-    implement(createAtOwner, async ({ name, node: _node, movedFrom, ...settings }, { requester }) =>
-      (await local.load()).create(name, settings, { by: requester.userName, movedFrom }),
+    implement(
+      createAtOwner,
+      async ({ name, node: _node, movedFrom, ...settings }, { beginChange, requester }) =>
+        (await local.load()).create(name, settings, { by: requester.userName, movedFrom, beginChange }),
     ),
-    implement(updateAtOwner, async (update, { requester }) =>
-      (await local.load()).update(update, requester.userName),
+    implement(updateAtOwner, async (update, { beginChange, requester }) =>
+      (await local.load()).update(update, requester.userName, beginChange),
     ),
-    implement(deleteAtOwner, async ({ name }, { requester }) =>
-      (await local.load()).delete(name, requester.userName),
+    implement(deleteAtOwner, async ({ name }, { beginChange, requester }) =>
+      (await local.load()).delete(name, requester.userName, beginChange),
     ),
-    implement(setAtOwner, async ({ name, value, forSeconds }, { requester }) =>
-      (await local.load()).operate(name, { value, forSeconds }, { type: "user", name: requester.userName }),
-    ),
+    implement(setAtOwner, async ({ name, value, forSeconds }, { beginChange, requester }) => {
+      const devices = await local.load();
+      beginChange?.();
+      return devices.operate(name, { value, forSeconds }, { type: "user", name: requester.userName });
+    }),
   ];
 }

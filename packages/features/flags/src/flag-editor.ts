@@ -47,6 +47,7 @@ export class FlagEditor {
     const revision = await this.#queue.run(async () => {
       const state = await this.#components.store.read();
       if (!force && unverifiedNames(state).includes(name)) throw unverifiedError(name);
+      call.beginChange?.();
       return this.#change(state, name, edit, call);
     });
     call.tell?.({ revision: revision.id });

@@ -102,6 +102,7 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       idempotencyKey: context.idempotencyKey ?? null,
       timeoutMs,
     };
+    if (definition.effect !== "read") context.beginChange?.();
     const ask = (signal: AbortSignal) => send(node, call, { timeoutMs, signal });
     const answer = await whileAlive(nodes, node, ask, context.signal).catch((error: unknown) => {
       const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";

@@ -9,7 +9,7 @@ import { type Service, service } from "../service.ts";
 const POLL_INTERVAL_MS = 1_000;
 
 /**
- * The standard health service. All services have the peer's readiness, as `/readyz` reports it.
+ * The standard health service. All services have the peer's readiness, as `/readyz` reports it. Only `Check` needs no login.
  *
  * @param services their full names; the empty name stands for the whole server
  */
@@ -20,8 +20,7 @@ export function healthService(health: () => PeerHealth, services: readonly strin
     return health().ready ? Status.SERVING : Status.NOT_SERVING;
   };
   return service(Health, {
-    check(request, call) {
-      call.authorize(LOGGED_IN);
+    check(request) {
       const status = statusOf(request.service);
       if (status === Status.SERVICE_UNKNOWN) throw new MeshError("NOT_FOUND", "There is no such service");
       return { status };

@@ -13,7 +13,7 @@ import type { UiFiles } from "../ui/ui-files.ts";
 import { bodyTooLarge, hasNoBody, openUpload, readBytes, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
 import { arrivalOf } from "./connection-info.ts";
 import { isRead, stateOf } from "./middleware.ts";
-import { clientGone, methodNotAllowed } from "./problem.ts";
+import { clientGone, hasGivenUp, methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
 /** Matches a request to a route. An unknown path is reported later, after the access checks. */
@@ -89,6 +89,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
         idempotencyKey: ctx.headers["idempotency-key"]?.toString(),
         rawHeaders: ctx.headers,
         closeSignal: () => closeSignalOf(ctx),
+        isAbandoned: () => hasGivenUp(ctx.res, clock.monotonic() - state.startedMs),
         elapsedMs: () => clock.monotonic() - state.startedMs,
         target: ctx.req.url ?? "",
         caller,

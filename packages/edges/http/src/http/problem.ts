@@ -29,6 +29,14 @@ export const methodNotAllowed = (method: string, path: string, allowed: readonly
 export const clientGone = (cause?: unknown) =>
   new MeshError("CANCELLED", "The client closed the connection", { cause });
 
+/** Scripts and small devices send a request and disconnect at once. They still want it to run, unless it has to wait. */
+const FIRE_AND_FORGET_MS = 500;
+
+/** Whether a client has given up on its request. @param elapsedMs the time since the request arrived */
+export function hasGivenUp(response: { readonly closed: boolean }, elapsedMs: number): boolean {
+  return response.closed && elapsedMs > FIRE_AND_FORGET_MS;
+}
+
 interface ProblemAnswer {
   readonly problem: Problem;
   readonly headers: Readonly<Record<string, string>>;

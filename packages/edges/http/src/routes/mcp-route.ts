@@ -2,10 +2,26 @@ import type { IncomingHttpHeaders } from "node:http";
 import { Readable } from "node:stream";
 import type { ReadableStream } from "node:stream/web";
 import type { McpEdge, McpEdgeComponents } from "@pi-controller/mcp";
+import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { type AnswerSpec, type Route, route } from "./route.ts";
 
 const message: AnswerSpec = { description: "A JSON-RPC message", body: "application/json" };
+
+/** The paths at which an MCP client that was given no valid token looks for OAuth. */
+const OAUTH_PATH = /^\/(register|authorize|token)$|\/\.well-known\/(oauth-|openid-configuration)/;
+
+export function isOAuthPath(path: string): boolean {
+  return OAUTH_PATH.test(path);
+}
+
+/** Clients show this to their user. */
+export function noOAuth(): MeshError {
+  return new MeshError(
+    "NOT_FOUND",
+    'Pi-Controller has no OAuth. Send a valid API token in the header "Authorization: Bearer TOKEN", or connect through pictl mcp',
+  );
+}
 
 /** Hands authenticated requests to the MCP edge, which is loaded by the first of them. */
 export function mcpRoute(components: McpEdgeComponents): Route {
@@ -13,6 +29,7 @@ export function mcpRoute(components: McpEdgeComponents): Route {
   return route({
     method: "POST",
     path: "/mcp",
+    allowsFinalSlash: true,
     operationId: "mcp",
     tag: "peer",
     summary: "Send a message of the Model Context Protocol",

@@ -19,3 +19,18 @@ describe("the root certificate", () => {
     expect(found.fingerprint256).toBe(new X509Certificate(ROOT_PEM).fingerprint256);
   });
 });
+
+describe("an MCP client's request", () => {
+  it("reaches the endpoint with a final slash", async () => {
+    expect((await fetch(`${(await startApi()).url}/mcp/`, { method: "POST" })).status).toBe(401);
+  });
+
+  it.each([
+    ["POST", "/register"],
+    ["GET", "/.well-known/oauth-protected-resource/mcp"],
+  ])("%s %s is told that there is no OAuth", async (method, path) => {
+    const response = await fetch((await startApi()).url + path, { method });
+    expect(response.status).toBe(404);
+    expect(await response.text()).toContain("no OAuth");
+  });
+});

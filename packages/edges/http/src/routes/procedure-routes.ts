@@ -55,6 +55,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
       const output = await gateway.dispatch(request.caller, definition, input, {
         arrival: request.arrival,
         elapsedMs: request.elapsedMs(),
+        isAbandoned: request.isAbandoned,
         idempotencyKey: idempotencyKeyOf(definition, request, input),
         ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
         tell(told) {

@@ -31,6 +31,8 @@ export interface RouteSpec {
   readonly path: string;
   /** Also matches every other method, and every path below this one. */
   readonly isPrefix?: true | undefined;
+  /** Also matches with a final slash, for a URL that users type into other programs. */
+  readonly allowsFinalSlash?: true;
   /** Passes bytes to a user's program, and answers with that program's status and body. */
   readonly isRelay?: true;
   readonly operationId: string;
@@ -98,6 +100,8 @@ export interface RawRequest {
   readonly rawHeaders: IncomingHttpHeaders;
   /** Creates a signal that aborts once the response has been sent, or the client has disconnected. */
   readonly closeSignal: () => AbortSignal;
+  /** Whether the client has disconnected, and no longer wants the request to run. */
+  readonly isAbandoned: () => boolean;
   /** Time since the request arrived. */
   readonly elapsedMs: () => number;
   /** The target from the request line. */

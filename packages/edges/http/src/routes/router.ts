@@ -35,7 +35,10 @@ export type RouteMatch =
 
 /** Creates a linear search for the first matching route. It takes the undecoded path without the query. */
 export function createRouter(routes: readonly Route[]): (method: string, path: string) => RouteMatch {
-  const patterns = routes.map((route) => ({ route, pattern: route.path.split("/") }));
+  const patterns = routes.flatMap((route) => {
+    const paths = route.allowsFinalSlash === true ? [route.path, `${route.path}/`] : [route.path];
+    return paths.map((path) => ({ route, pattern: path.split("/") }));
+  });
   return (method, path) => {
     const segments = path.split("/");
     const allowed = new Set<Method | "HEAD">();

@@ -17,7 +17,7 @@ export const revisions = ["2026-07-28", "2025-11-25"] as const;
 export interface AgentOptions {
   readonly revision?: (typeof revisions)[number];
   /** The user's reply to a question. Without it, the client cannot ask. */
-  readonly reply?: (question: string) => ElicitResult | Promise<ElicitResult>;
+  readonly reply?: (question: string, withdrawn: AbortSignal) => ElicitResult | Promise<ElicitResult>;
   readonly rules?: readonly Rule[];
   readonly token?: string;
   readonly isReadOnly?: boolean;
@@ -127,7 +127,9 @@ async function connectAgent(edge: McpEdge, options: AgentOptions): Promise<Agent
     },
   );
   if (reply !== undefined)
-    client.setRequestHandler("elicitation/create", ({ params }) => reply(params.message));
+    client.setRequestHandler("elicitation/create", ({ params }, { mcpReq }) =>
+      reply(params.message, mcpReq.signal),
+    );
   const fetch = async (url: string | URL, init?: RequestInit) => {
     const request = new Request(url, init);
     if (request.method !== "POST") return new Response(null, { status: 405 });

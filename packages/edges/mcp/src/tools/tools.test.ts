@@ -98,7 +98,10 @@ describe("run_job", () => {
     });
     const reply = vi.fn(agree);
     const { data, omitted } = await (await connect({ reply })).call("run_job", { script, nodes: ["garden"] });
-    expect(reply).toHaveBeenCalledWith("Run this script on garden, for at most 300 s:\necho \\u202ehidden");
+    expect(reply).toHaveBeenCalledWith(
+      "Run this script on garden, for at most 300 s:\necho \\u202ehidden",
+      expect.any(AbortSignal),
+    );
     expect(changes).toMatchObject([{ input: { script, placement: { nodes: [nodes[1]?.id] } } }]);
     expect(data).toMatchObject({
       runs: [{ exitCode: 3, output: expect.stringMatching(/^x+No such file$/) }],

@@ -103,6 +103,7 @@ export class DeploymentApi {
     const { clusters = [], dryRun, force, source } = input;
     const { changes, packageStore } = this.#components;
     return changes.run(async () => {
+      call.beginChange?.();
       const packages = await packageStore.all();
       const file = parseFile(source, (name, version) => findPackage(packages, name, version));
       if (file.deployments.length === 0)
@@ -160,6 +161,7 @@ export class DeploymentApi {
       const exists = revisions.length > 0 || deployments.unverifiedNumber(name) !== undefined;
       const hasObjectsToDelete = deleteObjects && deletion?.deletesObjects === false;
       if (!exists && !hasObjectsToDelete) throw notFound(id);
+      call.beginChange?.();
       await deployments.delete(name, deleteObjects, call);
       const data = { deployment: name, by: call.requester.userName, deletesObjects: deleteObjects };
       events.emit("deployments.deployment.deleted", { node: nodes.self, data });
@@ -195,6 +197,7 @@ export class DeploymentApi {
     this.#requireRoom([proposal]);
     if (dryRun) return;
     requireNoObstacles([proposal]);
+    call.beginChange?.();
     await this.#commit(proposal, call);
   }
 

@@ -3,6 +3,7 @@ import type { Actor, DeviceCommand, DeviceState, StateListener } from "@pi-contr
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { IncomingRequest } from "@pi-controller/mesh";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
@@ -38,7 +39,10 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
 }
 
+type BeginChange = CallOrigin["beginChange"];
+
 interface Creation {
+  readonly beginChange?: BeginChange;
   readonly by: string;
   /** The node whose device of this name is about to be deleted. */
   readonly movedFrom?: NodeId | undefined;
@@ -145,8 +149,13 @@ export class LocalDevices implements Service {
   }
 
   /** A new output is off, whatever it does after a restart. @throws MeshError as `devices.create` */
-  create(name: string, settings: DeviceSettings, { by, movedFrom }: Creation): Promise<OwnedDevice> {
+  create(
+    name: string,
+    settings: DeviceSettings,
+    { beginChange, by, movedFrom }: Creation,
+  ): Promise<OwnedDevice> {
     return this.#change(async () => {
+      beginChange?.();
       const { newId, sensors } = this.#components;
       this.#checkRoomFor(name, movedFrom);
       const record = { id: newId(), name, revision: 1, ...(await planDevice(settings, sensors)) };
@@ -166,8 +175,9 @@ export class LocalDevices implements Service {
   }
 
   /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
-  update(update: DeviceUpdate, by: string): Promise<OwnedDevice> {
+  update(update: DeviceUpdate, by: string, beginChange?: BeginChange): Promise<OwnedDevice> {
     return this.#change(async () => {
+      beginChange?.();
       const [before, device] = this.#require(update.name);
       const settings = updatedSettings(before.settings, update);
       if (isDeepStrictEqual(settings, before.settings) && !setsCount(update)) return this.#owned(before);
@@ -182,8 +192,9 @@ export class LocalDevices implements Service {
   }
 
   /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
-  delete(name: string, by: string): Promise<void> {
+  delete(name: string, by: string, beginChange?: BeginChange): Promise<void> {
     return this.#change(async () => {
+      beginChange?.();
       const missing = this.#findMissing(name);
       if (missing !== undefined) {
         await this.#listAsMissing(this.#definitions.missing.filter((other) => other !== missing));

@@ -220,7 +220,9 @@ export class Submissions {
   }
 
   async #launch(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
-    return this.#dispatch(await this.#signFirst(definition, call), call.tell);
+    const job = await this.#signFirst(definition, call);
+    call.beginChange?.();
+    return this.#dispatch(job, call.tell);
   }
 
   async #dispatch(job: AcceptedJob, tell?: CallContext["tell"]): Promise<AcceptedJob> {

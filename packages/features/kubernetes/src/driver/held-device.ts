@@ -74,15 +74,15 @@ export function heldDevice(
         if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
         return result.observed;
       }),
-    i2c: (address, operations) =>
+    i2c: (address, operations, beginChange) =>
       asHolder(async () => {
         const { id, token } = grantOf(recordAt(name, records(), address));
-        return (await owner()).i2c(id, { token, operations: [...operations] }, origin());
+        return (await owner()).i2c(id, { token, operations: [...operations] }, { ...origin(), beginChange });
       }),
-    spi: (transaction) =>
+    spi: (transaction, beginChange) =>
       asHolder(async () => {
         const { id, token } = first();
-        return (await owner()).spi(id, { ...transaction, token }, origin());
+        return (await owner()).spi(id, { ...transaction, token }, { ...origin(), beginChange });
       }),
     async *changes(signal) {
       const { id } = first();

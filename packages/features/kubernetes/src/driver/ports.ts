@@ -77,9 +77,16 @@ export interface HeldDevice {
   /** @throws MeshError ABORTED if the pod no longer holds the device; so do the other methods */
   show(): Promise<HeldDeviceView>;
   write(value: GpioValue): Promise<Observed>;
-  /** @param address such as `0x48`; optional if the claim has only one */
-  i2c(address: string | undefined, operations: readonly I2cOperation[]): Promise<BusResult>;
-  spi(transaction: Omit<SpiTransaction, "token">): Promise<BusResult>;
+  /**
+   * @param address such as `0x48`; optional if the claim has only one
+   * @param beginChange called when it is the transaction's turn on the bus; it throws if the client has left
+   */
+  i2c(
+    address: string | undefined,
+    operations: readonly I2cOperation[],
+    beginChange?: () => void,
+  ): Promise<BusResult>;
+  spi(transaction: Omit<SpiTransaction, "token">, beginChange?: () => void): Promise<BusResult>;
   /** Streams edges, writes and safe states for as long as the pod holds the device. */
   changes(signal: AbortSignal): AsyncIterable<GpioChange>;
 }

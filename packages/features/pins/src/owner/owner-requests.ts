@@ -84,13 +84,12 @@ export class OwnerRequests implements PinOwner {
   }
 
   async reserve(request: OwnRequest, context: CallOrigin): Promise<OwnedReservation> {
-    const { queue, stops } = this.#parts;
-    const { halts } = stops;
+    const { halts } = this.#parts.stops;
     this.#demandReady();
     demandRight(context.requester, "create", request.namespace);
     const reservation = await this.#afterStopIsStored(
       this.#idempotency.once(context, { operation: "reserve", request }, () =>
-        queue.run(() => reserve(this.#parts, request, context, halts)),
+        this.#inTurn(context, () => reserve(this.#parts, request, context, halts)),
       ),
     );
     return this.#view(reservation);
@@ -104,12 +103,11 @@ export class OwnerRequests implements PinOwner {
   }
 
   async setMode(id: ReservationId, change: ModeChange, context: CallOrigin): Promise<OwnedReservation> {
-    const { queue, stops } = this.#parts;
-    const { halts } = stops;
+    const { halts } = this.#parts.stops;
     this.#demandReady();
     const reservation = await this.#afterStopIsStored(
       this.#idempotency.once(context, { operation: "set-mode", id, change }, () =>
-        queue.run(() => changeMode(this.#parts, id, change, context, halts)),
+        this.#inTurn(context, () => changeMode(this.#parts, id, change, context, halts)),
       ),
     );
     const reading = await this.#readLevels([reservation]);
@@ -117,11 +115,10 @@ export class OwnerRequests implements PinOwner {
   }
 
   async transfer(id: ReservationId, terms: Transfer, context: CallOrigin): Promise<OwnedReservation> {
-    const { queue } = this.#parts;
     this.#demandReady();
     const request = { operation: "transfer", id, transfer: terms };
     const reservation = await this.#idempotency.once(context, request, () =>
-      queue.run(() => transfer(this.#parts, id, terms, context)),
+      this.#inTurn(context, () => transfer(this.#parts, id, terms, context)),
     );
     return this.#view(reservation);
   }
@@ -146,6 +143,7 @@ export class OwnerRequests implements PinOwner {
 
   async write(writes: readonly PinWrite[], context: CallOrigin): Promise<readonly WriteResult[]> {
     this.#demandReady();
+    context.beginChange?.();
     const request = { operation: "write", writes };
     // A write that is refused now, as under an emergency stop, may pass when it is tried again.
     const isDone = (results: readonly WriteResult[]) => results.some((result) => !("error" in result));
@@ -193,8 +191,17 @@ export class OwnerRequests implements PinOwner {
   async clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]> {
     const { emergency, stops } = this.#parts;
     this.#demandReady();
+    context.beginChange?.();
     await this.#idempotency.once(context, { operation: "clear", ids }, () => emergency.clear(ids, context));
     return stops.of("node");
+  }
+
+  /** Queues a change, which is dropped if its caller gives up meanwhile. A release is not: it makes the pin safe. */
+  #inTurn<T>({ beginChange }: CallOrigin, change: () => Promise<T>): Promise<T> {
+    return this.#parts.queue.run(() => {
+      beginChange?.();
+      return change();
+    });
   }
 
   #demandReady(): void {

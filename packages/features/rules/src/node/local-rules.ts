@@ -116,6 +116,7 @@ export class LocalRules implements Service {
   /** @throws MeshError ALREADY_EXISTS; as `replace` */
   add(submission: Submission, call: CallContext): Promise<Saved> {
     return this.#changes.run(async () => {
+      call.beginChange?.();
       if (this.#rules.has(submission.name))
         throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${submission.name}`);
       return this.#commit(await this.#admit(submission, call));
@@ -125,6 +126,7 @@ export class LocalRules implements Service {
   /** @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE; as `checkRule` */
   replace(submission: Submission, call: CallContext): Promise<Saved> {
     return this.#changes.run(async () => {
+      call.beginChange?.();
       this.#demandControl(submission.name, call);
       return this.#commit(await this.#admit(submission, call));
     });
@@ -138,6 +140,7 @@ export class LocalRules implements Service {
    */
   renew(submission: Submission, call: CallContext): Promise<Saved> {
     return this.#changes.run(async () => {
+      call.beginChange?.();
       const rule = this.#existing(submission.name);
       const { record } = rule;
       const { spec, ...signed } = await this.#verify(submission, call);

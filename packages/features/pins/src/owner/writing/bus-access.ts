@@ -76,6 +76,7 @@ export function busAccess(parts: OwnerParts, demandReady: () => void): BusAccess
   async function transact<T>(request: BusRequest, context: CallOrigin, send: () => Promise<T>): Promise<T> {
     const reservation = check(request, context);
     if (!request.writes) return send();
+    context.beginChange?.();
     const { pin } = reservation;
     const { isStopped, needsSafeState } = pin;
     const call = pin.call();

@@ -7,7 +7,7 @@ import { makeJwt, signDelegation } from "@pi-controller/access/testing";
 import { temporaryKey } from "@pi-controller/mesh/libp2p";
 import { nodesCollection } from "@pi-controller/roster";
 import { systemClock } from "@pi-controller/runtime";
-import type { Jwt, SessionStatus } from "@pi-controller/schema";
+import type { CertificateList, Jwt, SessionStatus } from "@pi-controller/schema";
 import {
   authorityContext,
   coSign,
@@ -92,9 +92,10 @@ beforeAll(async () => {
   const apiToken = await makeApiToken(victim, mona, { cookie });
   // Also certifies the nodes that have come with a token.
   await logIn(first, access);
-  await waitFor("the victim has a certificate of the mesh", async () =>
-    JSON.stringify((await victim.request("/api/v1/certificates")).body).includes('"leaf"'),
-  );
+  await waitFor("the victim serves a certificate of its own authority", async () => {
+    const { items } = (await victim.request("/api/v1/certificates")).body as CertificateList;
+    return items.some(({ kind, renewsAt }) => kind === "leaf" && renewsAt !== null);
+  });
   await doomed.kill("SIGKILL");
   revokedBefore = await readCard(cleanup, copyCard(cleanup, doomed));
   await revoke(first, revokedBefore.node);

@@ -164,7 +164,11 @@ describe("a login", () => {
     });
     const { notes, terminal } = testTerminal();
     await run(["get", "nodes"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
-    expect(notes.join("")).toMatch(/(Revoking a node|been revoked).*: pictl login ADDRESS --user mona\n$/);
+    // A node that rejects the token is a member, so the user can log in there.
+    const address = status === 401 ? url : "ADDRESS";
+    expect(notes.join("")).toMatch(
+      new RegExp(`(Revoking a node|been revoked).*: pictl login ${address} --user mona\n$`),
+    );
   });
 
   it("to an unreachable mesh explains how to use another node", async () => {

@@ -1,5 +1,5 @@
 import type { Collection } from "@pi-controller/document";
-import type { FileStore } from "@pi-controller/files";
+import { FileCopies, type FileCopiesComponents, type FileStore, type StoredFile } from "@pi-controller/files";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import {
@@ -8,13 +8,14 @@ import {
   type SignedCollectionOptions,
 } from "./signed-collection.ts";
 
-export interface SignedFilesComponents extends SignedCollectionComponents {
-  readonly files: Pick<FileStore, "holders" | "keep" | "remove">;
+export interface SignedFilesComponents
+  extends SignedCollectionComponents,
+    Pick<FileCopiesComponents, "nodes"> {
+  readonly files: Pick<FileStore, "fetch" | "holders" | "keep" | "remove">;
 }
 
-interface SignedFile {
+interface SignedFile extends StoredFile {
   readonly version: string;
-  readonly sha256: string;
   readonly signature: string;
 }
 
@@ -27,8 +28,8 @@ type SignedFilesOptions<File extends SignedFile> = Omit<
 type FileView<File> = Omit<File, "signature"> & { holders: NodeId[]; confirmed: boolean };
 
 /**
- * Versions of a program that nodes install. Users sign the hashes of their files. A node keeps its copy of a file while that
- * is listed, and removes it afterwards. List this in the feature's `services`, and `records` in its `signedRecords`.
+ * Versions of a program that nodes install. Users sign the hashes of their files. At least three nodes keep a file while it
+ * is listed, and remove it afterwards. List this in the feature's `services`, and `records` in its `signedRecords`.
  */
 export class SignedFiles<File extends SignedFile> implements Service {
   readonly name: string;
@@ -38,6 +39,8 @@ export class SignedFiles<File extends SignedFile> implements Service {
   readonly #subscriptions = new Subscriptions();
   /** Only files that a user has signed are removed, or any member could remove any file by listing and unlisting its hash. */
   readonly #removable = new Set<string>();
+  readonly #copies: FileCopies<File>;
+  #inEffect: readonly File[] = [];
 
   constructor(components: SignedFilesComponents, options: SignedFilesOptions<File>) {
     this.name = options.collection.name;
@@ -48,19 +51,33 @@ export class SignedFiles<File extends SignedFile> implements Service {
     });
     this.#components = components;
     this.#options = options;
+    this.#copies = new FileCopies(components, {
+      name: this.name,
+      wanted: () => this.#inEffect,
+      fetch: async ({ bytes, sha256 }, signal) => {
+        await components.files.fetch({ bytes, sha256 }, { signal });
+        // It may have been deleted during the transfer.
+        if (!this.#isListed(sha256)) await components.files.remove(sha256);
+      },
+    });
   }
 
   async start(): Promise<void> {
     this.#subscriptions.add(
       this.#components.files.keep(({ sha256 }) => this.#isListed(sha256)),
-      this.records.observe(({ inEffect }) => this.#removeUnlisted(inEffect)),
+      this.records.observe(({ inEffect }) => {
+        this.#inEffect = inEffect;
+        this.#removeUnlisted(inEffect);
+        if (inEffect.length > 0) this.#copies.trigger();
+      }),
     );
+    await this.#copies.start();
     await this.records.start();
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
-    await this.records.stop();
+    await Promise.all([this.#copies.stop(), this.records.stop()]);
   }
 
   /** Includes the files whose signatures are not valid. */

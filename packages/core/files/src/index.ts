@@ -1,3 +1,4 @@
+export { FileCopies, type FileCopiesComponents } from "./file-copies.ts";
 export {
   type FileRoom,
   type FileStore,

@@ -72,13 +72,21 @@ describe("an uploaded image", () => {
     expect(await second.library.find("app:2")).toBeUndefined();
   });
 
-  it("is copied to a node only once it joins a cluster", async () => {
+  it("gets its third copy on a node that joins the mesh later", async () => {
+    await upload("one");
+    const late = await mesh.addNode("late");
+    await statesBecome("ready", "ready", "stored");
+    expect(late.files.list()).toHaveLength(1);
+  });
+
+  it("is copied to a fourth node only once that joins a cluster", async () => {
+    await startInCluster("third");
     const image = await upload("one");
     const late = await mesh.addNode("late");
-    await statesBecome("ready", "ready");
+    await statesBecome("ready", "ready", "ready");
     expect(late.files.list()).toEqual([]);
     late.joinCluster();
-    await statesBecome("ready", "ready", "ready");
+    await statesBecome("ready", "ready", "ready", "ready");
     expect(late.k3s.imported.get(TAG)).toBe(image.digest);
   });
 

@@ -4,6 +4,7 @@ import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService, type Service } from "@pi-controller/runtime";
 import { deleteImage, listImages, renewImages, uploadImages } from "./contract/index.ts";
+import { keepersOf } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
@@ -55,8 +56,11 @@ function nodeImagesService(components: ImagesComponents): Service {
     function update(): void {
       wasInCluster = ownNode.get() !== undefined;
       const isNeeded =
-        records.all().some(({ upload }) => wasInCluster || upload?.keepers.includes(nodes.self)) ||
-        documents.own.collection(statusCollection).all().length > 0;
+        records
+          .all()
+          .some(
+            ({ upload }) => wasInCluster || (upload && keepersOf(components, upload).includes(nodes.self)),
+          ) || documents.own.collection(statusCollection).all().length > 0;
       if (isNeeded)
         loaded ??= import("./node-images.ts").then(({ NodeImages }) => new NodeImages(components));
       withLoaded((images) => images.trigger());

@@ -3,6 +3,7 @@ import { imageArchitectureOf } from "@pi-controller/kube/images";
 import { backoffMs, errorMessage, Reconciler, SingleTimer } from "@pi-controller/runtime";
 import { type CatalogContent, type CatalogImage, ImageCatalog } from "./catalog.ts";
 import type { ImageState } from "./contract/index.ts";
+import { keepersOf } from "./keepers.ts";
 import type { ImagesComponents } from "./ports.ts";
 import { type ImageStatus, statusCollection } from "./records.ts";
 import { type ImageClient, imageActions } from "./root/index.ts";
@@ -67,7 +68,9 @@ export class NodeImages {
     const { clock, nodes, ownNode } = this.#components;
     const catalog = await this.#catalog.read();
     const isInCluster = ownNode.get() !== undefined;
-    const wanted = catalog.images.filter(({ keepers }) => isInCluster || keepers.includes(nodes.self));
+    const wanted = catalog.images.filter(
+      (image) => isInCluster || keepersOf(this.#components, image).includes(nodes.self),
+    );
     await this.#removeFiles(catalog);
     await this.#announce(wanted);
     const present = isInCluster ? await this.#listPresent(wanted) : undefined;

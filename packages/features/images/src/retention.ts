@@ -3,10 +3,10 @@ import { parseImageReference } from "@pi-controller/kube/images";
 import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { CatalogImage } from "./catalog.ts";
+import { MIN_COPIES } from "./keepers.ts";
 import type { ImagesComponents, ImageUser } from "./ports.ts";
 
 const KEPT_UPLOADS_PER_TAG = 3;
-const MIN_COPIES = 3;
 
 /** Chooses the nodes that keep a copy: this one, and others if the clusters have too few nodes. */
 export function chooseKeepers(

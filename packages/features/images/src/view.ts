@@ -1,6 +1,7 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { CatalogImage } from "./catalog.ts";
 import type { Image } from "./contract/index.ts";
+import { keepersOf } from "./keepers.ts";
 import type { ImagesComponents } from "./ports.ts";
 import { type ImageStatus, statusCollection } from "./records.ts";
 
@@ -12,6 +13,7 @@ type ViewComponents = Pick<ImagesComponents, "documents" | "isInCluster" | "node
 /** Combines an image's record with what the nodes report about it. */
 export function imageView(image: CatalogImage, components: ViewComponents): Image {
   const { isInCluster, nodes } = components;
+  const keepers = keepersOf(components, image);
   return {
     name: image.name,
     digest: image.digest,
@@ -23,7 +25,7 @@ export function imageView(image: CatalogImage, components: ViewComponents): Imag
     confirmed: image.isConfirmed,
     nodes: nodes
       .all()
-      .filter((node) => isInCluster(node) || image.keepers.includes(node))
+      .filter((node) => isInCluster(node) || keepers.includes(node))
       .map((node) => ({ node, name: nodes.nameOf(node), ...stateAt(node, image, components) }))
       .toSorted((a, b) => a.name.localeCompare(b.name)),
   };

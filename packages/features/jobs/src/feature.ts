@@ -7,6 +7,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { jobAttachments } from "./attachments.ts";
 import { jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
+import { inputCopies } from "./files/input-copies.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
 import { jobMetrics, NO_JOBS } from "./metrics.ts";
@@ -60,6 +61,11 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     },
     directory,
   );
+  const copies = inputCopies(
+    context,
+    attachments.inputs,
+    () => loader.loaded?.standingJobs().flatMap(({ spec }) => spec.inputs) ?? [],
+  );
   const procedures = serveScheduler(context, loader);
   const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
   const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
@@ -79,7 +85,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     uploads: attachments.uploads,
     downloads: attachments.downloads,
     storageServices: [oldCopy],
-    services: [pinSockets, ...attachments.services, loader, ...terminals.services],
+    services: [pinSockets, ...attachments.services, copies, loader, ...terminals.services],
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
     signedRecords: [
       {

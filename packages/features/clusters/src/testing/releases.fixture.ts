@@ -144,7 +144,7 @@ export class ReleaseMesh {
         files: node.store,
         documents,
         network,
-        nodes: { all: () => this.#nodes.map(({ id }) => id), isAlive: () => true },
+        nodes: { self: node.id, all: () => this.#nodes.map(({ id }) => id), isAlive: () => true },
         signatures: this.users.forNode(),
         trust: this.users,
         random: seededRandom(1),

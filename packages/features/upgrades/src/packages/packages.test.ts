@@ -45,6 +45,7 @@ describe("Pi-Controller packages in a mesh", () => {
       ...common,
       documents,
       files: store,
+      nodes: { self: id, all: () => [id], isAlive: () => true },
       calls,
       signatures: users.forNode(),
       trust: users,

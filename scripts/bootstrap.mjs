@@ -78,6 +78,16 @@ function install() {
   console.error(`Dependencies are ready after ${((performance.now() - startedMs) / 1000).toFixed(1)} s.`);
 }
 
+/**
+ * npm runs a script in the checkout, but the paths that a user gives these scripts are relative to where they were typed.
+ * Other programs inherit npm's variables, so those only count if they describe this very call.
+ */
+function workingDirectory() {
+  const { INIT_CWD, npm_lifecycle_event: script, npm_lifecycle_script: command = "" } = process.env;
+  const takesPaths = ["image", "peer", "pictl", "start", "test:kubernetes"].includes(script);
+  return takesPaths && command.includes(program) ? INIT_CWD : undefined;
+}
+
 const [program, ...args] = process.argv.slice(2);
 if (program === undefined) {
   console.error("usage: node scripts/bootstrap.mjs PROGRAM.ts [argument ...]");
@@ -89,6 +99,7 @@ if (!installed()) install();
 // signal too, and a program that is signalled twice exits at once. So only this process forwards a signal, and only once.
 const SAME_SIGNAL_MS = 300;
 const child = spawn(runtime, ["--disable-warning=ExperimentalWarning", join(root, program), ...args], {
+  cwd: workingDirectory(),
   stdio: "inherit",
   detached: true,
 });

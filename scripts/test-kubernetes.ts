@@ -1,7 +1,7 @@
 // `npm run test:kubernetes -- --kubeconfig FILE`: tests a running cluster for the Kubernetes features that we need.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
 const { values } = parseArgs({ options: { kubeconfig: { type: "string" } } });
@@ -15,6 +15,7 @@ FILE is a kubeconfig as K3s writes it. The tests create a namespace in that clus
 }
 const config = ["--config", "test/kubernetes/vitest.config.ts", "--configLoader", "native"];
 const { status } = spawnSync(process.execPath, ["node_modules/vitest/vitest.mjs", "run", ...config], {
+  cwd: join(import.meta.dirname, ".."),
   stdio: "inherit",
   env: { ...process.env, TEST_KUBECONFIG: file },
 });

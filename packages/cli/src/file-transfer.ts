@@ -1,4 +1,5 @@
 import { openAsBlob } from "node:fs";
+import { stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { type Terminal, UsageError, unreadableFile } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
@@ -83,6 +84,8 @@ export async function uploadFile(
 
 async function fileAt(path: string): Promise<Blob> {
   try {
+    // A pipe or a device has no size, and would be sent as an empty file.
+    if (!(await stat(path)).isFile()) throw new Error("it is not a regular file");
     return await openAsBlob(path);
   } catch (error) {
     throw unreadableFile(path, error);

@@ -19,6 +19,8 @@ import { withSelector } from "./input/selector.ts";
 import { report } from "./outcome/report.ts";
 import { watch } from "./watch.ts";
 
+const WITH_DEVICE_VALUES = ["devices.set", "rules.create", "rules.update"];
+
 interface Invocation extends Environment {
   readonly procedure: Command;
   readonly fields: InputFields;
@@ -102,12 +104,13 @@ async function confirmedInput({
     { client: mesh, terminal },
     { line, options: optionsOf(procedure.name), procedure },
   );
-  const input = await readInput(fields, typed, {
+  const given = await readInput(fields, typed, {
     env,
     names,
     terminal: { ...terminal, askSecret: (question) => confirmation.askSecret(question) },
     beforeSecrets: (partial) => confirmation.showPlan(partial),
   });
+  const input = WITH_DEVICE_VALUES.includes(procedure.name) ? await readDeviceValues(given, mesh) : given;
   if (procedure.name === clearStop.name || procedure.name === clearStopOfAll.name) {
     // It joins two features, and other commands need not load the devices.
     const { confirmClearing } = await import("./clearing-stops.ts");
@@ -116,6 +119,15 @@ async function confirmedInput({
     if (!(await confirmClearing(components, { node, yes: line.common.yes === true }))) return undefined;
   }
   return (await confirmation.confirm(input)) ? input : undefined;
+}
+
+async function readDeviceValues(
+  input: Record<string, unknown>,
+  mesh: MeshSession,
+): Promise<Record<string, unknown>> {
+  // Other commands need not load the devices.
+  const { channelsInMesh, withDeviceValues } = await import("./input/device-values.ts");
+  return withDeviceValues(input, channelsInMesh(mesh));
 }
 
 function startsOperation({ effect, output }: Command): boolean {

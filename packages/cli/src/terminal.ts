@@ -1,8 +1,8 @@
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
-import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { readUpTo } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { openRawTerminal } from "./raw-terminal.ts";
 
@@ -23,7 +23,7 @@ export const processTerminal: Terminal = {
     process.stderr.write("\n");
     return answer;
   },
-  readInput: () => buffer(process.stdin),
+  readInput: (maxBytes) => readUpTo(process.stdin, maxBytes),
   openRaw: openRawTerminal,
 };
 

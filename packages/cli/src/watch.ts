@@ -16,6 +16,7 @@ import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { MeshEvent } from "@pi-controller/schema";
 import type * as z from "zod";
 import { optionsOf } from "./features.ts";
+import { hasAddedFilter } from "./list-filters.ts";
 import type { MeshNames } from "./names/mesh-names.ts";
 import { hasIds, withNames } from "./names/show-names.ts";
 import { outputText } from "./output/show.ts";
@@ -42,7 +43,10 @@ export function watch(
 ): Promise<number> {
   const { call, format, input, names, procedure, terminal } = options;
   if (procedure.name === listEvents.name) return followEvents(client, input, options);
-  const custom = optionsOf(procedure.name).watch?.(client, input, options);
+  // A feature's own watch knows nothing of the filters that pictl adds.
+  const custom = hasAddedFilter(procedure, input)
+    ? undefined
+    : optionsOf(procedure.name).watch?.(client, input, options);
   if (custom !== undefined) return custom;
   if (procedure.name === watchPins.name) return followPins(client, input, options);
   if (procedure.yields === true) return followProcedure(client, options);

@@ -7,6 +7,7 @@ import {
   USE_QUOTES,
   uncutText,
 } from "@pi-controller/runtime/yaml";
+import { yesOrNo } from "@pi-controller/schema";
 
 /** Replaces a secret that the Pi has removed from the card. */
 export const TAKEN = "taken";
@@ -50,9 +51,6 @@ interface ListRule {
 
 /** Omitting these selects a default, such as an open network, so a forgotten value must not count as omitted. */
 const NEED_VALUE = ["password", "hidden"];
-const YES = ["yes", "true", "on"];
-const YES_OR_NO = /^(?:yes|no|true|false|on|off)$/i;
-
 /** Reads the values of the card file, and collects what is wrong with them. */
 export class CardReader {
   /** At most one per line. */
@@ -124,9 +122,9 @@ export class CardReader {
   yesOrNo(node: TypedNode | undefined, name: string): Setting<boolean> | undefined {
     const found = this.text(node, {
       expected: `${name}: expected yes or no`,
-      parse: (text) => (YES_OR_NO.test(text) ? text.toLowerCase() : undefined),
+      parse: (text) => (yesOrNo(text) === undefined ? undefined : text),
     });
-    return found && { line: found.line, value: YES.includes(found.value) };
+    return found && { line: found.line, value: yesOrNo(found.value) === true };
   }
 
   /** Reads a secret that will be removed from the file; undefined once it has been. */

@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { type InterfaceName, interfaceNames } from "@pi-controller/machine/card";
-import { decodeTyped, withoutQuotes } from "@pi-controller/runtime";
+import { decodeTyped, MAX_TYPED_FILE_BYTES, withoutQuotes } from "@pi-controller/runtime";
 import { matchKey, parseTypedYaml, type TypedNode } from "@pi-controller/runtime/yaml";
 import { type CardProblem, CardReader, type SecretSetting, type Setting } from "./card-reader.ts";
 import { secretRules } from "./card-secrets.ts";
@@ -57,6 +57,8 @@ const WIFI_PASSWORD = /^(?:[ -~]{8,63}|[0-9a-f]{64})$/i;
  * doubt. After a syntax error, none is in force.
  */
 export function readCardSettings(bytes: Uint8Array): CardReading {
+  if (bytes.length > MAX_TYPED_FILE_BYTES)
+    return { settings: {}, problems: [{ line: 1, message: "the file is larger than 1 MiB" }], text: "" };
   // Text that was copied from a web page has no-break spaces inside quotes, too.
   const typed = decodeTyped(bytes).replaceAll("\u00A0", " ");
   const { text, root, problems } = parseTypedYaml(typed, [...KEYS, ...WIFI_KEYS]);

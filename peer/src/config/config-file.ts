@@ -1,5 +1,5 @@
-import { existsSync, readFileSync } from "node:fs";
-import { decodeTyped, errorMessage } from "@pi-controller/runtime";
+import { existsSync } from "node:fs";
+import { decodeTyped, errorMessage, readLimitedFile } from "@pi-controller/runtime";
 import type { TypedScalar } from "@pi-controller/runtime/yaml";
 import { type FieldProblem, switchSetting } from "@pi-controller/schema";
 import { settingDefinitions } from "./settings.ts";
@@ -31,7 +31,7 @@ export async function readSettings(
   const add = (message: string) => void problems.push({ field: path, message });
   let text: string;
   try {
-    text = decodeTyped(readFileSync(path));
+    text = decodeTyped(await readLimitedFile(path));
   } catch (error) {
     add(errorMessage(error));
     return settings;

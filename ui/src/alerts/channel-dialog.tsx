@@ -7,11 +7,10 @@ import {
   type Topic,
   updateChannel,
 } from "@pi-controller/alerts/contract";
-import { parseInput } from "@pi-controller/schema";
+import { parseInput, withDecimalPoint } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
 import { Checkbox, choicesOf, Field, SelectField, useDraft } from "../forms/fields.tsx";
-import { withDecimalPoint } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { destinationOf, newDestinationDraft } from "./destination-draft.ts";

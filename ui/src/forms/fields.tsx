@@ -1,7 +1,7 @@
+import { separatorAdvice, withNameSuggestion } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { useIdentity } from "../context.ts";
-import { separatorAdvice } from "./filled-in.ts";
 import { useProblems } from "./submission.tsx";
 
 interface Labelled {
@@ -30,7 +30,8 @@ interface ControlAttributes {
 export function FieldFrame({ label, hint, name, problem: known, typed = "", children }: FrameProperties) {
   const id = useId();
   // Errors for a list name its items, such as `ports[0]`.
-  const problem = useProblems(name).problemUnder(name ?? "") ?? known;
+  const refusal = useProblems(name).problemUnder(name ?? "");
+  const problem = refusal === undefined ? known : withNameSuggestion(refusal, typed);
   const advice = problem?.includes("number") ? separatorAdvice(typed) : undefined;
   const hintId = `${id}-hint`;
   const problemId = `${id}-problem`;

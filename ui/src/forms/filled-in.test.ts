@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { filledIn, numberIn, separatorAdvice } from "./filled-in.ts";
+import { amountIn, filledIn, numberIn } from "./filled-in.ts";
 
 describe("filledIn", () => {
   it("omits empty values, but keeps zero and false", () => {
@@ -23,6 +23,6 @@ it.each([
   expect(numberIn(text)).toBe(expected);
 });
 
-it("offers both meanings of an ambiguous number", () => {
-  expect(["1,500", "1,5"].map(separatorAdvice)).toEqual(["Write 1500 or 1.5.", undefined]);
+it("amountIn accepts only the field's own unit", () => {
+  expect(["50 %", "50", "50 Hz"].map((text) => amountIn(text, "%"))).toEqual([50, 50, "50 Hz"]);
 });

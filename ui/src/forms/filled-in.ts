@@ -1,3 +1,5 @@
+import { readNumber, readQuantity, standardUnit } from "@pi-controller/schema";
+
 type FilledIn<Values> = { [Key in keyof Values]?: Exclude<Values[Key], "" | null | undefined> };
 
 /** Drops empty values. A form says "none" with an empty string, and the API by omitting the key. */
@@ -11,23 +13,15 @@ export function textsIn<Name extends string>(query: URLSearchParams, ...names: N
   return Object.fromEntries(names.map((name) => [name, query.get(name) ?? ""])) as Record<Name, string>;
 }
 
-const THOUSANDS_COMMA = /^-?[1-9]\d{0,2},\d{3}(?!\d)/;
-
-/** Replaces the decimal comma that many phones offer, and a typographic minus. `1,000` is ambiguous and keeps its comma. */
-export function withDecimalPoint(typed: string): string {
-  const text = typed.normalize("NFKC").trim().replace(/^[−–]/, "-");
-  return THOUSANDS_COMMA.test(text) ? text : text.replace(",", ".");
-}
-
 /** Parses a number, with a decimal point or comma. Other input stays a string, so that validation reports it. */
 export function numberIn(text: string): number | string {
-  if (text.trim() === "") return "";
-  const number = Number(withDecimalPoint(text));
-  return Number.isFinite(number) ? number : text;
+  return text.trim() === "" ? "" : (readNumber(text) ?? text);
 }
 
-/** How to correct a number such as `1,500`, whose separator may mark thousands or decimals. Undefined for other text. */
-export function separatorAdvice(text: string): string | undefined {
-  const [, whole, rest] = /^(-?[1-9]\d{0,2})[.,](\d{3})$/.exec(text.trim()) ?? [];
-  return whole === undefined ? undefined : `Write ${whole}${rest} or ${Number(`${whole}.${rest}`)}.`;
+/** Like `numberIn`, but the number may be followed by the field's unit, as in `50%`. */
+export function amountIn(text: string, unit: string): number | string {
+  const quantity = readQuantity(text);
+  return quantity !== undefined && standardUnit(quantity.unit) === standardUnit(unit)
+    ? quantity.amount
+    : numberIn(text);
 }

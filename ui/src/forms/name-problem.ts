@@ -1,4 +1,4 @@
-import { toNodeName } from "@pi-controller/schema";
+import { slugOf } from "@pi-controller/schema";
 import type * as z from "zod";
 
 export interface NameRules {
@@ -22,9 +22,4 @@ export function nameProblem(text: string, { schema, taken }: NameRules, typing: 
   const suggestion = slugOf(name);
   const usable = schema.safeParse(suggestion).success && !taken.includes(suggestion);
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}.${usable ? ` Try ${suggestion}.` : ""}`;
-}
-
-/** Turns "Küche Pi" into "kuche-pi". Empty for a text without a Latin letter or a digit. */
-export function slugOf(text: string): string {
-  return /[a-z0-9]/i.test(text.normalize("NFKD")) ? toNodeName(text) : "";
 }

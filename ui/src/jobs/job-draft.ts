@@ -1,6 +1,5 @@
 import { type JobSpec, jobSpecSchema, type Placement, type Schedule } from "@pi-controller/jobs/contract";
-import { fieldError, parseInput } from "@pi-controller/schema";
-import { withDecimalPoint } from "../forms/filled-in.ts";
+import { fieldError, parseInput, withDecimalPoint } from "@pi-controller/schema";
 
 /** The form for a new job, as typed. */
 export interface JobDraft {

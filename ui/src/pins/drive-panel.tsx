@@ -5,7 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { usePinRights } from "../context.ts";
 import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
-import { filledIn, numberIn } from "../forms/filled-in.ts";
+import { amountIn, filledIn } from "../forms/filled-in.ts";
 import { problemsOf } from "../forms/submission.tsx";
 import { useSession } from "../session/session-context.ts";
 import { latestWrite } from "./latest-write.ts";
@@ -88,7 +88,7 @@ function PwmControl({ view, mode, signal, disabled, writer }: PwmControlProperti
   const hertz = signal.frequencyHz ?? mode.frequencyHz;
   const pulse = hertz <= MAX_SERVO_HZ ? ` (${((percent * 10) / hertz).toFixed(2)} ms)` : "";
   const [frequency, setFrequency] = useState(String(hertz));
-  const frequencyHz = numberIn(frequency);
+  const frequencyHz = amountIn(frequency, "Hz");
   const isNumber = typeof frequencyHz === "number";
   return (
     <>

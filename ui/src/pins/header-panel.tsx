@@ -1,4 +1,5 @@
 import { bcmSchema, type HeaderPin } from "@pi-controller/pins/contract";
+import { readGpio } from "@pi-controller/schema";
 import { useRef, useState } from "preact/hooks";
 import { Panel } from "../components/panel.tsx";
 import { usePrincipal } from "../context.ts";
@@ -142,7 +143,7 @@ function HeaderPosition({ pin, isChosen, isReachable, onHighlight, onKey }: Head
 export function LineChooser() {
   const { node, choose } = usePins();
   const [number, setNumber] = useState("");
-  const line = bcmSchema.safeParse(number.trim() === "" ? Number.NaN : Number(number));
+  const line = bcmSchema.safeParse(readGpio(number));
   return (
     <Panel title="Lines" label={`Lines of ${node.nodeName}`}>
       <p class="muted">The pin header of this board is not known. Use the line numbers of its GPIO chip.</p>

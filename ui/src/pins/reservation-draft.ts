@@ -6,7 +6,7 @@ import {
   safeTransactionOf,
 } from "@pi-controller/pins/contract";
 import { fieldError, parseInput } from "@pi-controller/schema";
-import { filledIn, numberIn } from "../forms/filled-in.ts";
+import { amountIn, filledIn, numberIn } from "../forms/filled-in.ts";
 import { parseHexBytes } from "./buses/exchanges.ts";
 import { kindOf } from "./resource.ts";
 
@@ -84,7 +84,7 @@ export function requestOf(
     preemptible: draft.preemptible,
     preempt: draft.preempt,
     waitMs: typeof waitSeconds === "number" ? Math.round(waitSeconds * 1_000) : waitSeconds,
-    powerMilliwatts: numberIn(draft.powerMilliwatts),
+    powerMilliwatts: amountIn(draft.powerMilliwatts, "mW"),
     ...(draft.keep === "auto" || !isDriven ? {} : { keep: draft.keep === "yes" }),
   };
   return parseInput(reservationRequestSchema, body, "reservation");
@@ -117,11 +117,11 @@ function modeOf(draft: ReservationDraft): object {
     const { drive, initial, activeLow } = draft;
     return { kind: "output", drive, initial, activeLow };
   }
-  const percent = numberIn(draft.dutyPercent);
+  const percent = amountIn(draft.dutyPercent, "%");
   return {
     kind: "pwm",
     method: draft.method,
-    frequencyHz: numberIn(draft.frequencyHz),
+    frequencyHz: amountIn(draft.frequencyHz, "Hz"),
     dutyCycle: typeof percent === "number" ? percent / 100 : percent,
     inverted: draft.inverted,
   };

@@ -1,5 +1,7 @@
 import {
   displayNameSchema,
+  fieldError,
+  MAX_BACKUP_FILE_BYTES,
   parseInput,
   restoreRequestSchema,
   type SessionStatus,
@@ -114,6 +116,12 @@ export function RestoreForm() {
   const entered = readSetupCode(code);
   const hasPassword = isForgotten ? newPasswordProblem(entry) === null : password !== "";
   const restore = async () => {
+    if (file !== null && file.size > MAX_BACKUP_FILE_BYTES)
+      throw fieldError(
+        "Invalid restore",
+        "backup",
+        `must be a backup of at most ${MAX_BACKUP_FILE_BYTES / 1024 ** 2} MiB`,
+      );
     const request = {
       code: entered.state === "complete" ? entered.code : "",
       backup: (await file?.text()) ?? "",

@@ -1,7 +1,7 @@
+import { withDecimalPoint } from "@pi-controller/schema";
 import { type Quota, setQuota } from "@pi-controller/workloads/contract";
 import { useClient } from "../context.ts";
 import { Checkbox, Field, useDraft } from "../forms/fields.tsx";
-import { withDecimalPoint } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 

@@ -1,5 +1,7 @@
-import { type CustomCommand, contextFlag, readArguments, UsageError } from "@pi-controller/cli-kit";
-import { readText } from "../input/read-input.ts";
+import { type CustomCommand, contextFlag, readArguments, readText, UsageError } from "@pi-controller/cli-kit";
+
+/** More than other files, because it holds the scripts of all jobs. */
+const MAX_HOME_FILE_BYTES = 4 * 1024 ** 2;
 
 const applyFlags = {
   file: { value: "FILE", short: "f", help: "The YAML or JSON file; - for standard input" },
@@ -19,7 +21,10 @@ export const applyCommand: CustomCommand = {
     const [path, another] = values.file === undefined ? words : [values.file, ...words];
     if (path === undefined) throw new UsageError("No file given. Use -f FILE, or -f - for standard input");
     if (another !== undefined) throw new UsageError("apply takes one file");
-    const source = { name: path === "-" ? "standard input" : path, text: await readText(path, terminal) };
+    const source = {
+      name: path === "-" ? "standard input" : path,
+      text: await readText(path, terminal, MAX_HOME_FILE_BYTES),
+    };
     const { "dry-run": dryRun = false, prune = false, yes = false } = values;
     const { applyHome } = await import("../home/apply.ts");
     return withMesh(

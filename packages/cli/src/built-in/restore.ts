@@ -7,6 +7,7 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { createClient } from "@pi-controller/client";
+import { MAX_BACKUP_FILE_BYTES } from "@pi-controller/schema";
 import { OWN_PEER, urlOf } from "../connection/login.ts";
 
 const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
@@ -47,7 +48,7 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
     replaces,
   } = values;
   if (path === undefined) throw new UsageError("No backup given. Specify the backup file");
-  const backup = await readTextFile(path);
+  const backup = await readTextFile(path, MAX_BACKUP_FILE_BYTES);
   const client = createClient({ baseUrl: urlOf(address ?? OWN_PEER) });
   const { nodeName, state } = await client.session.status();
   if (state !== "unclaimed")

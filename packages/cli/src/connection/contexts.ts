@@ -1,8 +1,8 @@
-import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { access, constants, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { UsageError, unreadableFile } from "@pi-controller/cli-kit";
-import { errorCode, makeDirectory } from "@pi-controller/runtime";
+import { UsageError, unreadableFile, readTextFile } from "@pi-controller/cli-kit";
+import { decodeTyped, errorCode, makeDirectory, readLimitedFile } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -43,7 +43,7 @@ export function settingsFile(env: NodeJS.ProcessEnv): string {
 export async function readSettings(file: string): Promise<Settings> {
   let text: string;
   try {
-    text = await readFile(file, "utf8");
+    text = decodeTyped(await readLimitedFile(file));
   } catch (error) {
     if (errorCode(error) === "ENOENT") return { current: null, contexts: {} };
     throw unreadableFile(file, error);
@@ -84,11 +84,7 @@ async function environmentConnection(env: NodeJS.ProcessEnv): Promise<Connection
   if (!url || !token) throw new UsageError("Set both PICTL_URL and PICTL_TOKEN, or neither");
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
     throw new UsageError("PICTL_URL must be a URL such as https://pi-a.local:8080");
-  const rootCertificate = caFile
-    ? await readFile(caFile, "utf8").catch((error: unknown) => {
-        throw unreadableFile(caFile, error);
-      })
-    : null;
+  const rootCertificate = caFile ? await readTextFile(caFile) : null;
   return { urls: [url], rootCertificate, userName: "", token: token.trim(), isFromEnvironment: true };
 }
 

@@ -1,7 +1,7 @@
 import { allPages, type Mesh, type MeshOptions } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { listNodes } from "@pi-controller/nodes/contract";
-import { MeshError, type NodeView } from "@pi-controller/schema";
+import { joinRules, MeshError, type NodeView, type Rule } from "@pi-controller/schema";
 import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
@@ -42,6 +42,11 @@ export class MeshSession implements Mesh {
     const { userName } = await this.#connection();
     // Without a login, only the node knows what it calls the Unix user.
     return userName === "" ? (await (await this.client()).session.status()).principal?.userName : userName;
+  }
+
+  async rights(): Promise<readonly Rule[] | undefined> {
+    const { principal } = await (await this.client()).session.status();
+    return principal === null ? undefined : joinRules(principal).rules;
   }
 
   /** Runs `work`. @throws its error, with advice on what to type next if the mesh is unreachable or refuses the login */

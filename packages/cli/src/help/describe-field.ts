@@ -19,7 +19,7 @@ function describeType(type: ValueType): string {
 function hintFor(field: Field): string {
   const { schema, secret, type } = field;
   if (isTimeField(field) && !schema.safeParse("10m").success)
-    return "a duration such as 10m means that long ago";
+    return "an age such as 10m, a date, today or yesterday";
   if (secret === "asked") return "prompted for in the terminal";
   if (type.kind === "token") return "looked up if omitted";
   if (type.kind === "entries") return "repeat the flag for more";

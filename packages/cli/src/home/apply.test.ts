@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { deviceSettingsSchema } from "@pi-controller/devices/contract";
-import { MeshError, type NodeView } from "@pi-controller/schema";
+import { MeshError, type NodeView, type Rule } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { type ApplyOptions, applyHome } from "./apply.ts";
@@ -18,7 +18,7 @@ const nodes = [
 type Stored = Record<string, unknown> & { name: string };
 
 /** Stores what it is sent. The integration test runs the same commands against real peers. */
-function createMesh() {
+function createMesh(rights?: readonly Rule[]) {
   const stored = {
     devices: new Map<string, Stored>(),
     rules: new Map<string, Stored>(),
@@ -58,7 +58,7 @@ function createMesh() {
       nodes.find(({ name }) => name === text)?.id ??
       Promise.reject(new MeshError("NOT_FOUND", `There is no node called ${text}`)),
   };
-  const mesh = { call, names, nodes: async () => nodes } as unknown as Mesh;
+  const mesh = { call, names, nodes: async () => nodes, rights: async () => rights } as unknown as Mesh;
 
   async function apply(
     text: string,
@@ -124,7 +124,7 @@ describe("apply", () => {
     ],
     ["address: 0x76", "address: 76", "line 12: device air: address: must be 0x76 or 0x77"],
     ["output: heater", "output: air", "line 16: rule frost-guard: thermostat.output: must be a switch"],
-    ["target: 8", "target: '8,5'", "line 16: rule frost-guard: thermostat.target: must be a number"],
+    ["target: 8", "target: warm", "line 16: rule frost-guard: thermostat.target: must be a number"],
     [
       "job: report }",
       "job: nightly }",
@@ -289,5 +289,93 @@ describe("interlocks in a home file", () => {
     const notes: string[] = [];
     await createMesh().apply(SHUTTER.replace(right, wrong), {}, { note: (text) => void notes.push(text) });
     expect(notes.join("")).toContain(warning);
+  });
+});
+
+describe("values as people type them", () => {
+  const DEVICES = `devices:
+  - &pi { name: lamp, node: pi-a, kind: dimmer, gpio: GPIO18 }
+  - { <<: *pi, name: arm, kind: Servo, gpio: bcm 12 }
+  - { <<: *pi, name: door, kind: contact, gpio: 5 }
+  - { <<: *pi, name: valve, kind: switch, gpio: 6 }
+  - { <<: *pi, name: gas, kind: counter, gpio: 7, unit: m3, unitsPerPulse: 0,01 }
+  - { name: air, node: pi-a, kind: sensor, chip: bme280, calibration: { temperature: { offset: -0,5 } } }
+`;
+  const rule = (when: string, device: string, value: string): string =>
+    `rules:\n  - { name: r, when: { ${when} }, actions: [{ type: set, device: ${device}, value: ${value} }] }\n${DEVICES}`;
+
+  it("stores devices in the API's form", async () => {
+    const { apply, stored } = createMesh();
+    await apply(DEVICES);
+    expect(Object.fromEntries(stored.devices)).toMatchObject({
+      arm: { kind: "servo", gpio: 12 },
+      gas: { unit: "m³", unitsPerPulse: 0.01 },
+      air: { calibration: { temperature: { offset: -0.5 } } },
+    });
+  });
+
+  it.each([
+    [
+      "type: Time, at: 7:30 pm, days: [Sat-Sun, mon], timeZone: europe/berlin",
+      "50%",
+      { at: "19:30", days: ["sat", "sun", "mon"], timeZone: "Europe/Berlin" },
+      50,
+    ],
+    ["type: change, device: door, to: Open", "true", { to: "off" }, "on"],
+    ["type: reading, device: air, above: 21,5 °C", "Off", { above: 21.5 }, "off"],
+  ])("stores a rule with %s in the API's form", async (typed, typedValue, when, value) => {
+    const { apply, stored } = createMesh();
+    await apply(rule(typed, "lamp", typedValue));
+    expect(stored.rules.get("r")).toMatchObject({ when, actions: [{ value }] });
+  });
+
+  it.each([
+    [
+      "a percentage for a servo",
+      rule("type: change, device: door", "arm", "50%"),
+      "actions[0].value: must be in °, not in %",
+    ],
+    [
+      "open for a switch",
+      rule("type: change, device: valve, to: open", "lamp", "on"),
+      "when.to: must be on or off",
+    ],
+    [
+      "another unit than the sensor's",
+      rule("type: reading, device: air, above: 70F", "lamp", "on"),
+      "when.above: must be in °C",
+    ],
+    [
+      "an ambiguous number",
+      rule("type: reading, device: air, above: 1,000", "lamp", "on"),
+      "when.above: 1,000 has two meanings. Write 1000 or 1.",
+    ],
+    ["a name with a space", DEVICES.replace("name: door", "name: Front door"), "Try front-door."],
+    ["a Compose file", "services:\n  web: { image: nginx }", "home.yaml looks like a Compose file"],
+  ])("refuses %s", async (_title, text, message) => {
+    await expect(createMesh().apply(text)).rejects.toThrow(message);
+  });
+
+  it("does not count another spelling of a stored unit as a change", async () => {
+    const { apply, stored } = createMesh();
+    await apply(DEVICES);
+    Object.assign(stored.devices.get("gas") ?? {}, { unit: "m3" });
+    expect(await apply(DEVICES)).toBe("Nothing to change.\n");
+  });
+});
+
+describe("a dry run", () => {
+  it("finds too many devices on a node", async () => {
+    const text = switches(Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`s${index}`, 4])));
+    await expect(createMesh().apply(text, { dryRun: true })).rejects.toThrow(
+      "device s256: there can be at most 256 devices on pi-a",
+    );
+  });
+
+  it("finds a missing right", async () => {
+    const { apply } = createMesh([{ verbs: ["*"], resources: ["devices", "rules", "job-execution"] }]);
+    await expect(apply(HOME, { dryRun: true })).rejects.toThrow(
+      "To save rule frost-guard, you need the right to update device-controls",
+    );
   });
 });

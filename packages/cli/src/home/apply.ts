@@ -7,8 +7,10 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
+import { channelsInMesh } from "../input/device-values.ts";
 import { brokenRulesText, suspendedRulesText } from "./broken-rules.ts";
 import { checkPlan } from "./check.ts";
+import { checkRights } from "./check-rights.ts";
 import { deviceWarningsText } from "./device-warnings.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { makePlan, type Plan, planText } from "./plan.ts";
@@ -17,7 +19,7 @@ import { readHome } from "./read-home.ts";
 import { sections } from "./sections.ts";
 
 export interface ApplyComponents extends Environment {
-  readonly mesh: Pick<Mesh, "call" | "names" | "nodes">;
+  readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights">;
 }
 
 export interface ApplyOptions {
@@ -36,7 +38,7 @@ interface Step {
  * Makes the mesh's devices, jobs and rules match a file.
  *
  * @returns the exit code
- * @throws UsageError for a faulty file, before any change; MeshError if a node refuses a change
+ * @throws UsageError for a faulty file, before any change; MeshError if the user lacks a right, or a node refuses a change
  */
 export async function applyHome(
   { env, mesh, terminal }: ApplyComponents,
@@ -45,9 +47,15 @@ export async function applyHome(
 ): Promise<number> {
   const caller = patientCaller(mesh);
   const problems = new Problems(source.name);
-  const file = await readHome(source.text, mesh.names, problems);
+  const file = await readHome(
+    source.text,
+    { channelsOf: channelsInMesh(caller), lookup: mesh.names },
+    problems,
+  );
   const plan = await makePlan(caller, file, prune);
   await checkPlan({ env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
+  const rights = await mesh.rights();
+  if (rights !== undefined) checkRights(plan, rights);
 
   const steps = stepsOf(plan, caller, env);
   terminal.print(planText(plan, await mesh.names.labels("node")) || "Nothing to change.\n");

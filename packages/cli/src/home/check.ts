@@ -1,13 +1,15 @@
 // Finds what the nodes would refuse, with the features' own checks, against the mesh as it will be after the plan.
+
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Caller } from "@pi-controller/cli-kit";
-import { checkInterlockAmong, checkWiring, planDevice } from "@pi-controller/devices/checks";
-import { jobKindOf, planJob } from "@pi-controller/jobs/contract";
+import { checkInterlockAmong, checkWiring } from "@pi-controller/devices/checks";
+import { MAX_DEVICES_PER_NODE } from "@pi-controller/devices/contract";
+import { jobKindOf, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
 import { checkRule } from "@pi-controller/rules/checks";
-import { inputOf, outputsOf } from "@pi-controller/rules/contract";
+import { inputOf, MAX_RULES_PER_NODE, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, type NodeView } from "@pi-controller/schema";
-import { resolveSensor } from "@pi-controller/sensors/checks";
-import { type Plan, resultOf } from "./plan.ts";
+import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
+import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
 import { devices, type Item, jobs, needsSubmission, rules, secretVariable } from "./sections.ts";
 
@@ -18,21 +20,41 @@ export interface CheckComponents {
   readonly problems: Problems;
 }
 
-type PlannedDevice = Awaited<ReturnType<typeof planDevice>> & {
-  readonly name: string;
-  readonly node: string;
-};
-
-const sensors = { describe: async (source: Parameters<typeof resolveSensor>[0]) => resolveSensor(source) };
-
 /** @throws UsageError with the line and field of every problem */
 export async function checkPlan(components: CheckComponents, plan: Plan): Promise<void> {
+  const nameOf = (id: string): string => components.nodes.find((node) => node.id === id)?.name ?? id;
+  checkCount(components, plan.of(devices), MAX_DEVICES_PER_NODE, ({ node }) => `devices on ${nameOf(node)}`);
+  checkCount(components, plan.of(jobs), MAX_STANDING_JOBS, ({ placement }) =>
+    placement.kind === "cluster" ? undefined : "schedules and services",
+  );
+  components.problems.throwIfAny();
   const planned = await checkDevices(components, plan);
   await checkJobs(components, plan);
   // Rules would report every faulty device as missing.
   components.problems.throwIfAny();
   await checkRules(components, plan, planned);
   components.problems.throwIfAny();
+}
+
+/**
+ * Reports the first new item that exceeds a limit.
+ *
+ * @param groupOf names what the limit applies to, such as `devices on pi-a`; undefined for an item that does not count
+ */
+function checkCount<Spec extends Item>(
+  { problems }: Pick<CheckComponents, "problems">,
+  section: SectionPlan<Spec>,
+  limit: number,
+  groupOf: (spec: Spec) => string | undefined,
+): void {
+  const counts = new Map<string | undefined, number>();
+  for (const { place, spec } of resultOf(section)) {
+    const group = groupOf(spec);
+    const count = (counts.get(group) ?? 0) + 1;
+    counts.set(group, count);
+    if (group !== undefined && place !== undefined && count === limit + 1)
+      problems.addField(place, { field: "", message: `there can be at most ${limit} ${group}` });
+  }
 }
 
 async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): Promise<PlannedDevice[]> {
@@ -42,7 +64,7 @@ async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): P
   for (const { place, spec } of resultOf(plan.of(devices))) {
     const { name, node, ...settings } = spec;
     const add = async (): Promise<void> => {
-      const device = await planDevice(settings, sensors);
+      const device = await plannedDevice(spec);
       const others = planned.filter((other) => other.node === node);
       if (place !== undefined) checkWiring(device, others);
       if (saved.has(name) && settings.interlock !== undefined) {
@@ -51,7 +73,7 @@ async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): P
           .map((other) => ({ ...other, nodeName: nameOf(other.node) }));
         checkInterlockAmong(settings, others, elsewhere);
       }
-      planned.push({ ...device, name, node });
+      planned.push(device);
     };
     await (place === undefined ? add() : problems.attempt(place, add));
   }
@@ -109,6 +131,12 @@ async function checkRules(
       nameOf: (id: string) => nodes.find((node) => node.id === id)?.name ?? id,
     },
   };
+  const nodeOf = (spec: RuleSpec): string =>
+    spec.node ?? deviceOf(outputsOf(spec)[0] ?? inputOf(spec))?.node ?? "";
+  checkCount({ problems }, plan.of(rules), MAX_RULES_PER_NODE, (spec) =>
+    nodeOf(spec) === "" ? undefined : `rules on ${known.nodes.nameOf(nodeOf(spec))}`,
+  );
+  problems.throwIfAny();
   const schedules = resultOf(plan.of(jobs)).filter(({ spec }) => jobKindOf(spec) === "schedule");
   const all = resultOf(plan.of(rules)).map(({ spec }) => spec);
   const { saves, unchanged } = plan.of(rules);
@@ -118,8 +146,7 @@ async function checkRules(
   );
   for (const item of isAffected ? [...saves, ...unchanged] : saves) {
     const { spec } = item;
-    const node = spec.node ?? deviceOf(outputsOf(spec)[0] ?? inputOf(spec))?.node ?? "";
-    await problems.attempt(item, () => checkRule(known, spec, node, all));
+    await problems.attempt(item, () => checkRule(known, spec, nodeOf(spec), all));
     for (const [index, action] of (spec.actions ?? []).entries()) {
       if (action.type !== "job" || schedules.some((job) => job.spec.name === action.job)) continue;
       problems.addField(item, {

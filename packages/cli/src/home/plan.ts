@@ -44,7 +44,8 @@ export async function makePlan(mesh: Caller, file: HomeFile, prune: boolean): Pr
 function compare(current: readonly Item[], wanted: readonly FileItem[], prune: boolean): SectionPlan {
   const byName = new Map(current.map((item) => [item.name, item]));
   const items = wanted.map((item) => ({ ...item, before: byName.get(item.spec.name) }));
-  const missing = current.filter(({ name }) => !wanted.some(({ spec }) => spec.name === name));
+  const wantedNames = new Set(wanted.map(({ spec }) => spec.name));
+  const missing = current.filter(({ name }) => !wantedNames.has(name));
   const isSame = ({ before, spec }: Save): boolean => isDeepStrictEqual(before, spec);
   return {
     saves: items.filter((item) => !isSame(item)),

@@ -1,6 +1,7 @@
 import { durationField, plainText, UsageError } from "@pi-controller/cli-kit";
 import { matchKey, type TypedNode } from "@pi-controller/runtime/yaml";
 import { type FieldProblem, MeshError } from "@pi-controller/schema";
+import { ValueError } from "../input/value-error.ts";
 
 /** An item's place in the file. */
 export interface Place {
@@ -40,6 +41,10 @@ export class Problems {
       return await check();
     } catch (error) {
       if (!isAboutInput(error)) throw error;
+      if (error instanceof ValueError) {
+        this.addField(place, { field: error.field, message: error.problem });
+        return undefined;
+      }
       const [, line, rest] = /^, line (\d+): (.*)$/s.exec(error.message.replace(this.file, "")) ?? [];
       const fields = error instanceof MeshError ? error.details.fields : undefined;
       if (line !== undefined) this.add(Number(line), `${place.label}: ${rest}`);

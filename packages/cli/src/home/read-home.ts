@@ -1,4 +1,5 @@
 import { didYouMean, type NameLookup, UsageError } from "@pi-controller/cli-kit";
+import { type NewDevice } from "@pi-controller/devices/contract";
 import {
   isEmpty,
   matchKey,
@@ -6,12 +7,14 @@ import {
   type TypedMap,
   type TypedNode,
 } from "@pi-controller/runtime/yaml";
-import { parseInput } from "@pi-controller/schema";
+import { parseInput, wrongFileKind } from "@pi-controller/schema";
+import { type ChannelLookup, withDeviceValues } from "../input/device-values.ts";
 import { type Field, fieldsOfObject } from "../input/fields.ts";
 import { keysOf, readEntries } from "../input/read-file-fields.ts";
 import { type Names, readFields } from "../input/read-value.ts";
+import { plannedDevice } from "./planned-device.ts";
 import type { Place, Problems } from "./problems.ts";
-import { type Item, type Section, sections } from "./sections.ts";
+import { devices, type Item, rules, type Section, sections } from "./sections.ts";
 
 export interface FileItem<Spec extends Item = Item> extends Place {
   readonly spec: Spec;
@@ -19,6 +22,11 @@ export interface FileItem<Spec extends Item = Item> extends Place {
 
 /** The sections that a file has. One that it leaves out is not touched, even by `--prune`. */
 export type HomeFile = ReadonlyMap<Section, readonly FileItem[]>;
+
+interface Readers {
+  readonly names: Names;
+  readonly channelsOf: ChannelLookup;
+}
 
 const sectionKeys = sections.map(({ key }) => key);
 
@@ -29,11 +37,13 @@ const sectionKeys = sections.map(({ key }) => key);
  */
 export async function readHome(
   text: string,
-  lookup: Pick<NameLookup, "id">,
+  { channelsOf, lookup }: { readonly channelsOf: ChannelLookup; readonly lookup: Pick<NameLookup, "id"> },
   problems: Problems,
 ): Promise<HomeFile> {
   const keys = [...sectionKeys, ...sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))];
-  const { problems: syntaxErrors, root } = parseTypedYaml(text, keys);
+  const { problems: syntaxErrors, root, topKeys } = parseTypedYaml(text, keys);
+  const otherKind = wrongFileKind(topKeys, "home");
+  if (otherKind !== undefined) throw new UsageError(`${problems.file} ${otherKind}`);
   for (const { line, message } of syntaxErrors) problems.add(line, message);
   problems.throwIfAny();
   if (root?.kind !== "map") {
@@ -45,7 +55,7 @@ export async function readHome(
     id: (kind, name) => lookup.id(kind, name),
     reservation: () => Promise.reject(new UsageError("A home file cannot refer to reservations")),
   };
-  const file = new Map<Section, readonly FileItem[]>();
+  const lists = new Map<Section, readonly TypedNode[]>();
   for (const { key, line, value } of root.entries) {
     const section = sections.find((each) => each.key === matchKey(key, sectionKeys));
     if (section === undefined) {
@@ -53,8 +63,8 @@ export async function readHome(
         line,
         `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, sectionKeys)}`,
       );
-    } else if (file.has(section)) problems.add(line, `${section.key} appears twice; merge the two lists`);
-    else if (value.kind === "list") file.set(section, await readItems(section, value.items, names, problems));
+    } else if (lists.has(section)) problems.add(line, `${section.key} appears twice; merge the two lists`);
+    else if (value.kind === "list") lists.set(section, value.items);
     // A truncated file must not prune everything.
     else if (isEmpty(value)) problems.add(line, `${section.key} has no value; write [] for an empty list`);
     else
@@ -63,6 +73,21 @@ export async function readHome(
         `${section.key} must be a list, in which each ${section.noun} starts with “- name:”`,
       );
   }
+  const file = new Map<Section, readonly FileItem[]>();
+  const readers: Readers = {
+    names,
+    async channelsOf(name) {
+      const inFile = file.get(devices)?.find(({ spec }) => spec.name === name);
+      return inFile === undefined
+        ? channelsOf(name)
+        : (await plannedDevice(inFile.spec as NewDevice)).channels;
+    },
+  };
+  // Devices come first, wherever the file has them.
+  for (const section of sections) {
+    const nodes = lists.get(section);
+    if (nodes !== undefined) file.set(section, await readItems(section, nodes, readers, problems));
+  }
   problems.throwIfAny();
   return file;
 }
@@ -70,7 +95,7 @@ export async function readHome(
 async function readItems(
   section: Section,
   nodes: readonly TypedNode[],
-  names: Names,
+  { channelsOf, names }: Readers,
   problems: Problems,
 ): Promise<FileItem[]> {
   const fields = fieldsOfObject(section.schema);
@@ -86,9 +111,11 @@ async function readItems(
       node,
     };
     const values = await readValues(place, fields, names, problems);
-    const spec =
-      values &&
-      (await problems.attempt(place, () => parseInput(section.schema, values, section.noun) as Item));
+    if (values === undefined) continue;
+    const spec = await problems.attempt(place, async () => {
+      const given = section === rules ? await withDeviceValues(values, channelsOf) : values;
+      return parseInput(section.schema, given, section.noun) as Item;
+    });
     if (spec === undefined) continue;
     const first = items.get(spec.name);
     if (first === undefined) items.set(spec.name, { ...place, spec });
@@ -103,7 +130,7 @@ async function readValues(
   fields: readonly Field[],
   names: Names,
   problems: Problems,
-): Promise<object | undefined> {
+): Promise<Record<string, unknown> | undefined> {
   const given = await problems.attempt(place, () => readEntries(problems.file, place.node.entries, fields));
   if (given === undefined) return undefined;
   const values: (object | undefined)[] = [];

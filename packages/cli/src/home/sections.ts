@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Caller } from "@pi-controller/cli-kit";
 import {
   createDevice,
+  type DeviceSettings,
   deleteDevice,
   listDevices,
   type NewDevice,
@@ -28,7 +29,7 @@ import {
   specOf,
   updateRule,
 } from "@pi-controller/rules/contract";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
 
 export interface Item {
@@ -54,7 +55,7 @@ export const devices: Section<NewDevice> = {
     const { items } = await mesh.call(listDevices, {});
     return items
       .filter(({ missing }) => missing !== true)
-      .map(({ name, node, settings }) => ({ name, node, ...settings }));
+      .map(({ name, node, settings }) => ({ name, node, ...withStandardUnits(settings) }));
   },
   save: (mesh, spec, before) =>
     before === undefined
@@ -62,6 +63,16 @@ export const devices: Section<NewDevice> = {
       : mesh.call(updateDevice, { ...spec, replace: true }),
   remove: (mesh, name) => mesh.call(deleteDevice, { name }),
 };
+
+/** Earlier releases stored units as they were typed. Another spelling of the same unit is not a change. */
+function withStandardUnits(settings: DeviceSettings): DeviceSettings {
+  const standard = <Part extends Pick<DeviceSettings, "unit">>(part: Part): Part =>
+    part.unit === undefined ? part : { ...part, unit: standardUnit(part.unit) };
+  const { calibration } = settings;
+  if (calibration === undefined) return standard(settings);
+  const channels = Object.entries(calibration).map(([name, each]) => [name, standard(each)] as const);
+  return { ...settings, calibration: Object.fromEntries(channels) };
+}
 
 export const rules: Section<RuleSpec> = {
   key: "rules",

@@ -3,16 +3,18 @@ import { type DurationField, durationField } from "@pi-controller/cli-kit";
 import { fencingTokenSchema, gpioValueSchema, reservationIdSchema } from "@pi-controller/pins/contract";
 import { type ProcedureDefinition, pathFields, subjectOf } from "@pi-controller/procedures/contract";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
-import { nodeIdSchema } from "@pi-controller/schema";
+import { nodeIdSchema, readChoice, readNumber } from "@pi-controller/schema";
 import * as z from "zod";
 import { optionsOf, referenceOf } from "../features.ts";
+import { addedFilters } from "../list-filters.ts";
+import { type Notation, notationOf } from "./notations.ts";
 
 /** How the text of an argument is parsed. */
 export type ValueType =
-  | { readonly kind: "text" | "number" | "switch" }
+  | { readonly kind: "text" | "number" | "switch"; readonly notation?: Notation }
   /** A number in the API; people type `30s`. */
   | ({ readonly kind: "duration" } & DurationField)
-  | { readonly kind: "choice"; readonly choices: readonly string[] }
+  | { readonly kind: "choice"; readonly choices: readonly string[]; readonly notation?: Notation }
   /** The id of a node, user or other object; people type its name. */
   | { readonly kind: "reference"; readonly to: string }
   /** The id of a reservation; people type its name, or node and pin. */
@@ -54,10 +56,11 @@ const IN_FILE = /privateKey$|^secrets$|^caCertificate$/;
 /** Maps a procedure's input to arguments and flags. The arguments are its path fields, followed by its other required fields. */
 export function fieldsOf(
   procedure: Pick<ProcedureDefinition, "input" | "http" | "yields"> &
+    Partial<Pick<ProcedureDefinition, "effect" | "output">> &
     Partial<Pick<UploadDefinition, "maxBytes" | "name">>,
 ): InputFields {
   const inPath = pathFields(procedure.http?.path ?? "");
-  const { shape } = subjectOf(procedure);
+  const shape = { ...subjectOf(procedure).shape, ...addedFilters(procedure) };
   // An upload needs a file, even if the procedure does not take its name.
   const fileName = z.string().describe("The file to upload");
   const fields = fieldsIn(procedure.maxBytes === undefined ? shape : { fileName, ...shape }).map((field) =>
@@ -118,7 +121,10 @@ function fieldsIn(
       {
         path,
         flag,
-        type: duration === undefined ? typeOf(schema) : { kind: "duration", ...duration },
+        type:
+          duration === undefined
+            ? withNotation(typeOf(schema), notationOf(name, Object.keys(shape)))
+            : { kind: "duration", ...duration },
         schema: given as z.ZodType,
         isRequired: !isOptional && above.length === 0,
         isNullable,
@@ -127,6 +133,14 @@ function fieldsIn(
       },
     ];
   });
+}
+
+function withNotation(type: ValueType, notation: Notation | undefined): ValueType {
+  if (notation === undefined) return type;
+  if (type.kind === "list") return { ...type, of: withNotation(type.of, notation) };
+  return type.kind === "text" || type.kind === "number" || type.kind === "choice"
+    ? { ...type, notation }
+    : type;
 }
 
 /** Strips the wrappers for optional values, defaults and transforms. */
@@ -173,8 +187,10 @@ function typeOf(schema: z.ZodType): ValueType {
   const known = knownTypes.get(schema.def);
   if (known !== undefined) return known;
   if (schema instanceof z.ZodBoolean) return { kind: "switch" };
-  if (schema instanceof z.ZodNumber || isNumberOrWord(schema) || isOneOfNumbers(schema))
-    return { kind: "number" };
+  if (schema instanceof z.ZodNumber || isOneOfNumbers(schema)) return { kind: "number" };
+  const words = wordsBesideNumber(schema);
+  if (words !== undefined)
+    return { kind: "number", notation: (text) => readNumber(text) ?? readChoice(text, words) };
   // A boolean in a query string.
   if (schema instanceof z.ZodEnum && schema.options.join() === "true,false") return { kind: "switch" };
   if (schema instanceof z.ZodEnum) return { kind: "choice", choices: schema.options.map(String) };
@@ -199,11 +215,12 @@ function typeOf(schema: z.ZodType): ValueType {
   return { kind: "text" };
 }
 
-/** Such as `on`, `off` or 40. Text that is not a number is passed on as it is. */
-function isNumberOrWord(schema: z.ZodType): boolean {
-  if (!(schema instanceof z.ZodUnion)) return false;
+/** The words of a field that takes a number or a word, such as `on`, `off` or 40. Undefined for other fields. */
+function wordsBesideNumber(schema: z.ZodType): string[] | undefined {
+  if (!(schema instanceof z.ZodUnion)) return undefined;
   const others = schema.options.filter((option) => !(option instanceof z.ZodEnum));
-  return others.length === 1 && others[0] instanceof z.ZodNumber;
+  if (others.length !== 1 || !(others[0] instanceof z.ZodNumber)) return undefined;
+  return schema.options.flatMap((option) => (option instanceof z.ZodEnum ? option.options.map(String) : []));
 }
 
 /** Such as 8 or 16. */

@@ -1,4 +1,4 @@
-import { requireUnit, UsageError, yesOrNo } from "@pi-controller/cli-kit";
+import { requireUnit, UsageError } from "@pi-controller/cli-kit";
 import { withoutQuotes } from "@pi-controller/runtime";
 import {
   matchKey,
@@ -11,6 +11,7 @@ import {
   USE_QUOTES,
   uncutText,
 } from "@pi-controller/runtime/yaml";
+import { wrongFileKind, yesOrNo } from "@pi-controller/schema";
 import type { Field, ValueType } from "./fields.ts";
 
 type Values = Record<string, unknown>;
@@ -27,7 +28,10 @@ const IN_CURLY_QUOTES = /^[\u2018-\u201e\xab][^\u2018-\u201e\xab\xbb]*[\u2018-\u
  * @throws UsageError naming the line of a syntax error, a repeated key or an ambiguous value
  */
 export function readFileFields(file: string, text: string, fields: readonly Field[]): Values {
-  const { root, problems } = parseTypedYaml(text, keysOf(fields));
+  const { root, problems, topKeys } = parseTypedYaml(text, keysOf(fields));
+  const names = fields.flatMap(({ path }) => path[0] ?? []);
+  const otherKind = wrongFileKind(topKeys.filter((key) => matchKey(key, names) === undefined));
+  if (otherKind !== undefined) throw new UsageError(`${file} ${otherKind}`);
   if (problems.length > 0) {
     const lines = problems.map(({ line, message }) => `line ${line}: ${message}`);
     throw new UsageError(`${file} is neither YAML nor JSON: ${lines.join("\n")}`);
@@ -45,6 +49,7 @@ export function readEntries(file: string, entries: readonly TypedEntry[], fields
 export function keysOf(fields: readonly Field[]): string[] {
   const inside = (type: ValueType): string[] => {
     if (type.kind === "list") return inside(type.of);
+    if (type.kind === "duration") return [type.flag];
     return type.kind === "object" ? keysOf(type.fields) : [];
   };
   return fields.flatMap(({ path, type }) => [...path, ...inside(type)]);
@@ -63,7 +68,9 @@ class FileReader {
     const byName = new Map<string, TypedEntry[]>();
     for (const entry of entries.map((typed) => withoutDots(typed, names))) {
       const name = matchKey(entry.key, names) ?? durationKey(entry, fields) ?? entry.key;
-      byName.set(name, [...(byName.get(name) ?? []), entry]);
+      const same = byName.get(name) ?? [];
+      same.push(entry);
+      byName.set(name, same);
     }
     const values = [...byName].map(([name, given]): [string, unknown] => {
       const below = fields.filter(({ path }) => path[depth] === name);
@@ -93,11 +100,12 @@ class FileReader {
     }
     if (type.kind === "object") return this.object(node.entries, type.fields);
     if (type.kind !== "entries") return plainValue(node);
-    const entries = node.entries.map(({ key, value }): [string, unknown] => {
-      const same = node.entries.filter((entry) => entry.key === key);
-      this.#single(same, `${field.flag}.${key}`);
-      return [key, value.kind === "scalar" ? this.#entry(value, key, field) : plainValue(value)];
-    });
+    const entries = new Map<string, unknown>();
+    for (const { key, line, value } of node.entries) {
+      if (entries.has(key)) throw this.#problem(line, `${field.flag}.${key} is set twice`);
+      if (value.kind === "scalar") entries.set(key, this.#entry(value, key, field));
+      else entries.set(key, type.of === undefined ? plainValue(value) : this.#value(value, type.of, field));
+    }
     return Object.fromEntries(entries);
   }
 
@@ -119,7 +127,8 @@ class FileReader {
     if (typeof value === "string") return textOf(node);
     // A list's schema can only validate an item inside a list.
     const isMeant = accepts(field, type === field.type ? value : [value]);
-    return isMeant || type.kind === "number" || type.kind === "duration" ? value : node.text;
+    const isNumeric = typeof value === "number" && (type.kind === "number" || type.kind === "duration");
+    return isMeant || isNumeric ? value : node.text;
   }
 
   #ambiguous({ line }: TypedScalar, name: string): UsageError {

@@ -158,3 +158,17 @@ it.each([
   const input = await readInput(fields, { words, flags, file: undefined }, { terminal, names, env: {} });
   expect(input["safeTransaction"]).toEqual(safeTransaction);
 });
+
+it("reads choices in any case, and a negative number after its flag", async () => {
+  const input = z.strictObject({
+    thermostat: z.strictObject({ mode: z.enum(["heat", "cool"]), target: z.number() }),
+  });
+  const fields = fieldsOf({ input, http: { method: "POST", path: "/things" } });
+  const { flags, words } = parseCommandLine(
+    ["--thermostat.mode", "Cool", "--thermostat.target", "-18,5"],
+    fields.flags,
+  );
+  expect(await readInput(fields, { words, flags, file: undefined }, { terminal, names, env: {} })).toEqual({
+    thermostat: { mode: "cool", target: -18.5 },
+  });
+});

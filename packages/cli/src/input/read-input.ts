@@ -1,9 +1,9 @@
 import { parseEnv } from "node:util";
-import { ArgumentsError, askPassword, readTextFile, type Terminal, UsageError } from "@pi-controller/cli-kit";
+import { ArgumentsError, askPassword, readText, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { isPinOfNode } from "@pi-controller/pins/cli";
-import { decodeTyped } from "@pi-controller/runtime";
 import { type Field, type InputFields, isNeeded } from "./fields.ts";
 import { type Names, readField, readFields, readGiven, readList, readValue } from "./read-value.ts";
+import { inField } from "./value-error.ts";
 
 export interface TypedInput {
   readonly words: readonly string[];
@@ -52,7 +52,10 @@ export async function readInput(
   for (const field of all) {
     const given = texts.get(field);
     if (given !== undefined && field.secret !== "asked") {
-      const value = await valueOf(given, field, { ...helpers, names: atNode(helpers.names, input["node"]) });
+      const value = await inField(
+        field.flag,
+        valueOf(given, field, { ...helpers, names: atNode(helpers.names, input["node"]) }),
+      );
       put(input, field.path, await overFile(value, inFile[field.path[0] ?? ""], field, helpers.names));
     }
   }
@@ -124,7 +127,7 @@ export function argumentName({ flag, type }: Field): string {
   return type.kind === "list" ? `${flag.replace(/s$/, "").toUpperCase()}...` : flag.toUpperCase();
 }
 
-function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers) {
+async function valueOf(given: Texts, field: Field, { names, terminal }: InputHelpers): Promise<unknown> {
   const { secret, type } = field;
   const texts = given.map(String);
   if (secret === "file") {
@@ -172,11 +175,6 @@ async function fieldsInFile(
   // Most commands have no file, and start faster without the YAML parser.
   const { readFileFields } = await import("./read-file-fields.ts");
   return readFileFields(file, await readText(file, terminal), [...positional, ...flags]);
-}
-
-/** @param file `-` for standard input */
-export async function readText(file: string, terminal: Terminal): Promise<string> {
-  return file === "-" ? decodeTyped(await terminal.readInput()) : readTextFile(file);
 }
 
 function capitalised(flag: string): string {

@@ -1,7 +1,9 @@
-import { readDuration, readTime, requireUnit, UsageError, yesOrNo } from "@pi-controller/cli-kit";
+import { readDuration, readTime, requireUnit, UsageError } from "@pi-controller/cli-kit";
 import type { Reservation } from "@pi-controller/pins/cli";
 import { type GpioValue, gpioValueSchema, pinValueOf } from "@pi-controller/pins/contract";
+import { readChoice, readNumber, separatorAdvice, withNameSuggestion, yesOrNo } from "@pi-controller/schema";
 import { type Field, isTimeField, shownFlag, type ValueType } from "./fields.ts";
+import { inField, ValueError } from "./value-error.ts";
 
 /** Port: finds the ids of the objects that people name. */
 export interface Names {
@@ -23,28 +25,45 @@ function meansNull(text: string, { isNullable, schema, type }: Field): boolean {
 export async function readField(text: string, field: Field, names: Names): Promise<unknown> {
   if (meansNull(text, field)) return null;
   const isTime = isTimeField(field) && !field.schema.safeParse(text).success;
-  return isTime ? readTime(text) : readGiven(text, field.type, names);
+  if (isTime) return readTime(field.flag, text);
+  const value = await readGiven(text, field.type, names);
+  return typeof value === "string" && field.type.kind === "text" && field.secret === null
+    ? checkedText(value, field)
+    : value;
+}
+
+/** Drops surrounding blanks where the field cannot have them. @throws ValueError that suggests a valid name */
+function checkedText(text: string, { schema }: Field): string {
+  const message = schema.safeParse(text).error?.issues[0]?.message;
+  if (message === undefined) return text;
+  if (schema.safeParse(text.trim()).success) return text.trim();
+  const advice = withNameSuggestion(message, text);
+  if (advice === message) return text;
+  throw new ValueError(advice);
 }
 
 /**
  * Parses the text of an argument. Invalid text is passed on unchanged, so that the schema reports what it expects.
  *
- * @throws UsageError for an entry without `=`, or an invalid pin value
+ * @throws UsageError for an entry without `=`, an invalid pin value, or a number with two meanings
  */
 export async function readValue(text: string, type: ValueType, names: Names): Promise<unknown> {
+  const noted = "notation" in type ? type.notation?.(text) : undefined;
+  if (noted !== undefined) return noted;
   switch (type.kind) {
     case "text":
     case "token":
-    case "choice":
       return text;
+    case "choice":
+      return readChoice(text, type.choices) ?? text;
     case "number":
-      return /^(?:-?\d+(?:\.\d+)?|0x[\da-f]+)$/i.test(text) ? Number(text) : text;
+      return readNumber(text) ?? unlessAmbiguous(text);
     case "duration":
       return readDuration(text, type);
     case "switch":
       return yesOrNo(text) ?? text;
     case "reference":
-      return names.id(type.to, text);
+      return names.id(type.to, text.trim());
     case "reservation":
       return (await names.reservation(text)).id;
     case "pin value":
@@ -62,12 +81,19 @@ export async function readValue(text: string, type: ValueType, names: Names): Pr
   }
 }
 
-/** Splits `kitchen,role=server` into fields. A part without `=` continues a list or a PWM value, as in `bytes=1,2`. */
+function unlessAmbiguous(text: string): string {
+  const advice = separatorAdvice(text);
+  if (advice === undefined) return text;
+  throw new ValueError(`${text} has two meanings. ${advice}`);
+}
+
+/** Splits `kitchen,role=server` into fields. A part without `=` continues a list, a PWM value or a number, as in `bytes=1,2`. */
 function splitObject(text: string, fields: readonly Field[]): Record<string, string> {
   const texts = new Map<Field, string>();
   let [field] = fields;
   for (const [index, part] of text.split(",").entries()) {
-    const continues = index === 0 || field?.type.kind === "list" || field?.type.kind === "pin value";
+    const continues =
+      index === 0 || ["list", "pin value", "number", "duration"].includes(field?.type.kind ?? "");
     if (field !== undefined && continues && !part.includes("=")) {
       texts.set(field, index === 0 ? part : `${texts.get(field)},${part}`);
       continue;
@@ -85,13 +111,28 @@ function splitObject(text: string, fields: readonly Field[]): Record<string, str
 export async function readGiven(value: unknown, type: ValueType, names: Names): Promise<unknown> {
   if (typeof value === "string") return type.kind === "entries" ? value : readValue(value, type, names);
   if (type.kind === "list" && Array.isArray(value)) {
-    return Promise.all(value.map((item) => readGiven(item, type.of, names)));
+    const items = value.map((item, index) => inField(index, readGiven(item, type.of, names)));
+    return flattened(await Promise.all(items), type.of);
   }
-  if (type.kind !== "object" || typeof value !== "object" || value === null) return value;
-  return readFields(value as Record<string, unknown>, type.fields, names);
+  if (!isObject(value)) return value;
+  if (type.kind === "object") return readFields(value, type.fields, names);
+  if (type.kind !== "entries" || type.of === undefined) return value;
+  const entries: [string, unknown][] = [];
+  for (const [key, entry] of Object.entries(value))
+    entries.push([key, await inField(key, readGiven(entry, type.of, names))]);
+  return Object.fromEntries(entries);
 }
 
-/** Reads the top-level fields of an object. A reservation supplies its fencing token, which the user would have to look up. */
+/** One item may stand for several, as `Mon-Fri` does. */
+function flattened(items: readonly unknown[], type: ValueType): readonly unknown[] {
+  return type.kind === "choice" ? items.flat() : items;
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Reads the fields of an object. A reservation supplies its fencing token, which the user would have to look up. */
 export async function readFields(
   given: Readonly<Record<string, unknown>>,
   fields: readonly Field[],
@@ -102,9 +143,16 @@ export async function readFields(
   const keyOf = ({ path }: Field): string => path[0] ?? "";
   for (const field of present.filter(({ type }) => type.kind !== "reservation")) {
     const value = given[keyOf(field)];
-    values[keyOf(field)] = await (typeof value === "string"
-      ? readField(value, field, names)
-      : readGiven(value, field.type, names));
+    const reading =
+      typeof value === "string" ? readField(value, field, names) : readGiven(value, field.type, names);
+    values[keyOf(field)] = await inField(keyOf(field), reading);
+  }
+  for (const [key, inner] of Object.entries(given)) {
+    const innerFields = fields
+      .filter((field) => keyOf(field) === key && field.path.length > 1)
+      .map((field) => ({ ...field, path: field.path.slice(1) }));
+    if (isObject(inner) && innerFields.length > 0)
+      values[key] = await inField(key, readFields(inner, innerFields, names));
   }
   const reservation = present.find(({ type }) => type.kind === "reservation");
   const text = reservation && given[keyOf(reservation)];
@@ -127,9 +175,16 @@ export async function readList(
 ): Promise<readonly unknown[] | string> {
   // In an object, the comma separates the fields.
   const items =
-    of.kind === "object" ? texts : texts.flatMap((text) => text.split(",").filter((item) => item !== ""));
+    of.kind === "object"
+      ? texts
+      : texts.flatMap((text) =>
+          text
+            .split(",")
+            .map((item) => item.trim())
+            .filter((item) => item !== ""),
+        );
   const values = await Promise.all(items.map((item) => readValue(item, of, names)));
-  return isCommaSeparated === true ? values.join(",") : values;
+  return isCommaSeparated === true ? values.join(",") : flattened(values, of);
 }
 
 function readPinValue(text: string): GpioValue {

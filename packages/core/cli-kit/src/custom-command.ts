@@ -1,3 +1,4 @@
+import { readChoice } from "@pi-controller/schema";
 import type { Mesh, MeshOptions } from "./mesh.ts";
 import { parseWords } from "./parse-words.ts";
 import type { Environment } from "./terminal.ts";
@@ -103,9 +104,16 @@ export function readArguments<const Given extends Flags>(
   if (extra !== undefined) throw new UsageError(`Unexpected argument “${extra}”`);
   // parseArgs takes `--no-wait` for the negation of `--wait`, even though a flag has that name.
   const entries = Object.entries(values).map(([name, value]) =>
-    value === false && `no-${name}` in flags ? [`no-${name}`, true] : [name, value],
+    value === false && `no-${name}` in flags
+      ? [`no-${name}`, true]
+      : [name, typeof value === "string" ? flagValue(value, flags[name]) : value],
   );
   return { words: positionals, values: Object.fromEntries(entries) as Arguments<Given>["values"] };
+}
+
+/** A choice in its standard spelling. Other text is left for the command to refuse. */
+export function flagValue(text: string, flag: Flag | undefined): string {
+  return readChoice(text, flag?.choices ?? []) ?? text;
 }
 
 /** Splits a command line at its first `--`, into pictl's own arguments and the command to run, which pictl does not interpret. */

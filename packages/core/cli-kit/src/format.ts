@@ -1,3 +1,4 @@
+import { readChoice } from "@pi-controller/schema";
 import type { Terminal } from "./terminal.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -6,7 +7,7 @@ export type Format = (typeof formats)[number];
 
 /** @throws UsageError */
 export function formatOf(text: string | undefined): Format | undefined {
-  const format = formats.find((each) => each === text);
+  const format = readChoice(text ?? "", formats);
   if (text === undefined || format !== undefined) return format;
   throw new UsageError(`-o must be one of ${formats.join(", ")}, not “${text}”`);
 }

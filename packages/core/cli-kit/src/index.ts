@@ -1,4 +1,5 @@
 export { didYouMean } from "@pi-controller/runtime";
+export { parseDuration, yesOrNo } from "@pi-controller/schema";
 export { allPages, type Page } from "./all-pages.ts";
 export type { Caller, CallOptions } from "./caller.ts";
 export { ageText, clockText, dataText, marked } from "./cells.ts";
@@ -15,6 +16,7 @@ export {
   type CustomCommand,
   contextFlag,
   type Flag,
+  flagValue,
   outputFlag,
   readArguments,
   selectorFlag,
@@ -23,7 +25,6 @@ export {
 export {
   type DurationField,
   durationField,
-  parseDuration,
   readDuration,
   readTime,
   requireUnit,
@@ -50,9 +51,9 @@ export {
 export { parseErrorText, parseWords, switchesOf } from "./parse-words.ts";
 export { askPassword, PASSWORD_VARIABLE } from "./password.ts";
 export { numberedLines, plainText } from "./plain-text.ts";
-export { readTextFile, unreadableFile } from "./read-text-file.ts";
+export { readBytes, readText, readTextFile, unreadableFile } from "./read-text-file.ts";
 export { exitCodeOfSignal, type TerminationSignal, trappingSignals } from "./signals.ts";
-export { plainSwitches, yesOrNo } from "./switches.ts";
+export { plainSwitches } from "./switches.ts";
 export { type Column, type Table, table, tableText } from "./table.ts";
 export {
   askYesOrNo,

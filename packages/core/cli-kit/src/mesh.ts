@@ -1,7 +1,7 @@
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { SendRelayRequest } from "@pi-controller/procedures/relay";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
-import type { NodeView } from "@pi-controller/schema";
+import { type NodeView, type Rule } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Caller, CallOptions } from "./caller.ts";
 import type { NameLookup } from "./name-catalog.ts";
@@ -14,6 +14,8 @@ export interface Mesh extends Caller {
   /** @returns the ids of the nodes that have all these labels. @throws MeshError NOT_FOUND if there are none */
   selectNodes(selector: readonly string[]): Promise<readonly string[]>;
   userName(): Promise<string | undefined>;
+  /** The user's rights, for a dry run to check. @returns undefined if the node does not say */
+  rights(): Promise<readonly Rule[] | undefined>;
   upload<Input extends z.ZodObject, Output extends z.ZodType>(
     definition: UploadDefinition<Input, Output>,
     input: z.input<Input>,

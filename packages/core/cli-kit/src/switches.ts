@@ -1,18 +1,12 @@
+import { yesOrNo } from "@pi-controller/schema";
 import { ArgumentsError } from "./usage-error.ts";
 
-const YES = ["yes", "true", "on"];
-const NO = ["no", "false", "off"];
 /** Without `on` and `off`, which are values of pins. */
 const VALUE = /^(?:yes|no|true|false)$/i;
-
-/** @returns undefined for a text that means neither yes nor no */
-export function yesOrNo(text: string): boolean | undefined {
-  const word = text.toLowerCase();
-  return YES.includes(word) || (NO.includes(word) ? false : undefined);
-}
+const NEGATIVE = /^-[.,]?\d/;
 
 /**
- * Rewrites `--force=no` and `--force no` to `--no-force`, which `parseArgs` understands.
+ * Rewrites `--force=no` and `--force no` to `--no-force`, and `--target -18` to `--target=-18`, which `parseArgs` understands.
  *
  * @throws ArgumentsError for any other value after `=`
  */
@@ -23,6 +17,16 @@ export function plainSwitches(argv: readonly string[], switches: readonly string
     if (word === "--") return [...plain, ...argv.slice(index)];
     const [, name = "", given] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
     const next = argv[index + 1] ?? "";
+    if (
+      name !== "" &&
+      given === undefined &&
+      NEGATIVE.test(next) &&
+      !switches.includes(name.replace(/^no-/, ""))
+    ) {
+      plain.push(`${word}=${next}`);
+      index++;
+      continue;
+    }
     if (!switches.includes(name) || (given === undefined && !VALUE.test(next))) {
       plain.push(word);
       continue;

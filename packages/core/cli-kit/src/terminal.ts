@@ -18,8 +18,8 @@ export interface Terminal {
   ask(question: string): Promise<string>;
   /** Like `ask`, but does not echo the answer. */
   askSecret(question: string): Promise<string>;
-  /** Reads all of standard input. */
-  readInput(): Promise<Uint8Array>;
+  /** Reads standard input until it ends, or has given more than `maxBytes`. */
+  readInput(maxBytes: number): Promise<Uint8Array>;
   /** Switches to raw mode, in which every key is input, including Ctrl-C. @throws UsageError without a terminal */
   openRaw(listeners: RawListeners): RawTerminal;
 }

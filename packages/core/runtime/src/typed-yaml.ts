@@ -1,15 +1,9 @@
-// The reader for every YAML file that people type: the card file, the peer's configuration and `pictl --file`.
+// The reader for every YAML file that people type: home, job and app files, `pictl --file`, the card file and the peer's configuration.
 // It is not part of the package's index, so that only programs with such a file load the parser.
 
 // A default import: the bundles cannot import anything else from a CommonJS module.
-import yaml, { type ErrorCode, type Node, type Scalar } from "yaml";
-
-export interface YamlProblem {
-  /** Counted from 1. */
-  readonly line: number;
-  /** Never quotes the file, which may hold secrets. */
-  readonly message: string;
-}
+import yaml, { type Node, type Pair, type Scalar, type YAMLMap } from "yaml";
+import { parseDocuments, type YamlProblem } from "./yaml-documents.ts";
 
 export interface TypedScalar {
   readonly kind: "scalar";
@@ -44,7 +38,7 @@ export interface TypedEntry {
 export interface TypedMap {
   readonly kind: "map";
   readonly line: number;
-  /** In the file's order, with repeated keys. */
+  /** In the file's order, with repeated keys. Those of a merge key (`<<`) come last. */
   readonly entries: readonly TypedEntry[];
 }
 
@@ -55,7 +49,9 @@ export interface TypedYaml {
   readonly text: string;
   /** Undefined if the file is empty or has problems. */
   readonly root: TypedNode | undefined;
-  /** Syntax errors, at most one per line. */
+  /** The top-level keys, even if the file has problems. They tell what kind of file it is. */
+  readonly topKeys: readonly string[];
+  /** Syntax errors and exceeded limits, at most one per line. */
   readonly problems: readonly YamlProblem[];
 }
 
@@ -63,59 +59,149 @@ export const USE_QUOTES = "put it in single quotes: 'like this'";
 
 const SYNTAX_ERROR =
   "cannot be parsed. Expected `name: value`, indented like the lines it belongs with; if the value has special characters, put it in single quotes";
-const SYNTAX_ERRORS: Partial<Record<ErrorCode, string>> = {
-  MULTIPLE_DOCS: "starts a second document: remove the line with ---",
-};
+/** Aliases let a few lines stand for gigabytes. */
+const MAX_ALIASED_CHARACTERS = 1_000_000;
+/** Top-level keys that only hold anchors, as in Compose (`x-`) and ESPHome (`.`) files. */
+const EXTENSION_KEY = /^(?:x-|\.)/;
 const OPENS_BLOCK = /^[^#]*[:-]\s+[|>][-+\d]*\s*(?:#.*)?$/;
 const STANDARD_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null)$/;
 
 /**
  * Parses YAML or JSON, and accepts what editors and typing add: tabs, no-break spaces, any line ends, and a missing space
- * after a colon.
+ * after a colon. It resolves aliases and merge keys. Its time and memory grow linearly with the text, which the caller limits.
  *
  * @param keys the known keys. Only after these is a space added, because `pi-b:4101` is also a valid value
  */
 export function parseTypedYaml(typed: string, keys: readonly string[]): TypedYaml {
   const text = repair(typed, keys);
-  const lineCounter = new yaml.LineCounter();
-  const document = yaml.parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
-  const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
-  const messages = new Map<number, string>();
-  for (const { pos, code } of document.errors) {
-    // A value such as `!!x` is reported with its setting, which leaves the rest of the file usable.
-    if (code !== "TAG_RESOLVE_FAILED") messages.set(lineAt(pos[0]), SYNTAX_ERRORS[code] ?? SYNTAX_ERROR);
-  }
+  const { documents, exceededLimit, lineAt } = parseDocuments(text);
+  const [document, second] = documents;
+  if (document === undefined)
+    return { text, root: undefined, topKeys: [], problems: exceededLimit ? [exceededLimit] : [] };
   const aliased = new Set<string>();
   yaml.visit(document, { Alias: (_key, { source }) => void aliased.add(source) });
-  const anchors = new Map<string, TypedNode>();
+  const converter = new Converter({ keys, lineAt, text }, aliased);
+  const { messages } = converter;
+  const converted = converter.convert(document.contents, 0);
+  for (const { pos, code } of document.errors) {
+    // A value such as `!!x` is reported with its setting, which leaves the rest of the file usable.
+    if (code !== "TAG_RESOLVE_FAILED") messages.set(lineAt(pos[0]), SYNTAX_ERROR);
+  }
+  if (second !== undefined)
+    messages.set(lineAt(second.range[0]), "starts a second document: remove the line with ---");
+  const entries =
+    converted.kind === "map" ? converted.entries.filter(({ key }) => !EXTENSION_KEY.test(key)) : [];
+  const root = converted.kind === "map" ? { ...converted, entries } : converted;
+  const problems = [...messages].map(([line, message]) => ({ line, message }));
+  const topKeys = entries.map(({ key }) => key);
+  return { text, topKeys, problems, root: problems.length > 0 || isEmpty(root) ? undefined : root };
+}
 
-  function convert(node: unknown, offset: number): TypedNode {
-    if (!yaml.isNode(node)) return { ...emptyScalar(offset), line: lineAt(offset) };
+interface Source {
+  readonly text: string;
+  readonly keys: readonly string[];
+  readonly lineAt: (offset: number) => number;
+}
+
+/** Turns the parser's nodes into typed nodes, in the file's order. */
+class Converter {
+  /** Problems by line. */
+  readonly messages = new Map<number, string>();
+  readonly #source: Source;
+  readonly #aliased: ReadonlySet<string>;
+  readonly #anchors = new Map<string, { readonly node: TypedNode; readonly length: number }>();
+  /** The characters so far, as if aliases were written out, and how many of them aliases have added. */
+  #length = 0;
+  #aliasedLength = 0;
+
+  /** @param aliased the anchors that an alias refers to */
+  constructor(source: Source, aliased: ReadonlySet<string>) {
+    this.#source = source;
+    this.#aliased = aliased;
+  }
+
+  /** @param offset the position of a value that was left out */
+  convert(node: unknown, offset: number): TypedNode {
+    if (!yaml.isNode(node)) return { ...emptyScalar(offset), line: this.#source.lineAt(offset) };
     const start = node.range?.[0] ?? offset;
-    if (yaml.isAlias(node)) {
-      return anchors.get(node.source) ?? { ...emptyScalar(start), line: lineAt(start), lostPrefix: true };
-    }
-    const converted = convertContent(node, start);
-    if (node.anchor !== undefined) anchors.set(node.anchor, converted);
+    if (yaml.isAlias(node)) return this.#resolve(node.source, start);
+    const lengthBefore = this.#length;
+    const converted = this.#content(node, start);
+    this.#length += 2 + (converted.kind === "scalar" ? converted.text.length : 0);
+    if (node.anchor !== undefined)
+      this.#anchors.set(node.anchor, { node: converted, length: this.#length - lengthBefore });
     return converted;
   }
 
-  function convertContent(node: Exclude<Node, yaml.Alias>, start: number): TypedNode {
-    const line = lineAt(start);
-    if (yaml.isScalar(node)) return { ...scalarOf(node, text, aliased), line };
-    if (yaml.isSeq(node))
-      return { kind: "list", line, items: node.items.map((item) => convert(item, start)) };
-    const entries = node.items.map(({ key, value }): TypedEntry => {
-      const keyStart = (yaml.isNode(key) ? key.range?.[0] : undefined) ?? start;
-      const name = yaml.isScalar(key) ? (key.source ?? "") : "";
-      return { key: name, line: lineAt(keyStart), value: convert(value, keyStart) };
-    });
-    return { kind: "map", line, entries };
+  #resolve(anchor: string, start: number): TypedNode {
+    const line = this.#source.lineAt(start);
+    const { length = 0, node } = this.#anchors.get(anchor) ?? {};
+    this.#length += length;
+    this.#aliasedLength += length;
+    if (this.#aliasedLength <= MAX_ALIASED_CHARACTERS)
+      return node ?? { ...emptyScalar(start), line, lostPrefix: true };
+    if (this.messages.size === 0)
+      this.messages.set(
+        line,
+        `has aliases that add more than ${MAX_ALIASED_CHARACTERS} characters to the file`,
+      );
+    return { kind: "map", line, entries: [] };
   }
 
-  const problems = [...messages].map(([line, message]) => ({ line, message }));
-  const root = problems.length === 0 ? convert(document.contents, 0) : undefined;
-  return { text, problems, root: root === undefined || isEmpty(root) ? undefined : root };
+  #content(node: Exclude<Node, yaml.Alias>, start: number): TypedNode {
+    const line = this.#source.lineAt(start);
+    if (yaml.isScalar(node)) return { ...scalarOf(node, this.#source.text, this.#aliased), line };
+    if (yaml.isSeq(node))
+      return { kind: "list", line, items: node.items.map((item) => this.convert(item, start)) };
+    return { kind: "map", line, entries: this.#merged(this.#entries(node, start)) };
+  }
+
+  #entries({ items }: YAMLMap, start: number): TypedEntry[] {
+    const entries: TypedEntry[] = [];
+    for (const pair of items) {
+      const keyStart = (yaml.isNode(pair.key) ? pair.key.range?.[0] : undefined) ?? start;
+      const key = yaml.isScalar(pair.key) ? (pair.key.source ?? "") : "";
+      this.#length += key.length;
+      const joined = withDecimals(entries.at(-1), pair);
+      if (joined !== undefined) entries[entries.length - 1] = joined;
+      else
+        entries.push({ key, line: this.#source.lineAt(keyStart), value: this.convert(pair.value, keyStart) });
+    }
+    return entries;
+  }
+
+  /** As https://yaml.org/type/merge.html specifies, a map's own keys win wherever `<<` stands, and then the earlier source. */
+  #merged(entries: readonly TypedEntry[]): readonly TypedEntry[] {
+    const [merge, repeated] = entries.filter(({ key }) => key === "<<");
+    if (merge === undefined) return entries;
+    if (repeated !== undefined)
+      this.messages.set(repeated.line, "has a second merge key: write <<: [*first, *second]");
+    const nameOf = ({ key }: TypedEntry): string => matchKey(key, this.#source.keys) ?? key;
+    const merged = entries.filter(({ key }) => key !== "<<");
+    const taken = new Set(merged.map(nameOf));
+    for (const source of merge.value.kind === "list" ? merge.value.items : [merge.value]) {
+      if (source.kind !== "map") {
+        this.messages.set(merge.line, "must merge a map that has an anchor further up, as in <<: *name");
+        continue;
+      }
+      const added = source.entries.filter((entry) => !taken.has(nameOf(entry)));
+      for (const entry of added) {
+        merged.push(entry);
+        taken.add(nameOf(entry));
+      }
+    }
+    return merged;
+  }
+}
+
+/** YAML reads `{ target: 21,5 }` as 21, followed by the key 5 without a value. @returns undefined for any other pair */
+function withDecimals(previous: TypedEntry | undefined, { key, value }: Pair): TypedEntry | undefined {
+  if (value !== null || previous?.value.kind !== "scalar" || !yaml.isScalar(key)) return undefined;
+  const whole = previous.value;
+  const text = `${whole.text},${key.source}`;
+  const [start, end] = key.range ?? [0, 0];
+  if (!whole.isPlain || start !== whole.range[1] + 1 || !/^-?\d+,\d[^,]*$/.test(text)) return undefined;
+  return { ...previous, value: { ...whole, text, value: text, range: [whole.range[0], end] } };
 }
 
 /** Writes YAML that `parseTypedYaml` reads back exactly, and that is safe to print. Undefined fields are left out. */
@@ -141,7 +227,10 @@ export function isEmpty(node: TypedNode): boolean {
 /** The one of `keys` that was meant: `Mesh_Port`, `meshPort`, `mesh port` and `--mesh-port` are all the same. */
 export function matchKey<Key extends string>(typed: string, keys: readonly Key[]): Key | undefined {
   const letters = (key: string): string => key.toLowerCase().replaceAll(/[\s\p{Pd}\p{Cf}_]/gu, "");
-  return keys.find((key) => key === typed) ?? keys.find((key) => letters(key) === letters(typed));
+  const exact = keys.find((key) => key === typed);
+  if (exact !== undefined) return exact;
+  const typedLetters = letters(typed);
+  return keys.find((key) => letters(key) === typedLetters);
 }
 
 /**
@@ -171,7 +260,8 @@ function scalarOf(node: Scalar, text: string, aliased: ReadonlySet<string>): Omi
   const source = text.slice(start, end).trimEnd();
   const isPlain = node.type === "PLAIN";
   // An empty value starts after the spaces that precede its comment.
-  const valueEnd = text.slice(0, end).replace(/[ \t]+$/, "").length;
+  let valueEnd = end;
+  while (text[valueEnd - 1] === " " || text[valueEnd - 1] === "\t") valueEnd--;
   const [comment = ""] = isPlain ? (/^[ \t]+#.*/.exec(text.slice(valueEnd)) ?? []) : [];
   return {
     kind: "scalar",
@@ -205,12 +295,10 @@ function repair(text: string, keys: readonly string[]): string {
       const margin = line.startsWith(block.margin) ? block.margin : indentation;
       return spaces(margin) + line.slice(margin.length);
     }
-    const content = line
-      .slice(indentation.length)
-      .replaceAll(/"(?:[^"\\]|\\.)*"|'[^']*'|\u00A0/g, (match) => (match === "\u00A0" ? " " : match))
-      .replace(/^([\w-]+):(?=[^\s:])(?!\/\/)/, (match, key: string) =>
-        matchKey(key, keys) ? `${match} ` : match,
-      );
+    const content = withPlainSpaces(line.slice(indentation.length)).replace(
+      /^([\w-]+):(?=[^\s:])(?!\/\/)/,
+      (match, key: string) => (matchKey(key, keys) ? `${match} ` : match),
+    );
     const [itemMark = ""] = /^- +(?=\S+:)/.exec(content) ?? [];
     block = OPENS_BLOCK.test(content) ? { outer: width + itemMark.length } : undefined;
     return spaces(indentation) + content;
@@ -219,6 +307,14 @@ function repair(text: string, keys: readonly string[]): string {
     .split(/\r\n?|\n/)
     .map(repairLine)
     .join("\n");
+}
+
+/** Replaces no-break spaces outside quotes. */
+function withPlainSpaces(line: string): string {
+  if (!line.includes("\u00A0")) return line;
+  return line.replaceAll(/(?<!\\)"(?:[^"\\]|\\.)*"|'[^']*'|\u00A0/g, (match) =>
+    match === "\u00A0" ? " " : match,
+  );
 }
 
 function spaces(indentation: string): string {

@@ -102,9 +102,8 @@ export function problemText(fields: readonly FieldProblem[]): string {
 /** Returns the first problem of each field. The parse should have used `issueMessage` as its error map. */
 export function fieldProblems({ issues }: z.ZodError): FieldProblem[] {
   const problems = issues.flatMap((issue) => problemsOf(issue, issue.path));
-  return problems.filter(
-    ({ field }, index) => field === "" || problems.findIndex((problem) => problem.field === field) === index,
-  );
+  const seen = new Set<string>();
+  return problems.filter(({ field }) => field === "" || (!seen.has(field) && seen.add(field)));
 }
 
 /** Unpacks the issues that zod nests: unknown keys, invalid keys, and the alternatives of a union. */

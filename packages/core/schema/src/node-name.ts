@@ -24,3 +24,18 @@ export function toLabelValue(text: string): string {
     .slice(0, MAX_NAME_LENGTH)
     .replace(/[^A-Za-z0-9]+$/, "");
 }
+
+/** Turns "My phone" into "my-phone". Empty for a text without a Latin letter or a digit. */
+export function slugOf(text: string): string {
+  return /[a-z0-9]/i.test(text.normalize("NFKD")) ? toNodeName(text) : "";
+}
+
+/**
+ * Adds a suggestion to the message of a name that was refused for its characters.
+ *
+ * @returns the message unchanged if it is about something else, or if no name can be made of the text
+ */
+export function withNameSuggestion(message: string, typed: string): string {
+  const slug = message.includes("lower-case letters") && !message.includes(". Try ") ? slugOf(typed) : "";
+  return slug === "" || slug === typed ? message : `${message.replace(/\.$/, "")}. Try ${slug}.`;
+}

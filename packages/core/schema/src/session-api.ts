@@ -210,3 +210,6 @@ export type NewApiToken = z.infer<typeof newApiTokenSchema>;
 export function joinScope<View extends ApiTokenView>({ laterScope = [], extraScope = [], ...view }: View) {
   return { ...view, scope: view.scope && [...view.scope, ...laterScope, ...extraScope] };
 }
+
+/** The largest backup that can be restored. A backup is ASCII text. */
+export const MAX_BACKUP_FILE_BYTES = 24 * 1024 ** 2;

@@ -1,6 +1,6 @@
 // Pure functions that change a flag's definition, and resolve it for a node.
 import { type Labelled, labelMatcher } from "@pi-controller/roster";
-import { fieldError, MeshError, type NodeId, parseJson } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId, parseJson, readNumber, yesOrNo } from "@pi-controller/schema";
 import {
   type FlagDefinition,
   type FlagType,
@@ -74,10 +74,15 @@ function readValue({ text, value }: GivenValue, type: FlagType | undefined): Fla
   if (text === undefined) return value;
   if (value !== undefined) throw invalid("text", "must be omitted if value is given");
   if (type === "string") return text;
-  const parsed = flagValueSchema.safeParse(parseJson(text)).data;
+  if (type === "number") return readNumber(text) ?? text;
+  if (type === "boolean") return yesOrNo(text) ?? text;
+  const parsed = flagValueSchema.safeParse(
+    parseJson(text.replace(/^(?:true|false)$/i, text.toLowerCase())),
+  ).data;
   if (parsed === undefined) return text;
-  // Without a type, text such as 1.10 or a long serial number must not lose digits.
-  return type === undefined && typeof parsed === "number" && String(parsed) !== text ? text : parsed;
+  // Without a type, text such as 1.10 or a long serial number must not lose digits. Those of 21.0 do not count.
+  const losesDigits = typeof parsed === "number" && String(parsed) !== text.trim().replace(/\.0+$/, "");
+  return type === undefined && losesDigits ? text : parsed;
 }
 
 function typeOf(value: FlagValue): FlagType {

@@ -14,6 +14,8 @@ import { findCycle } from "./cycles.ts";
 import { channelOf, describeQuantity } from "./describe.ts";
 import type { RulesComponents } from "./ports.ts";
 
+export { rightsOf } from "./rights.ts";
+
 type Devices = Pick<DeviceDirectory, "get">;
 type Problems = Generator<FieldProblem, void>;
 

@@ -19,7 +19,8 @@ describe("a device's draft", () => {
     ["soon", "soon"],
     ["10m", 600],
     ["1,1 h", 3_960],
-    ["10 ms", "10 ms"],
+    ["100 ms", 0.1],
+    ["1h 30min", 5_400],
   ])("parses the number %j as %j", (text, maxOnSeconds) => {
     expect(settingsOf("switch", { maxOnSeconds: text })).toEqual({ kind: "switch", maxOnSeconds });
   });

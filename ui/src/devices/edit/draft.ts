@@ -1,7 +1,7 @@
 import { type DeviceKind, type SensorSource, sensorSourceSchema } from "@pi-controller/device-model";
 import { type DeviceSettings, type SettingName, settingsOfKind } from "@pi-controller/devices/contract";
+import { readGpio, slugOf, standardUnit } from "@pi-controller/schema";
 import { numberIn } from "../../forms/filled-in.ts";
-import { slugOf } from "../../forms/name-problem.ts";
 import { typedMilliseconds, typedSeconds } from "./typed-duration.ts";
 
 /** Settings as they are typed. A missing or empty one is left to its default. */
@@ -44,6 +44,8 @@ export function settingsOf(kind: DeviceKind, values: Values): Readonly<Record<st
 
 function parsed(name: SettingName, text: string): unknown {
   if (name === "activeLow") return text === "true";
+  if (name === "gpio") return readGpio(text) ?? text;
+  if (name === "unit") return standardUnit(text);
   if (name === "maxOnSeconds" || name === "intervalSeconds") return typedSeconds(text);
   if (name.endsWith("Ms")) return typedMilliseconds(text);
   return TEXT_SETTINGS.includes(name) ? text : numberIn(text);

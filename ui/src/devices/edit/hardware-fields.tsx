@@ -1,4 +1,4 @@
-import { membershipStateLabels } from "@pi-controller/schema";
+import { membershipStateLabels, readGpio } from "@pi-controller/schema";
 import { Problem } from "../../components/loaded-content.tsx";
 import { useMay } from "../../context.ts";
 import { compareText, shownName } from "../../format/names.ts";
@@ -27,7 +27,7 @@ export function HardwareFields({ draft }: Properties) {
         ] as const,
     )
     .sort(([, one], [, other]) => compareText(one, other));
-  const oneWireGpio = chip?.connection === "1-wire" && values.gpio ? Number(values.gpio) : undefined;
+  const oneWireGpio = chip?.connection === "1-wire" && values.gpio ? readGpio(values.gpio) : undefined;
   return (
     <>
       {nodes.length > 0 && (

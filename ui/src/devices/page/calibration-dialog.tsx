@@ -1,5 +1,6 @@
 import type { Channel } from "@pi-controller/device-model";
 import type { Calibration } from "@pi-controller/devices/contract";
+import { standardUnit } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Field, fieldsOf } from "../../forms/fields.tsx";
 import { filledIn, numberIn } from "../../forms/filled-in.ts";
@@ -82,7 +83,7 @@ function correctionOf({ scale, offset, unit }: Draft) {
   return filledIn({
     scale: numberIn(scale.trim()),
     offset: numberIn(offset.trim()),
-    unit: unit.trim(),
+    unit: standardUnit(unit),
   });
 }
 

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { yesOrNo } from "../typed/words.ts";
 
 /** A setting of the peer, which can be given as a flag, as an environment variable, or in the configuration file. */
 export interface SettingDefinition {
@@ -36,7 +37,7 @@ export type SettingsOf<Declared> = SettingValues<DefinitionsOf<Declared>>;
 
 /** The schema of a switch. It accepts the words of YAML 1.1 too, because people use them. */
 export const switchSetting = z.union(
-  [z.boolean(), z.stringbool({ truthy: ["true", "yes", "on", "1"], falsy: ["false", "no", "off", "0"] })],
+  [z.boolean(), z.string().transform(yesOrNo).pipe(z.boolean("must be true or false"))],
   "must be true or false",
 );
 

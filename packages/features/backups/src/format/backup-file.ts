@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import { MAX_BACKUP_FILE_BYTES, type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupSummarySchema } from "../contract/backup.ts";
 import { type AgeKey, badBackup, decrypt, encrypt } from "./age.ts";
@@ -11,7 +11,7 @@ const FORMAT = 1;
  * The largest backup that an unclaimed node accepts. Real ones are much smaller: about 5 MB for 20,000 users, tokens and nodes,
  * including deleted ones.
  */
-export const MAX_BACKUP_CHARACTERS = 24 * 1024 ** 2;
+export const MAX_BACKUP_CHARACTERS = MAX_BACKUP_FILE_BYTES;
 
 const ABOUT = "about.json";
 const SIGNATURE = "about.signature";

@@ -6,15 +6,14 @@ import {
   exitCodes,
   formatOf,
   interruptible,
-  parseDuration,
   printAs,
   readArguments,
-  readTextFile,
+  readText,
   type Terminal,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { decodeTyped, systemClock } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { systemClock } from "@pi-controller/runtime";
+import { MeshError, parseDuration } from "@pi-controller/schema";
 import {
   type AppliedDeployment,
   type AppliedFile,
@@ -187,7 +186,7 @@ async function readSource(paths: readonly (string | undefined)[], terminal: Term
   const [path, other] = paths.filter((each) => each !== undefined);
   if (path === undefined || other !== undefined)
     throw new UsageError("Specify one YAML file, or - for standard input");
-  const source = path === "-" ? decodeTyped(await terminal.readInput()) : await readTextFile(path);
+  const source = await readText(path, terminal);
   if (source.trim() === "") throw new UsageError(`${path} is empty`);
   if (source.length > MAX_SOURCE_LENGTH)
     throw new UsageError(

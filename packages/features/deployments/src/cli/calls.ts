@@ -1,6 +1,5 @@
 // The commands for functions and objects.
 import { isUtf8 } from "node:buffer";
-import { readFile } from "node:fs/promises";
 import {
   type CommandEnvironment,
   exitCodes,
@@ -8,14 +7,16 @@ import {
   plainText,
   printAs,
   readArguments,
+  readBytes,
   type Terminal,
   UsageError,
-  unreadableFile,
 } from "@pi-controller/cli-kit";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import { type CallsClient, callsClient, type ObjectReference } from "../gateway/calls-client.ts";
 import { callFlags, classFlags, readObjectFlags } from "./call-flags.ts";
 
+/** The most that a node accepts in a call. */
+const MAX_BODY_BYTES = 4 * 1024 ** 2;
 const PAGE_SIZE = 1_000;
 
 /** `pictl call`. @returns the exit code @throws UsageError, MeshError */
@@ -160,11 +161,7 @@ function parseHeader(text: string): [name: string, value: string] {
 
 /** As in curl, `@FILE` stands for a file's content, and `@-` for standard input. */
 async function readValue(text: string, terminal: Terminal): Promise<Uint8Array> {
-  if (text === "@-") return terminal.readInput();
-  if (!text.startsWith("@")) return Buffer.from(text);
-  return readFile(text.slice(1)).catch((error: unknown) => {
-    throw unreadableFile(text.slice(1), error);
-  });
+  return text.startsWith("@") ? readBytes(text.slice(1), terminal, MAX_BODY_BYTES) : Buffer.from(text);
 }
 
 /** A file or pipe gets the exact bytes. A terminal gets no control characters, because the bytes are untrusted. */

@@ -1,5 +1,7 @@
 // The effects of a settings change on a running device. docs/devices.md lists the outcome for each setting.
+
 import { isDeepStrictEqual } from "node:util";
+import { standardUnit } from "@pi-controller/schema";
 import type { DeviceUpdate } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 import { termsOf } from "./signals.ts";
@@ -36,7 +38,7 @@ export function editOf(before: DeviceRecord, after: DeviceRecord, update: Device
 function meaningOf(record: DeviceRecord): unknown[] {
   const { channels, resource, settings } = record;
   const mode = termsOf(record)?.mode;
-  const quantities = channels.map(({ name, unit }) => [name, unit]);
+  const quantities = channels.map(({ name, unit }) => [name, standardUnit(unit)]);
   const isInverted = mode?.kind === "input" && mode.activeLow;
   return [quantities, resource, isInverted, settings.startCount, settings.unitsPerPulse];
 }

@@ -1,5 +1,5 @@
 import { command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
-import { parseJson } from "@pi-controller/schema";
+import { parseJson, readNumber } from "@pi-controller/schema";
 import {
   deleteFlag,
   type Flag,
@@ -98,9 +98,11 @@ function revisionNote({ changedBy, name, revision, type }: Revised): string {
   return `${name} (${type}), revision ${revision} by ${changedBy}`;
 }
 
-/** Points out a string that was probably meant as JSON. */
+/** Points out a string that was probably meant as JSON or as a number. */
 export function setNote(flag: Revised): string {
   const { value } = flag;
+  if (typeof value === "string" && readNumber(value) !== undefined)
+    return `${revisionNote(flag)}. The value is a string. If you meant a number, add --type number`;
   const isBrokenJson = typeof value === "string" && /^\s*[[{]/.test(value) && parseJson(value) === undefined;
   const hint =
     ". The value is a string, and not valid JSON. If you meant JSON, correct it and add --type json";

@@ -5,6 +5,7 @@ import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Admission } from "../admission.ts";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
+import { MAX_STANDING_JOBS } from "../contract/index.ts";
 import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
 import { type JobSpec, jobKindOf } from "../contract/spec.ts";
 import { type DelegationComponents, delegableSchedule, signDelegated } from "../delegation.ts";
@@ -31,7 +32,6 @@ import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { Audience } from "../secrets/messages.ts";
 import type { StandingJobs } from "../standing-jobs.ts";
 
-export const MAX_STANDING_JOBS = 200;
 /** Unfinished one-off jobs in one node's custody. */
 export const MAX_OPEN_JOBS = 1_000;
 /** Default wait for an unreachable target. Short, because a user is usually waiting for all targets. */

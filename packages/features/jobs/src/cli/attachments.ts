@@ -19,6 +19,7 @@ import {
   jobFileNameSchema,
   listOutputFiles,
   MAX_JOB_FILE_BYTES,
+  MAX_SECRETS_BYTES,
   type Run,
   type SecretValues,
   uploadJobFile,
@@ -47,7 +48,7 @@ export async function readSecrets(
   for (const entry of options["secret-file"] ?? []) {
     const { name, path } = namedPath(entry);
     if (name === undefined) throw new UsageError("--secret-file must be NAME=FILE");
-    const text = await readTextFile(path);
+    const text = await readTextFile(path, MAX_SECRETS_BYTES);
     // Strips the newline that an editor adds to a one-line token. A PEM key keeps its final newline.
     secrets.set(name, /^(.*)\r?\n$/.exec(text)?.[1] ?? text);
   }

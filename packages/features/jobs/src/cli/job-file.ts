@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, join } from "node:path";
-import { didYouMean, type Flag, plainText, UsageError, yesOrNo } from "@pi-controller/cli-kit";
+import { didYouMean, type Flag, flagValue, plainText, UsageError } from "@pi-controller/cli-kit";
 import { withoutQuotes } from "@pi-controller/runtime";
 import {
   isEmpty,
@@ -10,6 +10,7 @@ import {
   USE_QUOTES,
   uncutText,
 } from "@pi-controller/runtime/yaml";
+import { wrongFileKind, yesOrNo } from "@pi-controller/schema";
 import { type JobOptions, jobFlags } from "./flags.ts";
 
 const fields: Readonly<Record<string, Flag>> = {
@@ -32,7 +33,12 @@ export function parseJobFile(path: string, text: string): JobOptions {
   const fail = (line: number, message: string): never => {
     throw new UsageError(`${path}, line ${line}: ${plainText(message)}`);
   };
-  const { root, problems } = parseTypedYaml(text, [...keys, ...plurals]);
+  const { root, problems, topKeys } = parseTypedYaml(text, [...keys, ...plurals]);
+  const isKnown = (key: string): boolean => matchKey(key, [...keys, ...plurals]) !== undefined;
+  // The command may come from the command line, and `devices` alone is a key of home files too.
+  const isOwn = topKeys.every(isKnown) && topKeys.join() !== "devices";
+  const otherKind = isOwn ? undefined : wrongFileKind(topKeys, "job");
+  if (otherKind !== undefined) throw new UsageError(`${path} ${otherKind}`);
   for (const { line, message } of problems) fail(line, message);
   if (root?.kind !== "map") throw new UsageError(`${path} must contain fields in the form NAME: VALUE`);
   const values = new Map<string, unknown>();
@@ -67,12 +73,13 @@ function valueOf({ key, line, value }: TypedEntry, fail: Fail): unknown {
   };
   const { multiple, value: placeholder } = fields[key] ?? {};
   if (placeholder === undefined) return yesOrNo(textOf(value)) ?? fail(line, `${key} must be true or false`);
-  if (multiple === undefined) return textOf(value);
+  if (multiple === undefined) return flagValue(textOf(value), fields[key]);
   if (value.kind === "list") return value.items.map(textOf);
   if (value.kind === "scalar" || !placeholder.includes("=")) return [textOf(value)];
-  return value.entries.map((entry, index) => {
-    const isRepeated = value.entries.findIndex((other) => other.key === entry.key) < index;
-    if (isRepeated) fail(entry.line, `${key}.${entry.key} is set twice`);
+  const seen = new Set<string>();
+  return value.entries.map((entry) => {
+    if (seen.has(entry.key)) fail(entry.line, `${key}.${entry.key} is set twice`);
+    seen.add(entry.key);
     return `${entry.key}=${textOf(entry.value)}`;
   });
 }

@@ -1,7 +1,16 @@
 // Converts the options of `pictl run` to a job specification.
 
-import { parseDuration, plainText, requireUnit, UsageError } from "@pi-controller/cli-kit";
+import { plainText, requireUnit, UsageError } from "@pi-controller/cli-kit";
 import { safeTransactionOf } from "@pi-controller/hardware/schemas";
+import {
+  parseDuration,
+  readNumber,
+  readSize,
+  separatorAdvice,
+  standardResource,
+  standardTimeZone,
+  withNameSuggestion,
+} from "@pi-controller/schema";
 import type * as z from "zod";
 import { type JobSpec, jobSpecSchema, type Placement } from "../contract/index.ts";
 import type { JobOptions } from "./flags.ts";
@@ -82,7 +91,9 @@ export function specOf(options: JobOptions, surroundings: Surroundings): JobSpec
   });
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) =>
-    plainText(`${flagOf(issue.path)}: ${problemOf(issue)}`),
+    plainText(
+      `${flagOf(issue.path)}: ${withNameSuggestion(problemOf(issue) ?? "", issue.path[0] === "name" ? (options.name ?? "") : "")}`,
+    ),
   );
   throw new UsageError(problems.join("\n"));
 }
@@ -116,7 +127,8 @@ function placementOf(options: JobOptions, nodes: readonly string[]): Placement {
 
 function scheduleOf(options: JobOptions, { timeZone }: Surroundings): object | undefined {
   const { missed, overlap, schedule: cron } = options;
-  if (cron !== undefined) return { cron, timeZone: options["time-zone"] ?? timeZone(), missed, overlap };
+  if (cron !== undefined)
+    return { cron, timeZone: standardTimeZone(options["time-zone"] ?? timeZone()), missed, overlap };
   const stray = (["time-zone", "missed", "overlap"] as const).find((flag) => options[flag] !== undefined);
   if (stray !== undefined) throw new UsageError(`--${stray} needs a --schedule`);
   return undefined;
@@ -126,13 +138,13 @@ function scheduleOf(options: JobOptions, { timeZone }: Surroundings): object | u
 function pinsOf(entries: readonly string[]): object {
   const pins = entries.map((entry) => {
     const [, pin, mode, onExpire] =
-      /^([^=]*)(?:=(input$|output|pwm)(?::(input|low|high))?)?$/.exec(entry) ?? [];
+      /^([^=]*)(?:=(input$|output|pwm)(?::(input|low|high))?)?$/.exec(entry.toLowerCase()) ?? [];
     if (pin === undefined) {
       throw new UsageError(
         `--pin must be like GPIO4, GPIO4=input, GPIO17=output:low or GPIO18=pwm, not “${entry}”`,
       );
     }
-    return [pin.toUpperCase(), mode && { mode, ...(onExpire && { onExpire }) }] as const;
+    return [standardResource(pin), mode && { mode, ...(onExpire && { onExpire }) }] as const;
   });
   const settings = pins.filter(([, setting]) => setting !== undefined);
   return {
@@ -150,7 +162,10 @@ function devicesOf(entries: readonly string[]): object {
       throw new UsageError(`--device must be like i2c-1:0x48 or i2c-1:0x20=1200+1300, not “${entry}”`);
     }
     const writes = safe?.split("+").map((hex) => [...Buffer.from(hex, "hex")]);
-    return [device, writes && safeTransactionOf(device.startsWith("spi") ? "spi" : "i2c", writes)] as const;
+    return [
+      standardResource(device),
+      writes && safeTransactionOf(device.startsWith("spi") ? "spi" : "i2c", writes),
+    ] as const;
   });
   const safe = devices.filter(([, transaction]) => transaction !== undefined);
   return {
@@ -170,10 +185,11 @@ function variableOf(entry: string, env: NodeJS.ProcessEnv): readonly [string, st
 
 function numberOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (!/^[-+]?\d*\.?\d+(e[-+]?\d+)?$/i.test(text)) {
-    throw new UsageError(`--${flag} must be a number such as ${flag === "cpu" ? 0.5 : 2}, not “${text}”`);
-  }
-  return Number(text);
+  const number = readNumber(text);
+  if (number !== undefined) return number;
+  const advice = separatorAdvice(text);
+  if (advice !== undefined) throw new UsageError(`--${flag}: ${text} has two meanings. ${advice}`);
+  throw new UsageError(`--${flag} must be a number such as ${flag === "cpu" ? 0.5 : 2}, not “${text}”`);
 }
 
 function millisecondsOf(flag: string, text: string | undefined): number | undefined {
@@ -187,9 +203,9 @@ function millisecondsOf(flag: string, text: string | undefined): number | undefi
 
 /** Units are powers of 1024, as in systemd and podman. */
 function bytesOf(text: string): number {
-  const [, amount, unit] = /^(\d*\.?\d+)\s?([kmgt])i?b?$/i.exec(text) ?? [];
-  if (unit === undefined) throw new UsageError(`--memory must be a size such as 64M or 1.5G, not “${text}”`);
-  return Math.round(Number(amount) * 1024 ** ("kmgt".indexOf(unit.toLowerCase()) + 1));
+  const bytes = readSize(text);
+  if (bytes === undefined) throw new UsageError(`--memory must be a size such as 64M or 1.5G, not “${text}”`);
+  return bytes;
 }
 
 /** The schema states its limits in bytes and milliseconds, which nobody types. */

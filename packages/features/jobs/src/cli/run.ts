@@ -7,15 +7,14 @@ import {
   type Mesh,
   printAs,
   readArguments,
-  readTextFile,
+  readText,
   splitCommand,
   type Terminal,
   trappingSignals,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { decodeTyped } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
-import { type Job, type JobSpec, jobKindOf, planJob, submitJob } from "../contract/index.ts";
+import { MeshError, rulesAllow } from "@pi-controller/schema";
+import { type Job, type JobSpec, jobKindOf, planJob, RUN_JOBS, submitJob } from "../contract/index.ts";
 import {
   type Destination,
   downloadOutputFiles,
@@ -83,27 +82,46 @@ async function readOptions(args: readonly string[], terminal: Terminal): Promise
   return mergeOptions(parseJobFile(values.file, await readText(values.file, terminal)), typed);
 }
 
-async function readText(path: string, terminal: Terminal): Promise<string> {
-  return path === "-" ? decodeTyped(await terminal.readInput()) : readTextFile(path);
-}
-
-async function preview({ mesh, terminal }: Session, spec: JobSpec, options: RunOptions): Promise<number> {
+async function preview(
+  { env, mesh, terminal }: Session,
+  spec: JobSpec,
+  options: RunOptions,
+): Promise<number> {
+  checkOutputOptions(spec, options);
   await openInputFiles(options);
+  // A dry run does not ask for secrets.
+  await readSecrets(options, { env, terminal: { ...terminal, askSecret: async () => "" } });
   const plan = await mesh.call(planJob, spec);
   await printAs(options.output, { data: plan, text: await previewText(plan, terminal.columns) }, terminal);
-  const problem = spec.placement.kind === "cluster" ? null : previewProblem(plan);
+  const problem =
+    spec.placement.kind === "cluster" ? null : (previewProblem(plan) ?? (await missingRight(mesh)));
   if (problem === null) return exitCodes.done;
   terminal.note(`${problem}\n`);
   return exitCodes.failed;
 }
 
-async function start(session: Session, spec: JobSpec, options: RunOptions): Promise<number> {
-  const { mesh, terminal } = session;
-  const waits = options.detach !== true && jobKindOf(spec) === "once";
-  if (waits && options.output !== undefined) throw new UsageError("-o needs --detach or --dry-run");
+async function missingRight(mesh: Mesh): Promise<string | null> {
+  const rights = await mesh.rights();
+  if (rights === undefined || rulesAllow(rights, RUN_JOBS)) return null;
+  return `To run it, you need the right to ${RUN_JOBS.verb} ${RUN_JOBS.resource}`;
+}
+
+function waitsFor(spec: JobSpec, options: RunOptions): boolean {
+  return options.detach !== true && jobKindOf(spec) === "once";
+}
+
+/** @throws UsageError if the job's output or files could not be delivered as asked */
+function checkOutputOptions(spec: JobSpec, options: RunOptions): void {
   if (options.raw === true && hasSeveralNodes(spec))
     throw new UsageError("--raw only works with a job on one node");
-  if (waits) requireFreePaths(destinationOf(spec, options));
+  if (waitsFor(spec, options)) requireFreePaths(destinationOf(spec, options));
+}
+
+async function start(session: Session, spec: JobSpec, options: RunOptions): Promise<number> {
+  const { mesh, terminal } = session;
+  const waits = waitsFor(spec, options);
+  if (waits && options.output !== undefined) throw new UsageError("-o needs --detach or --dry-run");
+  checkOutputOptions(spec, options);
   const files = await openInputFiles(options);
   const secrets = await readSecrets(options, session);
   const inputs = await uploadInputFiles(mesh, files);

@@ -17,6 +17,8 @@ import {
 
 /** The right to run code, and to change what runs. Every node checks it against a job's signature. */
 export const RUN_JOBS = { verb: "create", resource: "job-execution" } as const;
+/** The most schedules and services in a mesh. */
+export const MAX_STANDING_JOBS = 200;
 /** The right to read a job's command, environment and output. */
 export const READ_JOB_CONTENTS = { verb: "get", resource: "job-execution" } as const;
 

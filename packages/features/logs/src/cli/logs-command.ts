@@ -90,7 +90,7 @@ export function queryOf(given: { readonly [Flag in FilterFlag]?: string | undefi
   readonly query: object;
 } {
   const { boot, level, priority, search, source, unit, until } = given;
-  const common = { search, since: timeOf(given.since), limit: wholeNumber("limit", given.limit) };
+  const common = { search, since: timeOf("since", given.since), limit: wholeNumber("limit", given.limit) };
   const hasJournalFlag = [boot, priority, unit, until].some((value) => value !== undefined);
   if (source !== "journal" && source !== KERNEL_UNIT && !(source === undefined && hasJournalFlag)) {
     if (hasJournalFlag)
@@ -107,15 +107,15 @@ export function queryOf(given: { readonly [Flag in FilterFlag]?: string | undefi
     ...common,
     unit: source === KERNEL_UNIT ? source : unit,
     priority: priority ?? new Map(Object.entries(priorityOfLevel)).get(level ?? "") ?? level,
-    until: timeOf(until),
+    until: timeOf("until", until),
     boot: bootsAgo === undefined ? undefined : 0 - bootsAgo,
   };
   return { isJournal: true, query: withoutUndefined(query) };
 }
 
 /** The node reads simple ages itself, by its own clock. */
-function timeOf(text: string | undefined): string | undefined {
-  return text === undefined || logTimeSchema.safeParse(text).success ? text : readTime(text);
+function timeOf(flag: string, text: string | undefined): string | undefined {
+  return text === undefined || logTimeSchema.safeParse(text).success ? text : readTime(flag, text);
 }
 
 function wholeNumber(flag: string, text: string | undefined): number | undefined {

@@ -1,7 +1,8 @@
 import type { Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import { standardUnit } from "@pi-controller/schema";
 import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
 import { type Announcement, type Component, keyedComponents, ORIGIN, type Values } from "./announcement.ts";
-import { sensorClass, standardUnit } from "./sensor-classes.ts";
+import { sensorClass } from "./sensor-classes.ts";
 
 export interface DeviceExposure {
   /** Without this right, an output appears as a sensor. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { sensorClass, standardUnit } from "./sensor-classes.ts";
+import { sensorClass } from "./sensor-classes.ts";
 
 it.each([
   ["temperature", "gauge", "°F", "temperature"],
@@ -23,18 +23,4 @@ it.each([
   ["kWh", "gas", "Gas", "energy"],
 ])("maps a total in %s of %s, shown as %s, to the device class %s", (unit, name, displayName, expected) => {
   expect(sensorClass({ name: "count", type: "total", unit }, { name, displayName })).toBe(expected);
-});
-
-it.each([
-  ["m3", "m³"],
-  ["m3/h", "m³/h"],
-  ["l", "L"],
-  ["l/min", "L/min"],
-  ["kwh", "kWh"],
-  ["KWH", "kWh"],
-  ["mWh", "mWh"],
-  ["MW", "MW"],
-  ["eggs", "eggs"],
-])("normalizes the unit %s to %s", (typed, standard) => {
-  expect(standardUnit(typed)).toBe(standard);
 });

@@ -24,16 +24,6 @@ const TOTAL_UNITS = {
 const GAS_UNITS: readonly string[] = ["m³", "ft³"];
 const GAS_NAME = /\bgas/i;
 
-const UNITS: readonly string[] = [...Object.values(GAUGE_UNITS), ...Object.values(TOTAL_UNITS)].flat();
-
-/** Home Assistant's spelling of a counter's unit as people type it, such as m3 or kwh. Any other unit stays as it is. */
-export function standardUnit(unit: string): string {
-  // Only its case tells milli from mega.
-  const plain = (text: string) =>
-    text.normalize("NFKC").replaceAll(/[^mM]|(?<!^)M/g, (each) => each.toLowerCase());
-  return UNITS.find((each) => plain(each) === plain(unit)) ?? unit;
-}
-
 /** Returns Home Assistant's device class for a channel, or undefined if none fits its unit. */
 export function sensorClass(
   { name, type, unit }: Pick<Channel, "name" | "type" | "unit">,

@@ -5,7 +5,7 @@ import {
   gpioResourceTextSchema,
   reservationIdSchema,
 } from "@pi-controller/hardware/schemas";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, standardResource } from "@pi-controller/schema";
 import { getReservation, listReservations, reservePin } from "../contract/index.ts";
 
 export type Reservation = Pick<GpioView, "id" | "token"> & Partial<Pick<GpioView, "mode">>;
@@ -20,7 +20,7 @@ interface ReservationsComponents {
 /** Whether the first two words are a node and a pin, which together stand for a reservation. */
 export function isPinOfNode([node, pin]: readonly string[]): boolean {
   const isWhole = node === undefined || node.includes("/") || reservationIdSchema.safeParse(node).success;
-  return !isWhole && gpioResourceTextSchema.safeParse(pin).success;
+  return !isWhole && gpioResourceTextSchema.safeParse(standardResource(pin ?? "")).success;
 }
 
 /** Finds a reservation by its id, its name, or its node and pin. */
@@ -40,7 +40,9 @@ export class Reservations {
     const { mesh } = this.#components;
     if (reservationIdSchema.safeParse(text).success) return mesh.call(getReservation, { id: text });
     const slash = text.lastIndexOf("/");
-    return slash < 0 ? this.#byName(text) : this.#byPin(text.slice(0, slash), text.slice(slash + 1), value);
+    return slash < 0
+      ? this.#byName(text)
+      : this.#byPin(text.slice(0, slash), standardResource(text.slice(slash + 1)), value);
   }
 
   async #byName(name: string): Promise<Reservation> {

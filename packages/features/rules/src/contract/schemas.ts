@@ -9,6 +9,7 @@ import {
 import * as z from "zod";
 
 export const MAX_ACTIONS = 16;
+export const MAX_RULES_PER_NODE = 500;
 export const weekdays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
 export type Weekday = (typeof weekdays)[number];
 

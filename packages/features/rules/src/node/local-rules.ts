@@ -4,7 +4,13 @@ import { type CallContext, demand } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule } from "../check-rule.ts";
-import { outputsOf, type Rule, type RuleSpec, ruleSpecSchema } from "../contract/index.ts";
+import {
+  MAX_RULES_PER_NODE,
+  outputsOf,
+  type Rule,
+  type RuleSpec,
+  ruleSpecSchema,
+} from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Saved, Submission } from "../messages.ts";
@@ -16,7 +22,6 @@ import { LocalRule } from "./local-rule.ts";
 import { meaningsOf } from "./meanings.ts";
 import type { RuleStorage, StoredRule } from "./rule-file.ts";
 
-export const MAX_RULES_PER_NODE = 500;
 /** The times at which rules fired are saved rarely, to spare the SD card. */
 const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
 /** Time to replace a device or to apply a whole file, before the rules that it breaks are reported. */

@@ -1,5 +1,7 @@
 // The meaning of a rule's devices when it was saved. A target of 68 means something else once its sensor reads °C.
+
 import type { DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
+import { standardUnit } from "@pi-controller/schema";
 import { inputOf, outputsOf, type RuleSpec } from "../contract/index.ts";
 import { channelOf } from "../describe.ts";
 
@@ -40,5 +42,5 @@ function quantityOf(device: DeviceInfo, { thermostat, when }: RuleSpec): string 
   const name = when?.type === "reading" ? when.channel : thermostat?.channel;
   const channel = channelOf(device, name, thermostat === undefined ? "trigger" : "thermostat");
   if (channel === undefined) return ` without ${name}`;
-  return channel.unit === "" ? ` of ${channel.name}` : ` of ${channel.name} in ${channel.unit}`;
+  return channel.unit === "" ? ` of ${channel.name}` : ` of ${channel.name} in ${standardUnit(channel.unit)}`;
 }

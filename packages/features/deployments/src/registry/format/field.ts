@@ -86,7 +86,6 @@ export class Field {
     for (const { key, line, value } of node.entries) {
       const path = [this.#location.path, key.slice(0, MAX_SHOWN_KEY_LENGTH)].filter(Boolean).join(".");
       const field = new Field(value, this.#reading, { path, line });
-      if (key === "<<") field.fail("is a merge key, which is not supported: repeat the fields");
       if (entries.has(key)) field.fail("is set twice");
       entries.set(key, field);
     }

@@ -215,7 +215,8 @@ placement: {pins: [GPIO17:output, 4], buses: [i2c-1:0x48:0x49, spi-0-1], min_mem
     ["clusters: [home, home]", "clusters[1] repeats home"],
     ["placement: {buses: i2c-1}", "must be an I2C bus with its addresses"],
     ["env: {__proto__: x}", "is not a valid name"],
-    ["<<: {port: 81}", "is a merge key"],
+    ["<<: *missing", "Line 3 must merge a map"],
+    ["throughput: 1,000", "throughput has two meanings. Write 1000 or 1."],
     ["port: [", "Line 3 cannot be parsed"],
   ])("rejects %j", (line, message) => {
     expect(() => parse(WEB_APP + line)).toThrow(message);

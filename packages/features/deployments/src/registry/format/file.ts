@@ -1,6 +1,6 @@
 // Translates the files that users write into the model. docs/packages.md describes them.
 import { parseTypedYaml } from "@pi-controller/runtime/yaml";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, wrongFileKind } from "@pi-controller/schema";
 import type { ClassSpec, DeploymentRequest, Package } from "../model.ts";
 import { nameOf } from "../names.ts";
 import {
@@ -47,7 +47,9 @@ const consistency = values.choice(
  * @throws MeshError INVALID_ARGUMENT naming the line and the field; the errors of `findPackage`
  */
 export function parseFile(text: string, findPackage: PackageLookup): ParsedFile {
-  const { problems, root } = parseTypedYaml(text, COMMON_KEYS);
+  const { problems, root, topKeys } = parseTypedYaml(text, COMMON_KEYS);
+  const otherKind = wrongFileKind(topKeys, "app");
+  if (otherKind !== undefined) throw new MeshError("INVALID_ARGUMENT", `The file ${otherKind}`);
   const [problem] = problems;
   if (problem !== undefined)
     throw new MeshError("INVALID_ARGUMENT", `Line ${problem.line} ${problem.message}`);

@@ -1,3 +1,4 @@
+import { readGpio, standardResource } from "@pi-controller/schema";
 import type { Placement } from "../model.ts";
 import type { Field } from "./field.ts";
 import { bytes, choice, read, readUnique } from "./values.ts";
@@ -18,16 +19,17 @@ export function readPlacement(field: Field): Placement {
 
 /** A pin without a mode is an input, which drives nothing. */
 function readPin(field: Field): Pin {
-  const [, gpio, mode = "input"] =
-    /^(?:gpio)?(\d{1,2})(?::(input|output|pwm))?$/.exec(field.text().toLowerCase()) ?? [];
-  if (gpio === undefined || Number(gpio) > MAX_GPIO)
+  const [, pin = "", mode = "input"] =
+    /^([^:=]+)(?:[:=](input|output|pwm))?$/.exec(field.text().toLowerCase()) ?? [];
+  const gpio = readGpio(pin);
+  if (gpio === undefined || gpio > MAX_GPIO)
     field.fail(`must be a pin from GPIO0 to GPIO${MAX_GPIO}, such as GPIO17, GPIO17:output or GPIO18:pwm`);
-  return { gpio: Number(gpio), mode: mode as Pin["mode"] };
+  return { gpio, mode: mode as Pin["mode"] };
 }
 
 function readBus(field: Field): Bus {
-  const text = field.text().toLowerCase();
-  const [, spiBus, chipSelect] = /^spi-(\d{1,2})-(\d)$/.exec(text) ?? [];
+  const text = standardResource(field.text()).toLowerCase();
+  const [, spiBus, chipSelect] = /^spi-(\d{1,2})\.(\d)$/.exec(text) ?? [];
   if (spiBus !== undefined) return { kind: "spi", bus: Number(spiBus), chipSelect: Number(chipSelect) };
   const [, bus, addresses] = /^i2c-(\d{1,2})((?::0x[0-7][\da-f]){1,16})$/.exec(text) ?? [];
   if (addresses === undefined)

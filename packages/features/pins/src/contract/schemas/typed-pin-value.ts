@@ -1,13 +1,7 @@
 import type { GpioValue } from "@pi-controller/hardware/schemas";
+import { readChoice, readFraction, readNumber, yesOrNo } from "@pi-controller/schema";
 
-const LEVELS: Readonly<Record<string, "high" | "low">> = {
-  high: "high",
-  on: "high",
-  "1": "high",
-  low: "low",
-  off: "low",
-  "0": "low",
-};
+const PWM = /^(?:(?<percent>[\d.,]+?) ?%)?,? ?(?:(?<hertz>[\d.,]+) ?Hz)?$/i;
 
 /**
  * Parses a value as people type it: `high`, `off`, or for PWM `7.5%`, `50Hz`, or both with a comma.
@@ -15,13 +9,16 @@ const LEVELS: Readonly<Record<string, "high" | "low">> = {
  * @returns undefined for other text
  */
 export function pinValueOf(text: string): GpioValue | undefined {
-  const level = LEVELS[text.toLowerCase()];
+  const isOn = yesOrNo(text);
+  const level = isOn === undefined ? readChoice(text, ["high", "low"]) : isOn ? "high" : "low";
   if (level !== undefined) return { level };
-  const found = /^(?:(?<percent>\d+(?:\.\d+)?)%)?,?(?:(?<hertz>\d+(?:\.\d+)?)Hz)?$/i.exec(text)?.groups;
-  const { percent, hertz } = found ?? {};
-  if (percent === undefined && hertz === undefined) return undefined;
-  return {
-    ...(percent === undefined ? {} : { dutyCycle: Number(percent) / 100 }),
-    ...(hertz === undefined ? {} : { frequencyHz: Number(hertz) }),
+  const { percent, hertz } = PWM.exec(text.trim())?.groups ?? {};
+  const dutyCycle = percent === undefined ? undefined : readFraction(`${percent}%`);
+  const frequencyHz = hertz === undefined ? undefined : readNumber(hertz);
+  const given = [percent, hertz].filter((part) => part !== undefined).length;
+  const value = {
+    ...(dutyCycle !== undefined && { dutyCycle }),
+    ...(frequencyHz !== undefined && { frequencyHz }),
   };
+  return given > 0 && Object.keys(value).length === given ? value : undefined;
 }

@@ -1,0 +1,58 @@
+// Values whose meaning depends on the device: `50%` suits a dimmer but not a servo, and an open contact is off, unlike a valve.
+import type { Caller } from "@pi-controller/cli-kit";
+import { formatValue, getDevice } from "@pi-controller/devices/contract";
+import { readQuantity, standardUnit } from "@pi-controller/schema";
+import { inField, ValueError } from "./value-error.ts";
+
+export type Channel = Parameters<typeof formatValue>[0];
+
+/** @throws MeshError NOT_FOUND */
+export type ChannelLookup = (device: string) => Promise<readonly Channel[]>;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const AMOUNTS = ["value", "above", "below", "target", "hysteresis"];
+
+export function channelsInMesh(mesh: Caller): ChannelLookup {
+  return async (name) => (await mesh.call(getDevice, { name })).channels;
+}
+
+/**
+ * Reads numbers with a unit, and a device's own words for on and off, in a rule or in a command to a device.
+ *
+ * @throws ValueError for a unit that is not the device's; the errors of `channelsOf`
+ */
+export async function withDeviceValues(
+  input: Fields,
+  channelsOf: ChannelLookup,
+): Promise<Record<string, unknown>> {
+  const channelOf = async (): Promise<Channel | undefined> => {
+    const { channel, device, name, sensor } = input;
+    const deviceName = device ?? sensor ?? name;
+    if (typeof deviceName !== "string") return undefined;
+    const channels = await channelsOf(deviceName);
+    const wanted = channel ?? (sensor === undefined ? undefined : "temperature");
+    return channels.find((each) => each.name === wanted) ?? channels[0];
+  };
+  const read = async (key: string, value: unknown): Promise<unknown> => {
+    if (Array.isArray(value)) return Promise.all(value.map((item, index) => inField(index, read(key, item))));
+    if (typeof value === "object" && value !== null) return withDeviceValues(value as Fields, channelsOf);
+    if (typeof value !== "string" || value === "on" || value === "off") return value;
+    if (key === "to") return stateOf(value, await channelOf());
+    const { amount, unit } = (AMOUNTS.includes(key) ? readQuantity(value) : undefined) ?? {};
+    if (unit === undefined) return value;
+    const own = (await channelOf())?.unit ?? "";
+    if (standardUnit(unit) === standardUnit(own) || (unit === "°" && own.startsWith("°"))) return amount;
+    throw new ValueError(own === "" ? `cannot have the unit ${unit}` : `must be in ${own}, not in ${unit}`);
+  };
+  const values = { ...input };
+  for (const [key, value] of Object.entries(input)) values[key] = await inField(key, read(key, value));
+  return values;
+}
+
+function stateOf(text: string, channel: Channel | undefined): string {
+  if (channel?.type !== "binary") return text;
+  const word = text.trim().toLowerCase();
+  if (word === formatValue(channel, 1)) return "on";
+  return word === formatValue(channel, 0) ? "off" : text;
+}

@@ -1,0 +1,38 @@
+import {
+  readFraction,
+  readGpio,
+  readSize,
+  readTimeOfDay,
+  readWeekdays,
+  standardResource,
+  standardTimeZone,
+  standardUnit,
+} from "@pi-controller/schema";
+
+/** Turns what people type into the API's form. @returns undefined to leave the text to the field's ordinary reader */
+export type Notation = (text: string) => unknown;
+
+/** A field's name has the same meaning throughout the API. */
+const BY_NAME: readonly (readonly [name: RegExp, notation: Notation])[] = [
+  [/^gpio$|Gpio$/, readGpio],
+  [/^resource$/, standardResource],
+  [/^at$/, readTimeOfDay],
+  [/^timeZone$/, standardTimeZone],
+  [/^dutyCycle$/, readFraction],
+  [/Bytes$/, (text) => readSize(text)],
+];
+
+/**
+ * The notation of a field, or of the items of a list.
+ *
+ * @param siblings the names of all fields of the same object
+ */
+export function notationOf(name: string, siblings: readonly string[]): Notation | undefined {
+  // Elsewhere, `unit` is a systemd unit, `days` is a number, and `pins` are Kubernetes device names.
+  if (name === "unit")
+    return siblings.includes("scale") || siblings.includes("gpio") ? standardUnit : undefined;
+  if (name === "days") return siblings.includes("at") ? readWeekdays : undefined;
+  if (name === "pins" || name === "devices")
+    return siblings.includes("cpuCores") ? standardResource : undefined;
+  return BY_NAME.find(([pattern]) => pattern.test(name))?.[1];
+}

@@ -1,0 +1,23 @@
+/** In the spelling of the SI, which Home Assistant requires too. */
+const UNITS: readonly string[] = [
+  "°C °F K Pa hPa kPa bar mbar psi lx V mV A mA W mW kW Wh kWh MWh Hz kHz mm cm m mm/h",
+  "L mL gal m³ ft³ L/s L/min L/h m³/h gal/min",
+].flatMap((line) => line.split(" "));
+
+/** The standard spelling of a unit as people type it, such as `m3`, `l`, `kwh` or `C`. Any other unit is only trimmed. */
+export function standardUnit(typed: string): string {
+  const plain = plainUnit(typed);
+  return UNITS.find((unit) => plainUnit(unit) === plain) ?? typed.trim();
+}
+
+function plainUnit(text: string): string {
+  return (
+    text
+      .trim()
+      .replace(/^(?:[°º]|deg)\s?(?=[cf]$)/i, "")
+      .normalize("NFKC")
+      .replace("^", "")
+      // Only its case tells milli from mega.
+      .replaceAll(/[^mM]|(?<!^)M/g, (letter) => letter.toLowerCase())
+  );
+}

@@ -1,12 +1,15 @@
 import {
   ArgumentsError,
+  type CustomCommand,
   type Environment,
   exitCodeOf,
   exitCodes,
   plainText,
+  readArguments,
   splitCommand,
   type Terminal,
   UsageError,
+  watchFlag,
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import { builtIn, builtInNames } from "./built-in.ts";
@@ -18,6 +21,7 @@ import { allCommandsHelp, builtInHelp, generalHelp, nounHelp, usageOf } from "./
 import { fieldsOf } from "./input/fields.ts";
 import { runProcedure } from "./run-procedure.ts";
 import { processTerminal } from "./terminal.ts";
+import { watchCommand } from "./watch.ts";
 
 /** Runs a command line, and prints any error. @returns the exit code */
 export async function run(
@@ -37,17 +41,28 @@ export async function run(
       environment.terminal.print(builtInHelp(own));
     } else {
       const args = without(without(argv, first), own.name.includes(" ") ? second : undefined);
-      return (
-        (await own.run(args, {
-          ...environment,
-          withMesh: (context, use, options) => withMesh(environment.env, context, use, options),
-        })) ?? exitCodes.done
-      );
+      return await runBuiltIn(own, args, environment);
     }
     return exitCodes.done;
   } catch (error) {
     return printError(error, environment.terminal);
   }
+}
+
+async function runBuiltIn(
+  command: CustomCommand,
+  args: readonly string[],
+  { env, terminal }: Environment,
+): Promise<number> {
+  const runOn = (output: Terminal) =>
+    command.run(args, {
+      env,
+      terminal: output,
+      withMesh: (context, use, options) => withMesh(env, context, use, options),
+    });
+  if (command.flags["watch"] === watchFlag && readArguments(args, command.flags).values["watch"])
+    return watchCommand(runOn, terminal);
+  return (await runOn(terminal)) ?? exitCodes.done;
 }
 
 /** A `--help` after `--` belongs to the command that pictl runs. */

@@ -50,11 +50,29 @@ export function watch(
   if (custom !== undefined) return custom;
   if (procedure.name === watchPins.name) return followPins(client, input, options);
   if (procedure.yields === true) return followProcedure(client, options);
-  const poll = tolerateOutages(call);
+  return showChanges(terminal, async () => {
+    names.forget();
+    return outputText(procedure, await call(), { format, columns: terminal.columns, names });
+  });
+}
+
+/** Implements `--watch` for a hand-written command, by running it again and again. @returns the exit code */
+export function watchCommand(
+  run: (terminal: Terminal) => Promise<unknown>,
+  terminal: Terminal,
+): Promise<number> {
+  return showChanges(terminal, async () => {
+    const printed: string[] = [];
+    await run({ ...terminal, print: (text) => void printed.push(text) });
+    return printed.join("");
+  });
+}
+
+function showChanges(terminal: Terminal, render: () => Promise<string>): Promise<number> {
+  const poll = tolerateOutages(render);
   return interruptible(async (signal) => {
     for (let shown = ""; ; await sleep(EVERY_MS, undefined, { signal })) {
-      names.forget();
-      const text = await outputText(procedure, await poll(), { format, columns: terminal.columns, names });
+      const text = await poll();
       if (text === shown) continue;
       // On a terminal the new state replaces the old one.
       if (terminal.columns !== undefined) terminal.print("\u001b[H\u001b[2J");

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   ApiTokens,
@@ -19,7 +18,13 @@ import {
 } from "@pi-controller/access";
 import type { Membership, Network } from "@pi-controller/mesh";
 import type { JobRuns } from "@pi-controller/procedures";
-import { decodeTyped, errorMessage, type Service, withoutQuotes } from "@pi-controller/runtime";
+import {
+  decodeTyped,
+  errorMessage,
+  readLimitedFileSync,
+  type Service,
+  withoutQuotes,
+} from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Events } from "@pi-controller/telemetry";
 import {
@@ -146,7 +151,7 @@ function oidcProvider(config: Config): OidcOptions | undefined {
 
 function readSecret(file: string): string {
   try {
-    return withoutQuotes(decodeTyped(readFileSync(file)));
+    return withoutQuotes(decodeTyped(readLimitedFileSync(file)));
   } catch (error) {
     const message = `Cannot read the file ${file} (oidc-client-secret-file): ${errorMessage(error)}`;
     throw new MeshError("FAILED_PRECONDITION", message);

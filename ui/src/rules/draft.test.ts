@@ -1,3 +1,4 @@
+import { type DeviceInfo } from "@pi-controller/device-model";
 import { type RuleInput, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { expect, it } from "vitest";
 import { draftOf, newAction, newDraft, requestOf } from "./draft.ts";
@@ -48,4 +49,10 @@ it("accepts a decimal comma in the numbers of a thermostat, a trigger and an act
     when: { above: 21.5, hysteresis: 0.5 },
     actions: [{ value: 12.5 }],
   });
+});
+
+it("accepts a target with the sensor's unit, and no other", () => {
+  const air = { name: "air", channels: [{ name: "temperature", unit: "°C" }] } as unknown as DeviceInfo;
+  const draft = { ...newDraft("thermostat"), device: "air", threshold: "21,5 °C", hysteresis: "2 °F" };
+  expect(requestOf(draft, [air])).toMatchObject({ thermostat: { target: 21.5, hysteresis: "2 °F" } });
 });

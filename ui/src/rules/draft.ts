@@ -1,5 +1,6 @@
 // A rule while it is edited. Numbers are text, so that half-typed input survives and the schema can report it.
-import type { DeviceInfo } from "@pi-controller/device-model";
+
+import { type DeviceInfo } from "@pi-controller/device-model";
 import { isOutput } from "@pi-controller/devices/contract";
 import {
   type Action,
@@ -9,7 +10,8 @@ import {
   type Trigger,
   weekdays,
 } from "@pi-controller/rules/contract";
-import { filledIn, numberIn } from "../forms/filled-in.ts";
+import { channelOf } from "@pi-controller/rules/describe";
+import { amountIn, filledIn, numberIn } from "../forms/filled-in.ts";
 
 export interface ActionDraft {
   /** A stable key for rendering. */
@@ -177,7 +179,8 @@ export function hasOutputs({ actions, type }: RuleDraft): boolean {
 }
 
 /** The request for a draft, not validated yet. It leaves out the fields that the editor does not show. */
-export function requestOf(draft: RuleDraft): object {
+export function requestOf(typed: RuleDraft, devices: readonly DeviceInfo[] = []): object {
+  const draft = withoutUnits(typed, devices);
   const { actions, displayName, enabled, name, node, onStale, type } = draft;
   return {
     ...filledIn({
@@ -191,6 +194,21 @@ export function requestOf(draft: RuleDraft): object {
     ...(type === "thermostat"
       ? { thermostat: thermostatOf(draft) }
       : { when: { type, ...triggerOf(draft, type) }, actions: actions.map(actionOf) }),
+  };
+}
+
+/** A number may be followed by its device's unit, as in `21 °C` or `50%`. */
+function withoutUnits(draft: RuleDraft, devices: readonly DeviceInfo[]): RuleDraft {
+  const plain = (text: string, name: string, channel = ""): string => {
+    const device = devices.find((each) => each.name === name);
+    const use = draft.type === "thermostat" ? "thermostat" : "trigger";
+    return String(amountIn(text, channelOf(device, channel || undefined, use)?.unit ?? ""));
+  };
+  return {
+    ...draft,
+    threshold: plain(draft.threshold, draft.device, draft.channel),
+    hysteresis: plain(draft.hysteresis, draft.device, draft.channel),
+    actions: draft.actions.map((action) => ({ ...action, number: plain(action.number, action.device) })),
   };
 }
 

@@ -26,9 +26,12 @@ export function RuleDialog({ devices, initial, names, ...callbacks }: Properties
   const [draft, field, setDraft] = useDraft(initial);
   const editor = { devices, draft, onChange: setDraft };
   const isThermostat = draft.type === "thermostat";
-  const preview = ruleSpecSchema.safeParse({ ...requestOf(draft), name: "preview" }).data;
+  const preview = ruleSpecSchema.safeParse({ ...requestOf(draft, devices), name: "preview" }).data;
   const save = async () =>
-    client.call(draft.isNew ? createRule : updateRule, parseInput(ruleSpecSchema, requestOf(draft), "rule"));
+    client.call(
+      draft.isNew ? createRule : updateRule,
+      parseInput(ruleSpecSchema, requestOf(draft, devices), "rule"),
+    );
   return (
     <FormDialog
       {...callbacks}

@@ -8,6 +8,7 @@ import {
   printAs,
   readArguments,
   UsageError,
+  watchFlag,
 } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { listClusters } from "@pi-controller/clusters/contract";
@@ -21,13 +22,14 @@ import { readStandingJobs, standingJobsText } from "./job-status.ts";
 import { countLapsedSignatures } from "./lapsed-signatures.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
+const statusFlags = { ...flags, watch: watchFlag } as const;
 
 export const statusCommand: CustomCommand = {
   summary: "Show the state of the mesh at a glance",
-  flags,
+  flags: statusFlags,
   example: "",
   run(args, { env, terminal }) {
-    const { values } = readArguments(args, flags, 0);
+    const { values } = readArguments(args, statusFlags, 0);
     return withMesh(env, values.context, async (mesh) => {
       const status = await readStatus(await mesh.client());
       await printAs(values.output, { data: status, text: statusText(status) }, terminal);

@@ -15,6 +15,12 @@ const nodes = [
   { id: `12D3KooW${"b".repeat(44)}`, name: "pi-b", membership: { state: "dead" } },
 ] as NodeView[];
 
+const HEADER = Array.from({ length: 28 }, (_, gpio) => ({
+  gpio,
+  reservedFor: null,
+  reservation: gpio === 26 ? "held" : null,
+}));
+
 type Stored = Record<string, unknown> & { name: string };
 
 /** Stores what it is sent. The integration test runs the same commands against real peers. */
@@ -42,6 +48,8 @@ function createMesh(rights?: readonly Rule[]) {
     const items = stored[section];
     const name = (input["id"] as string | undefined) ?? input.name;
     if (verb === "plan") return {};
+    if (procedure === "pins.show") return { header: HEADER };
+    if (procedure === "pins.get") return { holder: { userName: "ada" } };
     if (verb === "list") return { items: [...items.values()].map((item) => views[section](item)) };
     if (verb === "get") return views[section](items.get(name) as Stored);
     const rival = [...items.values()].find(
@@ -370,6 +378,13 @@ describe("a dry run", () => {
     await expect(createMesh().apply(text, { dryRun: true })).rejects.toThrow(
       "device s256: there can be at most 256 devices on pi-a",
     );
+  });
+
+  it.each([
+    [40, "GPIO40 is not on this board's header"],
+    [26, "GPIO26 is reserved by ada"],
+  ])("finds that a device cannot have GPIO%d", async (pump, message) => {
+    await expect(createMesh().apply(switches({ pump }), { dryRun: true })).rejects.toThrow(message);
   });
 
   it("finds a missing right", async () => {

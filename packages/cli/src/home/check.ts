@@ -8,6 +8,7 @@ import { jobKindOf, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contr
 import { checkRule } from "@pi-controller/rules/checks";
 import { inputOf, MAX_RULES_PER_NODE, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, type NodeView } from "@pi-controller/schema";
+import { checkPins } from "./check-pins.ts";
 import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
@@ -32,6 +33,7 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   await checkJobs(components, plan);
   // Rules would report every faulty device as missing.
   components.problems.throwIfAny();
+  await checkPins(components.mesh, plan, components.problems);
   await checkRules(components, plan, planned);
   components.problems.throwIfAny();
 }

@@ -69,6 +69,9 @@ export const outputFlag = {
   help: "Output format for programs",
 } as const satisfies Flag;
 
+/** `pictl` implements this flag by running the command again and again. */
+export const watchFlag = { short: "w", help: "Keep showing changes" } as const satisfies Flag;
+
 export const selectorFlag = {
   value: "KEY=VALUE",
   short: "l",

@@ -21,6 +21,7 @@ export {
   readArguments,
   selectorFlag,
   splitCommand,
+  watchFlag,
 } from "./custom-command.ts";
 export {
   type DurationField,

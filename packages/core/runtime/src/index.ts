@@ -12,7 +12,13 @@ export {
 export { Emitter, type Unsubscribe } from "./emitter.ts";
 export { errorCode, errorMessage, toError } from "./errors.ts";
 export { ifThere, makeDirectory, readAt } from "./files.ts";
-export { MAX_TYPED_FILE_BYTES, readLimitedFile, readUpTo, withinLimit } from "./limited-read.ts";
+export {
+  MAX_TYPED_FILE_BYTES,
+  readLimitedFile,
+  readLimitedFileSync,
+  readUpTo,
+  withinLimit,
+} from "./limited-read.ts";
 export { type Logger, LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 export {
   isLoopback,

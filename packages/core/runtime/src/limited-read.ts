@@ -1,4 +1,4 @@
-import { createReadStream } from "node:fs";
+import { closeSync, createReadStream, openSync, readSync } from "node:fs";
 
 /** The limit on a file that a person writes, unless its reader states another. */
 export const MAX_TYPED_FILE_BYTES = 1024 ** 2;
@@ -22,6 +22,20 @@ export async function readUpTo(stream: AsyncIterable<Uint8Array>, maxBytes: numb
  */
 export async function readLimitedFile(path: string, maxBytes = MAX_TYPED_FILE_BYTES): Promise<Buffer> {
   return withinLimit(await readUpTo(createReadStream(path, { end: maxBytes }), maxBytes), maxBytes);
+}
+
+/** Like `readLimitedFile`, for code that cannot wait. */
+export function readLimitedFileSync(path: string): Buffer {
+  const content = Buffer.alloc(MAX_TYPED_FILE_BYTES + 1);
+  const file = openSync(path, "r");
+  try {
+    let length = 0;
+    for (let count = 1; count > 0 && length < content.length; length += count)
+      count = readSync(file, content.subarray(length));
+    return withinLimit(content.subarray(0, length), MAX_TYPED_FILE_BYTES);
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** @returns the same bytes @throws RangeError that states the limit */

@@ -8,12 +8,13 @@ import {
   selectorFlag,
   tableText,
   UsageError,
+  watchFlag,
 } from "@pi-controller/cli-kit";
 import type { NodeView } from "@pi-controller/schema";
 import { listNodes } from "../contract/index.ts";
 import { usageColumns } from "./columns.ts";
 
-const flags = { selector: selectorFlag, output: outputFlag, context: contextFlag } as const;
+const flags = { selector: selectorFlag, output: outputFlag, watch: watchFlag, context: contextFlag } as const;
 
 export const topCommand: CustomCommand = {
   summary: "Show the load of all nodes, busiest first",

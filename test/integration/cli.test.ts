@@ -285,9 +285,9 @@ describe("pictl", () => {
     // An unclaimed node logs it on purpose.
     expect(first().log).toContain("setupCode");
     expect((await pictl("logs", "-o", "json", "--limit", "1000")).stdout).not.toMatch(/setupCode|setup#/i);
-    expect(await pictl("logs", "kitchen", "--since", "yesterday")).toMatchObject({
+    expect(await pictl("logs", "kitchen", "--since", "soon")).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("since: must be a time"),
+      stderr: expect.stringContaining("--since must be an age, a day or a time"),
     });
     expect(await pictl("logs", "kitchen", "--source", "k3s")).toMatchObject({
       code: 6,

@@ -46,6 +46,7 @@ export async function applyHome(
   { dryRun, prune, yes }: ApplyOptions,
 ): Promise<number> {
   const caller = patientCaller(mesh);
+  const rights = await mesh.rights();
   const problems = new Problems(source.name);
   const file = await readHome(
     source.text,
@@ -54,7 +55,6 @@ export async function applyHome(
   );
   const plan = await makePlan(caller, file, prune);
   await checkPlan({ env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
-  const rights = await mesh.rights();
   if (rights !== undefined) checkRights(plan, rights);
 
   const steps = stepsOf(plan, caller, env);

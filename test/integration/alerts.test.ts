@@ -9,6 +9,7 @@ import {
   listChannels,
   sendAlert,
   testChannel,
+  updateChannel,
 } from "@pi-controller/alerts/contract";
 import { stopAllPins } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -118,6 +119,28 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
     expect(await problemOf({ ...emailAt(tlsMail), security: "tls" })).toBeNull();
     expect(await titles()).toEqual([[], [], []]);
     expect(await tlsMail.messages()).toHaveLength(1);
+  });
+
+  it("gets an alert past a mail server's spam filter and greylisting, and shows who did not get it", async () => {
+    const { emailAt, tlsMail } = scene;
+    const { kind, ...server } = { ...emailAt(tlsMail), security: "tls" } as const;
+    const to = ["ada@example.org", "grey@example.org", "unknown@example.org"];
+    await at(0).call(createChannel, { name: "picky", kind, ...server, topics: ["rules"], delaySeconds: 0 });
+    await at(0).call(sendAlert, { title: "Filtered", text: "spam", severity: "info" });
+    const mails = async (subject: string) =>
+      (await tlsMail.messages()).filter((each) => each.subject === subject);
+    await waitFor("the title has arrived", async () => (await mails("Filtered")).length > 0);
+
+    await at(0).call(updateChannel, { name: "picky", ...server, to });
+    await at(0).call(sendAlert, { title: "Frost", text: "", severity: "info" });
+    await waitFor("the deferred recipient has it", async () => (await mails("Frost")).length > 1);
+    expect(await mails("Frost")).toMatchObject([
+      { recipients: [to[0]], greeting: expect.not.stringContaining("127.0.0.1") },
+      { recipients: [to[1]] },
+    ]);
+    const [alert] = (await at(0).call(listAlerts, {})).items;
+    expect(alert?.refused).toMatchObject([{ problem: expect.stringMatching(/unknown@example.org.*550/) }]);
+    await at(0).call(deleteChannel, { name: "picky" });
   });
 
   it("delivers a test through each kind of channel", async () => {

@@ -47,22 +47,36 @@ export async function startWebhook(
 }
 
 export interface Email {
+  /** The name in EHLO. */
+  readonly greeting: string;
   readonly subject: string;
   readonly text: string;
   readonly recipients: readonly string[];
   readonly headers: readonly string[];
 }
 
-/** aiosmtpd's command line cannot require a login. Python's own parser decodes the messages. */
+/**
+ * aiosmtpd's command line cannot require a login. Python's own parser decodes the messages. The server rejects `unknown@`,
+ * defers `grey@` once, and refuses a text with the word "spam".
+ */
 const SMTP_SERVER = `
 import email, email.policy, json, signal, ssl, sys
 from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import AuthResult
 port, security, certificate, key, password, log = sys.argv[1:]
 class Handler:
+    seen = set()
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith("unknown@"): return "550 5.1.1 No such user"
+        if address.startswith("grey@") and address not in self.seen:
+            self.seen.add(address)
+            return "451 4.7.1 Greylisted"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
     async def handle_DATA(self, server, session, envelope):
         mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
-        fields = dict(subject=mail["subject"], text=mail.get_content(), recipients=envelope.rcpt_tos, headers=mail.keys())
+        if "spam" in mail.get_content(): return "554 5.7.1 Looks like spam"
+        fields = dict(greeting=session.host_name, subject=mail["subject"], text=mail.get_content(), recipients=envelope.rcpt_tos, headers=mail.keys())
         with open(log, "a") as file: print(json.dumps(fields), file=file)
         return "250 OK"
 tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)

@@ -89,10 +89,15 @@ function AlertTable({ alerts }: { readonly alerts: readonly AlertView[] }) {
         { label: "Time", cell: ({ at }) => <TimeOfDay timestamp={at} /> },
         {
           label: "Delivery",
-          cell: ({ delivered, waiting }) => (
+          cell: ({ delivered, refused, waiting }) => (
             <div class="alert-cell">
               {delivered.length > 0 && <span>Sent to {delivered.join(", ")}</span>}
               {waiting.length > 0 && <b>Waiting for {waiting.join(", ")}</b>}
+              {refused.map(({ channel, problem }) => (
+                <span key={channel} class="problem">
+                  Refused by {channel}: {problem}
+                </span>
+              ))}
             </div>
           ),
         },

@@ -15,7 +15,7 @@ import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { destinationOf, newDestinationDraft } from "./destination-draft.ts";
 import { DestinationForm } from "./destination-form.tsx";
-import { kindLabels, topicLabels } from "./labels.ts";
+import { kindOf, serviceLabels, serviceOf, topicLabels } from "./labels.ts";
 
 /** The call waits until other nodes have the secret. */
 const SAVING = { timeoutMs: 45_000 };
@@ -31,14 +31,19 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
   const client = useClient();
   const [draft, field] = useDraft({
     name: channel?.name ?? "",
-    kind: channel?.kind ?? "ntfy",
+    service: channel === undefined ? "ntfy" : serviceOf(channel),
     topics: channel?.topics ?? [...TOPICS],
     delaySeconds: String(channel?.delaySeconds ?? DEFAULT_DELAY_SECONDS),
     paused: channel?.paused ?? false,
     hasNewDestination: channel === undefined || channel.senders.length === 0,
   });
   const [destination, setDestination] = useState(() => newDestinationDraft(channel?.to ?? []));
-  const { hasNewDestination, kind, name, paused, topics } = draft;
+  const { hasNewDestination, name, paused, service, topics } = draft;
+  const kind = kindOf(service);
+  // An existing channel keeps its kind.
+  const services = choicesOf(serviceLabels).filter(
+    ([each]) => channel === undefined || kindOf(each) === kind,
+  );
   const save = async () => {
     const delaySeconds =
       draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : Number(withDecimalPoint(draft.delaySeconds));
@@ -47,7 +52,7 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
       topics,
       delaySeconds,
       paused,
-      ...(hasNewDestination && destinationOf(kind, destination)),
+      ...(hasNewDestination && destinationOf(service, destination)),
     };
     return channel === undefined
       ? client.call(createChannel, parseInput(createChannel.input, { ...input, kind }, "channel"), SAVING)
@@ -63,17 +68,19 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
       {...callbacks}
     >
       {channel === undefined ? (
-        <>
-          <NameField label="Name" {...field("name")} taken={taken} hint="Such as phone" autoFocus />
-          <SelectField label="Send by" {...field("kind")} choices={choicesOf(kindLabels)} />
-        </>
+        <NameField label="Name" {...field("name")} taken={taken} hint="Such as phone" autoFocus />
       ) : (
         <>
           <Checkbox {...field("paused")}>Pause this channel</Checkbox>
           <Checkbox {...field("hasNewDestination")}>Replace its destination, which is kept secret</Checkbox>
         </>
       )}
-      {hasNewDestination && <DestinationForm kind={kind} draft={destination} onChange={setDestination} />}
+      {hasNewDestination && services.length > 1 && (
+        <SelectField label="Send by" {...field("service")} choices={services} />
+      )}
+      {hasNewDestination && (
+        <DestinationForm service={service} draft={destination} onChange={setDestination} />
+      )}
       <TopicChoices {...field("topics")} />
       <Field
         label="Delay in seconds"

@@ -6,7 +6,7 @@ import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { kindLabels, topicLabels } from "./labels.ts";
+import { serviceLabels, serviceOf, topicLabels } from "./labels.ts";
 
 /** Longer than a node waits for the receiver. */
 const TEST_TIMEOUT_MS = 45_000;
@@ -85,11 +85,14 @@ export function ChannelTable({ channels, onEdit, onDelete, onChange }: Propertie
   );
 }
 
-function Identity({ kind, name, to }: ChannelView) {
+function Identity(channel: ChannelView) {
+  const { name, to } = channel;
   return (
     <div class="alert-cell">
       <b>{name}</b>
-      <span class="muted">{to.length === 0 ? kindLabels[kind] : `Email to ${to.join(", ")}`}</span>
+      <span class="muted">
+        {to.length === 0 ? serviceLabels[serviceOf(channel)] : `Email to ${to.join(", ")}`}
+      </span>
     </div>
   );
 }

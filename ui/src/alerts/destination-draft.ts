@@ -1,10 +1,13 @@
-import type { ChannelKind, DestinationFields } from "@pi-controller/alerts/contract";
+import { type DestinationFields, formatOfUrl } from "@pi-controller/alerts/contract";
 import { filledIn } from "../forms/filled-in.ts";
+import type { Service } from "./labels.ts";
 
 /** The form values of a destination. */
 export interface DestinationDraft {
   readonly url: string;
   readonly accessToken: string;
+  readonly chatId: string;
+  readonly userKey: string;
   readonly signingSecret: string;
   readonly host: string;
   readonly port: string;
@@ -21,6 +24,8 @@ export function newDestinationDraft(to: readonly string[]): DestinationDraft {
   return {
     url: "",
     accessToken: "",
+    chatId: "",
+    userKey: "",
     signingSecret: Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(""),
     host: "",
     port: "",
@@ -32,11 +37,29 @@ export function newDestinationDraft(to: readonly string[]): DestinationDraft {
   };
 }
 
-/** The fields that apply to the kind. Required ones stay in even if empty, so that each gets its own error. */
-export function destinationOf(kind: ChannelKind, draft: DestinationDraft): DestinationFields {
-  const url = draft.url.trim();
-  if (kind === "ntfy") return { url, ...filledIn({ accessToken: draft.accessToken.trim() }) };
-  if (kind === "webhook") return { url, signingSecret: draft.signingSecret };
+/** The fields that apply to the service. Required ones stay in even if empty, so that each gets its own error. */
+export function destinationOf(service: Service, draft: DestinationDraft): DestinationFields {
+  const [url, accessToken] = [draft.url.trim(), draft.accessToken.trim()];
+  switch (service) {
+    case "ntfy":
+      return { url, ...filledIn({ accessToken }) };
+    case "webhook":
+      return { url, format: formatOfUrl(url), ...filledIn({ signingSecret: draft.signingSecret }) };
+    case "discord":
+    case "slack":
+      return { format: service, url };
+    case "telegram":
+      return { format: service, accessToken, chatId: draft.chatId.trim() };
+    case "gotify":
+      return { format: service, url, ...filledIn({ accessToken }) };
+    case "pushover":
+      return { format: service, accessToken, userKey: draft.userKey.trim() };
+    case "email":
+      return emailOf(draft);
+  }
+}
+
+function emailOf(draft: DestinationDraft): DestinationFields {
   return {
     host: draft.host.trim(),
     security: draft.security,

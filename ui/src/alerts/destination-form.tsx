@@ -1,6 +1,7 @@
-import { type ChannelKind, DEFAULT_SMTP_PORTS } from "@pi-controller/alerts/contract";
+import { DEFAULT_SMTP_PORTS } from "@pi-controller/alerts/contract";
 import { Field, fieldsOf, PasswordField, SelectField } from "../forms/fields.tsx";
 import type { DestinationDraft } from "./destination-draft.ts";
+import type { Service } from "./labels.ts";
 
 const securities = [
   ["starttls", "STARTTLS"],
@@ -8,16 +9,22 @@ const securities = [
   ["none", "None, for a local relay"],
 ] as const;
 
+const webhookHints = {
+  discord: "In Discord, edit the channel and choose Integrations, Webhooks, New Webhook.",
+  slack: "Create a Slack app, and add an incoming webhook to it.",
+} as const;
+
 interface Properties {
-  readonly kind: ChannelKind;
+  readonly service: Service;
   readonly draft: DestinationDraft;
   readonly onChange: (draft: DestinationDraft) => void;
 }
 
-/** The fields that say where a channel of this kind sends to. */
-export function DestinationForm({ kind, draft, onChange }: Properties) {
+/** The fields that say where a channel for this service sends to. */
+export function DestinationForm({ service, draft, onChange }: Properties) {
   const field = fieldsOf(draft, onChange);
-  if (kind === "ntfy") {
+  if (service === "email") return <EmailFields draft={draft} onChange={onChange} />;
+  if (service === "ntfy") {
     return (
       <>
         <Field
@@ -30,19 +37,57 @@ export function DestinationForm({ kind, draft, onChange }: Properties) {
       </>
     );
   }
-  if (kind === "webhook") {
+  if (service === "discord" || service === "slack") {
+    return <Field label="Webhook URL" {...field("url")} hint={webhookHints[service]} />;
+  }
+  if (service === "telegram") {
     return (
       <>
-        <Field label="URL" {...field("url")} placeholder="https://example.org/hooks/pis" />
+        <PasswordField
+          label="Bot token"
+          {...field("accessToken")}
+          kind="new-password"
+          hint="@BotFather gives you one."
+        />
         <Field
-          label="Signing secret"
-          {...field("signingSecret")}
-          code
-          hint="Copy it to your receiver now; it is not shown again. Each request is signed with it (HMAC-SHA-256)."
+          label="Chat ID"
+          {...field("chatId")}
+          hint="Write to the bot first, or add it to the group. A group’s ID starts with a minus."
         />
       </>
     );
   }
+  if (service === "gotify") {
+    return (
+      <>
+        <Field label="Server URL" {...field("url")} placeholder="https://gotify.example.org" />
+        <PasswordField label="Application token" {...field("accessToken")} kind="new-password" />
+      </>
+    );
+  }
+  if (service === "pushover") {
+    return (
+      <>
+        <PasswordField label="Application token" {...field("accessToken")} kind="new-password" />
+        <PasswordField label="User key" {...field("userKey")} kind="new-password" />
+      </>
+    );
+  }
+  return (
+    <>
+      <Field label="URL" {...field("url")} placeholder="https://example.org/hooks/pis" />
+      <Field
+        label="Signing secret (optional)"
+        {...field("signingSecret")}
+        code
+        hint="Copy it to your receiver now; it is not shown again. Each request is signed with it (HMAC-SHA-256)."
+      />
+    </>
+  );
+}
+
+function EmailFields({ draft, onChange }: Omit<Properties, "service">) {
+  const field = fieldsOf(draft, onChange);
   return (
     <>
       <Field label="To" {...field("to")} inputMode="email" hint="Separate several addresses with commas." />
@@ -58,7 +103,12 @@ export function DestinationForm({ kind, draft, onChange }: Properties) {
       {draft.security !== "none" && (
         <>
           <Field label="SMTP user name" {...field("smtpUser")} />
-          <PasswordField label="SMTP password" {...field("smtpPassword")} kind="new-password" />
+          <PasswordField
+            label="SMTP password"
+            {...field("smtpPassword")}
+            kind="new-password"
+            hint="Gmail, iCloud and others need an app password."
+          />
         </>
       )}
     </>

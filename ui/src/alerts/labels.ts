@@ -1,10 +1,26 @@
-import type { ChannelKind, Topic } from "@pi-controller/alerts/contract";
+import type { ChannelKind, ChannelView, Topic, WebhookFormat } from "@pi-controller/alerts/contract";
 
-export const kindLabels: Readonly<Record<ChannelKind, string>> = {
+/** What users choose from. Each service is a format of the webhook kind. */
+export type Service = ChannelKind | Exclude<WebhookFormat, "json">;
+
+export const serviceLabels: Readonly<Record<Service, string>> = {
   ntfy: "ntfy",
   email: "Email",
+  discord: "Discord",
+  slack: "Slack",
+  telegram: "Telegram",
+  gotify: "Gotify",
+  pushover: "Pushover",
   webhook: "Webhook",
 };
+
+export function serviceOf({ format, kind }: Pick<ChannelView, "format" | "kind">): Service {
+  return format === null || format === "json" ? kind : format;
+}
+
+export function kindOf(service: Service): ChannelKind {
+  return service === "ntfy" || service === "email" ? service : "webhook";
+}
 
 export const topicLabels: Readonly<Record<Topic, string>> = {
   nodes: "Node down or back",

@@ -50,7 +50,7 @@ export interface InputFields {
   readonly flags: readonly Field[];
 }
 
-const ASKED = /password$|passphrase$|kitKey$|signingSecret$|accessToken$/i;
+const ASKED = /password$|passphrase$|kitKey$|signingSecret$|accessToken$|userKey$/i;
 const IN_FILE = /privateKey$|^secrets$|^caCertificate$/;
 
 /** Maps a procedure's input to arguments and flags. The arguments are its path fields, followed by its other required fields. */

@@ -1,14 +1,16 @@
 import { Reconciler, repeat, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import { ChannelEditor } from "./channels/channel-editor.ts";
+import { type ChannelEntry, channelFile } from "./channels/channel-file.ts";
 import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
 import { holderProof } from "./channels/destination.ts";
 import { channelHolders } from "./channels/holders.ts";
 import type { Alert, CustomAlert, TestResult } from "./contract/index.ts";
 import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
-import { AlertSender, type Deliver } from "./queue/alert-sender.ts";
+import { AlertSender } from "./queue/alert-sender.ts";
 import { AlertState, type SavedState } from "./queue/alert-state.ts";
-import { emptyJournal, enqueue, merge, reportOf } from "./queue/journal.ts";
+import { emptyJournal, enqueue, merge } from "./queue/journal.ts";
+import type { Transport } from "./queue/transport.ts";
 import { channelsCollection, type Method } from "./records.ts";
 import { answer, asker, type Handlers } from "./requests.ts";
 import { ConditionWatch } from "./sources/condition-watch.ts";
@@ -26,10 +28,10 @@ const UPKEEP_MS = 10_000;
 
 export interface AlertingComponents extends AlertsContext, AlertsPorts {
   readonly alarms: Readonly<Alarms>;
-  readonly channelsFile: SealedFile<StoredChannel>;
+  readonly channelsFile: SealedFile<ChannelEntry>;
   readonly stateFile: SealedFile<SavedState>;
   /** @param stopped aborts when the service stops */
-  readonly delivery: (stopped: AbortSignal) => Deliver;
+  readonly delivery: (stopped: AbortSignal) => Transport;
 }
 
 /** The running parts of one channel. */
@@ -57,8 +59,8 @@ export class Alerting implements Service {
 
   constructor(components: AlertingComponents) {
     const { signal } = this.#stopped;
-    const base = { ...components, ask: asker(components, signal), deliver: components.delivery(signal) };
-    const store = new ChannelStore({ ...base, file: components.channelsFile });
+    const base = { ...components, ask: asker(components, signal), transport: components.delivery(signal) };
+    const store = new ChannelStore({ ...base, file: channelFile(components.channelsFile) });
     const state = new AlertState({ ...base, file: components.stateFile });
     const holders = channelHolders({ ...base, store });
     this.#parts = { ...base, store, state, holders, departures: new DepartureTracker({ ...base, state }) };
@@ -175,8 +177,7 @@ export class Alerting implements Service {
       state.updateJournal(id, (own) => merge(own, offered, nodes.all()));
       return { journal: state.journal(id), ...this.#workerOf(channel).alertSender.status };
     },
-    "alerts.report": ({ channel, withAlerts }) =>
-      reportOf(this.#parts.state.journal(this.#held(channel).record.id), withAlerts),
+    "alerts.report": ({ channel, withAlerts }) => this.views.ownReport(this.#held(channel), withAlerts),
   };
 
   #held(id: string): StoredChannel {

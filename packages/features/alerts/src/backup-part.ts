@@ -63,6 +63,8 @@ function differenceOf(
   existing: SavedChannel | undefined,
   { calls, context }: PartRestoreRequest,
 ): Difference | undefined {
+  // A webhook that was saved without a format must not get one from its URL.
+  const restored = { ...(kind === "webhook" && { format: "json" as const }), ...destination };
   if (existing === undefined) {
     const change = `Create the ${kind} channel`;
     if (destination === undefined) {
@@ -75,7 +77,7 @@ function differenceOf(
     return {
       name,
       change,
-      apply: () => calls.call(createChannel, { name, kind, ...options, ...destination }, context),
+      apply: () => calls.call(createChannel, { name, kind, ...options, ...restored }, context),
     };
   }
   if (existing.kind !== kind) {
@@ -91,6 +93,6 @@ function differenceOf(
     Boolean,
   );
   if (changes.length === 0) return undefined;
-  const input = { name, ...options, ...(hasMoved ? destination : {}) };
+  const input = { name, ...options, ...(hasMoved ? restored : {}) };
   return { name, change: changes.join("; "), apply: () => calls.call(updateChannel, input, context) };
 }

@@ -1,10 +1,10 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import { SealedMap } from "@pi-controller/feature/sealed-map";
 import { Alerting, type AlertingComponents } from "./alerting.ts";
-import { storedChannelSchema } from "./channels/channel-store.ts";
+import { channelEntrySchema } from "./channels/channel-file.ts";
 import type { manifest } from "./manifest.ts";
 import { savedStateSchema } from "./queue/alert-state.ts";
-import { networkDelivery } from "./transports/deliver.ts";
+import { networkTransport } from "./transports/deliver.ts";
 
 export type AlertStorage = Pick<FeatureContext<typeof manifest>, "paths" | "vault">;
 
@@ -15,8 +15,8 @@ export function openAlerting(
   const { paths } = components;
   return new Alerting({
     ...components,
-    channelsFile: new SealedMap(components, { path: paths.channels, schema: storedChannelSchema }),
+    channelsFile: new SealedMap(components, { path: paths.channels, schema: channelEntrySchema }),
     stateFile: new SealedMap(components, { path: paths.queue, schema: savedStateSchema }),
-    delivery: (stopped) => networkDelivery(components, stopped),
+    delivery: (stopped) => networkTransport(components, stopped),
   });
 }

@@ -1,7 +1,8 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
+import { formatOf } from "./channels/destination.ts";
 import type { ChannelHolders } from "./channels/holders.ts";
-import type { AlertView, ChannelView } from "./contract/index.ts";
+import type { Alert, AlertView, ChannelView } from "./contract/index.ts";
 import type { AlertsContext } from "./ports.ts";
 import type { AlertState } from "./queue/alert-state.ts";
 import { byTime, MAX_RECENT, type Report, reportOf } from "./queue/journal.ts";
@@ -36,13 +37,17 @@ export class AlertViews {
     const channels = this.#components.store.all();
     const reports = await Promise.all(channels.map((channel) => this.#report(channel, true)));
     const views = new Map<string, AlertView>();
+    const viewOf = (alert: Alert) => {
+      const view = views.get(alert.id) ?? { ...alert, delivered: [], waiting: [], refused: [] };
+      views.set(alert.id, view);
+      return view;
+    };
     for (const [index, channel] of channels.entries()) {
-      const { recent, waiting } = reports[index] ?? this.#ownReport(channel, true);
-      for (const alert of [...recent, ...waiting]) {
-        const view = views.get(alert.id) ?? { ...alert, delivered: [], waiting: [] };
-        views.set(alert.id, view);
-        (waiting.includes(alert) ? view.waiting : view.delivered).push(channel.record.name);
-      }
+      const { name } = channel.record;
+      const { recent, refused, waiting } = reports[index] ?? this.ownReport(channel, true);
+      for (const alert of recent) viewOf(alert).delivered.push(name);
+      for (const alert of waiting) viewOf(alert).waiting.push(name);
+      for (const { problem, ...alert } of refused) viewOf(alert).refused.push({ channel: name, problem });
     }
     return [...views.values()].sort(byTime).slice(-MAX_RECENT).toReversed();
   }
@@ -56,19 +61,29 @@ export class AlertViews {
       : `None of the nodes that have this channel's secret are responding: ${names.join(", ")}`;
   }
 
+  /** What this node knows about a channel's deliveries. */
+  ownReport({ record, secret }: StoredChannel, withAlerts: boolean): Report {
+    return {
+      ...reportOf(this.#components.state.journal(record.id), withAlerts),
+      format: formatOf(secret?.destination),
+    };
+  }
+
   async #view(channel: StoredChannel): Promise<ChannelView> {
     const { holders, nodes } = this.#components;
     const { delaySeconds, kind, name, paused, to, topics } = channel.record;
     const unreachable = this.whyUnreachable(name);
     const report = await this.#report(channel, false);
     const { deliveredMs, problem, waitingCount } = report ?? {
-      ...this.#ownReport(channel, false),
+      ...this.ownReport(channel, false),
       problem: unreachable,
     };
     const health = problem !== null ? "failing" : deliveredMs === null ? "untested" : "ok";
     const sender = (node: NodeId) => ({ node, name: nodes.nameOf(node), isAlive: nodes.isAlive(node) });
     return {
       ...{ name, kind, topics, delaySeconds, paused, to, problem },
+      // Holders of release ca314f6b report no format, and have only JSON webhooks.
+      format: kind === "webhook" && report !== undefined ? (report.format ?? "json") : null,
       state: paused ? "paused" : health,
       waiting: waitingCount,
       deliveredAt: deliveredMs === null ? null : new Date(deliveredMs).toISOString(),
@@ -80,15 +95,11 @@ export class AlertViews {
   async #report(channel: StoredChannel, withAlerts: boolean): Promise<Report | undefined> {
     const { ask, holders, nodes } = this.#components;
     for (const node of holders.of(channel)) {
-      if (node === nodes.self) return this.#ownReport(channel, withAlerts);
+      if (node === nodes.self) return this.ownReport(channel, withAlerts);
       if (!nodes.isAlive(node)) continue;
       const report = await ask(node, "alerts.report", { channel: channel.record.id, withAlerts });
       if (report !== undefined) return report;
     }
     return undefined;
-  }
-
-  #ownReport({ record }: StoredChannel, withAlerts: boolean): Report {
-    return reportOf(this.#components.state.journal(record.id), withAlerts);
   }
 }

@@ -60,7 +60,12 @@ export class ChannelEditor {
     return this.#change(async () => {
       const { record } = this.#components.store.get(name);
       const hasDestination = Object.values(fields).some((value) => value !== undefined);
-      const secret = hasDestination ? newSecret(toDestination(record.kind, fields)) : undefined;
+      // Programs from before there were formats always give a signing secret, and expect the body that they know.
+      const format =
+        fields.format ?? (record.kind === "webhook" && fields.signingSecret ? "json" : undefined);
+      const secret = hasDestination
+        ? newSecret(toDestination(record.kind, { ...fields, format }))
+        : undefined;
       const changes = {
         ...withOptions(record, { topics, delaySeconds, paused }),
         ...(secret && describe(secret)),

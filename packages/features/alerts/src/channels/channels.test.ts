@@ -133,6 +133,27 @@ it("restores a deleted channel from a backup, without showing its destination", 
   expect(alerting.store.get("phone").secret?.destination).toMatchObject({ url: SECRET_URL });
 });
 
+describe("a webhook for a service", () => {
+  const slack = { kind: "webhook", url: "https://hooks.slack.com/services/T1/B1/key" } as const;
+
+  it("shows its format on nodes that do not have its secret", async () => {
+    const mesh = await meshWithChannel("abcd", slack);
+    for (const name of "abcd") expect(await mesh.view(name)).toMatchObject({ format: "slack" });
+  });
+
+  it("is stored where release ca314f6b does not look for a secret", async () => {
+    const mesh = await meshWithChannel("a", slack);
+    expect(Object.keys(mesh.pi("a").channelsFile.get("phone") ?? {})).toEqual(["record", "webhookSecret"]);
+  });
+
+  it("gets the JSON format from an update that has a signing secret and no format", async () => {
+    const mesh = await meshWithChannel("a", slack);
+    await mesh.update("a", { url: slack.url, signingSecret: "a-signing-secret" });
+    expect(await mesh.view("a")).toMatchObject({ format: "json" });
+    expect(mesh.pi("a").channelsFile.get("phone")?.secret).toBeDefined();
+  });
+});
+
 describe("a destination", () => {
   const email = { host: "smtp.example.org", from: "pi@example.org", to: ["ada@example.org"] };
 
@@ -141,11 +162,37 @@ describe("a destination", () => {
     ["ntfy", { url: "https://ntfy.example.org" }, "url must end in a topic"],
     ["ntfy", { url: SECRET_URL, host: "x" }, "host does not apply"],
     ["webhook", { url: "file:///etc/passwd" }, "url must be a URL that starts with"],
-    ["webhook", { url: SECRET_URL }, "signingSecret is required"],
+    ["webhook", { format: "discord" }, "url is required"],
+    ["webhook", { url: SECRET_URL, chatId: "1" }, "chatId does not apply to the json format"],
+    ["webhook", { format: "telegram", accessToken: "1:key" }, "chatId is required"],
+    ["webhook", { format: "telegram", accessToken: "../key", chatId: 1 }, "accessToken must be a bot token"],
+    ["webhook", { format: "gotify", url: SECRET_URL }, "accessToken is required"],
+    ["webhook", { format: "pushover", accessToken: "key" }, "userKey is required"],
+    ["email", { ...email, host: "smtp.example.org:465", port: 587 }, "port differs from the port in host"],
     ["email", { ...email, smtpUser: "ada" }, "smtpPassword is required"],
     ["email", { ...email, smtpUser: "ada", smtpPassword: "x", security: "none" }, "never sent unencrypted"],
   ] as const)("is rejected for %s with the fields %j", (kind, fields, message) => {
     expect(() => toDestination(kind, fields)).toThrow(message);
+  });
+
+  it.each([
+    ["smtp.example.org:465", { host: "smtp.example.org", port: 465, security: "tls" }],
+    ["[::1]:2525", { host: "::1", port: 2525 }],
+    ["fd00::25", { host: "fd00::25", port: 587 }],
+  ])("takes the SMTP server %s", (host, expected) => {
+    expect(toDestination("email", { ...email, host })).toMatchObject(expected);
+  });
+
+  it.each([
+    ["https://discord.com/api/webhooks/1/key?thread_id=2", "discord"],
+    ["https://hooks.slack.com/services/T1/B1/key", "slack"],
+    ["https://api.telegram.org/bot1:key/sendMessage?chat_id=-5", "telegram"],
+    ["https://example.org/gotify/message?token=AKlM.cdefgh-j_k", "gotify"],
+    ["https://api.pushover.net/1/messages.json?token=key&user=ada", "pushover"],
+    ["https://discord.com.example.org/api/webhooks/1/key", undefined],
+    ["https://example.org/message?token=mine", undefined],
+  ])("recognises the format of %s, and keeps that URL", (url, format) => {
+    expect(toDestination("webhook", { url })).toEqual({ kind: "webhook", url, format });
   });
 
   it("derives the default encryption from the port, and vice versa", () => {

@@ -1,26 +1,37 @@
 import { createHmac, hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type NodeId, readHostPort } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   type ChannelKind,
   DEFAULT_SMTP_PORTS,
   type DestinationFields,
   destinationFieldsSchema,
+  formatOfUrl,
+  type WebhookFormat,
+  webhookFormatSchema,
 } from "../contract/index.ts";
+import { fail } from "./invalid-field.ts";
+import { DEFAULT_URLS, webhookUrl } from "./webhook-url.ts";
 
 const fields = destinationFieldsSchema.shape;
+const serviceFormatSchema = webhookFormatSchema.exclude(["json"]);
+export type ServiceFormat = z.infer<typeof serviceFormatSchema>;
+/** The hosts that all releases can store. */
+const smtpHostSchema = z.string().regex(/^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i);
 
 export const destinationSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("ntfy"), url: fields.url.unwrap(), accessToken: fields.accessToken }),
   z.object({
     kind: z.literal("webhook"),
     url: fields.url.unwrap(),
-    signingSecret: fields.signingSecret.unwrap(),
+    /** Absent for `json`. Release ca314f6b drops this field, so the digest differs and it refuses to hold the secret. */
+    format: serviceFormatSchema.optional(),
+    signingSecret: fields.signingSecret,
   }),
   z.object({
     kind: z.literal("email"),
-    host: fields.host.unwrap(),
+    host: smtpHostSchema,
     port: fields.port.unwrap(),
     security: fields.security.unwrap(),
     smtpUser: fields.smtpUser,
@@ -35,6 +46,11 @@ export type DestinationOf<Kind extends ChannelKind> = Extract<Destination, { kin
 /** The salt keeps members from guessing a short topic or password from the published digest. */
 export const secretSchema = z.object({ salt: z.string().max(64), destination: destinationSchema });
 export type Secret = z.infer<typeof secretSchema>;
+
+/** @returns undefined for a destination that is not a webhook */
+export function formatOf(destination: Destination | undefined): WebhookFormat | undefined {
+  return destination?.kind === "webhook" ? (destination.format ?? "json") : undefined;
+}
 
 export function newSecret(destination: Destination): Secret {
   return { salt: randomBytes(16).toString("hex"), destination };
@@ -52,7 +68,7 @@ export function holderProof({ salt }: Secret, holder: NodeId): string {
 
 const FIELDS_OF: Readonly<Record<ChannelKind, readonly string[]>> = {
   ntfy: ["url", "accessToken"],
-  webhook: ["url", "signingSecret"],
+  webhook: ["url", "format", "signingSecret", "accessToken", "chatId", "userKey"],
   email: ["host", "port", "security", "smtpUser", "smtpPassword", "from", "to"],
 };
 /** ntfy's rule for topic names. */
@@ -69,17 +85,32 @@ export function toDestination(kind: ChannelKind, given: DestinationFields): Dest
   switch (kind) {
     case "ntfy":
       return { kind, url: topicUrl(required("url")), accessToken: given.accessToken };
-    case "webhook":
-      return { kind, url: httpUrl(required("url")).href, signingSecret: required("signingSecret") };
-    case "email":
+    case "webhook": {
+      const format = given.format ?? formatOfUrl(required("url"));
+      const typed = httpUrl(given.url ?? DEFAULT_URLS[format] ?? required("url"));
+      const url = httpUrl(webhookUrl(format, typed, given).href).href;
       return {
         kind,
-        host: required("host"),
-        from: required("from"),
-        to: required("to"),
-        ...smtpLogin(given),
+        url,
+        format: format === "json" ? undefined : format,
+        signingSecret: given.signingSecret,
       };
+    }
+    case "email": {
+      const { host, port } = smtpServer(required("host"), given.port);
+      return { kind, host, from: required("from"), to: required("to"), ...smtpLogin({ ...given, port }) };
+    }
   }
+}
+
+function smtpServer(
+  typed: string,
+  givenPort: number | undefined,
+): { host: string; port: number | undefined } {
+  const { host = "", port = givenPort } = readHostPort(typed) ?? {};
+  if (!smtpHostSchema.safeParse(host).success) fail("host", "must be a host name or IP address");
+  if (port !== (givenPort ?? port)) fail("port", `differs from the port in host, which is ${port}`);
+  return { host, port };
 }
 
 function smtpLogin({ port, security: chosen, smtpPassword, smtpUser }: DestinationFields) {
@@ -110,10 +141,4 @@ function topicUrl(text: string): string {
     fail("url", "must end in a topic of up to 64 letters, digits, hyphens and underscores");
   }
   return url.href;
-}
-
-function fail(field: string, message: string): never {
-  throw new MeshError("INVALID_ARGUMENT", `Invalid alert channel: ${field} ${message}`, {
-    fields: [{ field, message }],
-  });
 }

@@ -13,7 +13,10 @@ import {
 
 const columns = [
   { title: "Name", of: ({ name }: ChannelView) => name },
-  { title: "Kind", of: ({ kind }: ChannelView) => kind },
+  {
+    title: "Kind",
+    of: ({ format, kind }: ChannelView) => (format && format !== "json" ? `${kind} (${format})` : kind),
+  },
   { title: "State", of: ({ state }: ChannelView) => state },
   { title: "Waiting", of: ({ waiting }: ChannelView) => waiting },
   { title: "Delivered", of: ({ deliveredAt }: ChannelView) => deliveredAt },
@@ -36,6 +39,12 @@ export const cli: FeatureCli = {
         { title: "Alert", of: ({ title }) => title },
         { title: "Delivered by", of: ({ delivered }) => delivered.join(", ") },
         { title: "Waiting for", of: ({ waiting }) => waiting.join(", ") || null, isOptional: true },
+        {
+          title: "Refused by",
+          of: ({ refused }) =>
+            refused.map(({ channel, problem }) => `${channel}: ${problem}`).join("; ") || null,
+          isOptional: true,
+        },
         { title: "Details", of: ({ text }) => text, isWide: true },
       ],
     }),

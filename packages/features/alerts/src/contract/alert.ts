@@ -41,6 +41,8 @@ export const alertViewSchema = alertSchema.extend({
   delivered: z.array(z.string()),
   /** The channels that have yet to. */
   waiting: z.array(z.string()),
+  /** The channels that have given up on it, entirely or for some email recipients, and why. */
+  refused: z.array(z.object({ channel: z.string(), problem: z.string() })).default([]),
 });
 export type AlertView = z.infer<typeof alertViewSchema>;
 

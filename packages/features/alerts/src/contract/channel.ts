@@ -1,6 +1,13 @@
-import { dnsLabelSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import {
+  dnsLabelSchema,
+  HOST_PORT_FORMS,
+  nodeIdSchema,
+  readHostPort,
+  timestampSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { TOPICS, topicSchema } from "./alert.ts";
+import { webhookFormatSchema } from "./webhook-format.ts";
 
 export const MAX_CHANNELS = 16;
 export const DEFAULT_DELAY_SECONDS = 60;
@@ -23,6 +30,7 @@ const emailSchema = z
   .max(254, "must be an email address of at most 254 characters")
   .regex(z.regexes.html5Email, "must be an email address such as ada@example.org");
 
+const CHAT = "must be a number such as -1001234567890, or a channel's @name";
 const PORT = "must be a port from 1 to 65535";
 const DELAY = "must be a whole number of seconds from 0 to 3600";
 
@@ -31,22 +39,29 @@ export const destinationFieldsSchema = z.strictObject({
   url: line("a URL", 2_048)
     .optional()
     .describe("For ntfy, the topic's URL, as in https://ntfy.example.org/TOPIC; for a webhook, its URL"),
+  format: webhookFormatSchema
+    .optional()
+    .describe(
+      "For a webhook, the service that receives it; by default it is recognised from the URL, or else json",
+    ),
   accessToken: line("a token", 512)
     .regex(/^[!-~]*$/, "must be a token of ASCII characters without spaces")
     .optional()
-    .describe("For ntfy, the access token of a protected topic"),
+    .describe("The token of a protected ntfy topic, a Telegram bot, or a Gotify or Pushover application"),
+  chatId: z
+    .union([z.string().regex(/^(-?\d{1,20}|@\w{1,64})$/, CHAT), z.int()], CHAT)
+    .optional()
+    .describe("For Telegram, the chat that the bot writes to"),
+  userKey: line("a key", 512).optional().describe("For Pushover, the key of a user or group"),
   signingSecret: line("a secret", 512)
     .min(MIN_SECRET_CHARACTERS, `must have at least ${MIN_SECRET_CHARACTERS} characters`)
     .optional()
-    .describe("For a webhook, the key of its HMAC signature"),
+    .describe("For a webhook, the key of its HMAC signature; without one, requests are not signed"),
   host: z
     .string()
-    .regex(
-      /^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i,
-      "must be a host name or IP address, without a port",
-    )
+    .refine((text) => readHostPort(text) !== undefined, `must be ${HOST_PORT_FORMS}`)
     .optional()
-    .describe("For email, the SMTP server"),
+    .describe("For email, the SMTP server, as HOST or HOST:PORT"),
   port: z
     .int(PORT)
     .min(1, PORT)
@@ -87,6 +102,8 @@ export type ChannelOptions = z.infer<typeof channelOptionsSchema>;
 export const channelViewSchema = z.object({
   name: channelNameSchema,
   kind: channelKindSchema,
+  /** Null unless the kind is `webhook` and a node that has its secret is responding. */
+  format: webhookFormatSchema.nullable().default(null),
   ...channelOptionsSchema.shape,
   /** Empty unless the kind is `email`. */
   to: z.array(z.string()),

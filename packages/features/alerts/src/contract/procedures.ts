@@ -51,7 +51,7 @@ export const listChannels = procedure({
 
 export const createChannel = procedure({
   name: "alerts.create-channel",
-  summary: "Add an alert channel: ntfy, a signed webhook or email",
+  summary: "Add an alert channel: ntfy, email, or a webhook such as Discord's or Telegram's",
   description: "The destination is a secret: up to three nodes store it, and no call returns it.",
   input: z.strictObject({ name, kind: channelKindSchema.describe("How alerts are delivered"), ...settings }),
   output: channelViewSchema,

@@ -3,24 +3,26 @@ import type { NodeId } from "@pi-controller/schema";
 import type { StoredChannel } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { AlertsContext } from "../ports.ts";
-import { bootEpochOf, outageId } from "../sources/outages.ts";
-import {
-  idsOf,
-  plainAlert,
-  type QueuedAlert,
-  settle,
-  withDelivery,
-  withFailure,
-  withOutage,
-  withoutIdleFailure,
-} from "./journal.ts";
+import type { ChannelRecord } from "../records.ts";
+import { SERVICES } from "../transports/services.ts";
+import { type Batch, BatchPlan } from "./batch-plan.ts";
+import { Deferrals, withReceipt } from "./deferrals.ts";
+import { type Journal, plainAlert, withDelivery, withFailure, withRefusal } from "./journal.ts";
 import { JournalExchange, type JournalExchangeComponents } from "./journal-exchange.ts";
-import { composeMessage, type Message, nextBatch, testMessage } from "./message.ts";
-
-/** Port: hands a message to its receiver. @throws an error whose message tells users the cause, and has no secret in it */
-export type Deliver = (destination: Destination, message: Message) => Promise<void>;
+import {
+  composeMessage,
+  DEFAULT_LIMIT,
+  nextBatch,
+  reduceMessage,
+  type TextLimit,
+  testMessage,
+} from "./message.ts";
+import { OutageReview } from "./outage-review.ts";
+import { DeliveryError, type Transport } from "./transport.ts";
 
 const RETRY: BackoffOptions = { initialMs: 5_000, maximumMs: 300_000, jitterFraction: 0.2 };
+/** For wrong credentials. fail2ban, for one, bans an address after five failed logins in ten minutes. */
+const DENIED_RETRY: BackoffOptions = { initialMs: 300_000, maximumMs: 1_800_000, jitterFraction: 0.2 };
 /** Alerts that arrive within this time of the first share its message. */
 const GATHER_MS = 5_000;
 /** The least time between two messages, unless the channel's delay is shorter. */
@@ -35,30 +37,40 @@ const SILENCE_MS = 60_000;
 export interface AlertSenderComponents
   extends JournalExchangeComponents,
     Pick<AlertsContext, "logger" | "membership" | "newId" | "now" | "random" | "roster"> {
-  readonly deliver: Deliver;
+  readonly transport: Transport;
 }
 
 /** Delivers one channel's alerts when it is this node's turn. */
 export class AlertSender {
   readonly #components: AlertSenderComponents;
   readonly #exchange: JournalExchange;
+  readonly #review: OutageReview;
+  readonly #deferrals: Deferrals;
+  readonly #plan = new BatchPlan();
   readonly #silentSinceMs = new Map<NodeId, number>();
   #work: Promise<void> | undefined;
   #nextAttemptMs = 0;
   #wasEmpty = true;
   #failures = 0;
   #isSending = false;
-  /** The alerts of a message that failed. It is repeated unchanged, because the receiver may have it after all. */
-  #unacknowledged: readonly string[] = [];
+  /** Whether the receiver has asked for a pause. The other holders must not step in then. */
+  #isThrottled = false;
+  /** Why the receiver last refused a message. */
+  #refusal = "";
 
   constructor(components: AlertSenderComponents) {
     this.#components = components;
     this.#exchange = new JournalExchange(components);
+    this.#review = new OutageReview(components);
+    this.#deferrals = new Deferrals(components);
   }
 
   /** What other holders need to know before they send. */
   get status(): { readonly isSending: boolean; readonly isFailing: boolean } {
-    return { isSending: this.#isSending, isFailing: this.#failures >= FAILURES_BEFORE_HELP };
+    return {
+      isSending: this.#isSending,
+      isFailing: this.#failures >= FAILURES_BEFORE_HELP && !this.#isThrottled,
+    };
   }
 
   /** Starts whatever is due, unless earlier work is still running. */
@@ -78,13 +90,19 @@ export class AlertSender {
   retryNow(): void {
     this.#failures = 0;
     this.#nextAttemptMs = 0;
+    if (this.#plan.isSplit) this.#plan.reset();
   }
 
   /** @returns why the test message was not delivered, or null */
   async test({ record }: StoredChannel, destination: Destination): Promise<string | null> {
-    const { newId, nodes } = this.#components;
+    const { newId, nodes, now, state, transport } = this.#components;
     const message = testMessage(newId(), record.name, nodes.nameOf(nodes.self));
-    const problem = await this.#deliver(record, destination, message);
+    const problem = await transport
+      .deliver(destination, message)
+      .then(([missed]) => missed?.problem ?? null, errorMessage);
+    state.updateJournal(record.id, (journal) =>
+      problem === null ? withDelivery(journal, message, now()) : withFailure(journal, problem, now()),
+    );
     if (problem === null) this.retryNow();
     return problem;
   }
@@ -92,26 +110,31 @@ export class AlertSender {
   async #run(channel: StoredChannel): Promise<void> {
     const { clock, state } = this.#components;
     const { record, secret } = channel;
-    const isEmpty = state.journal(record.id).waiting.length === 0;
+    const isEmpty = state.journal(record.id).waiting.every(({ deferred }) => deferred !== undefined);
     if (isEmpty) this.#failures = 0;
     else if (this.#wasEmpty) this.#waitAtLeast(GATHER_MS);
     this.#wasEmpty = isEmpty;
-    if (secret !== undefined && !isEmpty && !record.paused && clock.monotonic() >= this.#nextAttemptMs) {
-      await this.#attempt(channel, secret.destination);
+    const recipient = this.#deferrals.due(record.id);
+    if (secret !== undefined && !record.paused && clock.monotonic() >= this.#nextAttemptMs) {
+      const { destination } = secret;
+      if (!isEmpty) await this.#inTurn(channel, () => this.#send(record, destination));
+      else if (recipient !== undefined)
+        await this.#inTurn(channel, () => this.#deferrals.retry(record.id, destination, recipient));
     }
     await Promise.all(this.#exchange.due(channel).map((node) => this.#exchange.sync(channel, node)));
   }
 
-  async #attempt(channel: StoredChannel, destination: Destination): Promise<void> {
-    const { holders, nodes, random } = this.#components;
-    const standBy = () => this.#waitAtLeast(jitter(random, STAND_BY_MS, 0.5));
+  /** Calls `send` if it is this node's turn. */
+  async #inTurn(channel: StoredChannel, send: () => Promise<void>): Promise<void> {
+    const { holders, nodes } = this.#components;
     const first = holders.of(channel).find((node) => nodes.isAlive(node));
     // A holder that is only standing by must not hold up the first one with its claim.
-    if (first !== nodes.self && !(await this.#isOwnTurn(channel))) return standBy();
+    if (first !== nodes.self && !(await this.#isOwnTurn(channel))) return this.#standBy();
     // Each holder makes its claim before it asks the others, so two that can reach each other never both send.
     this.#isSending = true;
     try {
-      if (!(await this.#isOwnTurn(channel)) || !(await this.#send(channel, destination))) standBy();
+      if (await this.#isOwnTurn(channel)) await send();
+      else this.#standBy();
     } finally {
       this.#isSending = false;
     }
@@ -140,72 +163,75 @@ export class AlertSender {
     return clock.monotonic() - sinceMs < SILENCE_MS;
   }
 
-  /** @returns false if there was nothing to send */
-  async #send({ record }: StoredChannel, destination: Destination): Promise<boolean> {
-    const { nodes, random, state } = this.#components;
-    const doubtful = await this.#reviewOutages(record);
-    const { dropped, droppedReported, waiting } = state.journal(record.id);
-    const ready = waiting.filter(({ node, topic }) => topic !== "nodes" || !doubtful.includes(node));
-    const repeated = ready.filter(({ id }) => this.#unacknowledged.includes(id));
-    const alerts = repeated.length > 0 ? repeated : nextBatch(ready);
-    if (alerts.length === 0) return false;
-    const plain = alerts.map(plainAlert);
-    const message = composeMessage(plain, nodes.nameOf(nodes.self), Math.max(dropped - droppedReported, 0));
-    const isDelivered = (await this.#deliver(record, destination, message, dropped)) === null;
-    this.#unacknowledged = isDelivered ? [] : idsOf(alerts);
-    this.#failures = isDelivered ? 0 : this.#failures + 1;
-    this.#waitAtLeast(
-      isDelivered
-        ? Math.min(SPACING_MS, record.delaySeconds * 1_000)
-        : backoffMs(this.#failures, RETRY, random),
-    );
-    return true;
-  }
-
-  /**
-   * Withdraws the outages that a node reported while it was cut off itself, once the others turn out to have been running.
-   *
-   * @returns the nodes that answer although they are believed to be down, whose alerts have to wait
-   */
-  async #reviewOutages({ id, name }: StoredChannel["record"]): Promise<readonly NodeId[]> {
-    const { ask, nodes, now, roster, state } = this.#components;
-    const review = async ({ node, unconfirmed }: QueuedAlert): Promise<NodeId[]> => {
-      if (unconfirmed === undefined) return [];
-      const { bootEpoch, outage } = unconfirmed;
-      if (!nodes.isAlive(node))
-        return (await ask(node, "alerts.vouch", { name })) === undefined ? [] : [node];
-      if (bootEpoch === 0 || bootEpoch === bootEpochOf(roster, node)) {
-        const ids = [outageId(node, outage), outageId(node, outage + 1)];
-        state.updateJournal(id, (journal) =>
-          withoutIdleFailure(withOutage(settle(journal, ids), node, outage + 1), now()),
-        );
-      }
-      return [];
-    };
-    return (await Promise.all(state.journal(id).waiting.map(review))).flat();
-  }
-
-  /** Sends once, and records the result. @returns the problem, or null */
-  async #deliver(
-    { id, name }: StoredChannel["record"],
-    destination: Destination,
-    message: Message,
-    droppedReported = 0,
-  ): Promise<string | null> {
-    const { deliver, logger, now, state } = this.#components;
-    try {
-      await deliver(destination, message);
-      state.updateJournal(id, (journal) => withDelivery(journal, { ...message, droppedReported }, now()));
-      return null;
-    } catch (error) {
-      const problem = errorMessage(error);
-      if (this.#failures === 0) logger.warn({ channel: name, problem }, "Could not deliver an alert");
-      state.updateJournal(id, (journal) => withFailure(journal, problem, now()));
-      return problem;
+  async #send(record: ChannelRecord, destination: Destination): Promise<void> {
+    const { state } = this.#components;
+    const { doubtful, problem } = await this.#review.run(record, destination);
+    const ready = state
+      .journal(record.id)
+      .waiting.filter(
+        ({ deferred, node, topic }) => !deferred && (topic !== "nodes" || !doubtful.includes(node)),
+      )
+      .map(plainAlert);
+    const batch = this.#plan.next(ready, () => nextBatch(ready, limitOf(destination)));
+    if (batch === undefined) {
+      return problem === undefined
+        ? this.#standBy()
+        : this.#backOff(record, new DeliveryError("temporary", problem));
     }
+    try {
+      await this.#deliver(record, destination, batch);
+    } catch (error) {
+      const failure =
+        error instanceof DeliveryError ? error : new DeliveryError("temporary", errorMessage(error));
+      if (this.#plan.failed(failure.kind)) this.#refusal = failure.message;
+      else this.#backOff(record, failure);
+      return;
+    }
+    this.#plan.delivered();
+    this.#failures = 0;
+    if (!this.#plan.isSplit) this.#waitAtLeast(Math.min(SPACING_MS, record.delaySeconds * 1_000));
+  }
+
+  /** Sends a batch, and records its delivery. @throws DeliveryError */
+  async #deliver(
+    { id, name }: ChannelRecord,
+    destination: Destination,
+    { alerts, form }: Batch,
+  ): Promise<void> {
+    const { logger, nodes, now, state, transport } = this.#components;
+    const update = (change: (journal: Journal) => Journal) => state.updateJournal(id, change);
+    const { dropped, droppedReported } = state.journal(id);
+    const whole = composeMessage(alerts, nodes.nameOf(nodes.self), Math.max(dropped - droppedReported, 0));
+    const receipt = await transport.deliver(destination, reduceMessage(whole, form, limitOf(destination)));
+    if (form === "notice") {
+      const problem = this.#refusal;
+      logger.warn({ channel: name, problem }, "Set aside an alert that the receiver refuses");
+      return update((journal) => withFailure(withRefusal(journal, alerts, problem), problem, now()));
+    }
+    const delivery = { alerts, droppedReported: form === "full" ? dropped : 0 };
+    update((journal) => withReceipt(withDelivery(journal, delivery, now()), alerts, receipt, now()));
+  }
+
+  #backOff({ id, name }: ChannelRecord, { kind, message: problem, retryAfterMs }: DeliveryError): void {
+    const { logger, now, random, state } = this.#components;
+    if (++this.#failures === 1) logger.warn({ channel: name, problem }, "Could not deliver an alert");
+    state.updateJournal(id, (journal) => withFailure(journal, problem, now()));
+    this.#isThrottled = retryAfterMs !== undefined;
+    this.#waitAtLeast(backoffMs(this.#failures, kind === "denied" ? DENIED_RETRY : RETRY, random));
+    this.#waitAtLeast(retryAfterMs ?? 0);
+  }
+
+  #standBy(): void {
+    this.#waitAtLeast(jitter(this.#components.random, STAND_BY_MS, 0.5));
   }
 
   #waitAtLeast(delayMs: number): void {
     this.#nextAttemptMs = Math.max(this.#nextAttemptMs, this.#components.clock.monotonic() + delayMs);
   }
+}
+
+function limitOf(destination: Destination): TextLimit {
+  return destination.kind === "webhook" && destination.format
+    ? SERVICES[destination.format].limit
+    : DEFAULT_LIMIT;
 }

@@ -1,7 +1,7 @@
 // One channel's pending and delivered alerts. Holders can merge their journals in any order and get the same result.
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { type Alert, alertSchema, severitySchema } from "../contract/index.ts";
+import { type Alert, alertSchema, severitySchema, webhookFormatSchema } from "../contract/index.ts";
 
 export const MAX_WAITING = 500;
 export const MAX_DONE = 2_000;
@@ -13,8 +13,13 @@ const count = z.int().nonnegative();
 const queuedAlertSchema = alertSchema.extend({
   /** Set if a node that may have been cut off itself reported this outage. `bootEpoch` is 0 if it never heard from the other. */
   unconfirmed: z.object({ outage: count, bootEpoch: count }).optional(),
+  /** Set on a copy of the alert `id` for one email recipient, whom the server has deferred. */
+  deferred: z.object({ id: alertSchema.shape.id, address: z.string().max(254), sinceMs: count }).optional(),
 });
 export type QueuedAlert = z.infer<typeof queuedAlertSchema>;
+
+const refusedAlertSchema = alertSchema.extend({ problem: z.string().max(MAX_PROBLEM_CHARACTERS) });
+type RefusedAlert = z.infer<typeof refusedAlertSchema>;
 
 export const journalSchema = z.object({
   /** Oldest first. */
@@ -23,6 +28,8 @@ export const journalSchema = z.object({
   done: z.array(z.tuple([alertSchema.shape.id, count])).max(MAX_DONE),
   /** The latest alerts that were delivered, oldest first. */
   recent: z.array(alertSchema).max(MAX_RECENT),
+  /** The latest alerts that were set aside, oldest first. Release ca314f6b leaves this out. */
+  refused: z.array(refusedAlertSchema).max(MAX_RECENT).default([]),
   /** How often each node was reported as down or as back. It is odd while the node is down. */
   outages: z.record(nodeIdSchema, count),
   /** How many alerts the full queue has dropped so far, and how many of those a message has mentioned. */
@@ -38,6 +45,7 @@ export const emptyJournal: Journal = {
   waiting: [],
   done: [],
   recent: [],
+  refused: [],
   outages: {},
   dropped: 0,
   droppedReported: 0,
@@ -53,7 +61,9 @@ export function enqueue(journal: Journal, alerts: readonly QueuedAlert[]): Journ
   const waiting = [...journal.waiting, ...fresh].sort(byTime);
   const excess = Math.max(waiting.length - MAX_WAITING, 0);
   if (excess === 0) return { ...journal, waiting };
-  const dropped = waiting.toSorted((a, b) => urgency(a) - urgency(b)).slice(0, excess);
+  // Copies for deferred recipients go first, because the other recipients have those alerts.
+  const worth = (alert: QueuedAlert) => (alert.deferred === undefined ? urgency(alert) : -1);
+  const dropped = waiting.toSorted((a, b) => worth(a) - worth(b)).slice(0, excess);
   return settle({ ...journal, waiting, dropped: journal.dropped + excess }, idsOf(dropped));
 }
 
@@ -80,6 +90,12 @@ export function withDelivery(
     droppedReported: Math.max(journal.droppedReported, droppedReported),
     deliveredMs: nextResultMs(journal, nowMs),
   };
+}
+
+/** Takes alerts that the receiver will not accept off the queue, and keeps them for users to see. */
+export function withRefusal(journal: Journal, alerts: readonly QueuedAlert[], problem: string): Journal {
+  const refused = alerts.map((alert) => ({ ...plainAlert(alert), problem }));
+  return { ...settle(journal, idsOf(alerts)), refused: latestRefusals([...journal.refused, ...refused]) };
 }
 
 /** A repeated problem changes nothing, so that a long outage causes no writes. */
@@ -112,6 +128,7 @@ export function merge(own: Journal, other: Journal, members: readonly NodeId[]):
     waiting: [],
     done: latestDone([...own.done, ...other.done]),
     recent: latestAlerts([...own.recent, ...other.recent]),
+    refused: latestRefusals([...own.refused, ...other.refused]),
     outages: Object.fromEntries(outages.filter(([, outage]) => outage > 0)),
     dropped: Math.max(own.dropped, other.dropped),
     droppedReported: Math.max(own.droppedReported, other.droppedReported),
@@ -127,17 +144,21 @@ export const reportSchema = z.object({
   problem: z.string().max(MAX_PROBLEM_CHARACTERS).nullable(),
   waiting: z.array(alertSchema).max(MAX_RECENT),
   recent: journalSchema.shape.recent,
+  refused: journalSchema.shape.refused,
+  /** Only holders know a webhook's format, since it is part of the secret. */
+  format: webhookFormatSchema.optional(),
 });
 /** The part of a journal that users see. */
 export type Report = z.infer<typeof reportSchema>;
 
 export function reportOf(journal: Journal, withAlerts: boolean): Report {
   return {
-    waitingCount: journal.waiting.length,
+    waitingCount: uniqueById(journal.waiting.map(plainAlert)).length,
     deliveredMs: journal.deliveredMs,
     problem: problemOf(journal),
     waiting: withAlerts ? latestAlerts(journal.waiting) : [],
     recent: withAlerts ? journal.recent : [],
+    refused: withAlerts ? journal.refused : [],
   };
 }
 
@@ -146,10 +167,10 @@ export function urgency({ severity }: Pick<Alert, "severity">): number {
   return severitySchema.options.indexOf(severity);
 }
 
-/** Leaves out what only the queue needs. */
+/** Leaves out what only the queue needs. A copy for a deferred recipient becomes the original. */
 export function plainAlert(queued: QueuedAlert): Alert {
-  const { unconfirmed: _, ...alert } = queued;
-  return alert;
+  const { deferred, unconfirmed: _, ...alert } = queued;
+  return { ...alert, id: deferred?.id ?? alert.id };
 }
 
 export function idsOf(alerts: readonly Alert[]): string[] {
@@ -175,7 +196,11 @@ function latestDone(entries: Journal["done"]): Journal["done"] {
 }
 
 function latestAlerts(alerts: readonly QueuedAlert[]): Alert[] {
-  return uniqueById(alerts).sort(byTime).slice(-MAX_RECENT).map(plainAlert);
+  return uniqueById(alerts.map(plainAlert)).sort(byTime).slice(-MAX_RECENT);
+}
+
+function latestRefusals(alerts: readonly RefusedAlert[]): RefusedAlert[] {
+  return uniqueById(alerts).sort(byTime).slice(-MAX_RECENT);
 }
 
 /** Keeps the first alert with each id. */

@@ -16,20 +16,31 @@ export interface Message {
   readonly isTest: boolean;
 }
 
-/** ntfy refuses a text of more than 4096 bytes. */
-const MAX_TEXT_BYTES = 3_500;
+/** `title`: the alert without its text. `notice`: a fixed text that says that an alert was set aside. */
+export type Form = "full" | "title" | "notice";
+
+/** The longest text that a receiver accepts, and how it measures one. */
+export interface TextLimit {
+  readonly max: number;
+  readonly sizeOf: (text: string) => number;
+}
+
+/** ntfy refuses a text of more than 4096 bytes, and a request of twice that. */
+export const DEFAULT_LIMIT: TextLimit = { max: 3_700, sizeOf: (text) => Buffer.byteLength(text) };
+/** Kept free for the note about dropped alerts. */
+const NOTE_SIZE = 80;
 
 /** The alerts for the next message: as many as fit, and the most urgent ones if not all do. */
-export function nextBatch<T extends Alert>(waiting: readonly T[]): T[] {
+export function nextBatch<T extends Alert>(waiting: readonly T[], limit = DEFAULT_LIMIT): T[] {
   const chosen = new Set<T>();
-  let bytes = 0;
+  let size = NOTE_SIZE;
   // An alert does not overtake an older one about the same thing, or "down again" could arrive before "is back".
   const firsts = [...Map.groupBy(waiting, ({ node, topic }) => node + topic).values()].flatMap((each) =>
     each.slice(0, 1),
   );
   for (const alert of new Set([...firsts.toSorted((a, b) => urgency(b) - urgency(a)), ...waiting])) {
-    bytes += Buffer.byteLength(paragraphOf(alert)) + 2;
-    if (chosen.size > 0 && bytes > MAX_TEXT_BYTES) break;
+    size += limit.sizeOf(paragraphOf(alert)) + 2;
+    if (chosen.size > 0 && size > limit.max) break;
     chosen.add(alert);
   }
   return waiting.filter((alert) => chosen.has(alert));
@@ -49,6 +60,32 @@ export function composeMessage(alerts: readonly Alert[], sender: string, dropped
     sender,
     isTest: false,
   };
+}
+
+/** Shortens a message to a form, and to the receiver's limit. */
+export function reduceMessage(message: Message, form: Form, limit: TextLimit): Message {
+  if (form === "full") return { ...message, text: cutToFit(message.text, limit) };
+  const id = alertId(message.id, form);
+  if (form === "title") {
+    const alerts = message.alerts.map((alert) => ({ ...alert, text: "" }));
+    return { ...message, id, alerts, text: `${message.title}\nSee the Alerts page for details.` };
+  }
+  const title = "An alert could not be delivered";
+  return { ...message, id, alerts: [], title, text: `${title}. See the Alerts page.` };
+}
+
+/** Cuts before escaping and between code points, so that neither an escape sequence nor a character is split. */
+function cutToFit(text: string, { max, sizeOf }: TextLimit): string {
+  if (sizeOf(text) <= max) return text;
+  const characters = Array.from(text);
+  const cutAt = (length: number) => `${characters.slice(0, length).join("")}…`;
+  let [fits, exceeds] = [0, characters.length];
+  while (exceeds - fits > 1) {
+    const middle = (fits + exceeds) >> 1;
+    if (sizeOf(cutAt(middle)) <= max) fits = middle;
+    else exceeds = middle;
+  }
+  return cutAt(fits);
 }
 
 export function testMessage(id: string, channel: string, sender: string): Message {

@@ -23,11 +23,15 @@ interface Facts {
   readonly period: (lengthMs: number) => number;
 }
 
-function failedJob({ field, node, period }: Facts): Description {
-  const title = `The job ${field("name")} failed on ${node}`;
-  // A job that runs every minute may fail every minute.
-  const subject = [field("name"), node, period(HOUR_MS)];
-  return { topic: "jobs", severity: "warning", title, text: field("reason"), subject };
+function endedRun(what: string): (facts: Facts) => Description {
+  return ({ field, node, period }) => ({
+    topic: "jobs",
+    severity: "warning",
+    title: `The job ${field("name")} ${what} on ${node}`,
+    text: field("reason"),
+    // A job that runs every minute may fail every minute.
+    subject: [field("name"), node, period(HOUR_MS)],
+  });
 }
 
 function stopped(kind: "job" | "rule", what: string): (facts: Facts) => Description {
@@ -68,8 +72,8 @@ function emergencyStop({ field, node, period }: Facts): Description {
 
 const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map([
   ["gpio.stop.set", emergencyStop],
-  ["jobs.run.failed", failedJob],
-  ["jobs.run.lost", stopped("job", "lost a run")],
+  ["jobs.run.failed", endedRun("failed")],
+  ["jobs.run.lost", endedRun("lost a run")],
   ["jobs.job.expired", stopped("job", "never ran")],
   ["jobs.job.suspended", stopped("job", "was suspended")],
   ["backup.failed", failedBackup((node) => `A backup failed on ${node}`)],

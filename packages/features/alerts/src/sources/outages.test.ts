@@ -80,6 +80,20 @@ describe("a sender that was cut off", () => {
     },
   );
 
+  it.each([0.5, 1, 2])(
+    "does not blame the only other node when the mesh reconnects later than the receiver, after %d minutes",
+    async (cutMinutes) => {
+      const mesh = await meshWithChannel("ab", { delaySeconds: 0 });
+      mesh.cutOff("a");
+      await mesh.minutes(cutMinutes);
+      mesh.pi("a").hasInternet = true;
+      await mesh.minutes(0.3);
+      mesh.cutOff();
+      await mesh.minutes(10);
+      expect(mesh.receiver.titles.flat()).toEqual(["a is down", "a is back"]);
+    },
+  );
+
   it("sends no alerts and reports no failure after a total network outage", async () => {
     const mesh = await meshWithChannel("abc");
     for (const cut of [["a", "b", "c"], []]) {

@@ -6,12 +6,14 @@ import { ulidFactory } from "@pi-controller/runtime";
 import type { MeshEvent, MetricsSample, NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { Alerting } from "../alerting.ts";
-import { type StoredChannel, storedChannelSchema } from "../channels/channel-store.ts";
+import { type ChannelEntry, channelEntrySchema } from "../channels/channel-file.ts";
+import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import type { Alarms, SealedFile } from "../ports.ts";
 import { type SavedState, savedStateSchema } from "../queue/alert-state.ts";
 import type { Message } from "../queue/message.ts";
+import { DeliveryError, type Receipt } from "../queue/transport.ts";
 import { METHODS } from "../records.ts";
 
 export const SECRET_URL = "https://ntfy.example.org/a-secret-topic";
@@ -42,7 +44,7 @@ class MemoryFile<T> implements SealedFile<T> {
 export class Pi {
   readonly name: string;
   readonly id: NodeId;
-  readonly channelsFile = new MemoryFile<StoredChannel>(storedChannelSchema);
+  readonly channelsFile = new MemoryFile<ChannelEntry>(channelEntrySchema);
   readonly stateFile = new MemoryFile<SavedState>(savedStateSchema);
   readonly alarms: Alarms = { isHot: false, isVoltageLow: false, voltageDipsMs: [] };
   readonly devices = new Map<string, DeviceState>();
@@ -68,6 +70,8 @@ class Receiver {
   readonly received: Message[] = [];
   readonly attempts: Message[] = [];
   isUp = true;
+  /** Throws to refuse a message. */
+  answer: (message: Message, destination: Destination) => Receipt = () => [];
 
   /** The titles of all alerts received, message by message. */
   get titles(): string[][] {
@@ -81,6 +85,9 @@ function alertsOn(
   pis: Map<NodeId, Pi>,
   receiver: Receiver,
 ) {
+  const connect = async () => {
+    if (!receiver.isUp || !pi.hasInternet) throw new DeliveryError("temporary", "The connection timed out");
+  };
   pi.downtime = undefined;
   pi.listeners.clear();
   pi.alerting = new Alerting({
@@ -97,11 +104,16 @@ function alertsOn(
       pi.listeners.add(listener);
       return () => void pi.listeners.delete(listener);
     },
-    delivery: () => async (_destination, message) => {
-      receiver.attempts.push(message);
-      if (!receiver.isUp || !pi.hasInternet) throw new Error("The connection timed out");
-      receiver.received.push(message);
-    },
+    delivery: () => ({
+      probe: connect,
+      async deliver(destination, message) {
+        receiver.attempts.push(message);
+        await connect();
+        const receipt = receiver.answer(message, destination);
+        receiver.received.push(message);
+        return receipt;
+      },
+    }),
   });
   for (const method of METHODS)
     context.network.handle(method, async (request) => pi.falseAnswer ?? pi.alerting.answer(method, request));

@@ -5,7 +5,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { composeMessage, nextBatch, testMessage } from "../queue/message.ts";
 import { newAlert } from "../sources/new-alert.ts";
-import { networkDelivery, withoutSecrets } from "./deliver.ts";
+import { networkTransport, withoutSecrets } from "./deliver.ts";
 
 const PATH = "/hooks/a-secret-path?key=a-secret-key";
 
@@ -15,7 +15,7 @@ async function deliverTo(listener: RequestListener, clock = new VirtualClock()):
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${PATH}`;
-  const deliver = networkDelivery({ clock, now: () => clock.now() }, new AbortController().signal);
+  const { deliver } = networkTransport({ clock, now: () => clock.now() }, new AbortController().signal);
   await deliver(
     { kind: "webhook", url, signingSecret: "a-signing-secret" },
     testMessage("1", "hook", "kitchen"),

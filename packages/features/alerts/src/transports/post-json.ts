@@ -1,26 +1,30 @@
 import { once } from "node:events";
-import { request as httpRequest, type IncomingMessage, STATUS_CODES } from "node:http";
+import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { trustedAuthorities } from "@pi-controller/runtime";
-import { MeshError, parseJson } from "@pi-controller/schema";
-import * as z from "zod";
+import { failureOf, isSuccess } from "./http-failure.ts";
+import type { Service } from "./services.ts";
 
-/** An error response is read only up to this size. */
-const MAX_RESPONSE_BYTES = 2_048;
-const errorBodySchema = z.object({ error: z.string() });
+/** A response is read only up to this size. */
+const MAX_RESPONSE_BYTES = 8_192;
 
 export interface JsonPost {
   readonly url: URL;
   readonly body: string;
   readonly headers: Readonly<Record<string, string>>;
+  /** A service can report a failure in the body of a 2xx response. Other receivers' bodies are ignored then. */
+  readonly service?: Service | undefined;
 }
 
 /**
- * Succeeds on a 2xx status. Redirects are not followed, since they would carry the message to another address.
+ * Redirects are not followed, since they would carry the message to another address.
  *
- * @throws MeshError UNAVAILABLE for any other status; Node's network errors
+ * @throws DeliveryError unless the response acknowledges the message; Node's network errors
  */
-export async function postJson({ body, headers, url }: JsonPost, signal: AbortSignal): Promise<void> {
+export async function postJson(
+  { body, headers, service, url }: JsonPost,
+  { now, signal }: { readonly now: () => number; readonly signal: AbortSignal },
+): Promise<void> {
   const options = {
     method: "POST",
     agent: false,
@@ -36,20 +40,17 @@ export async function postJson({ body, headers, url }: JsonPost, signal: AbortSi
   try {
     const [response] = (await once(request.end(body), "response")) as [IncomingMessage];
     const status = response.statusCode ?? 0;
-    if (status >= 200 && status < 300) return;
-    const answered = `the server returned ${status} ${STATUS_CODES[status] ?? ""}`.trim();
-    const isRedirect = status >= 300 && status < 400;
-    const detail = isRedirect
-      ? "redirects are not followed, so enter the final URL"
-      : await reasonIn(response);
-    throw new MeshError("UNAVAILABLE", detail === "" ? answered : `${answered}: ${detail}`);
+    if (isSuccess(status) && service === undefined) return;
+    const answer = { status, retryAfter: response.headers["retry-after"], body: await shortBody(response) };
+    const failure = failureOf(answer, now(), service);
+    if (failure !== undefined) throw failure;
   } finally {
     request.destroy();
   }
 }
 
-/** The explanation in a short error response, unless that is a web page. */
-async function reasonIn(response: IncomingMessage): Promise<string> {
+/** @returns "" for a body that is long or incomplete */
+async function shortBody(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   try {
@@ -63,6 +64,5 @@ async function reasonIn(response: IncomingMessage): Promise<string> {
     // The status says enough.
     return "";
   }
-  const text = Buffer.concat(chunks).toString().trim();
-  return errorBodySchema.safeParse(parseJson(text)).data?.error ?? (text.startsWith("<") ? "" : text);
+  return Buffer.concat(chunks).toString().trim();
 }

@@ -82,8 +82,8 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
 
     it("forwards journald's lines over TCP and TLS, and loses none while the server restarts", async () => {
       const forwarders = [
-        await forward({ transport: "tcp" }),
-        await forward({ transport: "tls", ca: rsyslog.ca }),
+        await forward({ transport: "tcp", framing: "newline", maxLineBytes: 16_000 }),
+        await forward({ transport: "tls", ca: rsyslog.ca, maxLineBytes: 16_000 }),
       ];
       for (const forwarder of forwarders) cleanup.add(() => forwarder.stop());
       const app = await journald.openStream("app");

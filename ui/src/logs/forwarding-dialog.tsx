@@ -1,4 +1,10 @@
-import { type ForwardingSettings, priorities, setForwarding, syslogPort } from "@pi-controller/logs/contract";
+import {
+  DEFAULT_MAX_LINE_BYTES,
+  type ForwardingSettings,
+  priorities,
+  setForwarding,
+  syslogPort,
+} from "@pi-controller/logs/contract";
 import { parseInput } from "@pi-controller/schema";
 import { useClient } from "../context.ts";
 import { ALL, choicesOf, Field, MultilineField, SelectField, useDraft } from "../forms/fields.tsx";
@@ -6,6 +12,7 @@ import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 
 const transports = choicesOf({ tls: "TLS", tcp: "TCP, not encrypted" });
+const framings = choicesOf({ "octet-counting": "Octet counting", newline: "One message per line" });
 const priorityChoices = [
   ALL,
   ...priorities.toReversed().map((name) => [name, `${name} and more severe`] as const),
@@ -22,6 +29,8 @@ export function ForwardingDialog({ settings, ...callbacks }: Properties) {
     port: String(settings?.port ?? ""),
     transport: settings?.transport ?? "tls",
     ca: settings?.ca ?? "",
+    framing: settings?.framing ?? "octet-counting",
+    maxLineBytes: String(settings?.maxLineBytes ?? ""),
     priority: settings?.priority ?? "",
     units: settings?.units?.join(", ") ?? "",
   });
@@ -33,6 +42,8 @@ export function ForwardingDialog({ settings, ...callbacks }: Properties) {
       port: numberIn(draft.port.trim()),
       transport,
       ca: transport === "tls" ? draft.ca.trim() : "",
+      framing: draft.framing,
+      maxLineBytes: numberIn(draft.maxLineBytes.trim()),
       priority,
       units: units.length > 0 ? units : null,
     });
@@ -70,6 +81,18 @@ export function ForwardingDialog({ settings, ...callbacks }: Properties) {
       )}
       <SelectField label="Priority" choices={priorityChoices} {...field("priority")} />
       <Field label="Units" hint="Such as ssh, kernel. Leave it empty for all" {...field("units")} />
+      <SelectField
+        label="Framing"
+        hint="Try the other one if the server stores nothing"
+        choices={framings}
+        {...field("framing")}
+      />
+      <Field
+        label="Longest line in bytes"
+        inputMode="numeric"
+        placeholder={String(DEFAULT_MAX_LINE_BYTES)}
+        {...field("maxLineBytes")}
+      />
     </FormDialog>
   );
 }

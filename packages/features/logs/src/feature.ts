@@ -15,6 +15,7 @@ import {
 import { forwardingBackupPart } from "./forwarding/backup-part.ts";
 import { nodeStatuses } from "./forwarding/node-statuses.ts";
 import { DECISION_KIND, decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
+import { toStoredSettings } from "./forwarding/typed-settings.ts";
 import type { manifest } from "./manifest.ts";
 import { type LogComponents, readLog } from "./read-log.ts";
 
@@ -64,7 +65,8 @@ export function logsFeature(context: LogsContext): Feature {
         items: (await (await load()).reader.units()).map((name) => ({ name })),
       })),
       implement(getForwarding, async () => ({ settings: await currentSettings() })),
-      implement(setForwarding, async (settings, call) => {
+      implement(setForwarding, async (typed, call) => {
+        const settings = toStoredSettings(typed);
         await (await load()).forwarding.change(settings, call);
         return { settings };
       }),

@@ -1,5 +1,6 @@
 import { command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
 import {
+  DEFAULT_MAX_LINE_BYTES,
   disableForwarding,
   followJournal,
   getForwarding,
@@ -58,12 +59,21 @@ export const cli: FeatureCli = {
     command([getForwarding, setForwarding], {
       async text({ settings }) {
         if (settings === null) return "Logs are not forwarded.\n";
-        const { ca, host, priority, transport, units = [] } = settings;
+        const {
+          ca,
+          framing = "octet-counting",
+          host,
+          maxLineBytes = DEFAULT_MAX_LINE_BYTES,
+          priority,
+          transport,
+          units = [],
+        } = settings;
         return [
           `Server:    ${host}, ${transport.toUpperCase()} port ${syslogPort(settings)}`,
           ...(transport === "tls" ? [`Trusted:   ${ca === undefined ? "public CAs" : "your own CA"}`] : []),
           `Priority:  ${priority === undefined ? "all" : `${priority} and more severe`}`,
           `Units:     ${units.join(", ") || "all"}`,
+          `Framing:   ${framing}, at most ${maxLineBytes} bytes per line`,
         ]
           .map((line) => `${plainText(line)}\n`)
           .join("");

@@ -1,7 +1,10 @@
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import { HOST_PORT_FORMS, nodeIdSchema, readHostPort, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { priorities, unitNameSchema } from "./journal.ts";
+
+/** Below the default limits of rsyslog and Promtail. */
+export const DEFAULT_MAX_LINE_BYTES = 8_000;
 
 export const forwardingSettingsSchema = z.strictObject({
   host: z
@@ -13,6 +16,18 @@ export const forwardingSettingsSchema = z.strictObject({
   ca: z.string().min(1).max(16_384).optional().describe("PEM certificates to trust instead of public CAs"),
   priority: z.enum(priorities).optional().describe("Only this priority and more severe ones"),
   units: z.array(unitNameSchema).max(64).optional().describe("Only these units; kernel for the kernel log"),
+  framing: z
+    .enum(["octet-counting", "newline"])
+    .optional()
+    .describe(
+      "How lines are separated; octet-counting by default, newline for servers that expect one message per line",
+    ),
+  maxLineBytes: z
+    .int()
+    .min(480)
+    .max(65_536)
+    .optional()
+    .describe("Longer lines are cut; 8000 by default, including the header"),
 });
 export type ForwardingSettings = z.output<typeof forwardingSettingsSchema>;
 
@@ -52,7 +67,12 @@ export const getForwarding = procedure({
 export const setForwarding = procedure({
   name: "log-forwarding.set",
   summary: "Have every node send its journal to a syslog server",
-  input: forwardingSettingsSchema,
+  input: forwardingSettingsSchema.extend({
+    host: z
+      .string()
+      .refine((text) => readHostPort(text) !== undefined, `must be ${HOST_PORT_FORMS}`)
+      .describe("The syslog server, as HOST or HOST:PORT"),
+  }),
   output: forwardingSchema,
   right: { verb: "update", resource: "log-forwarding" },
   http: { method: "PUT", path },

@@ -6,6 +6,7 @@ import { SimulatedJournal } from "../journal/simulated-journal.ts";
 import { SimulatedSyslog } from "../testing/simulated-syslog.ts";
 import { Forwarder } from "./forwarder.ts";
 import { syslogFrame } from "./syslog-format.ts";
+import { toStoredSettings } from "./typed-settings.ts";
 
 async function setUp(settings: Partial<ForwardingSettings> = {}, capacity = 5_000) {
   const clock = new VirtualClock();
@@ -88,6 +89,23 @@ describe("a forwarder", () => {
     expect(forwarder.status).toMatchObject({ sent: 2, lost: 4 });
   });
 
+  it.each([2_048, 1_024])(
+    "gets past a long line at a server that accepts only %i bytes, and says so",
+    async (bytes) => {
+      const { clock, forwarder, server, write } = await setUp();
+      server.maxBytes = bytes;
+      write("x".repeat(8_192), "next");
+      await clock.advance(30_000);
+      expect(server.received.slice(0, 2)).toEqual([expect.stringMatching(/x…$/), "s: next"]);
+      expect(forwarder.status).toMatchObject({
+        state: "forwarding",
+        problem: expect.stringContaining(`${bytes} bytes`),
+      });
+      await clock.advance(3_600_000);
+      expect(forwarder.status.problem).toBeNull();
+    },
+  );
+
   it("leaves no timer when it stops", async () => {
     const { clock, forwarder } = await setUp();
     await forwarder.stop();
@@ -95,7 +113,7 @@ describe("a forwarder", () => {
   });
 });
 
-it("formats a frame according to RFC 5424, with its length in bytes", () => {
+describe("a frame", () => {
   const record = {
     timeMs: 0,
     facility: 4,
@@ -105,5 +123,47 @@ it("formats a frame according to RFC 5424, with its length in bytes", () => {
     pid: 7,
     message: "ü",
   };
-  expect(syslogFrame(record, "pi-a")).toBe("51 <35>1 1970-01-01T00:00:00.000Z pi-a my__pp 7 - - ü");
+  const options = { hostName: "pi-a", maxBytes: 1_000 };
+
+  it("follows RFC 5424, with its length in bytes", () => {
+    expect(syslogFrame(record, options)).toBe("51 <35>1 1970-01-01T00:00:00.000Z pi-a my__pp 7 - - ü");
+  });
+
+  it("is a single line in the newline framing", () => {
+    expect(syslogFrame({ ...record, message: "a\nb" }, { ...options, framing: "newline" })).toBe(
+      "<35>1 1970-01-01T00:00:00.000Z pi-a my__pp 7 - - a#012b\n",
+    );
+  });
+
+  it.each(["octet-counting", "newline"] as const)(
+    "is cut between characters to fit the limit: %s",
+    (framing) => {
+      for (const start of ["", "a", "ab", "abc"]) {
+        const frame = syslogFrame({ ...record, message: start + "🔥".repeat(300) }, { ...options, framing });
+        expect(Buffer.byteLength(frame)).toBeLessThanOrEqual(1_000);
+        expect(frame).toMatch(/🔥…\n?$/u);
+      }
+    },
+  );
+});
+
+describe("typed settings", () => {
+  it.each([
+    ["logs.example.org:5514", { host: "logs.example.org", port: 5514 }],
+    ["[::1]:514", { host: "::1", port: 514 }],
+    ["fd00::514", { host: "fd00::514" }],
+  ])("take the server %s", (host, expected) => {
+    expect(toStoredSettings({ host, transport: "tcp" })).toStrictEqual({ ...expected, transport: "tcp" });
+  });
+
+  it("must not name two different ports", () => {
+    expect(() => toStoredSettings({ host: "s:1", port: 2, transport: "tcp" })).toThrow("port differs");
+  });
+
+  it("are stored without the defaults that older nodes would refuse", () => {
+    const settings = { host: "s", transport: "tcp" } as const;
+    expect(toStoredSettings({ ...settings, framing: "octet-counting", maxLineBytes: 8_000 })).toStrictEqual(
+      settings,
+    );
+  });
 });

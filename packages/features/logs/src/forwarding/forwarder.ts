@@ -8,9 +8,15 @@ import {
   sleep,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { type ForwarderStatus, type ForwardingSettings, priorities } from "../contract/index.ts";
+import {
+  DEFAULT_MAX_LINE_BYTES,
+  type ForwarderStatus,
+  type ForwardingSettings,
+  priorities,
+} from "../contract/index.ts";
 import { sequenceNumberOf } from "../journal/cursor.ts";
 import { isOfUnit, type Journal, type JournalRecord, newestCursor } from "../journal/journal.ts";
+import { FrameLimit } from "./frame-limit.ts";
 import type { ConnectSyslog, SyslogConnection } from "./syslog-connection.ts";
 import { lossNotice, type SyslogMessage, syslogFrame } from "./syslog-format.ts";
 
@@ -38,6 +44,8 @@ interface Session {
   readonly signal: AbortSignal;
   progress: Progress;
   bytes: number;
+  /** The longest frame since the server was last known to have everything. */
+  longestBytes: number;
 }
 
 const BACKOFF = { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.2 };
@@ -56,6 +64,7 @@ const MAX_PROBLEM_CHARACTERS = 500;
 export class Forwarder {
   readonly #components: ForwarderComponents;
   readonly #settings: ForwardingSettings;
+  readonly #limit: FrameLimit;
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
   #hasPosition: boolean;
@@ -69,6 +78,7 @@ export class Forwarder {
   constructor(components: ForwarderComponents, settings: ForwardingSettings, cursor: string | undefined) {
     this.#components = components;
     this.#settings = settings;
+    this.#limit = new FrameLimit(components.clock, settings.maxLineBytes ?? DEFAULT_MAX_LINE_BYTES);
     this.#hasPosition = cursor !== undefined;
     this.#confirmed = { cursor, sent: 0, lost: 0, lastSentMs: null };
   }
@@ -81,7 +91,7 @@ export class Forwarder {
   get status(): ForwarderStatus {
     const { lastSentMs, lost, sent } = this.#confirmed;
     const lastSentAt = lastSentMs === null ? null : new Date(lastSentMs).toISOString();
-    return { state: this.#state, problem: this.#problem, sent, lost, lastSentAt };
+    return { state: this.#state, problem: this.#problem ?? this.#limit.problem, sent, lost, lastSentAt };
   }
 
   /** Resolves once it is settled which line comes first. A journal that cannot be read is retried like a connection. */
@@ -128,8 +138,10 @@ export class Forwarder {
     connection.closed.throwIfAborted();
     this.#state = "forwarding";
     this.#problem = null;
-    const session: Session = { connection, signal, progress: this.#confirmed, bytes: 0 };
+    const session: Session = { connection, signal, progress: this.#confirmed, bytes: 0, longestBytes: 0 };
     await Promise.all([this.#send(session).then(end, end), this.#confirm(session).catch(end)]);
+    // A connection that stalls says nothing about the length of lines.
+    if (!isStall(signal.reason)) this.#limit.closed(session.longestBytes);
     signal.throwIfAborted();
   }
 
@@ -144,8 +156,13 @@ export class Forwarder {
       const gap = await this.#gapBefore(batch, cursor, session.signal);
       const wanted = batch.filter((record) => isWanted(record, this.#settings));
       const messages: SyslogMessage[] = gap === 0 ? wanted : [lossNotice(gap, clock.now()), ...wanted];
-      const host = hostName();
-      const bytes = Buffer.from(messages.map((message) => syslogFrame(message, host)).join(""));
+      const options = { framing: this.#settings.framing, hostName: hostName(), maxBytes: this.#limit.bytes };
+      const frames = messages.map((message) => Buffer.from(syslogFrame(message, options)));
+      const bytes = Buffer.concat(frames);
+      session.longestBytes = frames.reduce(
+        (most, { length }) => Math.max(most, length),
+        session.longestBytes,
+      );
       session.bytes += bytes.length;
       session.progress = {
         cursor: batch.at(-1)?.cursor,
@@ -183,12 +200,14 @@ export class Forwarder {
       await sleep(clock, SETTLE_MS, signal);
       if (!isNew) continue;
       this.#confirmed = progress;
+      this.#limit.confirmed();
+      if (session.bytes === bytes) session.longestBytes = 0;
       if (this.#failures > 0) logger.info({}, "Log forwarding resumed");
       this.#failures = 0;
     }
   }
 
-  /** Waits until the server's machine has the first `bytes`. @throws MeshError UNAVAILABLE if it stops taking them */
+  /** Waits until the server's machine has the first `bytes`. @throws MeshError DEADLINE_EXCEEDED if it stops taking them */
   async #acknowledged({ connection, signal }: Session, bytes: number): Promise<void> {
     const { clock } = this.#components;
     let most = Number.NEGATIVE_INFINITY;
@@ -200,11 +219,15 @@ export class Forwarder {
         most = acknowledged;
         progressMs = clock.monotonic();
       } else if (clock.monotonic() - progressMs >= STALL_MS) {
-        throw new MeshError("UNAVAILABLE", "The server has stopped accepting log lines");
+        throw new MeshError("DEADLINE_EXCEEDED", "The server has stopped accepting log lines");
       }
       await sleep(clock, SETTLE_MS, signal);
     }
   }
+}
+
+function isStall(error: unknown): boolean {
+  return error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
 }
 
 function isWanted(record: JournalRecord, { priority = "debug", units = [] }: ForwardingSettings): boolean {

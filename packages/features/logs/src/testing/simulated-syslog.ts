@@ -7,6 +7,8 @@ export class SimulatedSyslog {
   readonly received: string[] = [];
   /** `losing` takes writes and delivers nothing, as a kernel does when the link is down. `blocked` takes none. */
   state: "up" | "down" | "losing" | "blocked" = "up";
+  /** It closes the connection at a longer message, as Promtail does. */
+  maxBytes = Number.POSITIVE_INFINITY;
   attempts = 0;
   writes = 0;
   #connection: AbortController | undefined;
@@ -25,7 +27,11 @@ export class SimulatedSyslog {
         if (this.state === "blocked") await abortable(new Promise(() => undefined), closed);
         if (this.state !== "up") return;
         acknowledged += bytes.length;
-        this.received.push(...messagesIn(Buffer.from(bytes)).map((text) => `${host}: ${text}`));
+        for (const text of messagesIn(Buffer.from(bytes))) {
+          if (Buffer.byteLength(text) > this.maxBytes)
+            return this.#connection?.abort(new Error("read ECONNRESET"));
+          this.received.push(`${host}: ${text}`);
+        }
       },
     };
   };

@@ -1,3 +1,4 @@
+export { attemptAll, attemptEach } from "./attempt-each.ts";
 export { type BackoffOptions, backoffMs, pollPauseMs } from "./backoff.ts";
 export {
   abortable,

@@ -84,15 +84,15 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
     verify: (node, bytes, signature) => `${node}${hash("sha256", bytes)}` === signature.toString(),
   });
   const directory = new Directory({ ...parts, deleted });
-  const startMaintenance = () =>
+  const startMaintenance = (everyHours: number | null = null) =>
     new BackupMaintenance({
       ...parts,
       deleted,
       directory,
       targets,
       kit: { current: async () => KIT, keep: async () => {} },
-      maker: { make: () => Promise.reject(new Error("None is due")) },
-      schedule: { current: () => ({ everyHours: null, keep: KEEP }) },
+      maker: { make: () => Promise.reject(new Error("The disk is full")) },
+      schedule: { current: () => ({ everyHours, keep: KEEP }) },
     });
   return {
     self,
@@ -168,6 +168,16 @@ it("recreates a lost copy without waiting for the next backup", async () => {
   await node?.maintenance.check();
   expect(readdirSync(usb)).toEqual(files);
   expect(node?.targets.all()).toMatchObject([{ copies: 2, problem: null }]);
+});
+
+it("copies the existing backups although the scheduled one cannot be made", async () => {
+  const [node] = nodes;
+  const usb = join(folder, "usb");
+  offline = members.slice(1);
+  await node?.targets.add({ kind: "folder", place: usb });
+  await make(0, 1, { madeAt: new Date(Date.now() - 48 * 3_600_000).toISOString() });
+  await expect(node?.startMaintenance(1).check()).rejects.toThrow("The disk is full");
+  expect(readdirSync(usb)).toHaveLength(1);
 });
 
 it("reports a target whose credentials are lost", async () => {

@@ -1,6 +1,8 @@
 import type { CollectionDefinition, WritableDocument } from "@pi-controller/document";
 import type { FileStore, StoredFile } from "@pi-controller/files";
 import {
+  attemptAll,
+  attemptEach,
   type Clock,
   errorMessage,
   type Logger,
@@ -100,13 +102,15 @@ export class BackupMaintenance implements Service {
       nowMs: now(),
       self: nodes.self,
     };
-    if (
+    const isDue =
       present !== undefined &&
-      isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) })
-    ) {
-      await this.#makeScheduled();
+      isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) });
+    try {
+      if (isDue) await this.#makeScheduled();
+    } finally {
+      // Also after a failure: the existing backups still need their copies, and dropping old ones may free the space that it lacked.
+      await this.#spread(alive);
     }
-    await this.#spread(alive);
   }
 
   async #makeScheduled(): Promise<void> {
@@ -163,17 +167,18 @@ export class BackupMaintenance implements Service {
     const { deleted, nodes } = this.#components;
     const members = new Set(nodes.all());
     const deletedFiles = deleted?.files() ?? [];
-    for (const file of deletedFiles) if (!wanted.has(file.sha256)) await this.#remove(file);
-    for (const [sha256, file] of this.#seen) {
-      if (wanted.has(sha256)) continue;
+    const isUnwanted = ({ sha256 }: StoredFile) => !wanted.has(sha256);
+    const forget = async (file: BackupFile) => {
+      const { sha256 } = file;
       const isGone = deletedFiles.some((each) => each.sha256 === sha256);
-      if (!members.has(file.node) && !isGone) {
-        await this.#takeOver(file, alive);
-        continue;
-      }
+      if (!members.has(file.node) && !isGone) return this.#takeOver(file, alive);
       await this.#remove(file);
       this.#seen.delete(sha256);
-    }
+    };
+    await attemptAll(
+      () => attemptEach(deletedFiles.filter(isUnwanted), (file) => this.#remove(file)),
+      () => attemptEach([...this.#seen.values()].filter(isUnwanted), forget),
+    );
   }
 
   async #remove({ bytes, sha256 }: StoredFile): Promise<void> {
@@ -201,8 +206,8 @@ export class BackupMaintenance implements Service {
     try {
       await files.fetch({ bytes, sha256 }, { signal: this.#stopped.signal });
     } catch (error) {
-      if (!(error instanceof MeshError)) throw error;
-      logger.debug({ backup: id, error }, "Could not fetch a copy of a backup yet");
+      const level = error instanceof MeshError ? "debug" : "warn";
+      logger[level]({ backup: id, error }, "Could not fetch a copy of a backup yet");
     }
   }
 }

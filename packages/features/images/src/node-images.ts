@@ -1,6 +1,13 @@
 import type { Collection } from "@pi-controller/document";
 import { imageArchitectureOf } from "@pi-controller/kube/images";
-import { backoffMs, errorMessage, Reconciler, SingleTimer } from "@pi-controller/runtime";
+import {
+  attemptAll,
+  attemptEach,
+  backoffMs,
+  errorMessage,
+  Reconciler,
+  SingleTimer,
+} from "@pi-controller/runtime";
 import { type CatalogContent, type CatalogImage, ImageCatalog } from "./catalog.ts";
 import type { ImageState } from "./contract/index.ts";
 import { keepersOf } from "./keepers.ts";
@@ -65,17 +72,35 @@ export class NodeImages {
   }
 
   async #reconcile(): Promise<void> {
-    const { clock, nodes, ownNode } = this.#components;
+    const { nodes, ownNode } = this.#components;
     const catalog = await this.#catalog.read();
     const isInCluster = ownNode.get() !== undefined;
     const wanted = catalog.images.filter(
       (image) => isInCluster || keepersOf(this.#components, image).includes(nodes.self),
     );
-    await this.#removeFiles(catalog);
+    // Removals come first, because they may free the space that an import needs. One that fails holds up no import.
+    await attemptAll(
+      () => this.#removeFiles(catalog),
+      () => this.#updateImages(catalog, wanted, isInCluster),
+    );
+  }
+
+  async #updateImages(
+    catalog: CatalogContent,
+    wanted: readonly CatalogImage[],
+    isInCluster: boolean,
+  ): Promise<void> {
     await this.#announce(wanted);
     const present = isInCluster ? await this.#listPresent(wanted) : undefined;
-    // Removals come first, because they may free the space that an import needs.
-    if (present !== undefined) await this.#removeImages(catalog, present);
+    try {
+      if (present !== undefined) await this.#removeImages(catalog, present);
+    } finally {
+      await this.#provideAll(wanted, present);
+    }
+  }
+
+  async #provideAll(wanted: readonly CatalogImage[], present: Present): Promise<void> {
+    const { clock } = this.#components;
     // Current images come first, because pods are more likely to wait for them.
     for (const image of wanted.toSorted((a, b) => Number(b.isCurrent) - Number(a.isCurrent))) {
       if ((this.#failures.get(keyOf(image))?.retryAtMs ?? 0) <= clock.monotonic())
@@ -165,24 +190,24 @@ export class NodeImages {
   /** Only a signed deletion removes an image, never the absence of a record. */
   async #removeImages({ deleted, images }: CatalogContent, present: Map<string, string>): Promise<void> {
     const needed = new Set(images.flatMap(({ name, pinnedReference }) => [name, pinnedReference]));
-    for (const { digest, name: tag, pinnedReference } of deleted) {
+    await attemptEach(deleted, async ({ digest, name: tag, pinnedReference }) => {
       for (const name of [tag, pinnedReference]) {
         if (needed.has(name) || present.get(name) !== digest) continue;
         await this.#root.removeImage(name);
         present.delete(name);
       }
-    }
+    });
   }
 
   async #removeFiles({ deleted, images }: CatalogContent): Promise<void> {
     for (const { file, id } of this.#statuses.all()) if (file !== undefined) this.#files.set(id, file);
     for (const { file, id, isConfirmed } of images) if (isConfirmed) this.#files.set(id, file.sha256);
-    for (const { id } of deleted) {
+    await attemptEach(deleted, async ({ id }) => {
       const unused = this.#files.get(id);
       // `trim` spares a file that another image or feature still needs.
       if (unused !== undefined) await this.#components.files.trim(0, ({ sha256 }) => sha256 !== unused);
       this.#files.delete(id);
-    }
+    });
   }
 
   async #report(image: CatalogImage, state: ImageState, reason?: string): Promise<void> {

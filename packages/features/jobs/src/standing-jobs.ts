@@ -1,5 +1,5 @@
 import type { Collection } from "@pi-controller/document";
-import { errorMessage, Reconciler, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { attemptEach, errorMessage, Reconciler, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { Admission } from "./admission.ts";
 import type { JobStore } from "./history/job-store.ts";
 import { type AcceptedJob, isStanding, parseJob, type SignedJob, supersedes } from "./model/definition.ts";
@@ -118,7 +118,7 @@ export class StandingJobs {
   }
 
   async #restoreRecords(): Promise<void> {
-    for (const job of this.#outdated()) await this.restore(job);
+    await attemptEach(this.#outdated(), (job) => this.restore(job));
   }
 
   /** The stored jobs whose record is missing or older. */

@@ -100,6 +100,23 @@ it("deletes expired copies from a reconnected drive, and leaves other files alon
   expect(record.copies).toEqual(["2", "3"]);
 });
 
+it("makes new copies although an expired one cannot be deleted", async () => {
+  await sync([backup("2"), backup("1")]);
+  const faults = { remove: () => Promise.reject(new MeshError("PERMISSION_DENIED", "The object is locked")) };
+  await expect(sync([backup("3"), backup("2")], { faults })).rejects.toThrow("locked");
+  expect(readdirSync(usb)).toEqual(["1", "2", "3"].map(fileOf));
+});
+
+it("makes the other copies when the target refuses one", async () => {
+  const target = await openTarget({ kind: "folder", place: usb });
+  const writeFile: CopyTarget["writeFile"] = (name, file) =>
+    name === fileOf("2")
+      ? Promise.reject(new MeshError("RESOURCE_EXHAUSTED", "Too large"))
+      : target.writeFile(name, file);
+  await expect(sync([backup("2"), backup("1")], { faults: { writeFile } })).rejects.toThrow("Too large");
+  expect(record.copies).toEqual(["1"]);
+});
+
 it("discards a copy that fails read-back verification", async () => {
   const faults = { hashOf: async () => hash("sha256", "something else") };
   await expect(sync([backup("1")], { faults })).rejects.toMatchObject({ code: "DATA_LOSS" });

@@ -1,4 +1,5 @@
 import type { FileStore } from "@pi-controller/files";
+import { attemptAll, attemptEach } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { TargetRecord } from "../records.ts";
 import {
@@ -9,11 +10,14 @@ import {
   nameOf,
   obsoleteCopies,
   toStored,
+  type WantedCopy,
   wantedCopies,
   without,
 } from "./copy-plan.ts";
 import type { CopyTarget } from "./copy-target.ts";
 import { copyVerified } from "./verify.ts";
+
+const MAX_FAILED_WRITES = 3;
 
 export interface TargetSyncComponents {
   readonly files: Pick<FileStore, "fetch">;
@@ -26,6 +30,7 @@ export class TargetSync {
   readonly #wanted: CopiedBackups;
   #record: TargetRecord;
   #present: readonly Copy[];
+  #failedWrites = 0;
 
   constructor(components: TargetSyncComponents, record: TargetRecord, wanted: CopiedBackups) {
     this.#components = components;
@@ -46,16 +51,20 @@ export class TargetSync {
     );
   }
 
-  /** Finds out which copies exist, deletes the obsolete ones and makes the missing ones. @throws MeshError */
+  /** Finds out which copies exist, deletes the obsolete ones and makes the missing ones. @throws the first failure */
   async run(target: CopyTarget, signal: AbortSignal): Promise<void> {
     const { mountPoint } = target;
     if (mountPoint !== undefined) this.#record = { ...this.#record, mountPoint };
     await this.#findCopies(target);
-    for (const copy of obsoleteCopies(this.#present, this.#wanted)) {
-      await target.remove(nameOf(copy));
-      this.#present = without(this.#present, [copy]);
-    }
-    await this.#makeMissingCopies(target, signal);
+    // A copy that cannot be deleted, as under an object lock, must not keep new ones from being made.
+    await attemptAll(
+      () =>
+        attemptEach(obsoleteCopies(this.#present, this.#wanted), (copy) =>
+          this.#remove(target, copy, signal),
+        ),
+      () =>
+        attemptEach(missingCopies(this.#present, this.#wanted), (copy) => this.#copy(target, copy, signal)),
+    );
   }
 
   async #findCopies(target: CopyTarget): Promise<void> {
@@ -75,23 +84,29 @@ export class TargetSync {
     this.#present = found;
   }
 
-  async #makeMissingCopies(target: CopyTarget, signal: AbortSignal): Promise<void> {
+  async #remove(target: CopyTarget, copy: Copy, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    await target.remove(nameOf(copy));
+    this.#present = without(this.#present, [copy]);
+  }
+
+  async #copy(target: CopyTarget, { file, ...copy }: WantedCopy, signal: AbortSignal): Promise<void> {
     const { files, now } = this.#components;
-    let unavailable: MeshError | undefined;
-    for (const { file, ...copy } of missingCopies(this.#present, this.#wanted)) {
-      // A backup that only offline nodes have must not hold up the others.
-      const path = await files.fetch(file, { signal }).catch((error: unknown) => {
-        if (!(error instanceof MeshError) || signal.aborted) throw error;
-        unavailable ??= new MeshError(
-          error.code,
-          `Could not fetch ${nameOf(copy)} from the other nodes: ${error.message}`,
-        );
-      });
-      if (path === undefined) continue;
-      await copyVerified(target, nameOf(copy), { ...file, path });
-      this.#present = [...this.#present, copy];
-      this.#record = { ...this.#record, copiedAt: new Date(now()).toISOString() };
-    }
-    if (unavailable !== undefined) throw unavailable;
+    signal.throwIfAborted();
+    // A target that fails on several files is at fault itself, and each attempt may take minutes.
+    if (this.#failedWrites >= MAX_FAILED_WRITES) return;
+    const path = await files.fetch(file, { signal }).catch((error: unknown) => {
+      if (!(error instanceof MeshError) || signal.aborted) throw error;
+      throw new MeshError(
+        error.code,
+        `Could not fetch ${nameOf(copy)} from the other nodes: ${error.message}`,
+      );
+    });
+    await copyVerified(target, nameOf(copy), { ...file, path }).catch((error: unknown) => {
+      this.#failedWrites++;
+      throw error;
+    });
+    this.#present = [...this.#present, copy];
+    this.#record = { ...this.#record, copiedAt: new Date(now()).toISOString() };
   }
 }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import { fetchHostKey } from "@pi-controller/hosts/ssh";
-import { abortable, type Logger, SerialQueue } from "@pi-controller/runtime";
+import { abortable, errorMessage, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
 import type { BackupNodes } from "../ports.ts";
@@ -199,8 +199,7 @@ export class Targets {
       await abortable(sync.run(target, signal), signal).finally(() => target.close());
     } catch (error) {
       if (signal.aborted) return;
-      if (!(error instanceof MeshError)) throw error;
-      problem = error.message.slice(0, MAX_PROBLEM_CHARACTERS);
+      problem = errorMessage(error).slice(0, MAX_PROBLEM_CHARACTERS);
       if (problem !== before.problem)
         logger.warn({ target: id, problem }, "Could not copy backups to a target");
       if (before.problem === null) this.#components.onCopyFailed?.(id, problem);

@@ -1,5 +1,5 @@
 import { KubeError } from "@pi-controller/kube";
-import { Reconciler, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { attemptEach, Reconciler, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { DeploymentsComponents } from "../ports.ts";
 import type { ClassRuntimes, LeaderTerm } from "../runtime/leader-term.ts";
 import { MAX_SCALING_STEPS, type ScalingStep } from "../runtime/status.ts";
@@ -88,11 +88,11 @@ export class Scaler implements Service {
       measurements.map((each) => [each.target.id, extend(this.#series.get(each.target.id), each)]),
     );
     // Read again, because the ClassRuntimes may have changed during the measurement.
-    for (const target of this.#targets()) {
+    await attemptEach(this.#targets(), async (target) => {
       const samples = this.#series.get(target.id)?.samples ?? [];
       const step = decide({ ...target, samples, nowMs: this.#components.now() });
       if (step !== undefined && !this.#passes.isStopped) await this.#record(target, step);
-    }
+    });
   }
 
   /** Of two leaders that decide at once, one gets a conflict, so each decision is made and reported once. */

@@ -6,7 +6,7 @@ import {
   type ReservationRecord,
 } from "@pi-controller/hardware/schemas";
 import type { CallOrigin } from "@pi-controller/procedures";
-import { Reconciler, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import { attemptEach, Reconciler, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DevicePins, DevicesContext, PinOwner } from "../ports.ts";
 import { type DevicePlan, fieldOf } from "./plan.ts";
@@ -99,10 +99,10 @@ export class Reservations {
   /** Releases every reservation that none of these devices needs. */
   async releaseOthers(devices: readonly (DevicePlan & { readonly name: string })[]): Promise<void> {
     const owner = await this.#components.pins.owner();
-    for (const record of await heldRecords(owner)) {
+    await attemptEach(await heldRecords(owner), async (record) => {
       const device = devices.find(({ name }) => name === record.name);
       if (device === undefined || termsOf(device)?.resource !== record.resource) await release(owner, record);
-    }
+    });
   }
 
   /** When the latest emergency stop was set, in ms since 1970, even if this node was off at the time. 0 if there was none. */

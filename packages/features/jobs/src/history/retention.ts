@@ -119,7 +119,7 @@ export class Retention {
       ...[oldestMs, RETENTION.oneOffJobs, old.jobRow, old.runSequence],
     );
     for (const job of jobs) {
-      await this.#removeRuns("job = ?", job.id);
+      if (!(await this.#removeRuns("job = ?", job.id))) continue;
       const isStillClosed = sql.all(`SELECT 1 FROM jobs WHERE id = ? AND ${IS_CLOSED}`, job.id).length > 0;
       if (!isStillClosed) continue;
       store.forgetJob(job);
@@ -133,7 +133,7 @@ export class Retention {
   }
 
   async #removeExcessOutput(): Promise<void> {
-    const { runner, sql } = this.#components;
+    const { sql } = this.#components;
     const excess = sql.all<{ id: string }>(
       `SELECT id FROM (
          SELECT id, sum(output_bytes) OVER newest AS total, row_number() OVER newest AS place
@@ -142,21 +142,35 @@ export class Retention {
       RETENTION.outputBytes,
     );
     for (const { id } of excess) {
-      await runner.remove(id);
-      sql.run("UPDATE runs SET output_bytes = 0 WHERE id = ?", id);
+      if (await this.#removeOutput(id)) sql.run("UPDATE runs SET output_bytes = 0 WHERE id = ?", id);
     }
   }
 
-  async #removeRuns(condition: string, ...values: (number | string)[]): Promise<void> {
-    const { runner, sql } = this.#components;
+  /** @returns false if some runs remain, because their output could not be removed */
+  async #removeRuns(condition: string, ...values: (number | string)[]): Promise<boolean> {
+    const { sql } = this.#components;
     const runs = sql.all<{ id: string; bytes: number }>(
       `SELECT id, output_bytes AS bytes FROM runs WHERE ${condition}`,
       ...values,
     );
+    let isComplete = true;
     for (const { bytes, id } of runs) {
       if (this.#passes.isStopped) throw new Error("The peer is shutting down");
-      if (bytes > 0) await runner.remove(id);
-      sql.run("DELETE FROM runs WHERE id = ?", id);
+      if (bytes === 0 || (await this.#removeOutput(id))) sql.run("DELETE FROM runs WHERE id = ?", id);
+      else isComplete = false;
+    }
+    return isComplete;
+  }
+
+  /** Never rejects, so that one run cannot keep all others from being pruned. @returns whether it succeeded */
+  async #removeOutput(run: string): Promise<boolean> {
+    const { logger, runner } = this.#components;
+    try {
+      await runner.remove(run);
+      return true;
+    } catch (error) {
+      logger.warn({ error, run }, "Could not remove the output of an old run");
+      return false;
     }
   }
 }

@@ -1,5 +1,11 @@
 import { type KubeConnection, KubeError } from "@pi-controller/kube";
-import { Reconciler, type ReconcilerComponents, repeat, type Timer } from "@pi-controller/runtime";
+import {
+  attemptEach,
+  Reconciler,
+  type ReconcilerComponents,
+  repeat,
+  type Timer,
+} from "@pi-controller/runtime";
 import type { KubeletClaim } from "./kubelet-protocol.ts";
 import { allocatedDevices, type PodReference, podsUsing, type ResourceClaim } from "./resource-claim.ts";
 
@@ -151,7 +157,7 @@ export class PodRetries {
       .filter((claim) => allocatedDevices(claim).some(({ pool }) => pool === this.#pool))
       .filter((claim) => due.some(([, isDue]) => isDue(claim)))
       .flatMap(podsUsing);
-    for (const pod of new Map(pods.map((each) => [each.uid, each])).values()) await this.#annotate(pod);
+    await attemptEach(new Map(pods.map((each) => [each.uid, each])).values(), (pod) => this.#annotate(pod));
     // Keep entries that were scheduled again in the meantime.
     for (const [reason, filter] of due) if (this.#due.get(reason) === filter) this.#due.delete(reason);
   }

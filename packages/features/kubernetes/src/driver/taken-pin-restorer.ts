@@ -1,7 +1,7 @@
 import type { KubeConnection } from "@pi-controller/kube";
 import { type EventDetails, recordEvent } from "@pi-controller/kube";
 import type { Service, Timer } from "@pi-controller/runtime";
-import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
+import { attemptEach, Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { deviceLabel } from "./devices.ts";
 import type { ClaimedDevice } from "./names.ts";
@@ -70,10 +70,10 @@ export class TakenPinRestorer implements Service {
     for (const key of this.#losses.keys()) if (!keys.has(key)) this.#losses.delete(key);
     if (lost.every((device) => this.#losses.get(keyOf(device))?.isFinal === true)) return;
     const users = await live();
-    for (const device of lost) {
+    await attemptEach(lost, async (device) => {
       const claim = users.get(device.claimUid);
       if (claim !== undefined) await this.#lookAt(device, claim);
-    }
+    });
     const open = [...this.#losses.values()].filter(({ isFinal }) => !isFinal);
     const waitsMs = open.map(({ sinceMs }) => sinceMs + AFTER_LOSS_MS - clock.monotonic());
     const nextMs = Math.min(...waitsMs.filter((waitMs) => waitMs > 0));

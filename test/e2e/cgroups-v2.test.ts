@@ -81,6 +81,38 @@ describe.skipIf(skipWithout(capabilities.virtualMachines))("Debian 13 with cgrou
       await expectContainerInJobCgroup();
     });
 
+    it("gives a job no more room for files than half of its memory", async () => {
+      const script =
+        "for place in . /tmp /var/tmp /dev/shm; do head -c 7M /dev/zero 2>&- > $place/file; echo $?; done";
+      expect(await outputOf(await runJob({ script, needs: { memoryBytes: 32 * MIB } }))).toBe("0\n0\n1\n1\n");
+    });
+
+    it("keeps a job's directory between runs, in a container too, and hides it from other jobs", async () => {
+      const command = ["sh", "-c", "echo run >> $PI_CONTROLLER_JOB_DIR/log; cat $PI_CONTROLLER_JOB_DIR/log"];
+      await runJob({ name: "counter", command });
+      expect(await outputOf(await runJob({ name: "counter", command, image: BUSYBOX_IMAGE }))).toBe(
+        "run\nrun\n",
+      );
+      const other = await runJob({ name: "other", script: "ls $PI_CONTROLLER_JOB_DIR/.." });
+      expect(await outputOf(other)).toMatch(/^other\.[\w-]+\n$/);
+    });
+
+    it("ends and removes a container that a root job has started", async () => {
+      await machine.run("echo 'allow-root: true' > /etc/pi-controller/jobs.yaml");
+      const script = `podman run --detach --rm --network=host ${BUSYBOX_IMAGE} sleep 602`;
+      expect(await runJob({ script, asRoot: true })).toMatchObject({ state: "succeeded" });
+      expect(await machine.run("pgrep -fx 'sleep 602' || true")).toBe("");
+      await expect.poll(() => machine.run("podman ps --all --quiet"), { interval: 1_000 }).toBe("");
+    });
+
+    it("copies a service's output to the journal without its secrets", async () => {
+      const script = 'printf "the key is hun"; sleep 1; echo ter2; exec sleep 600';
+      const service = { name: "talker", service: true, script, secrets: { KEY: "hunter2" } };
+      await submit(service);
+      await expect.poll(() => messages("search=the+key"), { interval: 1_000 }).toEqual(["the key is ***"]);
+      await command("DELETE", "jobs/talker");
+    });
+
     it("filters the journal by unit and priority", async () => {
       const script = `echo "<3>probe failed"; echo "<6>probe ran"; sleep 600`;
       await machine.run(

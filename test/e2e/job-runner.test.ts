@@ -221,7 +221,7 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
       helper: `test -w ${HELPER_SOCKET}`,
       "set-up code": "ls /run/pi-controller",
       devices: "test -e /dev/gpiochip9",
-      deadline: "echo stop > ../control",
+      deadline: "echo stop > ../../control",
       supervisor: "kill -0 $PPID",
       system: "touch /etc/new",
       namespaces: "unshare --user true",

@@ -198,6 +198,32 @@ describe("pictl run", () => {
     await expect.poll(() => existsSync(`/proc/${pidIn(output.stdout)}`)).toBe(false);
   });
 
+  it("lets a job with a role set a device on another node, under the job's name", async () => {
+    expect(await pictl("devices create fan pi-c switch --gpio 17")).toMatchObject({ code: 0 });
+    const setFan = `NODE=${process.execPath} ${join(bundleDirectory, "pictl")} devices set fan on`;
+    await eventually("run pi-b --name cool --role operator --shell", setFan).toMatchObject({ code: 0 });
+    await eventually("devices get fan -o json").toMatchObject({
+      stdout: expect.stringContaining('"job:cool"'),
+    });
+    expect((await pictl("audit list --node pi-c")).stdout).toContain("job:cool");
+    expect((await pictl("run pi-b --name look --role monitor --shell", setFan)).stderr).toContain(
+      "job:look has no right",
+    );
+  });
+
+  it("keeps a named job's files until its directory is deleted", async () => {
+    const count = () =>
+      pictl("run pi-b --name count --raw --shell", "cd $PI_CONTROLLER_JOB_DIR; printf x >> log; cat log");
+    await count();
+    await pictl("jobs delete count --yes");
+    expect(await count()).toMatchObject({ stdout: "xx" });
+    await eventually("job-directories list").toMatchObject({
+      stdout: expect.stringMatching(/^count +pi-b +\w+ +[\d.]+ kB/m),
+    });
+    expect(await pictl("job-directories delete count --yes")).toMatchObject({ code: 0 });
+    expect(await count()).toMatchObject({ stdout: "x" });
+  });
+
   // Last, because the mesh loses pi-c.
   it("reports a node that went down during its run, and does not treat Ctrl-C as a cancellation", async () => {
     const { child, ended, output, prints } = start("run pi-c --shell", PRINT_PID_AND_SLEEP);

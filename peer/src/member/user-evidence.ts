@@ -30,8 +30,8 @@ export function userEvidence(
         await (isLasting ? intents.verifyLasting(signature, digest) : intents.verify(signature, digest)),
       ),
     recallIntent(signature) {
-      const { isNodeMember, signer } = intents.recall(signature);
-      return { isNodeMember, signer: signer && requesterOf(signer) };
+      const { signer, ...facts } = intents.recall(signature);
+      return { ...facts, signer: signer && requesterOf(signer) };
     },
   };
 }

@@ -32,8 +32,9 @@ prepare_for_kubelet() {
   mount --bind "$writable/sys/net" /proc/sys/net
   umount --lazy "$writable"
 
-  # The kubelet does not start without a kernel log to watch.
-  [ -e /dev/kmsg ] || ln -s null /dev/kmsg
+  # The kubelet does not start without a kernel log to watch. This is a second null device. With a link,
+  # ProtectKernelLogs would hide /dev/null itself from the peer.
+  [ -e /dev/kmsg ] || mknod /dev/kmsg c 1 3
 }
 
 [ ! -d /opt/kubernetes ] || prepare_for_kubelet

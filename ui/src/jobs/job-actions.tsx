@@ -48,7 +48,7 @@ export function JobActions({ job, onChange }: { readonly job: Job; readonly onCh
           onDone={() => navigate("jobs")}
           onClose={() => setDeleting(false)}
         >
-          <p>This stops the job, and deletes its history and output.</p>
+          <p>This stops the job, and deletes its history and output. Files in its directory are kept.</p>
         </FormDialog>
       )}
     </div>

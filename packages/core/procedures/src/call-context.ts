@@ -86,6 +86,8 @@ export interface UserEvidence {
 export interface RecalledIntent {
   /** With the user's current rights, which an API token's scope does not limit. Undefined if disabled or deleted. */
   readonly signer: Requester | undefined;
+  /** Known even if the user has been disabled or deleted. */
+  readonly userId: string;
   /** Whether the node on which it was signed is still a member. */
   readonly isNodeMember: boolean;
 }

@@ -3,10 +3,12 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
+import { backgroundService } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { jobAttachments } from "./attachments.ts";
 import { jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
+import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
@@ -43,10 +45,19 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     return createRunner(context, { directory });
   });
   const pins = new JobPins(ports.pins, runner);
+  const directories = directoriesFeature(context);
   const oldCopy = oldCopyWatch(context);
   const loader: SchedulerLoader = new SchedulerLoader(context, {
     databasePath: join(directory, "jobs.db"),
-    ports: () => ({ apiUrl: context.apiUrl, attachments, locks: ports.locks, oldCopy, pins, runner }),
+    ports: () => ({
+      apiUrl: context.apiUrl,
+      attachments,
+      directories: directories.port,
+      locks: ports.locks,
+      oldCopy,
+      pins,
+      runner,
+    }),
   });
   const attachments = jobAttachments(
     context,
@@ -68,12 +79,18 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   );
   const procedures = serveScheduler(context, loader);
   const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
+  // A new runner removes the containers that a power cut has left, which must not wait for the next run.
+  const containerSweep = backgroundService("job containers", () => {
+    if (context.hasRoot() && loader.hasJobs)
+      runner.list().catch((error: unknown) => context.logger.warn({ error }, "Could not list the runs"));
+  });
   const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
 
   return {
     procedures: [
       ...withClusterJobs(procedures, { ...context, clusters: ports.clusters }),
       ...attachments.procedures,
+      ...directories.procedures,
       ...terminals.procedures,
     ],
     triggers: {
@@ -85,7 +102,15 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     uploads: attachments.uploads,
     downloads: attachments.downloads,
     storageServices: [oldCopy],
-    services: [pinSockets, ...attachments.services, copies, loader, ...terminals.services],
+    services: [
+      pinSockets,
+      ...attachments.services,
+      ...directories.services,
+      copies,
+      loader,
+      ...terminals.services,
+      containerSweep,
+    ],
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
     signedRecords: [
       {

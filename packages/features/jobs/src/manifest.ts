@@ -1,4 +1,11 @@
-import { adminOnly, defineManifest, eventText, integerSetting, meshEvent } from "@pi-controller/schema";
+import {
+  adminOnly,
+  defineManifest,
+  eventText,
+  formatDiskBytes,
+  integerSetting,
+  meshEvent,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 const { bad, good, info, warning } = eventText;
@@ -10,7 +17,7 @@ const terminal = { terminal: z.string(), by: z.string() };
 export const manifest = defineManifest({
   name: "jobs",
   // Core declares `jobs`, and released roles grant it to operators. It therefore covers only the names and states of jobs.
-  resources: { "job-execution": adminOnly, terminals: adminOnly },
+  resources: { "job-execution": adminOnly, "job-directories": adminOnly, terminals: adminOnly },
   events: {
     "jobs.job.submitted": meshEvent({ ...job, by: z.string() }, ({ by, name }) =>
       info(`accepted job ${name} from ${by}`),
@@ -42,6 +49,13 @@ export const manifest = defineManifest({
     ),
     "jobs.run.skipped": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>
       warning(`skipped job ${name}: ${reason}`),
+    ),
+    "jobs.directory.growing": meshEvent(
+      { name: z.string(), bytes: z.int(), freeBytes: z.int() },
+      ({ bytes, freeBytes, name }) =>
+        warning(
+          `has only ${formatDiskBytes(freeBytes)} free, and the directory of job ${name} has grown to ${formatDiskBytes(bytes)}`,
+        ),
     ),
     "jobs.terminal.opened": meshEvent({ ...terminal, asRoot: z.boolean() }, ({ asRoot, by }) =>
       info(`opened a ${asRoot ? "root " : ""}terminal for ${by}`),

@@ -1,6 +1,6 @@
 // The scheduler's dependencies on the peer and on other features. `peer/src/features.ts` connects them.
 import type { MeshContext } from "@pi-controller/feature";
-import type { CallContext } from "@pi-controller/procedures";
+import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { NodeClock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { SecretsBinding, SecretValues } from "./contract/attachments.ts";
@@ -85,3 +85,25 @@ export interface AttachmentsPort {
 
 /** This node's pins, and its devices on buses. */
 export type PinsPort = Pick<JobPins, "hold" | "release" | "resume" | "taken">;
+
+/** A run that needs its job's directory. */
+export interface DirectoryUse {
+  /** The job's name. */
+  readonly name: string;
+  readonly signer: Pick<Requester, "refusal"> & { readonly userId: string };
+  readonly asRoot: boolean;
+  /** Whether no schedule or service is behind it. */
+  readonly isOneOff: boolean;
+  /** Whether an earlier peer process has started it. */
+  readonly hasStarted: boolean;
+  /** Called if the run is filling the disk. */
+  readonly stopRun: (reason: string) => void;
+}
+
+/** The directories that named jobs keep between their runs; see `directories/job-directories.ts`. */
+export interface DirectoriesPort {
+  /** Chooses and prepares a run's directory, and watches it until `close`. */
+  open(run: string, use: DirectoryUse): Promise<{ readonly key: string; readonly path: string }>;
+  /** Does nothing for a run without a directory. */
+  close(run: string): Promise<void>;
+}

@@ -26,7 +26,7 @@ import { jobMetrics } from "./metrics.ts";
 import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
-import type { AttachmentsPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
+import type { AttachmentsPort, DirectoriesPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
 import { RevocationWatch } from "./revocation.ts";
 import { JobRoles } from "./roles/job-roles.ts";
 import type { Runner } from "./runner/runner.ts";
@@ -44,6 +44,8 @@ export interface SchedulerPorts {
   /** Without it, jobs cannot have secrets or input files. */
   readonly attachments?: AttachmentsPort | undefined;
   readonly pins?: PinsPort | undefined;
+  /** Without it, jobs keep no files between their runs. */
+  readonly directories?: DirectoriesPort | undefined;
   /** Where runs reach this node's API. Without it, jobs cannot have a role. */
   readonly apiUrl?: (() => string) | undefined;
 }

@@ -143,13 +143,18 @@ export class Intents {
    * @returns `signer` with the user's current rights, without a token's scope; undefined if the user is disabled or deleted
    * @throws MeshError UNAUTHENTICATED if the signature cannot be read
    */
-  recall(text: string): { readonly signer: Principal | undefined; readonly isNodeMember: boolean } {
+  recall(text: string): {
+    readonly signer: Principal | undefined;
+    readonly userId: string;
+    readonly isNodeMember: boolean;
+  } {
     const { view } = this.#components.trust;
     const { cred, node, sub } = claimsOf(text);
     const user = view.users.get(sub);
     const facts = { via: "jwt", credentialId: cred, expiresAtMs: Number.POSITIVE_INFINITY } as const;
     return {
       signer: user === undefined || user.disabled ? undefined : principalOf(user, view, facts),
+      userId: sub,
       isNodeMember: view.members.has(node),
     };
   }

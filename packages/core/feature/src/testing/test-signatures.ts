@@ -107,7 +107,7 @@ export class TestSignatures {
       recallIntent: (signature) => {
         const { node, user } = parse(signature);
         const signer = isRemoved(user) ? undefined : this.#requester(user);
-        return { signer, isNodeMember: !this.#removedNodes.has(node) };
+        return { signer, userId: user, isNodeMember: !this.#removedNodes.has(node) };
       },
     };
   }

@@ -121,7 +121,11 @@ export class MemorySecurity implements SecurityUseCases {
       signer: await this.intents.verify(text, digest),
       problem: undefined,
     }),
-    recall: (text) => ({ signer: this.#known(text.split("/")[0] ?? "", "jwt", text), isNodeMember: true }),
+    recall: (text) => ({
+      signer: this.#known(text.split("/")[0] ?? "", "jwt", text),
+      userId: text.split("/")[0] ?? "",
+      isNodeMember: true,
+    }),
   };
 
   readonly oidc: SecurityUseCases["oidc"] = {

@@ -2,7 +2,9 @@ import { type CustomCommand, command, type FeatureCli } from "@pi-controller/cli
 import {
   cancelJob,
   deleteJob,
+  deleteJobDirectories,
   getJob,
+  listJobDirectories,
   listJobs,
   listOutputFiles,
   listRuns,
@@ -16,7 +18,7 @@ import {
 import { shellCommand } from "../terminal/shell-command.ts";
 import { logsFlags, runFlags } from "./flags.ts";
 import { restartCommand, stopCommand, unconfirmedTexts } from "./lifecycle.ts";
-import { jobColumns, jobText, previewText, runColumns, unreachableText } from "./texts.ts";
+import { directoryColumns, jobColumns, jobText, previewText, runColumns, unreachableText } from "./texts.ts";
 
 const runCommand: CustomCommand = {
   summary: "Run a command, script or container on nodes",
@@ -88,6 +90,19 @@ export const cli: FeatureCli = {
       example: "nightly-backup SIGHUP",
       text: async ({ signalled }) => `Sent the signal to ${signalled} ${signalled === 1 ? "run" : "runs"}\n`,
       note: unreachableText,
+    }),
+    command(listJobDirectories, {
+      rows: ({ items }) => items,
+      columns: directoryColumns,
+      note: unreachableText,
+      emptyText: "No job has a directory",
+    }),
+    command(deleteJobDirectories, {
+      example: "nightly-backup",
+      rows: ({ items }) => items,
+      columns: directoryColumns,
+      problems: ({ unreachable }) =>
+        unreachable.map(({ name, reason }) => `Not deleted on ${name}: ${reason}`),
     }),
     command(listOutputFiles, { verb: "outputs" }),
   ],

@@ -1,8 +1,10 @@
 // Tables and messages about jobs.
 import { ageText, type Column, plainText, tableText } from "@pi-controller/cli-kit";
+import { formatDiskBytes } from "@pi-controller/schema";
 import {
   type Job,
   type JobDetails,
+  type JobDirectory,
   type PlacementPreview,
   type Run,
   runDurationMs,
@@ -26,6 +28,13 @@ function detailsText({ kind, nextRunAt, reason }: Job): string | null {
   const isRestarting = kind === "service" && reason !== null && nextRunAt !== null;
   return isRestarting ? `${reason}; next start at ${timeText(nextRunAt)}` : reason;
 }
+
+export const directoryColumns: readonly Column<JobDirectory>[] = [
+  { title: "Name", of: ({ name }) => name },
+  { title: "Node", of: ({ nodeName }) => nodeName },
+  { title: "Owner", of: ({ owner }) => owner },
+  { title: "Size", of: ({ bytes }) => formatDiskBytes(bytes) },
+];
 
 export const runColumns: readonly Column<Run>[] = [
   { title: "Node", of: ({ nodeName }) => nodeName },

@@ -1,4 +1,5 @@
 export * from "./attachments.ts";
+export * from "./directories.ts";
 export * from "./jobs.ts";
 export * from "./spec.ts";
 export * from "./terminal.ts";

@@ -206,6 +206,7 @@ export const triggerJob = procedure({
 export const deleteJob = procedure({
   name: "jobs.delete",
   summary: "Stop a job, and delete it with its history and output",
+  description: "The files in its directory stay until you delete them with `job-directories.delete`.",
   input: z.strictObject({ id }),
   output: reachedSchema,
   right: RUN_JOBS,

@@ -10,7 +10,7 @@ export function runRequestOf(
   run: RunRecord,
   supplies: Supplies,
 ): RunRequest {
-  const { asRoot, env, name, needs, outputs, timeLimitMs } = spec;
+  const { asRoot, env, name, needs, outputs, service, timeLimitMs } = spec;
   return {
     ...supplies,
     id: run.id,
@@ -32,6 +32,7 @@ export function runRequestOf(
     timeLimitMs,
     outputs,
     asRoot,
+    ...(service && { journalName: `job-${name}` }),
   };
 }
 

@@ -17,7 +17,7 @@ export interface SupplyComponents extends Pick<SchedulerContext, "clock" | "evid
   readonly pins?: PinsPort | undefined;
 }
 
-export type Supplies = Pick<RunRequest, "env" | "hasPins" | "inputs" | "secrets">;
+export type Supplies = Pick<RunRequest, "directory" | "env" | "hasPins" | "inputs" | "secrets">;
 
 export interface SupplyRequest {
   readonly job: AcceptedJob;
@@ -40,7 +40,7 @@ export async function gatherSupplies(
     try {
       const attachments = await fetchAttachments(components, request.job, signal);
       const role = roleAccess(components, request);
-      return combine([attachments, role, await holdPins(components, request)]);
+      return combineSupplies([attachments, role, await holdPins(components, request)]);
     } catch (error) {
       if (!(error instanceof MeshError && PASSING.includes(error.code)) || signal.aborted) throw error;
       request.onBlocked(error.message);
@@ -54,7 +54,8 @@ export function pinsFor({ pins }: SupplyComponents, { spec }: AcceptedJob): Pins
   return resourcesOf(spec).length > 0 ? pins : undefined;
 }
 
-function combine(parts: readonly Supplies[]): Supplies {
+/** Merges supplies, including their variables. */
+export function combineSupplies(parts: readonly Supplies[]): Supplies {
   return parts.reduce((all, part) => ({
     ...all,
     ...part,

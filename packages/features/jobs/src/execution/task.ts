@@ -25,8 +25,15 @@ import type { RunExit, Runner } from "../runner/runner.ts";
 import type { CapacityTracker } from "./capacity.ts";
 import type { JobLock } from "./job-lock.ts";
 import type { OverlapGuard } from "./overlap-guard.ts";
+import { closeDirectory, openDirectory, type RunDirectoryComponents } from "./run-directory.ts";
 import { runRequestOf } from "./run-request.ts";
-import { gatherSupplies, pinsFor, type Supplies, type SupplyComponents } from "./supplies.ts";
+import {
+  combineSupplies,
+  gatherSupplies,
+  pinsFor,
+  type Supplies,
+  type SupplyComponents,
+} from "./supplies.ts";
 import { awaitTurn, type TurnComponents } from "./turns.ts";
 
 export const LOCK_LOST: Ending = { state: "lost", reason: "its node lost the job's lock" };
@@ -34,12 +41,16 @@ const RETRY_MS = 3_000;
 /** Disk space that the runner uses for a run without output. */
 const RUN_OVERHEAD_BYTES = 4_096;
 
-export interface TaskComponents extends SupplyComponents, TurnComponents, Pick<SchedulerContext, "now"> {
+export interface TaskComponents
+  extends RunDirectoryComponents,
+    SupplyComponents,
+    TurnComponents,
+    Pick<SchedulerContext, "now"> {
   readonly capacity: CapacityTracker;
   readonly journal: Journal;
   readonly overlap: OverlapGuard;
   readonly runner: Runner;
-  readonly store: Pick<JobStore, "progress">;
+  readonly store: Pick<JobStore, "job" | "progress">;
 }
 
 export interface TaskOptions {
@@ -106,6 +117,7 @@ export class Task {
         const refusal = isInherited ? undefined : await this.#start(signal);
         const ending = refusal ?? (await this.#watch(isInherited, signal));
         await pinsFor(this.#components, this.job)?.release(id);
+        await closeDirectory(this.#components, this.job, id);
         hasNext = await this.#finish(ending, signal);
       } finally {
         this.#components.capacity.release(id);
@@ -186,7 +198,8 @@ export class Task {
       await this.#components.capacity.admit(this.#run.id, job.spec, onBlocked, signal);
     }
     demandNotRevoked(this.#components, job);
-    const supplies = await gatherSupplies(this.#components, { job, runId: this.#run.id, onBlocked }, signal);
+    const gathered = await gatherSupplies(this.#components, { job, runId: this.#run.id, onBlocked }, signal);
+    const supplies = combineSupplies([gathered, await this.#openDirectory()]);
     const isNoted = (await this.#lock?.write(this.#progressAt("started"), signal, onBlocked)) ?? true;
     // A renewal is overdue, so the run would be killed at once.
     while (this.#lock?.isHeld === false && !this.#lock.isLost) await wakeup.sleep(RETRY_MS, signal);
@@ -201,12 +214,22 @@ export class Task {
     return allowsRoot ? undefined : { state: "failed", reason: `the node ${ROOT_NOT_ALLOWED}` };
   }
 
+  #openDirectory(): Promise<Supplies> {
+    const stopRun = (reason: string): void => this.stop({ state: "failed", reason });
+    return openDirectory(this.#components, this.job, {
+      id: this.#run.id,
+      hasStarted: this.hasStarted,
+      stopRun,
+    });
+  }
+
   /** @param isInherited whether an earlier process started the run */
   async #watch(isInherited: boolean, signal: AbortSignal): Promise<Ending> {
     const { capacity, runner } = this.#components;
     const { id } = this.#run;
     if (this.#lock === undefined) capacity.reserve(id, this.job.spec);
     if (isInherited) await pinsFor(this.#components, this.job)?.resume(id);
+    if (isInherited) await this.#openDirectory();
     const wasStarting = this.#run.state === "waiting";
     if (wasStarting) this.#save({ ...this.#run, state: "running" });
     // The lease may have been renewed while the run was starting.

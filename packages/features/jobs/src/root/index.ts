@@ -1,13 +1,16 @@
 import { defineRootActions, rootAction, sourceFileSchema, unprivilegedAction } from "@pi-controller/hosts";
 import * as z from "zod";
-import { fileNameSchema, runIdSchema, runSpecSchema } from "../runner/run-spec.ts";
+import { directoryKeySchema, fileNameSchema, runIdSchema, runSpecSchema } from "../runner/run-spec.ts";
 import { allowsRoot, hasMemoryCgroup, hasPodman } from "./capabilities.ts";
+import { removeStrayContainers } from "./containers.ts";
+import { measureDirectory, prepareDirectory, removeDirectory } from "./directories.ts";
 import { placesOf, STATE_DIRECTORY } from "./places.ts";
 import { createPinsDirectory, removeAllRuns, removeRun, settleRun, startRun } from "./runs.ts";
 
 /** Each run has its own files and unit, so these need not wait for other writes, such as an installation of K3s. */
 const concurrentWrite = { effect: "write", concurrent: true } as const;
 const onOneRun = { ...concurrentWrite, input: runIdSchema, inputName: "run id" } as const;
+const onOneDirectory = { ...concurrentWrite, inputName: "job directory" } as const;
 
 /** Runs jobs as transient systemd units. A simulated machine does not use these: its runs are child processes. */
 export const jobActions = defineRootActions(
@@ -37,6 +40,26 @@ export const jobActions = defineRootActions(
     settleRun: rootAction({ ...onOneRun, run: settleRun }),
     removeRun: rootAction({ ...onOneRun, run: removeRun }),
     removeAllRuns: rootAction({ effect: "write", run: removeAllRuns }),
+    removeStrayContainers: rootAction({ ...concurrentWrite, run: removeStrayContainers }),
+
+    prepareJobDirectory: rootAction({
+      ...onOneDirectory,
+      input: z.strictObject({ key: directoryKeySchema, asRoot: z.boolean() }),
+      summarize: ({ key }) => key,
+      run: prepareDirectory,
+    }),
+    measureJobDirectory: rootAction({
+      ...onOneDirectory,
+      effect: "read",
+      input: directoryKeySchema,
+      run: measureDirectory,
+    }),
+    removeJobDirectory: rootAction({
+      ...onOneDirectory,
+      input: z.strictObject({ key: directoryKeySchema, ifEmpty: z.boolean() }),
+      summarize: ({ key }) => key,
+      run: removeDirectory,
+    }),
   },
   {
     async cleanUp(root, logger) {

@@ -3,6 +3,8 @@ import { pinsDirectoryName } from "../runner/run-spec.ts";
 /** In RAM. */
 export const LIVE_DIRECTORY = "/run/pi-controller-jobs";
 export const STATE_DIRECTORY = "/var/lib/pi-controller-jobs";
+/** Has the directories that outlast runs. Only root and the peer can look into it. */
+export const JOB_DIRECTORIES = "/var/lib/pi-controller-job-directories";
 /** The only one of these that the peer's sandbox lets it write to. */
 export const PINS_DIRECTORY = "/run/pi-controller-pins";
 export const SETTINGS_FILE = "/etc/pi-controller/jobs.yaml";
@@ -39,6 +41,10 @@ export function placesOf(id: string): RunPlaces {
     pins,
     pinSockets: `${pins}/sockets`,
   };
+}
+
+export function jobDirectoryOf(key: string): string {
+  return `${JOB_DIRECTORIES}/${key}`;
 }
 
 export function supervisorCommand(action: "run" | "recover", { live, state }: RunPlaces): readonly string[] {

@@ -1,5 +1,5 @@
 import type { RunSpec } from "../runner/run-spec.ts";
-import type { RunPlaces } from "./places.ts";
+import { jobDirectoryOf, type RunPlaces } from "./places.ts";
 
 export const PODMAN = "/usr/bin/podman";
 /** The only runtime with which podman can leave a container in its caller's cgroup. */
@@ -10,9 +10,34 @@ export const CONTAINER_INIT = "/usr/bin/catatonit";
 export const PODMAN_OVERHEAD = { memoryBytes: 64 * 2 ** 20, tasks: 64 } as const;
 
 const CONTAINER_WORK_DIRECTORY = "/work";
+/** `/run` is a file system of its own, because podman copies the image's files into it, which many servers need. */
+const MAX_RUN_BYTES = 16 * 2 ** 20;
+
+/**
+ * Settings for the podman that a root job calls itself. They keep its containers in the run's cgroup, so that they end with the
+ * run and its lease. See containers.conf(5).
+ */
+export const ROOT_JOB_SETTINGS = `[containers]
+cgroups = "disabled"
+[engine]
+runtime = "crun"
+`;
+
+/**
+ * A shell script for the end of a root job. Its containers were killed together with conmon, which would have released their
+ * mounts and ports, and removed those started with `--rm`. podman still lists them as running. Without any state of crun, there is no need to start podman.
+ */
+export const ROOT_JOB_CLEAN_UP = `[ -n "$(ls /run/crun 2>/dev/null)" ] || exit 0
+${PODMAN} ps --format='{{.ID}} {{.Pid}} {{.AutoRemove}}' | while read -r id pid auto_remove; do
+  [ -e "/proc/$pid/exe" ] && continue
+  ${PODMAN} stop --time=0 "$id"
+  ${PODMAN} container cleanup --rm="$auto_remove" "$id"
+done
+`;
 
 interface ContainerOptions extends Pick<RunPlaces, "container" | "pinSockets"> {
   readonly workDirectory: string;
+  readonly temporaryDirectories: readonly { readonly path: string; readonly mountAt: string }[];
   readonly envFile: string;
   /** The user id in the container, unless the run is as root. */
   readonly owner: number;
@@ -21,7 +46,7 @@ interface ContainerOptions extends Pick<RunPlaces, "container" | "pinSockets"> {
 
 /** The command that runs an image. */
 export function podmanCommand(spec: RunSpec, options: ContainerOptions): readonly string[] {
-  const { asRoot, hasPins, limits, program, terminal } = spec;
+  const { asRoot, directory, hasPins, limits, program, terminal } = spec;
   const { container, envFile, hasContainerInit, owner, pinSockets, workDirectory } = options;
   if (program.kind !== "image") throw new TypeError(`A ${program.kind} does not run in a container`);
   return [
@@ -30,8 +55,12 @@ export function podmanCommand(spec: RunSpec, options: ContainerOptions): readonl
     "--cgroups=disabled",
     ...["--sdnotify=ignore", "--no-healthcheck", "--log-driver=none", "--network=host"],
     ...(asRoot ? [] : [`--user=${owner}:${owner}`, "--cap-drop=all", "--security-opt=no-new-privileges"]),
-    ...["--read-only", "--read-only-tmpfs=false", "--image-volume=tmpfs", `--shm-size=${limits.diskBytes}b`],
-    ...["/run", "/tmp", "/var/tmp"].map((path) => `--tmpfs=${path}:mode=1777,size=${limits.diskBytes}`),
+    ...["--read-only", "--read-only-tmpfs=false", "--image-volume=tmpfs"],
+    `--tmpfs=/run:mode=1777,size=${Math.min(limits.diskBytes, MAX_RUN_BYTES)}`,
+    ...options.temporaryDirectories.map(({ mountAt, path }) => `--volume=${path}:${mountAt}`),
+    ...(directory === undefined
+      ? []
+      : [`--volume=${jobDirectoryOf(directory)}:${jobDirectoryOf(directory)}`]),
     `--volume=${workDirectory}:${CONTAINER_WORK_DIRECTORY}`,
     // An image's own command may rely on the image's working directory.
     ...(spec.inputs.length + spec.outputs.length > 0 ? [`--workdir=${CONTAINER_WORK_DIRECTORY}`] : []),

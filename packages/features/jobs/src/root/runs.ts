@@ -1,9 +1,10 @@
 // The root helper's operations on a run's unit and directories.
-import { randomInt } from "node:crypto";
 import { listFolder, type RootAccess, runChecked, STOP_WITHIN_MS } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type { RunSpec } from "../runner/run-spec.ts";
 import { allowsRoot, hasPodman } from "./capabilities.ts";
+import { removeContainers } from "./containers.ts";
+import { userOfDirectory } from "./directories.ts";
 import {
   LIVE_DIRECTORY,
   NAME_PREFIX,
@@ -16,14 +17,10 @@ import {
   STATE_DIRECTORY,
   supervisorCommand,
 } from "./places.ts";
-import { CONTAINER_INIT, PODMAN } from "./podman.ts";
+import { CONTAINER_INIT } from "./podman.ts";
 import { planUnit } from "./unit.ts";
+import { newJobUserId } from "./users.ts";
 
-/**
- * A range that systemd leaves unused (https://systemd.io/UIDS-GIDS). It has 268 million ids, so a random one is as good as unique.
- * `DynamicUser=` would also give each run its own id, but comes with a `/tmp` on the card that has no size limit.
- */
-const USER_IDS = [1_879_048_192, 2_147_352_576] as const;
 /** An exit code of `systemctl stop`. */
 const UNIT_NOT_LOADED = 5;
 
@@ -37,7 +34,9 @@ export async function startRun(access: RootAccess, spec: RunSpec): Promise<void>
   try {
     await requireSupport(access, spec);
     const { args, files } = planUnit(spec, {
-      userId: randomInt(...USER_IDS),
+      userId: spec.directory === undefined ? newJobUserId() : await userOfDirectory(access, spec.directory),
+      availableBytes: await availableMemoryBytes(access),
+      hasPodman: await hasPodman(access),
       passwd: (await access.read("/etc/passwd")) ?? "",
       group: (await access.read("/etc/group")) ?? "",
       hasContainerInit: await access.exists(CONTAINER_INIT),
@@ -52,6 +51,12 @@ export async function startRun(access: RootAccess, spec: RunSpec): Promise<void>
     await access.remove(state);
     throw error;
   }
+}
+
+async function availableMemoryBytes(access: RootAccess): Promise<number> {
+  const [, kibibytes = "Infinity"] =
+    /^MemAvailable:\s+(\d+) kB/m.exec((await access.read("/proc/meminfo")) ?? "") ?? [];
+  return Number(kibibytes) * 1_024;
 }
 
 async function requireSupport(access: RootAccess, { asRoot, program }: RunSpec): Promise<void> {
@@ -77,13 +82,17 @@ export async function settleRun(access: RootAccess, id: string): Promise<void> {
   if (await access.exists(exit)) return;
   await removeContainers(access, `^${places.container}$`);
   await access.run("env", [`SERVICE_RESULT=${result}`, ...supervisorCommand("recover", places)]);
-  // After a power cut, there is nothing to recover.
-  if (!(await access.exists(exit))) await access.write(exit, "lost -\n", 0o644);
+  if (await access.exists(exit)) return;
+  // After a power cut there is nothing to recover, but the card still has a root job's working directory and half-copied files.
+  await access.run("rm", ["-rf", "--one-file-system", `${places.state}/work`, `${places.state}/unfinished`]);
+  await access.write(exit, "lost -\n", 0o644);
 }
 
 export async function removeRun(access: RootAccess, id: string): Promise<void> {
   const places = placesOf(id);
   await stopUnit(access, places);
+  if (await access.exists(`${places.state}/container`))
+    await removeContainers(access, `^${places.container}$`);
   for (const path of [places.live, places.state, places.pins]) await access.remove(path);
 }
 
@@ -102,19 +111,6 @@ export async function createPinsDirectory(access: RootAccess, id: string): Promi
   await runChecked(access, "install", ["--directory", `--group=${PEER_GROUP}`, "--mode=0750", pins]);
   await runChecked(access, "install", ["--directory", `--group=${PEER_GROUP}`, "--mode=0775", pinSockets]);
   return pinSockets;
-}
-
-/**
- * Removes containers that a power cut has left on the card, along with their secrets. A unit removes its own when it stops.
- *
- * @param names a regular expression
- */
-async function removeContainers(access: RootAccess, names: string): Promise<void> {
-  if (!(await hasPodman(access))) return;
-  // In a unit, because the helper's sandbox is too tight for podman. If it fails, the run must still get its result.
-  const unit = ["--quiet", "--collect", "--service-type=oneshot", "--property=TimeoutStartSec=20"];
-  const remove = [PODMAN, "rm", "--force", "--time=0", `--filter=name=${names}`];
-  await access.run("systemd-run", [...unit, "--", ...remove], { timeoutMs: STOP_WITHIN_MS });
 }
 
 /** Stops a unit, and has systemd forget it. @returns how it had ended, such as `watchdog` */

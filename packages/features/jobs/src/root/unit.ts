@@ -2,13 +2,32 @@
 // supervisor's spec, so systemd neither expands `$` and `%` in them nor shows them to other users.
 import { commandLine, type Execution, encodeSpec, type RunSpec } from "../runner/run-spec.ts";
 import { STOP_GRACE_MS } from "../runner/runner.ts";
-import { PEER_GROUP, PINS_DIRECTORY, placesOf, type RunPlaces, SLICE, supervisorCommand } from "./places.ts";
-import { PODMAN, PODMAN_OVERHEAD, podmanCommand, podmanEnvironment } from "./podman.ts";
+import {
+  JOB_DIRECTORIES,
+  jobDirectoryOf,
+  PEER_GROUP,
+  PINS_DIRECTORY,
+  placesOf,
+  type RunPlaces,
+  SLICE,
+  supervisorCommand,
+} from "./places.ts";
+import {
+  PODMAN,
+  PODMAN_OVERHEAD,
+  podmanCommand,
+  podmanEnvironment,
+  ROOT_JOB_CLEAN_UP,
+  ROOT_JOB_SETTINGS,
+} from "./podman.ts";
 
 /** Inputs to a unit's plan, besides the run. */
 export interface UnitFacts {
-  /** The user and group id of an unprivileged run. No other run has it. */
+  /** The user and group id of an unprivileged run. No run of another job has it. */
   readonly userId: number;
+  /** The memory that the machine can spare now. */
+  readonly availableBytes: number;
+  readonly hasPodman: boolean;
   /** The machine's `/etc/passwd` and `/etc/group`. */
   readonly passwd: string;
   readonly group: string;
@@ -29,6 +48,15 @@ interface Confinement {
   readonly files: UnitPlan["files"];
 }
 
+interface ScratchSpace {
+  /** Has systemd mount it. */
+  readonly property: string;
+  readonly workDirectory: string;
+  readonly temporaryDirectories: readonly { readonly path: string; readonly mountAt: string }[];
+}
+
+/** A size of 0 would mean no limit. */
+const MIN_SCRATCH_BYTES = 2 ** 20;
 const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const USER_NAME = "pi-controller-job";
 /** So that a run gets all of its own limits. */
@@ -47,7 +75,7 @@ const HIDDEN_PATHS = [
 
 const SANDBOX = [
   // For the supervisor. The program loses them when it changes to its own user.
-  "CapabilityBoundingSet=CAP_CHOWN CAP_KILL CAP_SETGID CAP_SETUID",
+  "CapabilityBoundingSet=CAP_CHOWN CAP_KILL CAP_SETGID CAP_SETUID CAP_SYS_ADMIN",
   "NoNewPrivileges=yes",
   "PrivateDevices=yes",
   "PrivateIPC=yes",
@@ -116,16 +144,24 @@ function limits({ limits: { cpus, memoryBytes, tasks }, program }: RunSpec): rea
   ];
 }
 
-function inSandbox(spec: RunSpec, { live, pinSockets }: RunPlaces, facts: UnitFacts): Confinement {
+function inSandbox(spec: RunSpec, places: RunPlaces, facts: UnitFacts): Confinement {
+  const { live, pinSockets } = places;
   const { group, passwd, userId } = facts;
-  const workDirectory = `${live}/work`;
-  const scratch = [workDirectory, "/tmp", "/var/tmp", "/dev/shm"];
+  const { property, temporaryDirectories, workDirectory } = scratchSpace(spec, places, facts);
   const account = `${USER_NAME}:x:${userId}:${userId}:Pi-Controller job:${workDirectory}:/bin/bash`;
   return {
-    execution: { ...onHost(spec, workDirectory, USER_NAME, workDirectory), user: userId, owner: userId },
+    execution: {
+      ...onHost(spec, workDirectory, USER_NAME, workDirectory),
+      temporaryDirectories,
+      user: userId,
+      owner: userId,
+    },
     properties: [
       ...SANDBOX,
-      ...scratch.map((path) => temporaryFileSystem(path, spec)),
+      property,
+      ...(spec.directory === undefined
+        ? []
+        : [`TemporaryFileSystem=${JOB_DIRECTORIES}:ro`, `BindPaths=${jobDirectoryOf(spec.directory)}`]),
       // Programs such as ssh and git refuse to run for a user without a name.
       `BindReadOnlyPaths=${live}/passwd:/etc/passwd ${live}/group:/etc/group`,
       ...(spec.hasPins
@@ -140,32 +176,64 @@ function inSandbox(spec: RunSpec, { live, pinSockets }: RunPlaces, facts: UnitFa
 }
 
 /** Without a sandbox: the point of root is to change the machine. */
-function asRoot(spec: RunSpec, { state }: RunPlaces): Confinement {
+function asRoot(spec: RunSpec, places: RunPlaces, { hasPodman }: UnitFacts): Confinement {
+  const { live, state } = places;
+  const execution = { ...onHost(spec, `${state}/work`, "root", "/root"), user: 0 };
+  if (!hasPodman) return { execution, properties: [], files: [] };
+  const [settings, cleanUp] = [`${live}/containers.conf`, `${live}/clean-up.sh`];
   return {
-    execution: { ...onHost(spec, `${state}/work`, "root", "/root"), user: 0 },
-    properties: [],
-    files: [],
+    execution: { ...execution, env: { CONTAINERS_CONF_OVERRIDE: settings, ...execution.env } },
+    properties: [recoverAtStop(places), `ExecStopPost=-/bin/sh ${cleanUp}`],
+    files: [
+      { path: settings, text: ROOT_JOB_SETTINGS, mode: 0o644 },
+      { path: cleanUp, text: ROOT_JOB_CLEAN_UP, mode: 0o600 },
+    ],
   };
 }
 
-function inContainer(spec: RunSpec, places: RunPlaces, { hasContainerInit, userId }: UnitFacts): Confinement {
-  const workDirectory = `${places.live}/work`;
+function inContainer(spec: RunSpec, places: RunPlaces, facts: UnitFacts): Confinement {
+  const { hasContainerInit, userId } = facts;
+  const { property, temporaryDirectories, workDirectory } = scratchSpace(spec, places, facts);
+  // podman keeps the layers of an unfinished pull here. Unlike `/var/tmp`, it is deleted when the run ends.
+  const downloads = `${places.state}/work`;
   const envFile = `${places.live}/container.env`;
   const owner = spec.asRoot ? 0 : userId;
-  const argv = podmanCommand(spec, { ...places, envFile, hasContainerInit, owner, workDirectory });
+  const argv = podmanCommand(spec, {
+    ...places,
+    envFile,
+    hasContainerInit,
+    owner,
+    temporaryDirectories,
+    workDirectory,
+  });
   const removeContainer = `ExecStopPost=-${PODMAN} rm --force --ignore --time=0 ${places.container}`;
   return {
     // podman runs as root, so it must not get the run's environment.
-    execution: { argv, env: { PATH, HOME: "/root" }, workDirectory, user: 0, owner },
+    execution: {
+      argv,
+      env: { PATH, HOME: "/root", TMPDIR: downloads },
+      workDirectory,
+      temporaryDirectories: [...temporaryDirectories.map(({ path }) => ({ path })), { path: downloads }],
+      user: 0,
+      owner,
+    },
     properties: [
-      temporaryFileSystem(workDirectory, spec),
-      `ExecStopPost=-${supervisorCommand("recover", places).join(" ")}`,
+      property,
+      recoverAtStop(places),
       removeContainer,
       // If the supervisor has killed conmon, podman 5.4 fails the first time. The container holds the run's secrets.
       removeContainer,
     ],
-    files: [{ path: envFile, text: podmanEnvironment(spec), mode: 0o600 }],
+    files: [
+      { path: envFile, text: podmanEnvironment(spec), mode: 0o600 },
+      { path: `${places.state}/container`, text: "", mode: 0o600 },
+    ],
   };
+}
+
+/** Kills the run's processes and records its result, if its supervisor could not. */
+function recoverAtStop(places: RunPlaces): string {
+  return `ExecStopPost=-${supervisorCommand("recover", places).join(" ")}`;
 }
 
 function onHost({ env, program }: RunSpec, workDirectory: string, user: string, home: string): Execution {
@@ -176,8 +244,22 @@ function onHost({ env, program }: RunSpec, workDirectory: string, user: string, 
   };
 }
 
-function temporaryFileSystem(path: string, { limits: { diskBytes } }: RunSpec): string {
+/** One file system in RAM for all that a run may write. Without the memory cgroup, nothing else would limit the sum. */
+function scratchSpace(
+  { limits: { diskBytes } }: RunSpec,
+  { live }: RunPlaces,
+  { availableBytes }: UnitFacts,
+): ScratchSpace {
+  const root = `${live}/scratch`;
+  const bytes = Math.ceil(Math.min(diskBytes, Math.max(availableBytes / 2, MIN_SCRATCH_BYTES)));
   // Empty files take kernel memory, but none of the size.
-  const inodes = Math.ceil(diskBytes / 4_096) + 64;
-  return `TemporaryFileSystem=${path}:mode=1777,nosuid,size=${diskBytes},nr_inodes=${inodes}`;
+  const inodes = Math.ceil(bytes / 4_096) + 64;
+  return {
+    property: `TemporaryFileSystem=${root}:mode=0755,nosuid,size=${bytes},nr_inodes=${inodes}`,
+    workDirectory: `${root}/work`,
+    temporaryDirectories: ["/tmp", "/var/tmp", "/dev/shm"].map((mountAt) => ({
+      path: `${root}/${mountAt.slice(1).replace("/", "-")}`,
+      mountAt,
+    })),
+  };
 }

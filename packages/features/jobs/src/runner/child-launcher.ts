@@ -57,7 +57,10 @@ export class ChildLauncher implements Launcher {
 
   async settle(id: string): Promise<void> {
     const path = join(this.stateDirectory, id, "exit");
-    if (!existsSync(path)) await ifThere(writeFile(path, "lost -\n"));
+    if (existsSync(path)) return;
+    // Files that cannot be deleted must not keep the run from ending.
+    await rm(join(this.stateDirectory, id, "work"), { recursive: true, force: true }).catch(() => undefined);
+    await ifThere(writeFile(path, "lost -\n"));
   }
 
   async pinsDirectory(id: string): Promise<string> {

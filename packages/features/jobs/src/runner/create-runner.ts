@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import type { FeatureContext } from "@pi-controller/feature";
+import type { RootClient } from "@pi-controller/hosts";
 import { jobActions } from "../root/index.ts";
 import { SLICE } from "../root/places.ts";
 import { ChildLauncher } from "./child-launcher.ts";
@@ -21,15 +22,27 @@ export async function createRunner(
   context: RunnerContext,
   { directory }: { readonly directory: string },
 ): Promise<Runner> {
-  // A child process could read the peer's keys. So where the package is installed, a disabled helper means no jobs at all.
-  const isPackaged = context.hasRoot() || existsSync(`/usr/lib/systemd/system/${SLICE}`);
-  if (isPackaged && !context.isSimulated) {
-    return new SupervisedRunner({
-      ...context,
-      launcher: new SystemdLauncher(context.rootClient(jobActions)),
-    });
+  if (usesSystemd(context)) {
+    const root = context.rootClient(jobActions);
+    removeStrayContainers(root).catch((error: unknown) =>
+      context.logger.warn({ error }, "Could not remove the containers of ended runs"),
+    );
+    return new SupervisedRunner({ ...context, launcher: new SystemdLauncher(root) });
   }
   const launcher = new ChildLauncher(directory);
   await launcher.adoptRuns();
   return new SupervisedRunner({ ...context, launcher });
+}
+
+/** A child process could read the peer's keys. So where the package is installed, a disabled helper means no jobs at all. */
+export function usesSystemd({
+  hasRoot,
+  isSimulated,
+}: Pick<RunnerContext, "hasRoot" | "isSimulated">): boolean {
+  return !isSimulated && (hasRoot() || existsSync(`/usr/lib/systemd/system/${SLICE}`));
+}
+
+/** A power cut or an earlier version may have left some, with their secrets. */
+async function removeStrayContainers(root: RootClient<typeof jobActions>): Promise<void> {
+  if ((await root.hasRuns()) && (await root.hasPodman())) await root.removeStrayContainers();
 }

@@ -21,6 +21,8 @@ my $MAX_PENDING_INPUT_BYTES = 1024 * 1024;
 my $WATCHDOG_LAG_SECONDS = 0.25;
 # Without systemd, how long a run outlives its peer.
 my $ORPHAN_SECONDS = 60;
+# The journal is on the card, and each line that comes alone costs a write.
+my ($JOURNAL_LINES_PER_DAY, $MAX_JOURNAL_LINE_BYTES) = (200, 4096);
 my ($STDOUT, $STDERR) = (1, 2);
 # From the kernel's asm-generic/ioctls.h.
 my ($TIOCSPTLCK, $TIOCGPTN, $TIOCSCTTY, $TIOCSWINSZ) = (0x40045431, 0x80045430, 0x540E, 0x5414);
@@ -44,6 +46,9 @@ my ($deadline, $time_limit, $grace_end, $peer_seen);
 my $throttled_until = 0;
 my ($segment, @segments);
 my ($segment_bytes, $printed_bytes) = (0, 0);
+# The unfinished line of each stream.
+my %journal_lines;
+my ($journal_day_end, $journal_count) = (0, 0);
 
 $action eq 'run' ? run() : recover();
 
@@ -70,6 +75,7 @@ sub run {
     kill_all();
     $status = 126 << 8;
   }
+  copy_to_journal($_, "\n") for keys %journal_lines;
   $reason //= 'exited';
   $is_over = 1;
   eval { write_file("$live/status", "$reason $status") };
@@ -84,7 +90,7 @@ sub run {
 sub read_spec {
   open STDIN, '<', "$live/spec" if -e "$live/spec";
   local $/ = "\0";
-  %spec = map { $_ => [] } qw(arg env input output);
+  %spec = map { $_ => [] } qw(arg env input output secret temporary);
   while (my $field = <STDIN>) {
     chomp $field;
     my ($name, $value) = split /=/, $field, 2;
@@ -103,6 +109,12 @@ sub open_control {
 }
 
 sub prepare_directory {
+  for (@{ $spec{temporary} }) {
+    my ($path, $mount_point) = split /:/;
+    mkdir $path and chmod 01777, $path or die "cannot create $path: $!\n";
+    # Only the unit sees these mounts, and they end with it.
+    !$mount_point or system('mount', '--no-mtab', '--bind', $path, $mount_point) == 0 or die "cannot mount $mount_point\n";
+  }
   my $work = $spec{work};
   mkdir $work, 0700;
   my @files = map { "$work/$_" } @{ $spec{input} };
@@ -308,6 +320,9 @@ sub read_output {
 
 sub append_output {
   my ($stream, $bytes) = @_;
+  # A script that prints its environment must not hand its role to whoever reads the output.
+  $bytes =~ s/\Q$spec{token}\E/***/g if ($spec{token} // '') =~ /\Apicjob_/;
+  copy_to_journal($stream, $bytes) if $spec{journal} && $is_unit;
   my $frame = pack 'C n/a*', $stream, $bytes;
   start_segment() if !$segment || $segment_bytes + length $frame > $SEGMENT_BYTES;
   my $is_written = $segment && (syswrite($segment, $frame) // 0) == length $frame;
@@ -315,6 +330,30 @@ sub append_output {
   undef $segment unless $is_written;
   $segment_bytes += length $frame;
   $printed_bytes += length $bytes;
+}
+
+# Only whole lines are sent, so that a secret is found even if it was printed in pieces.
+sub copy_to_journal {
+  my ($stream, $bytes) = @_;
+  ($journal_day_end, $journal_count) = (now() + 86400, 0) if now() >= $journal_day_end;
+  my @lines = split /\n/, ($journal_lines{$stream} // '') . $bytes, -1;
+  $journal_lines{$stream} = substr pop(@lines) // '', 0, $MAX_JOURNAL_LINE_BYTES + 1;
+  for my $line (grep { /\S/ } @lines) {
+    last if $journal_count > $JOURNAL_LINES_PER_DAY;
+    my $text = $journal_count++ < $JOURNAL_LINES_PER_DAY
+      ? without_secrets($line)
+      : "pi-controller: reached the limit of $JOURNAL_LINES_PER_DAY lines a day; pictl jobs logs has the rest";
+    send_datagram('/run/systemd/journal/socket', "SYSLOG_IDENTIFIER=$spec{journal}\nPRIORITY=6\nMESSAGE=$text\n");
+  }
+}
+
+sub without_secrets {
+  my ($line) = @_;
+  # Cutting it could leave half of a secret.
+  return 'pi-controller: left out a long line' if length $line > $MAX_JOURNAL_LINE_BYTES;
+  my @secrets = sort { length $b <=> length $a } map { /\S(?:.*\S)?/g } @{ $spec{secret} };
+  $line =~ s/\Q$_\E/***/g for @secrets;
+  return $line;
 }
 
 sub start_segment {
@@ -370,7 +409,7 @@ sub record_result {
   my @moved = $live eq $state || -e "$live/private-output" ? () : grep { /\Aoutput\.\d+\z/ } @names;
   # On a full disk, the result matters more than the output.
   eval { write_file("$state/$_", read_file("$live/$_")) } for @moved;
-  system 'rm', '-rf', "$state/work" if -d "$state/work";
+  system 'rm', '-rf', ($is_unit ? '--one-file-system' : ()), "$state/work" if -d "$state/work";
   write_file("$state/unfinished", "$cause $status\n");
   rename "$state/unfinished", "$state/exit";
   unlink map { "$live/$_" } @moved, qw(container.env group passwd spec);
@@ -415,8 +454,14 @@ sub now {
 # See sd_notify(3).
 sub notify {
   my ($message) = @_;
-  my $address = $ENV{NOTIFY_SOCKET} // return;
+  send_datagram($ENV{NOTIFY_SOCKET}, $message, 1) if defined $ENV{NOTIFY_SOCKET};
+}
+
+# Unless it must arrive, a message is dropped if the receiver is busy, because a deadline cannot wait.
+sub send_datagram {
+  my ($address, $message, $must_arrive) = @_;
   socket my $socket, $AF_UNIX, $SOCK_DGRAM, 0 or die "cannot reach systemd: $!\n";
+  fcntl $socket, F_SETFL, O_NONBLOCK unless $must_arrive;
   send $socket, $message, 0, pack 'S a*', $AF_UNIX, $address =~ s/\A@/\0/r;
 }
 

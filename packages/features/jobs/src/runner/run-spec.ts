@@ -19,6 +19,11 @@ export const runIdSchema = z
   .string()
   .regex(/^[A-Za-z0-9][\w.-]{0,95}$/, "must be up to 96 letters, digits, dots, dashes and underscores");
 
+/** A job's name and its owner's id. */
+export const directoryKeySchema = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,62}\.[a-z0-9-]{1,80}$/, "must be the key of a job's directory");
+
 export const fileNameSchema = z
   .string()
   .regex(
@@ -67,6 +72,9 @@ export const runSpecSchema = z
     asRoot: z.boolean(),
     terminal: terminalSizeSchema.optional(),
     hasPins: z.boolean(),
+    directory: directoryKeySchema.optional(),
+    /** `secrets` names the variables whose values must not reach the journal. */
+    journal: z.strictObject({ name: z.string().regex(/^[\w.-]{1,96}$/), secrets: argsSchema }).optional(),
   })
   .refine((spec) => Buffer.byteLength(JSON.stringify(spec)) <= MAX_SPEC_BYTES, {
     path: ["program"],
@@ -91,6 +99,8 @@ export interface Execution {
   readonly user?: number;
   /** The user and group id of the files in the working directory; the supervisor's own if left out. */
   readonly owner?: number;
+  /** To create before the program starts, writable by everybody like `/tmp`. */
+  readonly temporaryDirectories?: readonly { readonly path: string; readonly mountAt?: string }[];
   /** Ends the run once the process in this file has been gone for a minute. */
   readonly peerPidFile?: string;
 }
@@ -122,11 +132,12 @@ function scriptPath(workDirectory: string): string {
 
 /** Encodes the spec that job-supervisor.pl reads. */
 export function encodeSpec(spec: RunSpec, execution: Execution): string {
-  const { program, terminal, timeLimitMs } = spec;
+  const { env, journal, program, terminal, timeLimitMs } = spec;
   const fields = {
     arg: execution.argv,
     env: Object.entries(execution.env).map(([name, value]) => `${name}=${value}`),
     work: execution.workDirectory,
+    temporary: execution.temporaryDirectories?.map(({ mountAt = "", path }) => `${path}:${mountAt}`),
     user: execution.user,
     owner: execution.owner,
     peer_pid_file: execution.peerPidFile,
@@ -137,6 +148,9 @@ export function encodeSpec(spec: RunSpec, execution: Execution): string {
     max_file_bytes: MAX_JOB_FILE_BYTES,
     max_total_bytes: spec.asRoot ? undefined : spec.limits.diskBytes,
     terminal: terminal && `${terminal.columns} ${terminal.rows}`,
+    token: env["PICTL_TOKEN"],
+    journal: journal?.name,
+    secret: journal?.secrets.flatMap((name) => env[name] ?? []),
     deadline: spec.killAtSeconds?.toFixed(3),
     time_limit: timeLimitMs && timeLimitMs / 1_000,
     grace: STOP_GRACE_MS / 1_000,

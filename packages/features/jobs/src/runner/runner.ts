@@ -14,7 +14,7 @@ export interface RunLimits {
   readonly cpus: number;
   /** Processes and threads. */
   readonly tasks: number;
-  /** The size of the working directory, and of each temporary one. They are in RAM, and count towards `memoryBytes`. */
+  /** The size of the working directory and the temporary ones together. They are in RAM, and count towards `memoryBytes`. */
   readonly diskBytes: number;
 }
 
@@ -64,6 +64,10 @@ export interface RunRequest {
   readonly terminal?: TerminalSize | undefined;
   /** Whether the run can access the sockets in its `pinsDirectory`. */
   readonly hasPins?: boolean | undefined;
+  /** The key of a job directory that the run can write to. It must have been prepared; see `DirectoryStore`. */
+  readonly directory?: string | undefined;
+  /** Also sends the output to the journal under this name, without secrets. Only a unit does that. */
+  readonly journalName?: string | undefined;
 }
 
 /** `lost` means that the machine was shut down or lost power, or that the run's supervisor was killed. */

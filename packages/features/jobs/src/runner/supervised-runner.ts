@@ -177,12 +177,12 @@ export class SupervisedRunner implements Runner {
   }
 
   #specOf(request: RunRequest): RunSpec {
-    const { asRoot = false, deadlineMs, hasPins = false, inputs = [], outputs = [] } = request;
+    const { asRoot = false, deadlineMs, hasPins = false, inputs = [], journalName, outputs = [] } = request;
     const spec = {
       id: request.id,
       program: request.program,
       env: { ...request.env, ...request.secrets },
-      limits: resolveLimits(request.limits),
+      limits: resolveLimits(request),
       timeLimitMs: request.timeLimitMs,
       killAtSeconds: deadlineMs === undefined ? undefined : this.#killAtSeconds(deadlineMs),
       inputs: inputs.map(({ name }) => name),
@@ -190,6 +190,8 @@ export class SupervisedRunner implements Runner {
       asRoot,
       terminal: request.terminal,
       hasPins,
+      directory: request.directory,
+      journal: journalName && { name: journalName, secrets: Object.keys(request.secrets ?? {}) },
     };
     return parseInput(runSpecSchema, spec, "run");
   }

@@ -32,6 +32,15 @@ export function describeProcessContract(name: string, machine: () => RunnerUnder
       expect(stdout).toBe([...words, "$A=%h", " 'x' #"].map((word) => `[${word}]`).join(""));
     });
 
+    it("masks the token of a job's role in the output", async () => {
+      const { runner, shell } = machine();
+      const request = {
+        program: shell('echo "a $PICTL_TOKEN b"'),
+        secrets: { PICTL_TOKEN: "picjob_1.secret" },
+      };
+      expect(await runToEnd(runner, request)).toMatchObject({ stdout: "a *** b\n" });
+    });
+
     it("provides input files, and keeps the output files that are regular files", async () => {
       const { runner, shell } = machine();
       using directory = mkdtempDisposableSync(join(tmpdir(), "pi-controller-input-"));

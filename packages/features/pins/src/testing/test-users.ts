@@ -43,7 +43,11 @@ export const evidence: UserEvidence = {
     }
     return requesterOf(name);
   },
-  recallIntent: (signature) => ({ signer: requesterOf(signature.split("/")[0] ?? ""), isNodeMember: true }),
+  recallIntent: (signature) => ({
+    signer: requesterOf(signature.split("/")[0] ?? ""),
+    userId: signature.split("/")[0] ?? "",
+    isNodeMember: true,
+  }),
 };
 
 /** Verifies the same intents. Any other name is that of a user who was removed. */

@@ -1,0 +1,79 @@
+// Where the directories of jobs are kept, on machines with and without systemd.
+import { execFile } from "node:child_process";
+import { mkdir, rm, rmdir, stat, statfs } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import type { RootClient } from "@pi-controller/hosts";
+import { ifThere } from "@pi-controller/runtime";
+import type { jobActions } from "../root/index.ts";
+import { JOB_DIRECTORIES } from "../root/places.ts";
+import { isJobUserId } from "../root/users.ts";
+import { namesAfter } from "../runner/run-files.ts";
+import { directoryKeySchema } from "../runner/run-spec.ts";
+
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
+/** Port: this node's job directories, by key. */
+export interface DirectoryStore {
+  /** The same on the node and in a run. */
+  pathOf(key: string): string;
+  keys(): Promise<readonly string[]>;
+  /** Makes sure that it exists, and that a run can write to it. It writes nothing if that is so already. */
+  prepare(key: string, asRoot: boolean): Promise<void>;
+  /** The disk space that it takes, in bytes. Slow if it has many files. */
+  measure(key: string): Promise<number>;
+  remove(key: string, options: { readonly ifEmpty: boolean }): Promise<void>;
+  /** Of the disk that has the directories. Cheap. */
+  space(): Promise<DiskSpace>;
+}
+
+/** For runs that are systemd units. Each directory belongs to its job's user, so only the root helper can look inside. */
+export function sandboxedDirectories(root: RootClient<typeof jobActions>): DirectoryStore {
+  const parent = parentDirectory(JOB_DIRECTORIES);
+  return {
+    ...parent,
+    async prepare(key, asRoot) {
+      const found = await ifThere(stat(parent.pathOf(key)));
+      if (found === undefined || isJobUserId(found.uid) === asRoot)
+        await root.prepareJobDirectory({ key, asRoot });
+    },
+    measure: (key) => root.measureJobDirectory(key),
+    remove: (key, { ifEmpty }) => root.removeJobDirectory({ key, ifEmpty }),
+  };
+}
+
+/** For runs that are child processes, which all have the peer's user. @param directory created on first use */
+export function plainDirectories(directory: string): DirectoryStore {
+  const parent = parentDirectory(resolve(directory));
+  return {
+    ...parent,
+    async prepare(key) {
+      await mkdir(parent.pathOf(key), { recursive: true, mode: 0o700 });
+    },
+    measure: (key) =>
+      new Promise((done) => {
+        // It still prints the total if it fails, as when a run deletes a file meanwhile.
+        execFile("du", ["-skx", parent.pathOf(key)], (_error, stdout) =>
+          done((Number.parseInt(stdout, 10) || 0) * 1_024),
+        );
+      }),
+    async remove(key, { ifEmpty }) {
+      if (ifEmpty) await rmdir(parent.pathOf(key)).catch(() => undefined);
+      else await rm(parent.pathOf(key), { recursive: true, force: true });
+    },
+  };
+}
+
+function parentDirectory(path: string): Pick<DirectoryStore, "keys" | "pathOf" | "space"> {
+  return {
+    pathOf: (key) => join(path, key),
+    keys: async () =>
+      (await namesAfter(path, "")).filter((key) => directoryKeySchema.safeParse(key).success).toSorted(),
+    async space() {
+      const { bavail, blocks, bsize } = await statfs(path);
+      return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+    },
+  };
+}

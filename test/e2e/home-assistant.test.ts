@@ -11,7 +11,7 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf, revoke } from "../support/acts.ts";
 import { HomeAssistant } from "../support/home-assistant.ts";
 import { MESH_NAME, startMesh } from "../support/meshes.ts";
-import { BROKER, LIMITED_USER, Mosquitto } from "../support/mosquitto.ts";
+import { BROKER, DEAF_USER, LIMITED_USER, Mosquitto } from "../support/mosquitto.ts";
 import { isolatedHost } from "../support/namespaces.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
@@ -111,6 +111,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       [{ ...plain, url: `mqtt://127.0.0.1:${BROKER.tlsPort}` }, /If this port uses TLS/],
       [{ url: "mqtts://127.0.0.1:9" }, /connection was refused/],
       [{ userName: LIMITED_USER }, /rejected messages to homeassistant\/.*access rules/],
+      [{ userName: DEAF_USER }, /Commands on .* do not reach this node/],
     ];
     for (const [change, cause] of failures) {
       const detail = async () =>
@@ -145,7 +146,11 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       ...{ [PUMP]: "off", "switch.heater": "off", "light.lamp": "off", "button.gate": "unknown" },
       ...{ "binary_sensor.door": "on", "binary_sensor.bell": "off", "sensor.air_temperature": "21.5" },
       ...{ "binary_sensor.pi_a_online": "on", "binary_sensor.pi_b_online": "on" },
-      ...{ "sensor.meter": "0", "sensor.pi_a_temperature": expect.stringMatching(/^\d/) },
+      ...{
+        "sensor.meter": "0",
+        "sensor.meter_reading": "0",
+        "sensor.pi_a_temperature": expect.stringMatching(/^\d/),
+      },
     });
     const sensors = [
       "air_temperature",

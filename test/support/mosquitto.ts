@@ -16,6 +16,8 @@ export const BROKER = {
 } as const;
 /** Has the same password, but may use only the topics below `pi-controller/`. */
 export const LIMITED_USER = "limited";
+/** May write everything, but cannot read the command topics. */
+export const DEAF_USER = "deaf";
 
 /** Debian's mosquitto, with TLS and passwords. It forgets retained messages when it restarts. */
 export class Mosquitto extends Daemon {
@@ -34,9 +36,14 @@ export class Mosquitto extends Daemon {
     const { certificate, key } = createCertificate(cleanup);
     this.#host = host;
     this.certificate = readFileSync(certificate, "utf8");
-    writeFileSync(passwords, `${BROKER.userName}:${BROKER.password}\n${LIMITED_USER}:${BROKER.password}\n`);
+    const users = [BROKER.userName, LIMITED_USER, DEAF_USER];
+    writeFileSync(passwords, users.map((user) => `${user}:${BROKER.password}\n`).join(""));
     execFileSync("mosquitto_passwd", ["-U", passwords]);
-    writeFileSync(acl, `user ${BROKER.userName}\ntopic #\nuser ${LIMITED_USER}\ntopic pi-controller/#\n`);
+    const deaf = `user ${DEAF_USER}\ntopic write #\ntopic read pi-controller/+/nodes/#\n`;
+    writeFileSync(
+      acl,
+      `user ${BROKER.userName}\ntopic #\nuser ${LIMITED_USER}\ntopic pi-controller/#\n${deaf}`,
+    );
     const lines = [
       ...["user root", "set_tcp_nodelay true", `password_file ${passwords}`, `acl_file ${acl}`],
       `listener ${BROKER.plainPort} 127.0.0.1`,

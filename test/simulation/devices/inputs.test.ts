@@ -127,6 +127,27 @@ describe("a counter", () => {
     expect((await home.state("water")).values["count"]).toBeCloseTo(total, 9);
   });
 
+  it.each<[string, Omit<DeviceUpdate, "name">, number]>([
+    ["starts again when it is set higher", { startCount: 5_000 }, 0],
+    ["starts again when it is set to its start count", { startCount: 100 }, 0],
+    ["starts again in another unit", { unit: "m³" }, 0],
+    ["continues when its start count is removed", { unset: ["startCount"] }, 2],
+    ["continues when it becomes a water meter", { meter: "water" }, 2],
+  ])("has a consumption that %s", async (_what, change, consumed) => {
+    const home = await Home.start();
+    await home.add("water", meter);
+    await pulse(home, 20, 100);
+    await home.call(updateDevice, { name: "water", ...change });
+    await home.end();
+    await home.begin();
+    expect((await home.state("water")).consumed).toBe(consumed);
+  });
+
+  it("refuses a unit that does not fit what it meters", async () => {
+    const home = await Home.start();
+    await expect(home.add("mains", { ...meter, meter: "energy" })).rejects.toThrow("unit");
+  });
+
   it("keeps its total across restarts with rare writes, until it gets a new start count", async () => {
     const home = await Home.start();
     await home.add("water", meter);

@@ -1,5 +1,6 @@
 import { listRoles } from "@pi-controller/access/contract";
 import {
+  brokerUrlOf,
   DEFAULT_DISCOVERY_PREFIX,
   DEFAULT_ROLE,
   type MqttConnection,
@@ -41,10 +42,10 @@ export function ConnectionDialog({ connection, ...callbacks }: Properties) {
     skipTest: false,
   });
   const { baseTopic, brokerPassword, caCertificate, discoveryPrefix, role, skipTest, url, userName } = draft;
-  const isTls = /^\s*mqtts:/i.test(url);
+  const isTls = /^\s*mqtts:/i.test(brokerUrlOf(url));
   const keepsPassword =
     connection?.hasPassword === true &&
-    url === connection.url &&
+    brokerUrlOf(url) === connection.url &&
     userName === connection.userName &&
     caCertificate === (connection.caCertificate ?? "");
   const save = () => {

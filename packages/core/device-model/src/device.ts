@@ -15,6 +15,10 @@ export const deviceKindSchema = z.enum([
 ]);
 export type DeviceKind = z.infer<typeof deviceKindSchema>;
 
+/** What a counter meters. */
+export const meterSchema = z.enum(["energy", "gas", "water"]);
+export type Meter = z.infer<typeof meterSchema>;
+
 export const channelNameSchema = z
   .string()
   .regex(/^[a-z][a-z0-9_]{0,31}$/, "must be a channel such as temperature");
@@ -48,6 +52,7 @@ export const deviceInfoSchema = z.object({
   channels: z.array(channelSchema).max(16),
   /** Whether it is a switch that turns itself off after a short pulse. */
   momentary: z.boolean().optional(),
+  meter: meterSchema.optional(),
   /** How often a sensor is read. */
   intervalSeconds: z.number().optional(),
 });
@@ -101,6 +106,11 @@ export const deviceStateSchema = z.object({
   values: z.record(channelNameSchema, z.number()),
   /** When the values were read or set, or the failure was seen. A contact or button has none from a restart until it changes. */
   at: timestampSchema.optional(),
+  /**
+   * What a counter has counted, without its start count. Where the count jumps, because it is set, moved or restored, this
+   * starts again at zero. Nodes of earlier releases give none.
+   */
+  consumed: z.number().optional(),
   /** Why the status is not `ok`. */
   problem: z.string().max(500).optional(),
   /** What needs attention although the device works: a sensor keeps failing briefly, or an output is alone in its interlock. */

@@ -36,7 +36,7 @@ export const deletionsCollection = defineCollection({ name: "device-deletions", 
 
 export function infoOf(record: DeviceRecord, node: NodeId): DeviceInfo {
   const { channels, intervalSeconds, name, settings } = record;
-  const { displayName = name, kind, pulseMs, room } = settings;
+  const { displayName = name, kind, meter, pulseMs, room } = settings;
   return {
     name,
     displayName,
@@ -45,6 +45,7 @@ export function infoOf(record: DeviceRecord, node: NodeId): DeviceInfo {
     kind,
     channels,
     ...(pulseMs !== undefined && { momentary: true }),
+    ...(meter !== undefined && { meter }),
     ...(intervalSeconds !== undefined && { intervalSeconds }),
   };
 }

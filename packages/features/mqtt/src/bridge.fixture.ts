@@ -20,6 +20,8 @@ export class MemoryBroker {
   readonly log: (readonly [topic: string, payload: string])[] = [];
   isDown = false;
   attempts = 0;
+  /** Topics that its access rules silently keep from all clients. */
+  unreadable: RegExp | undefined;
   readonly #clients = new Map<ConnectOptions, (error: Error) => void>();
   #held: (() => void)[] | undefined;
 
@@ -37,7 +39,7 @@ export class MemoryBroker {
       closed,
       publish: (topic, payload, { retain }) =>
         void (this.#clients.has(options) && this.publish(topic, payload, retain)),
-      probe: async () => undefined,
+      probe: async (topic) => this.publish(topic, ""),
       subscribe: async (filter) => {
         const pattern = new RegExp(`^${filter.replace("+", "[^/]+")}$`);
         for (const [topic, payload] of this.retained) {
@@ -74,6 +76,7 @@ export class MemoryBroker {
   }
 
   #deliver(message: BrokerMessage): void {
+    if (this.unreadable?.test(message.topic) === true) return;
     for (const client of this.#clients.keys()) client.onMessage(message);
   }
 }

@@ -101,6 +101,43 @@ describe("publishing", () => {
   });
 });
 
+describe("a counter", () => {
+  const channels: Channel[] = [
+    { name: "count", type: "total", unit: "kWh", decimals: 3 },
+    { name: "rate", type: "gauge", unit: "kWh/min", decimals: 3 },
+  ];
+
+  async function withMeter(): Promise<BridgeFixture> {
+    const home = new BridgeFixture(device("mains", { kind: "counter", channels }));
+    await home.start();
+    home.report("mains", { status: "ok", values: { count: 12_002, rate: 0.025 }, consumed: 2 });
+    return home;
+  }
+
+  it("gives statistics its consumption and its power, but not its reading", async () => {
+    const home = await withMeter();
+    const entities = Object.entries(componentsOf(home, "mains")).map(([key, each]) => [
+      key,
+      each["device_class"],
+      each["state_class"],
+      home.broker.retained.get(each.state_topic ?? ""),
+    ]);
+    expect(entities).toEqual([
+      ["sensor_count", "energy", "total_increasing", "2"],
+      ["sensor_reading", "energy", undefined, "12002"],
+      ["sensor_rate", undefined, "measurement", "0.025"],
+      ["sensor_power", "power", "measurement", "1500"],
+    ]);
+  });
+
+  it("leaves no topic behind when it is deleted", async () => {
+    const home = await withMeter();
+    home.devices = [];
+    await home.changed();
+    expect(home.topicsWith("mains")).toEqual([]);
+  });
+});
+
 describe("removing entities", () => {
   async function withStoppedNodeB(): Promise<BridgeFixture> {
     const home = new BridgeFixture(device("pump"), device("lamp", { node: "b" }));
@@ -192,10 +229,25 @@ describe("commands", () => {
     await home.start();
     for (const payload of ["ON", "off", "42.5"]) await home.command("lamp", payload);
     for (const name of ["pump", "far", "unknown"]) await home.command(name, "ON");
-    expect(home.operated).toEqual(["lamp=100", "lamp=0", "lamp=42.5", "pump=1"]);
+    expect(home.operated).toEqual(["lamp=on", "lamp=0", "lamp=42.5", "pump=on"]);
   });
 
-  it.each([" ", "NaN", "Infinity", "0x1", "1e0", "-1", "{}", "ON\0", "9".repeat(30_000)])(
+  it.each([
+    ["On", "on"],
+    ["true", "on"],
+    ["False\n", "0"],
+    ["TOGGLE", "toggle"],
+    ["1", "1"],
+    ["50%", "50"],
+    ["21,5 %", "21.5"],
+  ])("read the payload %j for a dimmer as %s", async (payload, value) => {
+    const home = new BridgeFixture(device("lamp", { kind: "dimmer", channels: [level] }));
+    await home.start();
+    await home.command("lamp", payload);
+    expect(home.operated).toEqual([`lamp=${value}`]);
+  });
+
+  it.each([" ", "1%", "NaN", "Infinity", "0x1", "1e0", "-1", "{}", "ON\0", "9".repeat(30_000)])(
     "are rejected if the payload is invalid (%#)",
     async (payload) => {
       const home = new BridgeFixture(device("pump"));
@@ -255,7 +307,7 @@ describe("commands", () => {
     for (let count = 0; count < 5_000; count++)
       home.broker.publish("pis/devices/pump/set", count < 300 || count % 2 === 0 ? "ON" : off);
     await home.clock.advance(1_000);
-    expect(home.operated.slice(199)).toEqual(["pump=1", "pump=0"]);
+    expect(home.operated.slice(199)).toEqual(["pump=on", "pump=0"]);
   });
 
   it("sent after a flood are not overridden by its last OFF", async () => {
@@ -267,7 +319,7 @@ describe("commands", () => {
     await home.clock.advance(20);
     await home.command("pump", "ON");
     await home.clock.advance(1_000);
-    expect(home.operated.slice(200)).toEqual(["pump=0", "pump=1"]);
+    expect(home.operated.slice(200)).toEqual(["pump=0", "pump=on"]);
   });
 
   it("for one device are not blocked by a flood for another", async () => {
@@ -276,8 +328,22 @@ describe("commands", () => {
     for (let count = 0; count < 5_000; count++) home.broker.publish("pis/devices/pump/set", "ON");
     await home.command("lamp", "ON");
     expect(home.operated).toHaveLength(201);
-    expect(home.operated.at(-1)).toBe("lamp=1");
+    expect(home.operated.at(-1)).toBe("lamp=on");
   });
+});
+
+it("reports access rules that keep commands from it, for as long as they apply", async () => {
+  const home = new BridgeFixture(device("pump"));
+  const bridge = await home.start();
+  home.broker.unreadable = /\/set$/;
+  await home.clock.advance(35_000);
+  expect(bridge.status()).toMatchObject({
+    devices: 1,
+    problem: expect.stringContaining("Commands on pis/devices/+/set do not reach this node"),
+  });
+  home.broker.unreadable = undefined;
+  await home.clock.advance(35_000);
+  expect(bridge.status().problem).toBeNull();
 });
 
 it("reconnects when its heartbeats stop coming back", async () => {
@@ -304,5 +370,5 @@ it("accepts only OFF commands until the node has caught up with the mesh", async
   expect(bridge.status().lastRefusal?.reason).toContain("just started");
   home.isCaughtUp = true;
   await home.command("pump", "ON");
-  expect(home.operated).toEqual(["pump=0", "pump=1"]);
+  expect(home.operated).toEqual(["pump=0", "pump=on"]);
 });

@@ -1,5 +1,6 @@
 import type { Requester } from "@pi-controller/procedures";
-import { backoffMs, errorMessage, sleep, unlessLate } from "@pi-controller/runtime";
+import { backoffMs, errorMessage, SingleTimer, sleep, unlessLate } from "@pi-controller/runtime";
+import { AccessCheck } from "./broker/access-check.ts";
 import {
   type BrokerMessage,
   type BrokerSession,
@@ -20,6 +21,8 @@ const CONNECT_TIMEOUT_MS = 15_000;
 /** How long a removal waits for a session that is just being set up. */
 const WITHDRAW_WAIT_MS = 5_000;
 const CLOSE_TIMEOUT_MS = 2_000;
+/** A broker can reload its access rules without ending the session. */
+const CHECK_ACCESS_EVERY_MS = 30_000;
 
 export interface BridgeComponents
   extends Pick<
@@ -49,6 +52,8 @@ export class Bridge {
   #onReady: (() => void) | undefined;
   #isClosing = false;
   #problem: string | null = null;
+  /** What does not work although the session is open. */
+  #accessProblem: string | null = null;
   #failures = 0;
 
   constructor(components: BridgeComponents, access: BrokerAccess) {
@@ -93,7 +98,12 @@ export class Bridge {
   status(): BridgeStatus {
     const { lastRefusal } = this.#commands;
     if (this.#ready !== undefined) {
-      return { state: "connected", problem: null, devices: this.#ready.publisher.deviceCount, lastRefusal };
+      return {
+        state: "connected",
+        problem: this.#accessProblem,
+        devices: this.#ready.publisher.deviceCount,
+        lastRefusal,
+      };
     }
     const problem = this.#problem;
     return { state: problem === null ? "connecting" : "failed", problem, devices: 0, lastRefusal };
@@ -129,6 +139,8 @@ export class Bridge {
       onFresh: () => session && this.#becomeReady({ session, publisher }),
       onLost: () => lost.abort(new Error(`no heartbeat was received on ${topics.heartbeat(mesh.self)}`)),
     });
+    const access = new AccessCheck(clock, topics, mesh.self);
+    let stopChecking: (() => void) | undefined;
     try {
       session = await openSession(this.#components, {
         ...this.#access,
@@ -137,15 +149,40 @@ export class Bridge {
         will: { topic: topics.status(mesh.self), payload: OFFLINE },
         timeoutMs: CONNECT_TIMEOUT_MS,
         signal: AbortSignal.any([this.#stopped.signal, lost.signal]),
-        onMessage: (message) => this.#route(message, heartbeat, publisher),
+        onMessage: (message) => {
+          access.onMessage(message);
+          this.#route(message, heartbeat, publisher);
+        },
       });
       heartbeat.start();
+      stopChecking = this.#keepChecking(access, session);
       return await session.closed;
     } finally {
       this.#ready = undefined;
+      stopChecking?.();
       heartbeat.stop();
       publisher.stop();
     }
+  }
+
+  /** A problem does not end the session, in which states can still be published. @returns a function that stops the checks */
+  #keepChecking(access: AccessCheck, session: BrokerSession): () => void {
+    const { clock, logger } = this.#components;
+    let isStopped = false;
+    const check = async () => {
+      const problem = (await access.findProblem(session))?.slice(0, 1_000) ?? null;
+      if (isStopped) return;
+      if (problem !== null && problem !== this.#accessProblem)
+        logger.warn({ problem }, "The MQTT connection works only in part");
+      this.#accessProblem = problem;
+      timer.set(CHECK_ACCESS_EVERY_MS);
+    };
+    const timer = new SingleTimer(clock, () => void check());
+    void check();
+    return () => {
+      isStopped = true;
+      timer.cancel();
+    };
   }
 
   #becomeReady(ready: ReadySession): void {

@@ -1,6 +1,6 @@
-import type { DeviceInfo } from "@pi-controller/device-model";
+import type { DeviceCommand, DeviceInfo } from "@pi-controller/device-model";
 import { errorMessage, type Logger, limitedLogger, RateLimiter, SingleTimer } from "@pi-controller/runtime";
-import { MeshError, requireNoWait } from "@pi-controller/schema";
+import { MeshError, readQuantity, requireNoWait, yesOrNo } from "@pi-controller/schema";
 import type { BrokerMessage } from "./broker/broker.ts";
 import { MAX_COMMAND_AGE_MS } from "./broker/heartbeat.ts";
 import type { BridgeStatus } from "./contract/index.ts";
@@ -9,6 +9,7 @@ import type { CommandCaller, MqttComponents } from "./ports.ts";
 /** For each device, so that one runaway automation cannot block the commands to others. Each command is an audit record. */
 const COMMAND_RATE = { perSecond: 20, burst: 200, maxSenders: 1_024 };
 const HOLD_OFF_MS = 1_000 / COMMAND_RATE.perSecond;
+const MAX_PAYLOAD_LENGTH = 64;
 const LOG_EVERY_MS = 60_000;
 
 export interface CommandHandlerComponents
@@ -87,7 +88,7 @@ export class CommandHandler {
   async #run(device: DeviceInfo, payload: string): Promise<void> {
     const { caller, devices, runCommand } = this.#components;
     await runCommand(caller, device.name, async () =>
-      devices.operate(device.name, { value: commandValue(device, payload) }, { type: "mqtt" }),
+      devices.operate(device.name, { value: requireValue(device, payload) }, { type: "mqtt" }),
     );
   }
 
@@ -99,16 +100,29 @@ export class CommandHandler {
 }
 
 /** For a servo, 0 is an angle like any other. */
-function isOff({ kind }: DeviceInfo, payload: string): boolean {
-  return kind !== "servo" && /^(off|0{1,9}(\.0{1,20})?)$/i.test(payload.trim());
+function isOff(device: DeviceInfo, payload: string): boolean {
+  return device.kind !== "servo" && readValue(device, payload) === 0;
 }
 
 /** The device checks the range. @throws MeshError INVALID_ARGUMENT, without quoting the payload */
-function commandValue({ channels, kind }: DeviceInfo, payload: string): number {
-  const text = payload.trim().toUpperCase();
-  if (/^\d{1,9}(\.\d{1,20})?$/.test(text)) return Number(text);
-  if (kind === "servo") throw new MeshError("INVALID_ARGUMENT", "The payload must be an angle");
-  if (text === "ON") return channels[0]?.max ?? 1;
-  if (text === "OFF") return 0;
-  throw new MeshError("INVALID_ARGUMENT", "The payload must be ON, OFF or a number");
+function requireValue(device: DeviceInfo, payload: string): DeviceCommand["value"] {
+  const value = readValue(device, payload);
+  if (value !== undefined) return value;
+  const expected = device.kind === "servo" ? "an angle" : "ON, OFF or a number";
+  throw new MeshError("INVALID_ARGUMENT", `The payload must be ${expected}`);
+}
+
+/** Reads a number, with or without the device's unit, or a word such as `On`, `false` or `toggle`. */
+function readValue({ channels, kind }: DeviceInfo, payload: string): DeviceCommand["value"] | undefined {
+  if (payload.length > MAX_PAYLOAD_LENGTH) return undefined;
+  const quantity = readQuantity(payload);
+  if (quantity !== undefined) {
+    const { amount, unit } = quantity;
+    return amount >= 0 && (unit === "" || unit === channels[0]?.unit) ? amount : undefined;
+  }
+  if (kind === "servo") return undefined;
+  if (payload.trim().toLowerCase() === "toggle") return "toggle";
+  const isOn = yesOrNo(payload);
+  if (isOn === undefined) return undefined;
+  return isOn ? "on" : 0;
 }

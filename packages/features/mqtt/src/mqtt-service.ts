@@ -3,6 +3,7 @@ import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Bridge } from "./bridge.ts";
+import { AccessCheck } from "./broker/access-check.ts";
 import { brokerAddress, type ConnectBroker } from "./broker/broker.ts";
 import { openSession } from "./broker/open-session.ts";
 import { applyChange } from "./connection/apply-change.ts";
@@ -18,6 +19,7 @@ import type {
 import type { MeshFacts } from "./discovery/publisher.ts";
 import { getBridgeStatus, idleStatus, type Secret } from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
+import { Topics } from "./topics.ts";
 
 /** Both leave time to answer within a request's deadline. */
 const TEST_TIMEOUT_MS = 5_000;
@@ -134,15 +136,16 @@ export class MqttService implements Service {
     };
     // Also ends a session whose broker never confirms the disconnection.
     const signal = AbortSignal.timeout(2 * TEST_TIMEOUT_MS);
-    try {
-      const session = await openSession(
-        { clock, connect },
-        { ...access, ...options, signal, onMessage() {} },
-      );
-      session.close();
-    } catch (error) {
+    const check = new AccessCheck(clock, new Topics(access.settings), nodes.self);
+    const session = await openSession(
+      { clock, connect },
+      { ...access, ...options, signal, onMessage: (message) => check.onMessage(message) },
+    ).catch((error: unknown) => {
       throw new MeshError("FAILED_PRECONDITION", errorMessage(error));
-    }
+    });
+    const problem = await check.findProblem(session);
+    session.close();
+    if (problem !== undefined) throw new MeshError("FAILED_PRECONDITION", problem);
   }
 
   async #statusOf(node: NodeId, call: CallContext): Promise<BridgeStatus> {

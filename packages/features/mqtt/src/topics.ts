@@ -43,6 +43,11 @@ export class Topics {
     return `${this.#discovery}/probe`;
   }
 
+  /** A command topic whose name no device can have. */
+  get commandProbe(): string {
+    return this.command("_probe");
+  }
+
   state({ id, type }: Subject, channel: string): string {
     return `${this.#base}/${type}s/${id}/state/${channel}`;
   }

@@ -13,6 +13,7 @@ const TEXT_SETTINGS: readonly SettingName[] = [
   "chip",
   "serial",
   "unit",
+  "meter",
   "afterRestart",
   "interlock",
   "pull",

@@ -83,6 +83,18 @@ const activeLabels = { contact: "Closed means", button: "Pressed means", counter
 function inputOptions(kind: keyof typeof activeLabels, pull: string | undefined): readonly Option[] {
   return [
     { setting: "unit", label: "Unit", fallback: "", hint: "Such as L or kWh." },
+    {
+      setting: "meter",
+      label: "Meter type",
+      fallback: "",
+      hint: "For Home Assistant's energy dashboard.",
+      choices: [
+        ["", "Not specified"],
+        ["energy", "Energy"],
+        ["gas", "Gas"],
+        ["water", "Water"],
+      ],
+    },
     { setting: "unitsPerPulse", label: "Units per pulse", fallback: String(defaults.unitsPerPulse) },
     {
       setting: "pull",

@@ -2,6 +2,7 @@ import {
   channelNameSchema,
   type DeviceKind,
   deviceKindSchema,
+  meterSchema,
   sensorSourceSchema,
 } from "@pi-controller/device-model";
 import { displayNameSchema, dnsLabelSchema } from "@pi-controller/schema";
@@ -54,6 +55,7 @@ export const deviceSettingsSchema = z.strictObject({
   pull: z.enum(["up", "down", "none"]).optional().describe("An input's pull resistor"),
   debounceMs: z.number().min(0).max(10_000).optional().describe("How long an input must be stable"),
   unit: unitSchema.optional().describe("What a counter counts, such as L or kWh"),
+  meter: meterSchema.optional().describe("What a counter meters, for Home Assistant's energy dashboard"),
   unitsPerPulse: z.number().min(1e-6).max(1e6).optional().describe("How much one pulse counts"),
   startCount: z.number().min(0).max(1e12).optional().describe("Sets a counter to this value"),
   ratePer: z.enum(["second", "minute", "hour"]).optional().describe("The time unit of a counter's rate"),
@@ -78,7 +80,7 @@ export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>
   servo: [...output, "minPulseMicroseconds", "maxPulseMicroseconds", "maxAngle"],
   contact: input,
   button: input,
-  counter: [...input, "unit", "unitsPerPulse", "startCount", "ratePer", "intervalSeconds"],
+  counter: [...input, "unit", "meter", "unitsPerPulse", "startCount", "ratePer", "intervalSeconds"],
   sensor: [
     ...common,
     "chip",

@@ -11,6 +11,8 @@ export interface Driver {
   /** @throws if the hardware is unusable; the device then tries again with a new driver */
   start(): Promise<void>;
   stop(): void | Promise<void>;
+  /** The node has turned out to run from an old copy of its card. */
+  distrustCard?(): void;
   /** @param missed how many edges the kernel dropped just before this change */
   onPinChange?(change: GpioChange, missed: number): void;
 }

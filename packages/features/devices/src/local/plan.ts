@@ -1,15 +1,23 @@
 // Checks a device's settings, and works out its channels and the hardware that it occupies.
 import {
   type Channel,
+  type Meter,
   type SensorClaim,
   type SensorSource,
   type Sensors,
   sensorSourceSchema,
 } from "@pi-controller/device-model";
 import { hexByte } from "@pi-controller/hardware/schemas";
-import { MeshError, problemText } from "@pi-controller/schema";
+import { MeshError, problemText, standardUnit } from "@pi-controller/schema";
 import { type DeviceSettings, type SettingName, settingDefaults, settingsOfKind } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
+
+/** The units that Home Assistant's energy dashboard accepts. */
+const METER_UNITS: Readonly<Record<Meter, readonly string[]>> = {
+  energy: ["Wh", "kWh", "MWh"],
+  gas: ["m³", "ft³", "L", "Wh", "kWh", "MWh"],
+  water: ["L", "m³", "gal", "ft³"],
+};
 
 export type DevicePlan = Omit<DeviceRecord, "id" | "name" | "revision">;
 
@@ -83,6 +91,10 @@ function checkSettings(settings: DeviceSettings): void {
   }
   if (settings.deadTimeMs !== undefined && settings.interlock === undefined) {
     throw invalid("deadTimeMs", "applies only to an output with an interlock");
+  }
+  const { meter, unit = "" } = settings;
+  if (meter !== undefined && !METER_UNITS[meter].includes(standardUnit(unit))) {
+    throw invalid("unit", `must be one of ${METER_UNITS[meter].join(", ")} to meter ${meter}`);
   }
   const {
     minPulseMicroseconds = settingDefaults.minPulseMicroseconds,

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { repeat, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { standardUnit } from "@pi-controller/schema";
 import { type DeviceSettings, settingDefaults } from "../contract/index.ts";
 import { type Driver, type DriverComponents, tidy, timestamp } from "./driver.ts";
 import type { HeldPin } from "./reservations.ts";
@@ -21,6 +22,8 @@ export class PulseCounter implements Driver {
   readonly #startCount: number;
   readonly #intervalMs: number;
   #pulses: number;
+  /** The count at which `consumed` was zero. */
+  #baseline: number;
   #lastPulseMs: number | undefined;
   /** The last pulse that the rate accounts for. */
   #measured: { readonly pulses: number; readonly atMs: number | undefined };
@@ -34,6 +37,8 @@ export class PulseCounter implements Driver {
     this.#startCount = record.settings.startCount ?? 0;
     this.#intervalMs = (record.intervalSeconds ?? settingDefaults.intervalSeconds.counter) * 1_000;
     this.#pulses = counter === undefined ? 0 : pulsesAfter(counter, record.settings);
+    this.#baseline =
+      counter !== undefined && continues(counter, record.settings) ? (counter.baseline ?? 0) : this.#count;
     this.#measured = { pulses: this.#pulses, atMs: undefined };
     this.#showTimer = new SingleTimer(clock, () => this.#show());
   }
@@ -66,9 +71,20 @@ export class PulseCounter implements Driver {
     this.#showTimer.ensure(SHOW_WITHIN_MS);
   }
 
+  /** The card's count is behind the one that was reported, so `consumed` must not continue from it. */
+  distrustCard(): void {
+    this.#baseline = this.#count;
+    this.#remember();
+    this.#showTimer.ensure(0);
+  }
+
+  get #count(): number {
+    return tidy(this.#startCount + this.#pulses * scaleOf(this.#components.record.settings).unitsPerPulse);
+  }
+
   #remember(): void {
     const { record, saved } = this.#components;
-    const counter = { pulses: this.#pulses, ...scaleOf(record.settings) };
+    const counter = { pulses: this.#pulses, baseline: this.#baseline, ...scaleOf(record.settings) };
     if (!isDeepStrictEqual(saved.get(record.id).counter, counter)) saved.set(record.id, { counter });
   }
 
@@ -94,9 +110,11 @@ export class PulseCounter implements Driver {
     const { ratePer = settingDefaults.ratePer, unitsPerPulse = settingDefaults.unitsPerPulse } =
       record.settings;
     this.#showTimer.cancel();
-    const count = tidy(this.#startCount + this.#pulses * unitsPerPulse);
+    const count = this.#count;
+    // Rounded, because the difference of two large numbers has more floating-point error than `tidy` removes.
+    const consumed = Math.max(0, Number((count - this.#baseline).toFixed(6)));
     const rate = Number((this.#pulsesPerMs * MS_PER[ratePer] * unitsPerPulse).toPrecision(4));
-    report({ status: "ok", values: { count, rate }, at: timestamp(now()) });
+    report({ status: "ok", values: { count, rate }, consumed, at: timestamp(now()) });
   }
 }
 
@@ -108,11 +126,21 @@ function scaleOf({
   return { startCount, unitsPerPulse, unit };
 }
 
+/** A new start count is how users match the counter to their meter. */
+function isSet(saved: SavedCounter, { startCount }: DeviceSettings): boolean {
+  return startCount !== undefined && startCount !== saved.startCount;
+}
+
+/** Whether a saved total continues under these settings without a jump. */
+function continues(saved: SavedCounter, settings: DeviceSettings): boolean {
+  const { unit } = scaleOf(settings);
+  return !isSet(saved, settings) && standardUnit(saved.unit ?? unit) === standardUnit(unit);
+}
+
 /** The pulses with which a saved total continues under these settings. After an edit they need not be a whole number. */
 function pulsesAfter(saved: SavedCounter, settings: DeviceSettings): number {
   const { startCount, unit, unitsPerPulse } = scaleOf(settings);
-  // A new start count is how users match the counter to their meter.
-  if (settings.startCount !== undefined && startCount !== saved.startCount) return 0;
+  if (isSet(saved, settings)) return 0;
   const perPulseBefore = saved.unitsPerPulse ?? unitsPerPulse;
   if (perPulseBefore === unitsPerPulse && startCount === saved.startCount) return saved.pulses;
   const total = saved.startCount + saved.pulses * perPulseBefore;

@@ -29,6 +29,8 @@ export class RunningDevice {
   #record: DeviceRecord;
   #state: DeviceState = UNKNOWN;
   #driver: Driver | undefined;
+  /** The next driver has yet to learn that the card is old. */
+  #isCardDistrusted = false;
   /** Outlives the drivers, so that commands and limits survive a change of settings or a fault. */
   #output: OutputController | undefined;
   #running = new AbortController();
@@ -114,6 +116,8 @@ export class RunningDevice {
   /** See `OutputController.distrustCard`. */
   distrustCard(options: { readonly hold: boolean }): void {
     this.#output?.distrustCard(options);
+    if (this.#driver === undefined) this.#isCardDistrusted = true;
+    else this.#driver.distrustCard?.();
   }
 
   async #open(start: OutputStart): Promise<void> {
@@ -124,6 +128,8 @@ export class RunningDevice {
       const pin = await abortable(reservations.hold(this.#record.name, this.#record), signal);
       const driver = this.#createDriver(pin, start);
       this.#driver = driver;
+      if (this.#isCardDistrusted) driver.distrustCard?.();
+      this.#isCardDistrusted = false;
       if (pin !== undefined) this.#listenTo(pin, driver);
       await driver.start();
     } catch (error) {

@@ -27,6 +27,8 @@ const savedCounterSchema = z.object({
   startCount: z.number(),
   unitsPerPulse: z.number().optional(),
   unit: z.string().optional(),
+  /** The total at which `consumed` was zero. Earlier releases saved none, and published the whole total as consumption. */
+  baseline: z.number().optional(),
 });
 export type SavedCounter = z.infer<typeof savedCounterSchema>;
 

@@ -5,6 +5,7 @@ import type { BrokerAccess } from "../connection/connection-store.ts";
 import { brokerAddress } from "./broker.ts";
 
 const NOT_MQTT_5 = "it is not an MQTT 5 broker";
+export const RETAIN_NOT_SUPPORTED = 0x9a;
 const BAD_LOGIN = [0x86, 0x87];
 const REASONS: ReadonlyMap<number, string> = new Map([
   // A 3.1.1 broker's answer to an unknown version.
@@ -20,7 +21,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
   [0x8e, "another client has connected with this node's client id"],
   [0x95, "a message is larger than it allows"],
   [0x97, "its quota has been exceeded"],
-  [0x9a, "it does not support retained messages"],
+  [RETAIN_NOT_SUPPORTED, "it does not support retained messages"],
 ]);
 
 export function brokerError(message: string): MeshError {

@@ -1,4 +1,5 @@
 import type { BrokerAccess } from "../connection/connection-store.ts";
+import { TLS_PORT } from "../contract/index.ts";
 
 export interface BrokerMessage {
   readonly topic: string;
@@ -21,7 +22,7 @@ export interface BrokerSession {
   /** Resolves with the cause when the connection has ended. */
   readonly closed: Promise<Error>;
   publish(topic: string, payload: string, options: { readonly retain: boolean }): void;
-  /** Publishes an empty message, and waits for the broker to accept it. @throws MeshError UNAVAILABLE */
+  /** Publishes an empty message, and waits for the broker to accept it, unless that has only QoS 0. @throws MeshError UNAVAILABLE */
   probe(topic: string): Promise<void>;
   /** @throws MeshError UNAVAILABLE */
   subscribe(filter: string): Promise<void>;
@@ -41,6 +42,6 @@ export interface BrokerAddress {
 export function brokerAddress(url: string): BrokerAddress {
   const { hostname, port, protocol } = new URL(url);
   const isTls = protocol === "mqtts:";
-  const defaultPort = isTls ? 8883 : 1883;
+  const defaultPort = isTls ? TLS_PORT : 1883;
   return { host: hostname.replaceAll(/[[\]]/g, ""), port: port === "" ? defaultPort : Number(port), isTls };
 }

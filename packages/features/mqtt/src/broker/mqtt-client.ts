@@ -1,9 +1,9 @@
 import { connect as connectTcp, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { trustedAuthorities } from "@pi-controller/runtime";
-import { MqttClient } from "mqtt";
+import { type IConnackPacket, MqttClient } from "mqtt";
 import { type BrokerAddress, type BrokerSession, brokerAddress, type ConnectOptions } from "./broker.ts";
-import { brokerError, describeCause, describeConnectFailure } from "./broker-errors.ts";
+import { brokerError, describeCause, describeConnectFailure, RETAIN_NOT_SUPPORTED } from "./broker-errors.ts";
 
 /** The broker publishes the will after one and a half times this much silence. */
 const KEEPALIVE_SECONDS = 10;
@@ -45,8 +45,15 @@ export async function connectBroker(options: ConnectOptions): Promise<BrokerSess
     const reason = cause === undefined ? "the broker closed it" : describeCause(cause);
     return brokerError(`Lost the connection to ${settings.url}: ${reason}`);
   });
-  const whileOpen = async (work: Promise<unknown>) => {
-    await Promise.race([work, closed.then((error) => Promise.reject(error))]);
+  // Not a race with `closed`, which would keep a reaction for every probe of a session that lasts for months.
+  const pending = new Set<(error: Error) => void>();
+  void closed.then((error) => pending.forEach((reject) => reject(error)));
+  const whileOpen = async <T>(work: Promise<T>): Promise<T> => {
+    const { promise, reject, resolve } = Promise.withResolvers<T>();
+    work.then(resolve, reject);
+    if (socket.destroyed) void closed.then(reject);
+    pending.add(reject);
+    return promise.finally(() => pending.delete(reject));
   };
   const refused = (what: string) => async (error: unknown) => {
     throw socket.destroyed
@@ -54,7 +61,14 @@ export async function connectBroker(options: ConnectOptions): Promise<BrokerSess
       : brokerError(`The broker rejected ${what}: ${describeCause(error)}`);
   };
 
-  await whileOpen(new Promise((resolve) => client.once("connect", resolve)));
+  const { properties } = await whileOpen(
+    new Promise<IConnackPacket>((resolve) => client.once("connect", resolve)),
+  );
+  if (properties?.retainAvailable === false) {
+    fail(RETAIN_NOT_SUPPORTED);
+    throw await closed;
+  }
+  const qos = properties?.maximumQoS === 0 ? 0 : 1;
   isConnected = true;
   return {
     closed,
@@ -63,12 +77,14 @@ export async function connectBroker(options: ConnectOptions): Promise<BrokerSess
         fail(new Error("the broker has stopped reading messages"));
       if (socket.writable) client.publish(topic, payload, { retain });
     },
-    probe: (topic) =>
-      whileOpen(client.publishAsync(topic, "", { qos: 1 }).catch(refused(`messages to ${topic}`))),
-    subscribe: (filter) =>
-      whileOpen(
+    async probe(topic) {
+      await whileOpen(client.publishAsync(topic, "", { qos }).catch(refused(`messages to ${topic}`)));
+    },
+    async subscribe(filter) {
+      await whileOpen(
         client.subscribeAsync(filter, { qos: 0, rap: true }).catch(refused(`the subscription to ${filter}`)),
-      ),
+      );
+    },
     close: () => void client.end(),
   };
 }

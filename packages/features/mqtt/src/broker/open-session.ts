@@ -8,7 +8,7 @@ export interface SessionOptions extends ConnectOptions {
 }
 
 /**
- * Connects, checks that the broker's access rules allow our topics, and subscribes.
+ * Connects, checks that the broker accepts messages to our topics, and subscribes. `AccessCheck` finds what a broker does not report.
  *
  * @throws MeshError UNAVAILABLE, with the cause in words
  */
@@ -28,6 +28,7 @@ export async function openSession(
     await session.probe(topics.discoveryProbe);
     for (const filter of [
       topics.allConfigs,
+      topics.discoveryProbe,
       topics.status("+"),
       topics.command("+"),
       topics.heartbeat(node),

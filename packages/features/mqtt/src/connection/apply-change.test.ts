@@ -33,7 +33,7 @@ describe("a change to the MQTT connection", () => {
   });
 
   it.each<[MqttChange, string]>([
-    [{ url: "broker.local" }, "url: must be an address such as"],
+    [{ url: "broker.local:port" }, "url: must be an address such as"],
     [{ url: "ws://broker" }, "url: must be an address such as"],
     [{ url: "mqtt://broker:70000" }, "url: must be an address such as"],
     [{ url: "mqtt://broker/?password=x" }, "url: must be an address such as"],
@@ -50,4 +50,15 @@ describe("a change to the MQTT connection", () => {
   ])("is rejected with the name of the invalid field (%#)", (change, message) => {
     expect(() => apply(change)).toThrow(message);
   });
+});
+
+it.each([
+  ["broker.local", "mqtt://broker.local"],
+  ["192.168.1.5:1884", "mqtt://192.168.1.5:1884"],
+  ["broker:8883", "mqtts://broker:8883"],
+  ["fd00::1", "mqtt://[fd00::1]"],
+  ["mqtt://broker:8883", "mqtt://broker:8883"],
+])("stores the broker %s as %s", (typed, url) => {
+  const change = setMqtt.input.parse({ url: typed });
+  expect(applyChange(undefined, change, { meshName: "home", hasRole: () => true }).settings.url).toBe(url);
 });

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { fieldError, type MeshError } from "@pi-controller/schema";
 import { brokerAddress } from "../broker/broker.ts";
 import {
+  brokerUrlOf,
   DEFAULT_DISCOVERY_PREFIX,
   DEFAULT_ROLE,
   defaultBaseTopic,
@@ -50,7 +51,7 @@ export function applyChange(
 }
 
 function mergeSettings(before: MqttSettings | undefined, change: MqttChange, meshName: string): MqttSettings {
-  const url = change.url ?? before?.url;
+  const url = change.url === undefined ? before?.url : brokerUrlOf(change.url);
   if (url === undefined) throw invalid("url", "is required, for example mqtt://broker.local");
   const keptCertificate = brokerAddress(url).isTls ? before?.caCertificate : undefined;
   const { caCertificate = keptCertificate, userName = before?.userName } = change;

@@ -1,5 +1,11 @@
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, roleNameSchema, timestampSchema } from "@pi-controller/schema";
+import {
+  formatHostPort,
+  nodeIdSchema,
+  readHostPort,
+  roleNameSchema,
+  timestampSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 export const DEFAULT_ROLE = "operator";
@@ -13,7 +19,17 @@ function isBrokerUrl(text: string): boolean {
   return /^mqtts?:\/\/([\w.-]+|\[[\da-f:.]+\])(:[1-9]\d*)?\/?$/i.test(text) && URL.canParse(text);
 }
 
-const urlSchema = z
+export const TLS_PORT = 8883;
+
+/** Completes `HOST` or `HOST:PORT` to a URL, with TLS if the port is the standard one for that. Other text stays as it is. */
+export function brokerUrlOf(typed: string): string {
+  const address = readHostPort(typed);
+  if (address === undefined) return typed;
+  return `${address.port === TLS_PORT ? "mqtts" : "mqtt"}://${formatHostPort(address)}`;
+}
+
+/** As people type it; see `brokerUrlOf`. */
+const typedUrlSchema = z
   .string()
   .trim()
   .max(300)
@@ -22,8 +38,8 @@ const urlSchema = z
     abort: true,
   })
   .refine(
-    isBrokerUrl,
-    "must be an address such as mqtt://broker.local, or mqtts://broker.local:8883 for TLS",
+    (text) => isBrokerUrl(brokerUrlOf(text)),
+    "must be an address such as broker.local:1883 or mqtt://broker.local, or mqtts://broker.local for TLS",
   );
 
 const topicSchema = z
@@ -48,7 +64,7 @@ const caCertificateSchema = z
 
 /** Everything about the connection except its password. */
 export const mqttSettingsSchema = z.object({
-  url: urlSchema,
+  url: z.string().trim().max(300).refine(isBrokerUrl),
   userName: credentialSchema.optional(),
   caCertificate: caCertificateSchema.optional(),
   role: roleNameSchema,
@@ -63,7 +79,7 @@ export type MqttConnection = z.infer<typeof mqttConnectionSchema>;
 export const bridgeStatusSchema = z.object({
   /** `failed` keeps retrying. `off`: the node has no connection to make. `unknown`: it could not be asked. */
   state: z.enum(["connected", "connecting", "failed", "off", "unknown"]),
-  /** Why it is not connected, or why it publishes nothing. */
+  /** Why it is not connected, or why it publishes nothing or gets no commands. */
   problem: z.string().max(1_000).nullable(),
   /** The number of devices that it publishes. */
   devices: z.int().nonnegative(),
@@ -94,9 +110,9 @@ export const setMqtt = procedure({
     "The connection is tested first. Settings that you leave out keep their values, and null removes one. The password is kept " +
     "only while the URL, user name and CA certificate stay the same. You need the rights to see and operate all devices.",
   input: z.strictObject({
-    url: urlSchema
+    url: typedUrlSchema
       .optional()
-      .describe("The broker, such as mqtt://broker.local, or mqtts://broker.local for TLS"),
+      .describe("The broker, such as broker.local:1883, or mqtts://broker.local for TLS"),
     userName: credentialSchema.nullish().describe("The user name for the broker"),
     brokerPassword: credentialSchema.nullish().describe("The password for the broker"),
     caCertificate: caCertificateSchema

@@ -2,7 +2,9 @@ import type { Channel, DeviceInfo, DeviceState } from "@pi-controller/device-mod
 import { standardUnit } from "@pi-controller/schema";
 import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
 import { type Announcement, type Component, keyedComponents, ORIGIN, type Values } from "./announcement.ts";
-import { sensorClass } from "./sensor-classes.ts";
+import { sensorClass, wattsPerRate } from "./sensor-classes.ts";
+
+const POWER: Channel = { name: "power", type: "gauge", unit: "W", decimals: 0 };
 
 export interface DeviceExposure {
   /** Without this right, an output appears as a sensor. */
@@ -18,13 +20,14 @@ export function announceDevice(
 ): Announcement {
   const subject = subjectOf(info);
   const identifier = topics.identifier(subject);
-  const components = info.channels.map((channel, index): [string, Component] => {
+  const ofChannels = info.channels.map((channel, index): [string, Component] => {
     const stateTopic = topics.state(subject, channel.name);
     const name = index === 0 && info.kind !== "sensor" ? null : capitalised(channel.name);
     const control =
       mayOperate && index === 0 ? controlOf(info, channel, stateTopic, topics.command(info.name)) : undefined;
     return [channel.name, control ?? { ...sensorOf(info, channel), name, state_topic: stateTopic }];
   });
+  const components = info.kind === "counter" ? counterComponents(topics, info, ofChannels) : ofChannels;
   const config = {
     device: {
       identifiers: [identifier],
@@ -43,12 +46,14 @@ export function announceDevice(
 }
 
 /** Availability comes after good values and before missing ones, so that no old value is ever shown as current. */
-export function deviceValues(topics: Topics, info: DeviceInfo, { status, values }: DeviceState): Values {
+export function deviceValues(topics: Topics, info: DeviceInfo, state: DeviceState): Values {
+  const { status, values } = state;
   const availability = topics.availability(info.name);
-  const states: Values = info.channels.map((channel) => [
-    topics.state(subjectOf(info), channel.name),
-    payloadOf(channel, values[channel.name]),
-  ]);
+  const payloads = [
+    ...info.channels.map(({ name, type }) => [name, payloadOf(values[name], type)] as const),
+    ...(info.kind === "counter" ? counterPayloads(info, state) : []),
+  ];
+  const states: Values = payloads.map(([name, payload]) => [topics.state(subjectOf(info), name), payload]);
   const isAvailable = status === "ok" || status === "stopped";
   return isAvailable ? [...states, [availability, ONLINE]] : [[availability, OFFLINE], ...states];
 }
@@ -57,10 +62,40 @@ function subjectOf({ name }: DeviceInfo): Subject {
   return { type: "device", id: name };
 }
 
-function payloadOf({ type }: Channel, value: number | undefined): string {
+function payloadOf(value: number | undefined, type?: Channel["type"]): string {
   if (value === undefined) return NO_VALUE;
   if (type === "binary") return value === 0 ? "OFF" : "ON";
   return String(Number(value.toFixed(6)));
+}
+
+/**
+ * Home Assistant books every rise of a total as consumption, and after a fall the whole new value. So its total is `consumed`,
+ * which only ever falls to zero, and the count gets an entity without statistics. An energy meter also gets its power.
+ */
+function counterComponents(
+  topics: Topics,
+  info: DeviceInfo,
+  ofChannels: readonly [string, Component][],
+): [string, Component][] {
+  const topicOf = (name: string) => topics.state(subjectOf(info), name);
+  const components = ofChannels.flatMap(([name, component]): [string, Component][] =>
+    name === "count"
+      ? [
+          [name, { ...component, state_topic: topicOf("consumed") }],
+          ["reading", { ...component, name: "Reading", state_class: undefined }],
+        ]
+      : [[name, component]],
+  );
+  if (wattsPerRate(info) === undefined) return components;
+  const power = { ...sensorOf(info, POWER), name: "Power", state_topic: topicOf(POWER.name) };
+  return [...components, [POWER.name, power]];
+}
+
+function counterPayloads(info: DeviceInfo, { consumed, values: { rate } }: DeviceState): Values {
+  const factor = wattsPerRate(info);
+  const total = ["consumed", payloadOf(consumed)] as const;
+  if (factor === undefined) return [total];
+  return [total, [POWER.name, payloadOf(rate === undefined ? undefined : rate * factor)]];
 }
 
 /** The entity that operates an output, or undefined for an input. */
@@ -85,8 +120,8 @@ function controlOf(
         brightness_value_template: "{{ value | float(0) }}",
         brightness_command_topic: commandTopic,
         brightness_scale: 100,
-        // Otherwise it sends ON before the level, and the lamp flashes.
-        on_command_type: "brightness",
+        // ON follows a level, so the lamp does not flash. Alone, it brings back the level that the device remembers.
+        on_command_type: "last",
       };
     case "servo":
       return { ...common, platform: "number", min, max, unit_of_measurement: unit, mode: "slider" };
@@ -105,7 +140,7 @@ function sensorOf(device: DeviceInfo, channel: Channel) {
     const contact = { device_class: "opening", payload_on: "OFF", payload_off: "ON" };
     return { platform: "binary_sensor", ...(kind === "contact" ? contact : {}) } as const;
   }
-  const unit = kind === "counter" ? standardUnit(channel.unit) : channel.unit;
+  const unit = kind === "counter" ? channel.unit.split("/").map(standardUnit).join("/") : channel.unit;
   return {
     platform: "sensor",
     device_class: sensorClass({ ...channel, unit }, device),

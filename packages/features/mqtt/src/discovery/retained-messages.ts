@@ -12,7 +12,7 @@ const word = z.string().regex(/^\w{1,64}$/);
 const configSchema = z.object({
   availability: z.array(z.object({ topic: z.string() })).optional(),
   components: z
-    .record(word, z.object({ platform: word }))
+    .record(word, z.object({ platform: word, state_topic: z.string().max(512).optional() }))
     .refine((components) => Object.keys(components).length <= MAX_COMPONENTS),
 });
 
@@ -115,8 +115,10 @@ export class RetainedMessages {
   }
 
   #clearStates(subject: Subject, components: RetainedConfig["components"]): void {
-    for (const [key, { platform }] of Object.entries(components)) {
-      this.#clear(this.#components.topics.state(subject, channelOfKey(key, platform)));
+    for (const [key, { platform, state_topic: topic }] of Object.entries(components)) {
+      // Only the topic's last level is trusted, so that a forged message cannot have other topics cleared.
+      const channel = word.safeParse(topic?.split("/").at(-1)).data ?? channelOfKey(key, platform);
+      this.#clear(this.#components.topics.state(subject, channel));
     }
   }
 

@@ -16,7 +16,7 @@ import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controlle
 import { logsFeature } from "@pi-controller/logs";
 import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
-import { nodesFeature } from "@pi-controller/nodes";
+import { nodesFeature, timeZoneFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
@@ -82,6 +82,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     pins,
     { earlyServices: [files], services: [packages] },
     createIdentity(member, context, pins),
+    createTimeZone(member, context),
     { procedures: operationProcedures(member.operations) },
     logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
@@ -135,6 +136,12 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     }),
   ];
   return features;
+}
+
+function createTimeZone({ procedures }: Member, context: Context): MemberFeature {
+  return timeZoneFeature(context(manifests.roster), {
+    zonedItems: async (call) => (await import("./member/zoned-items.ts")).zonedItems(procedures, call),
+  });
 }
 
 function createSecurity(member: Member): MemberFeature {

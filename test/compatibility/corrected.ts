@@ -27,6 +27,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     why: "The defaults are the same, unless a node already uses that range. Such a cluster had a broken network.",
   },
   {
+    at: /^POST \/api\/v1\/jobs(\/plan)?: body\.schedule\.timeZone: default:/,
+    why: "The default is still UTC in a mesh without a time zone, as those of earlier releases are.",
+  },
+  {
     at: /^GET \/api\/v1\/backups: body\.items: was \[\]/,
     why: "A restored mesh lists the backup that it came from. Without it, rules, jobs and other signed parts could not be restored.",
   },

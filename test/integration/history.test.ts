@@ -162,7 +162,7 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
       page.waitForEvent("download"),
       page.getByRole("link", { name: "Download CSV of pump" }).click(),
     ]);
-    expect(readFileSync(await former.path(), "utf8")).toMatch(/Z,"pump",0,[\d.]+,1\r\n/);
+    expect(readFileSync(await former.path(), "utf8")).toMatch(/:00,"pump",0,[\d.]+,1\r\n/);
     await expectAccessible(page, "a node's history");
     await remove.click();
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();

@@ -89,6 +89,10 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: persists,
     backupPart: "flags",
   },
+  "time-zone": {
+    make: ({ send }) => send("PUT", "mesh/time-zone", { timeZone: "Europe/Berlin" }),
+    whenLapsed: persists,
+  },
   "power-protection": {
     make: ({ homeId, send }) => send("PUT", `power/protections/${homeId}`, {}),
     whenLapsed: staysEverywhere,

@@ -3,23 +3,28 @@ import { stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { type Terminal, UsageError, unreadableFile } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
+import { MeshError } from "@pi-controller/schema";
 import type { Command } from "./commands.ts";
 
 /** A node may first have to find another one that has the file. */
 const DOWNLOAD_TIMEOUT_MS = 120_000;
 const NOTE_EVERY_MS = 500;
 
+interface Download {
+  readonly command: Command;
+  readonly input: Readonly<Record<string, unknown>>;
+  /** The user's. */
+  readonly locale?: string | undefined;
+}
+
 /**
- * Streams a download to standard output.
+ * Streams a download to standard output. CSV is written for the user's spreadsheet, unless a program reads it from a pipe.
  *
  * @throws UsageError if the output is a terminal; MeshError as `Client.download`
  */
 export async function downloadFile(
   connect: () => Promise<Pick<Client, "download">>,
-  {
-    command: { http, input: schema, mediaType = "", name },
-    input,
-  }: { readonly command: Command; readonly input: Readonly<Record<string, unknown>> },
+  { command: { http, input: schema, mediaType = "", name }, input, locale }: Download,
   terminal: Terminal,
 ): Promise<void> {
   if (terminal.columns !== undefined) throw new UsageError("The file is binary: add > FILE to save it");
@@ -30,7 +35,21 @@ export async function downloadFile(
     mediaType,
     name,
   } as const;
-  const { bytes, content } = await client.download(definition, input, { timeoutMs: DOWNLOAD_TIMEOUT_MS });
+  const download = (fields: Download["input"]) =>
+    client.download(definition, fields, { timeoutMs: DOWNLOAD_TIMEOUT_MS });
+  const addsLocale =
+    "locale" in schema.shape &&
+    input["locale"] === undefined &&
+    locale !== undefined &&
+    terminal.isPiped !== true;
+  const { bytes, content } = await download(addsLocale ? { ...input, locale } : input).catch(
+    (error: unknown) => {
+      // Earlier releases refuse the field.
+      if (addsLocale && error instanceof MeshError && error.code === "INVALID_ARGUMENT")
+        return download(input);
+      throw error;
+    },
+  );
   await terminal.printFile(terminal.isAnimated ? withProgress(content, bytes, terminal) : content);
 }
 

@@ -1,4 +1,11 @@
-import { type Environment, exitCodes, type Format, formatOf, UsageError } from "@pi-controller/cli-kit";
+import {
+  type Environment,
+  exitCodes,
+  type Format,
+  formatOf,
+  procedureFormats,
+  UsageError,
+} from "@pi-controller/cli-kit";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { Reservations } from "@pi-controller/pins/cli";
 import { clearStop, clearStopOfAll } from "@pi-controller/pins/contract";
@@ -17,6 +24,7 @@ import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
 import { withSelector } from "./input/selector.ts";
 import { report } from "./outcome/report.ts";
+import { localeOf } from "./output/locale.ts";
 import { watch } from "./watch.ts";
 
 const WITH_DEVICE_VALUES = ["devices.set", "rules.create", "rules.update"];
@@ -47,10 +55,11 @@ export async function runProcedure(
     terminal.print(procedureHelp(procedure));
     return exitCodes.done;
   }
-  const format = formatOf(line.common.output);
+  const format = formatOf(line.common.output, procedureFormats);
   const isWatching = line.common.watch === true || procedure.yields === true;
   if (isWatching && procedure.effect !== "read")
     throw new UsageError("--watch only works with read-only commands");
+  if (isWatching && format === "csv") throw new UsageError("-o csv does not work with --watch");
   const staysOnNode = optionsOf(procedure.name).waitFor !== undefined;
   const mesh = new MeshSession(env, line.common.context, { staysOnNode, streams: isWatching });
   try {
@@ -66,11 +75,12 @@ export async function runProcedure(
 }
 
 async function invoke(invocation: Invocation): Promise<number> {
-  const { format, isWatching, line, mesh, procedure, terminal } = invocation;
+  const { env, format, isWatching, line, mesh, procedure, terminal } = invocation;
+  const locale = localeOf(env);
   const input = await confirmedInput(invocation);
   if (input === undefined) return exitCodes.failed;
   if (procedure.mediaType !== undefined) {
-    await downloadFile(mesh.client, { command: procedure, input }, terminal);
+    await downloadFile(mesh.client, { command: procedure, input, locale }, terminal);
     return exitCodes.done;
   }
   const client = await mesh.client();
@@ -79,7 +89,8 @@ async function invoke(invocation: Invocation): Promise<number> {
   if (isWatching) return watch(client, { call, format, input, names, procedure, terminal });
   const waits = line.common["no-wait"] !== true;
   const skippedQuestion = line.common.yes === true;
-  return report(procedure, await call(), { client, format, names, skippedQuestion, terminal, waits });
+  const csv = format === "csv" ? { locale, timeZone: await mesh.timeZone() } : undefined;
+  return report(procedure, await call(), { client, csv, format, names, skippedQuestion, terminal, waits });
 }
 
 /** @returns undefined if the user declines */

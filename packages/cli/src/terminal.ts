@@ -1,3 +1,4 @@
+import { fstatSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -14,6 +15,7 @@ export const processTerminal: Terminal = {
   isInteractive: process.stdin.isTTY && process.stderr.isTTY,
   // A serial console does not report its width.
   columns: process.stdout.isTTY ? process.stdout.columns || 80 : undefined,
+  isPiped: !process.stdout.isTTY && !fstatSync(process.stdout.fd).isFile(),
   isAnimated: process.stderr.isTTY && process.env["TERM"] !== "dumb",
   ask: (question) => ask(question, process.stderr),
   async askSecret(question) {

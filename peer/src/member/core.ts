@@ -154,12 +154,13 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     action: (name) => actions.get(name),
   });
   const shared = { ...components, ...parts, operations: operations.useCases, procedures, security };
+  const timeZone = (): string | undefined => features.find((feature) => feature.timeZone)?.timeZone?.();
   const features = components.features({
     ...shared,
     connector,
     keptCopy: guard,
     meshContext: meshContextFactory(
-      { ...shared, caughtUp, isCardChanged, meshNodes, evidence },
+      { ...shared, caughtUp, isCardChanged, meshNodes, evidence, timeZone },
       options.bootEpoch,
     ),
   });

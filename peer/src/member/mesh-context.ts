@@ -15,6 +15,7 @@ export interface MeshContextComponents
   readonly meshNodes: MeshNodes;
   readonly operations: Operations;
   readonly procedures: Procedures;
+  readonly timeZone: MeshContext["timeZone"];
 }
 
 /** Creates the context of the feature that has this manifest. */
@@ -29,6 +30,7 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     ...component(manifest.name),
     newId: ulidFactory(component(manifest.name)),
     now: () => trust.now(),
+    timeZone: components.timeZone,
     bootEpoch,
     isCardChanged: components.isCardChanged,
     nodes: { ...meshNodes, self: network.self, isAlive: (id) => meshNodes.stateOf(id) === "alive" },

@@ -17,6 +17,7 @@ import {
 } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
+import { foundingTimeZone } from "../machine/time-zone.ts";
 import { joinOriginsOf } from "../network/addresses.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
 import { buildDateMs } from "../version.ts";
@@ -91,6 +92,10 @@ export function createUnclaimedEnrolment(
   };
   const setup: SetupUseCases = {
     ...node.setup,
+    async setUp(request, origin) {
+      const timeZone = foundingTimeZone(request.timeZone, { variable: process.env["TZ"] });
+      return await node.setup.setUp({ ...request, timeZone }, origin);
+    },
     restore: (request, origin) =>
       node.setup.found({ code: request.code, create: () => restore(request) }, origin),
   };

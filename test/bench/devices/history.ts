@@ -83,7 +83,7 @@ async function slowestYear(history: LocalHistory, nowMs: number): Promise<number
   let slowestMs = 0;
   for (const sensor of SENSORS) {
     const startMs = performance.now();
-    const json = JSON.stringify(await queryHistory(history, sensor, { range: "year" }, nowMs));
+    const json = JSON.stringify(await queryHistory(history, sensor, { range: "year" }, { nowMs }));
     slowestMs = Math.max(slowestMs, performance.now() - startMs);
     if (json.includes("null")) throw new Error(`The year of ${sensor} has gaps`);
   }

@@ -71,6 +71,16 @@ export function formatMoment(timestamp: string): string {
   return dateTimeFormat.format(new Date(timestamp));
 }
 
+/** A date and time in a zone, such as `1 Jun 2026, 07:00 Europe/Berlin`. */
+export function formatZonedMoment(timestamp: string, timeZone: string): string {
+  const text = new Date(timestamp).toLocaleString("en-GB", {
+    dateStyle: "medium",
+    timeStyle: "short",
+    timeZone,
+  });
+  return `${text} ${timeZone}`;
+}
+
 /** The time alone if it is on the same day as `nowMs`, otherwise the date and time. */
 export function formatTime(timeMs: number, nowMs: number): string {
   const time = new Date(timeMs);

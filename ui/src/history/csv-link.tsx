@@ -1,4 +1,7 @@
+import "./history.css";
+import { signal } from "@preact/signals";
 import { Icon } from "../components/icon.tsx";
+import { InlineSelect } from "../forms/fields.tsx";
 import { ownUrl } from "../route/location.ts";
 
 interface Properties {
@@ -9,16 +12,38 @@ interface Properties {
   readonly of: string;
 }
 
+const formats = [
+  ["browser", "Your language"],
+  ["en", "English (1.5)"],
+  ["de", "German (1,5)"],
+  ["C", "Programs (UTC)"],
+] as const;
+
+/** Shared by all links, so that the user chooses once. */
+const format = signal<(typeof formats)[number][0]>("browser");
+
+/** A link to a CSV file, with a choice of the spreadsheet language that it is written for. */
 export function CsvLink({ download, input, of }: Properties) {
-  const query = new URLSearchParams(input);
+  const locale = format.value === "browser" ? navigator.language : format.value;
+  const query = new URLSearchParams({ ...input, locale });
   const path = download.http.path.replace(/\{(\w+)\}/g, (_, field: string) => {
     query.delete(field);
     return encodeURIComponent(input[field] ?? "");
   });
   return (
-    <a class="button" href={`${ownUrl}${path}?${query}`} download aria-label={`Download CSV of ${of}`}>
-      <Icon name="download" />
-      Download CSV
-    </a>
+    <span class="csv-link">
+      <InlineSelect
+        label="Format"
+        value={format.value}
+        choices={formats}
+        onChange={(chosen) => {
+          format.value = chosen;
+        }}
+      />
+      <a class="button" href={`${ownUrl}${path}?${query}`} download aria-label={`Download CSV of ${of}`}>
+        <Icon name="download" />
+        Download CSV
+      </a>
+    </span>
   );
 }

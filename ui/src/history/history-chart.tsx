@@ -18,7 +18,8 @@ export function HistoryChart({ device }: { readonly device: Pick<DeviceInfo, "na
   const { name, displayName } = device;
   const [range, setRange] = useState<Range>("day");
   const loaded = useHistory(
-    (client, call) => client.call(getDeviceHistory, { name, ...periodOf(range) }, call),
+    async (client, call) =>
+      client.call(getDeviceHistory, { name, ...(await periodOf(range, client, call)) }, call),
     name,
     range,
   );

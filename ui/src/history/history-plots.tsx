@@ -37,7 +37,8 @@ interface Properties {
 
 /** The charts of a history, each with a summary in words. */
 export function HistoryPlots({ history, plotsOf, children }: Properties) {
-  const { channels, problem, since, stepSeconds, until } = history;
+  const { channels, problem, since, starts, stepSeconds, until } = history;
+  const dayZone = starts === undefined ? undefined : history.timeZone;
   const times = useMemo(() => timesOf(history).map((ms) => ms / 1000 + stepSeconds / 2), [history]);
   const plots = useMemo(
     () =>
@@ -62,6 +63,7 @@ export function HistoryPlots({ history, plotsOf, children }: Properties) {
                 times={times}
                 window={window}
                 stepSeconds={stepSeconds}
+                dayZone={dayZone}
                 live={false}
               />
             ))}
@@ -71,6 +73,7 @@ export function HistoryPlots({ history, plotsOf, children }: Properties) {
               {channels.some(({ type }) => type === "gauge") &&
                 "The band spans the lowest and highest values. "}
               Nothing was measured in the gaps.
+              {dayZone !== undefined && ` Days start at midnight in ${dayZone}.`}
             </p>
             {children}
           </div>

@@ -19,7 +19,8 @@ interface Properties {
 /** The charts of the metrics that a node has stored. */
 export function NodeHistory({ node, range, fallback }: Properties) {
   const loaded = useHistory(
-    (client, call) => client.call(getNodeHistory, { node, ...periodOf(range) }, call),
+    async (client, call) =>
+      client.call(getNodeHistory, { node, ...(await periodOf(range, client, call)) }, call),
     node,
     range,
   );

@@ -1,4 +1,5 @@
 import { submitJob } from "@pi-controller/jobs/contract";
+import { useMemo } from "preact/hooks";
 import { BackLink } from "../components/pages.tsx";
 import { useClient } from "../context.ts";
 import {
@@ -15,6 +16,8 @@ import { Form } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { navigate } from "../route/location.ts";
 import { useNodes } from "../session/session-context.ts";
+import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
+import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
 import { emptyDraft, type JobDraft, mayLimitParallel, specOf, variablesOf } from "./job-draft.ts";
 import { jobPath } from "./parts.tsx";
 import { PlacementPreview } from "./placement-preview.tsx";
@@ -39,7 +42,12 @@ const actions = { once: "Run job", schedule: "Create schedule", service: "Start 
 
 export function CreateJobPage() {
   const client = useClient();
-  const [draft, , onChange] = useDraft(() => emptyDraft(Intl.DateTimeFormat().resolvedOptions().timeZone));
+  const [typed, , onChange] = useDraft(() => emptyDraft(""));
+  const defaultTimeZone = useDefaultTimeZone();
+  const draft = useMemo(
+    () => ({ ...typed, timeZone: typed.timeZone || defaultTimeZone }),
+    [typed, defaultTimeZone],
+  );
   const submit = async () => {
     const secrets = draft.secrets.trim() === "" ? undefined : variablesOf("secrets", draft.secrets);
     navigate(jobPath((await client.call(submitJob, { ...specOf(draft), secrets })).id));
@@ -141,7 +149,7 @@ function TimeFields({ draft, onChange }: Properties) {
             hint="In cron syntax: 30 2 * * * is 02:30 every day"
             code
           />
-          <Field label="Time zone" {...field("timeZone", "schedule.timeZone")} />
+          <TimeZoneField {...field("timeZone", "schedule.timeZone")} />
           <SelectField label="After missed runs" {...field("missed")} choices={missedPolicies} />
           <SelectField label="If it is still running" {...field("overlap")} choices={overlapPolicies} />
         </div>

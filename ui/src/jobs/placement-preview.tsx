@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { ListTable } from "../components/list-table.tsx";
 import { NodeName } from "../components/node-name.tsx";
 import { List } from "../components/panel.tsx";
-import { formatMoment } from "../format/time.ts";
+import { formatZonedMoment } from "../format/time.ts";
 import { problemsOf, sentence } from "../forms/submission.tsx";
 import { useLoaded } from "../session/session-context.ts";
 import { useTimeout } from "../time/page-clock.ts";
@@ -37,7 +37,7 @@ function hintOf(error: MeshError): string {
   return problem === undefined ? error.message : `No preview yet. ${sentence(problem)} (${problem.field}).`;
 }
 
-function PreviewTable({ preview: { nextRuns, nodes, notes = [] } }: { readonly preview: Preview }) {
+function PreviewTable({ preview: { nextRuns, nodes, notes = [], timeZone } }: { readonly preview: Preview }) {
   const unlimited = nodes.filter(({ enforcesLimits, isChosen }) => isChosen && enforcesLimits === false);
   return (
     <>
@@ -54,7 +54,7 @@ function PreviewTable({ preview: { nextRuns, nodes, notes = [] } }: { readonly p
       {nextRuns.length > 0 && (
         <div>
           <h3>Next runs</h3>
-          <List look="bullets" items={nextRuns.map(formatMoment)} />
+          <List look="bullets" items={nextRuns.map((time) => formatZonedMoment(time, timeZone ?? "UTC"))} />
         </div>
       )}
       {notes.map((note) => (

@@ -17,6 +17,8 @@ interface Properties {
   readonly window: readonly [from: number, to: number];
   /** The time that each point covers, if the points are aggregates. */
   readonly stepSeconds?: number;
+  /** The time zone of daily points; by default the browser's. */
+  readonly dayZone?: string | undefined;
   /** One for each line. They replace the last values in the caption, and the text alternative. */
   readonly summaries?: readonly string[];
 }
@@ -87,7 +89,9 @@ export function Chart(properties: Properties) {
             )}
           </span>
         ))}
-        {hoveredTime !== undefined && <span class="muted">{pointTimeText(hoveredTime, stepSeconds)}</span>}
+        {hoveredTime !== undefined && (
+          <span class="muted">{pointTimeText(hoveredTime, stepSeconds, properties.dayZone)}</span>
+        )}
       </figcaption>
       <div ref={host} role="img" aria-label={description} />
     </figure>

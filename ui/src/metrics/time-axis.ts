@@ -22,8 +22,8 @@ export function tickText(seconds: number, intervalSeconds: number): string {
 }
 
 /** The time of the point under the cursor. An aggregate is plotted in the middle of its step. */
-export function pointTimeText(seconds: number, stepSeconds: number | undefined): string {
+export function pointTimeText(seconds: number, stepSeconds: number | undefined, dayZone?: string): string {
   if (stepSeconds === undefined) return format(seconds, { timeStyle: "medium" });
-  if (stepSeconds >= DAY) return format(seconds, { dateStyle: "medium" });
+  if (stepSeconds >= DAY) return format(seconds, { dateStyle: "medium", timeZone: dayZone });
   return format(seconds - stepSeconds / 2, { dateStyle: "medium", timeStyle: "short" });
 }

@@ -18,12 +18,14 @@ interface Properties {
   readonly title: string;
   /** The page where the user can deal with it. */
   readonly link?: { readonly href: string; readonly text: string } | undefined;
+  /** A button that deals with it at once. */
+  readonly action?: ComponentChildren;
   /** A sentence of detail. */
   readonly children?: ComponentChildren;
 }
 
 /** One entry of the overview's "Needs attention" list. */
-export function AttentionItem({ severity, title, link, children }: Properties) {
+export function AttentionItem({ severity, title, link, action, children }: Properties) {
   const count = useContext(AttentionCount);
   useLayoutEffect(() => {
     count.value++;
@@ -35,6 +37,7 @@ export function AttentionItem({ severity, title, link, children }: Properties) {
       <p>
         <strong>{title}</strong> <span class="muted">{children}</span>
       </p>
+      {action}
       {link !== undefined && (
         <a class="button" href={link.href}>
           {link.text}

@@ -47,6 +47,7 @@ export interface RuleDraft {
   readonly eventJob: string;
   readonly at: string;
   readonly days: readonly string[];
+  /** Empty for the default. */
   readonly timeZone: string;
   readonly actions: readonly ActionDraft[];
   readonly output: string;
@@ -95,7 +96,7 @@ export function newDraft(type: RuleDraft["type"]): RuleDraft {
     eventJob: "",
     at: "07:00",
     days: weekdays,
-    timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
+    timeZone: "",
     actions: [newAction(0)],
     output: "",
     mode: "heat",

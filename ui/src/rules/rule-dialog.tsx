@@ -6,6 +6,7 @@ import { useClient } from "../context.ts";
 import { choicesOf, Field, fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
+import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
 import { ActionFields } from "./action-fields.tsx";
 import { DurationField, type EditorProperties, NodeField, Part } from "./controls.tsx";
 import { hasOutputs, type RuleDraft, requestOf } from "./draft.ts";
@@ -23,7 +24,9 @@ interface Properties extends DialogCallbacks {
 /** Creates or changes a rule, and shows it as a sentence as soon as it is complete. */
 export function RuleDialog({ devices, initial, names, ...callbacks }: Properties) {
   const client = useClient();
-  const [draft, field, setDraft] = useDraft(initial);
+  const [typed, field, setDraft] = useDraft(initial);
+  const defaultTimeZone = useDefaultTimeZone();
+  const draft = { ...typed, timeZone: typed.timeZone || defaultTimeZone };
   const editor = { devices, draft, onChange: setDraft };
   const isThermostat = draft.type === "thermostat";
   const preview = ruleSpecSchema.safeParse({ ...requestOf(draft, devices), name: "preview" }).data;

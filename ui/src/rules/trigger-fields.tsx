@@ -13,6 +13,7 @@ import {
   toggledIn,
 } from "../forms/fields.tsx";
 import { useProblems } from "../forms/submission.tsx";
+import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
 import {
   ChannelField,
   DeviceField,
@@ -121,12 +122,7 @@ function TimeFields({ draft, onChange }: EditorProperties) {
             />
           )}
         </FieldFrame>
-        <OptionField
-          label="Time zone"
-          none="Choose…"
-          options={asChoices(Intl.supportedValuesOf("timeZone"))}
-          {...field("timeZone", "when.timeZone")}
-        />
+        <TimeZoneField {...field("timeZone", "when.timeZone")} />
       </div>
       <fieldset data-problem={hasDaysProblem || undefined}>
         <legend>Days</legend>

@@ -18,6 +18,8 @@ import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
 import { browserClock } from "../time/page-clock.ts";
+import { browserTimeZone } from "../time-zone/browser-time-zone.ts";
+import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
 import { CodeField } from "./code-field.tsx";
 import { codeInUrl } from "./code-in-url.ts";
 import { readSetupCode } from "./setup-code.ts";
@@ -27,9 +29,10 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   const identity = useIdentity();
   const submission = useSubmission();
   const [code, setCode] = useState(codeInUrl.value);
-  const [{ meshName, nodeName, userName }, field] = useDraft({
+  const [{ meshName, nodeName, timeZone, userName }, field] = useDraft({
     meshName: "Home",
     nodeName: status.nodeName,
+    timeZone: browserTimeZone(),
     userName: "admin",
   });
   const [entry, setEntry] = useState({ password: "", repeated: "" });
@@ -46,6 +49,7 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
       meshName: toNodeName(meshName),
       meshDisplayName: meshName,
       nodeName: nodeName.trim(),
+      timeZone,
       userName: userName.trim(),
       password: entry.password,
     };
@@ -75,6 +79,7 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
         hint="For example Home, Workshop or Greenhouse."
       />
       <NameField label="Node name" {...field("nodeName")} />
+      <TimeZoneField {...field("timeZone")} hint="For schedules, rules, alerts and history." />
       <NameField
         label="User name"
         schema={userNameSchema}

@@ -1,4 +1,4 @@
-import { type Environment, formats } from "@pi-controller/cli-kit";
+import { type Environment, procedureFormats } from "@pi-controller/cli-kit";
 import { isPinOfNode, reservedPins } from "@pi-controller/pins/cli";
 import { builtIn, builtInNames } from "../built-in.ts";
 import { parseCommandLine } from "../command-line.ts";
@@ -37,7 +37,7 @@ async function candidatesAfter(
     return [...nouns(), "get", ...builtInNames().filter((name) => !name.includes(" "))];
   if (before.includes("--")) return [];
   if (last === "--context") return values.contexts();
-  if (last === "--output" || last === "-o") return formats;
+  if (last === "--output" || last === "-o") return procedureFormats;
   const own = builtIn(first, second);
   if (own !== undefined) {
     if (isFlag) return [...Object.keys(own.flags), "help"].map((flag) => `--${flag}`);

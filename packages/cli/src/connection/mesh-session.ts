@@ -1,6 +1,6 @@
 import { allPages, type Mesh, type MeshOptions } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
-import { listNodes } from "@pi-controller/nodes/contract";
+import { getTimeZone, listNodes } from "@pi-controller/nodes/contract";
 import { joinRules, MeshError, type NodeView, type Rule } from "@pi-controller/schema";
 import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
@@ -37,6 +37,17 @@ export class MeshSession implements Mesh {
     if (items.length === 0) throw new MeshError("NOT_FOUND", `No node matches -l ${label}`);
     return items.map(({ id }) => id);
   }
+
+  readonly timeZone: Mesh["timeZone"] = once(async () => {
+    try {
+      return (await this.call(getTimeZone, {})).timeZone ?? undefined;
+    } catch (error) {
+      // Earlier releases lack the route, and a login may be limited to other ones.
+      if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED"].includes(error.code))
+        return undefined;
+      throw error;
+    }
+  });
 
   async userName(): Promise<string | undefined> {
     const { userName } = await this.#connection();

@@ -15,7 +15,7 @@ const GETTING_STARTED: readonly CommonCommand[] = [
 ];
 
 const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">, Row>> = {
-  output: ["-o, --output FORMAT", "table, wide, json, yaml or name"],
+  output: ["-o, --output FORMAT", "table, wide, json, yaml, name or csv"],
   selector: ["-l, --selector KEY=VALUE", "Select nodes by label, or set a label on a node"],
   file: ["-f, --file FILE", "Read the input from YAML or JSON; - for standard input"],
   watch: ["-w, --watch", "Watch for changes"],

@@ -31,6 +31,7 @@ function createMesh(rights?: readonly Rule[]) {
     jobs: new Map<string, Stored>(),
   };
   const writes: string[] = [];
+  let timeZone: unknown;
   const views = {
     devices: ({ name, node, ...fields }: Stored) => ({
       name,
@@ -44,6 +45,10 @@ function createMesh(rights?: readonly Rule[]) {
     }),
   };
   async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
+    if (procedure === "time-zone.set") {
+      timeZone = input["timeZone"];
+      return {};
+    }
     const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
     const items = stored[section];
     const name = (input["id"] as string | undefined) ?? input.name;
@@ -66,7 +71,7 @@ function createMesh(rights?: readonly Rule[]) {
       nodes.find(({ name }) => name === text)?.id ??
       Promise.reject(new MeshError("NOT_FOUND", `There is no node called ${text}`)),
   };
-  const mesh = { call, names, nodes: async () => nodes, rights: async () => rights } as unknown as Mesh;
+  const mesh = { call, names, nodes: async () => nodes, rights: async () => rights, timeZone: async () => timeZone } as unknown as Mesh;
 
   async function apply(
     text: string,
@@ -111,7 +116,7 @@ describe("apply", () => {
       .replace("    room: Greenhouse\n", "")
       .concat("    paused: yes\n");
     expect(await apply(changed)).toBe(
-      "update device heater\n  room: Greenhouse -> (none)\nupdate job report\n  paused: false -> true\nupdate rule frost-guard\n  thermostat.target: 8 -> 6.5\n",
+      "update device heater\n  room: Greenhouse -> (none)\nupdate job report (Europe/Berlin)\n  paused: false -> true\nupdate rule frost-guard\n  thermostat.target: 8 -> 6.5\n",
     );
     expect(writes).toEqual(["devices.update heater", "jobs.pause report", "rules.update frost-guard"]);
   });
@@ -391,6 +396,33 @@ describe("a dry run", () => {
     const { apply } = createMesh([{ verbs: ["*"], resources: ["devices", "rules", "job-execution"] }]);
     await expect(apply(HOME, { dryRun: true })).rejects.toThrow(
       "To save rule frost-guard, you need the right to update device-controls",
+    );
+  });
+});
+
+describe("time zones in a home file", () => {
+  const TIMED = `jobs: [{ name: morning, schedule: { cron: "0 7 * * *" }, command: [date] }]
+rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{ type: job, job: morning }] }]
+`;
+
+  it("gives new items the mesh's zone, and names it in the plan", async () => {
+    const { apply } = createMesh();
+    await apply("time-zone: asia/tokyo");
+    expect(await apply(TIMED)).toContain("create job morning (Asia/Tokyo)\ncreate rule wake (Asia/Tokyo)\n");
+  });
+
+  it("leaves existing items in their zone when the mesh's changes, and says so", async () => {
+    const { apply, writes } = createMesh();
+    await apply(`timeZone: Asia/Tokyo\n${TIMED}`);
+    const printed = await apply(`timeZone: Europe/Berlin\n${TIMED}`);
+    expect(printed).toContain("set the time zone: Asia/Tokyo -> Europe/Berlin\n");
+    expect(printed).toContain("job morning (Asia/Tokyo), rule wake (Asia/Tokyo).");
+    expect(writes).toEqual([]);
+  });
+
+  it("refuses an unknown zone", async () => {
+    await expect(createMesh().apply("timeZone: CET")).rejects.toThrow(
+      "line 1: timeZone must be an IANA time zone",
     );
   });
 });

@@ -6,12 +6,14 @@ import {
   type Mesh,
   UsageError,
 } from "@pi-controller/cli-kit";
+import { setTimeZone } from "@pi-controller/nodes/contract";
 import { MeshError } from "@pi-controller/schema";
 import { channelsInMesh } from "../input/device-values.ts";
 import { brokenRulesText, suspendedRulesText } from "./broken-rules.ts";
 import { checkPlan } from "./check.ts";
 import { checkRights } from "./check-rights.ts";
 import { deviceWarningsText } from "./device-warnings.ts";
+import { keptZonesText } from "./other-zones.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { makePlan, type Plan, planText } from "./plan.ts";
 import { Problems } from "./problems.ts";
@@ -19,7 +21,7 @@ import { readHome } from "./read-home.ts";
 import { sections } from "./sections.ts";
 
 export interface ApplyComponents extends Environment {
-  readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights">;
+  readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights" | "timeZone">;
 }
 
 export interface ApplyOptions {
@@ -53,16 +55,19 @@ export async function applyHome(
     { channelsOf: channelsInMesh(caller), lookup: mesh.names },
     problems,
   );
-  const plan = await makePlan(caller, file, prune);
+  const plan = await makePlan(caller, file, { prune, meshTimeZone: await mesh.timeZone() });
   await checkPlan({ env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
   if (rights !== undefined) checkRights(plan, rights);
 
   const steps = stepsOf(plan, caller, env);
   terminal.print(planText(plan, await mesh.names.labels("node")) || "Nothing to change.\n");
-  const others = [...file.keys()].flatMap((section) => plan.of(section).others).length;
+  const others = [...file.sections.keys()].flatMap((section) => plan.of(section).others).length;
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
-  const warning = deviceWarningsText(plan) + (await brokenRulesText(caller, plan));
+  const warning =
+    deviceWarningsText(plan) +
+    (await brokenRulesText(caller, plan)) +
+    (await keptZonesText(caller, file, plan));
   if (warning !== "") terminal.note(warning);
   if (steps.length === 0) return exitCodes.done;
   if (dryRun) {
@@ -96,7 +101,12 @@ function stepsOf(plan: Plan, mesh: Caller, env: NodeJS.ProcessEnv): Step[] {
       run: () => section.save(mesh, spec, before, env),
     })),
   );
-  return [...deletions, ...saves];
+  const timeZone = plan.timeZone?.after;
+  const settings =
+    timeZone === undefined
+      ? []
+      : [{ description: "set the time zone", run: () => mesh.call(setTimeZone, { timeZone }) }];
+  return [...settings, ...deletions, ...saves];
 }
 
 /** A step that is refused is tried again after the others, since one of them may free its pin or create what it refers to. */

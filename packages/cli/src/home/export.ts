@@ -11,9 +11,10 @@ const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 
 /** Exports the mesh's devices, rules, schedules and services, as a file for which `applyHome` would change nothing. */
-export async function exportHome(mesh: Pick<Mesh, "call" | "names">): Promise<string> {
+export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
-  const home: Record<string, unknown> = {};
+  const timeZone = await mesh.timeZone();
+  const home: Record<string, unknown> = timeZone === undefined ? {} : { timeZone };
   for (const section of [devices, rules, jobs] as readonly Section[]) {
     const items = await section.load(patientCaller(mesh));
     home[section.key] = items

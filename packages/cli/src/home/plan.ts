@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Caller, plainText } from "@pi-controller/cli-kit";
+import { localTimeZone } from "@pi-controller/runtime";
 import type { Place } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
 import { type Item, rules, type Section, sections } from "./sections.ts";
@@ -19,26 +20,52 @@ export interface SectionPlan<Spec extends Item = Item> {
 }
 
 export interface Plan {
+  /** Set if the file changes the mesh's time zone. */
+  readonly timeZone?: { readonly before: string | undefined; readonly after: string } | undefined;
   of<Spec extends Item>(section: Section<Spec>): SectionPlan<Spec>;
 }
 
 const NOTHING: SectionPlan = { saves: [], deletions: [], unchanged: [], others: [] };
 const MAX_VALUE_LENGTH = 60;
 
+export interface PlanOptions {
+  readonly prune: boolean;
+  readonly meshTimeZone: string | undefined;
+}
+
 /** Compares a file with the mesh. */
-export async function makePlan(mesh: Caller, file: HomeFile, prune: boolean): Promise<Plan> {
+export async function makePlan(
+  mesh: Caller,
+  { sections: file, timeZone }: HomeFile,
+  { meshTimeZone, prune }: PlanOptions,
+): Promise<Plan> {
+  const defaultTimeZone = timeZone ?? meshTimeZone ?? localTimeZone();
   const plans = new Map<Section, SectionPlan>();
   // Rules refer to devices and jobs, even if the file has none.
   const hasRules = (file.get(rules) ?? []).length > 0;
   for (const section of sections.filter((each) => hasRules || file.has(each))) {
-    plans.set(
-      section,
-      compare(await section.load(mesh), file.get(section) ?? [], prune && file.has(section)),
-    );
+    const current = await section.load(mesh);
+    const wanted = withTimeZones(section, file.get(section) ?? [], { current, defaultTimeZone });
+    plans.set(section, compare(current, wanted, prune && file.has(section)));
   }
+  const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
   return {
+    timeZone: changesTimeZone ? { before: meshTimeZone, after: timeZone } : undefined,
     of: <Spec extends Item>(section: Section<Spec>) => (plans.get(section) ?? NOTHING) as SectionPlan<Spec>,
   };
+}
+
+/** An item that names no time zone keeps the one that it has in the mesh. */
+function withTimeZones(
+  section: Section,
+  items: readonly FileItem[],
+  { current, defaultTimeZone }: { readonly current: readonly Item[]; readonly defaultTimeZone: string },
+): FileItem[] {
+  const zones = new Map(current.map((spec) => [spec.name, section.timeZoneOf?.(spec)]));
+  return items.map((item) => ({
+    ...item,
+    spec: section.withTimeZone?.(item.spec, zones.get(item.spec.name) ?? defaultTimeZone) ?? item.spec,
+  }));
 }
 
 function compare(current: readonly Item[], wanted: readonly FileItem[], prune: boolean): SectionPlan {
@@ -76,15 +103,22 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
   };
   const lines = sections.flatMap((section) => {
     const { deletions, saves } = plan.of(section);
+    const zoneText = (spec: Item): string => {
+      const timeZone = section.timeZoneOf?.(spec);
+      return timeZone === undefined ? "" : ` (${timeZone})`;
+    };
     return [
       ...deletions.map(({ name }) => `delete ${section.noun} ${name}`),
       ...saves.flatMap(({ before, label, spec }) =>
         before === undefined
-          ? [`create ${label}`]
-          : [`update ${label}`, ...differences(before, spec, "", show)],
+          ? [`create ${label}${zoneText(spec)}`]
+          : [`update ${label}${zoneText(spec)}`, ...differences(before, spec, "", show)],
       ),
     ];
   });
+  const { timeZone } = plan;
+  if (timeZone !== undefined)
+    lines.unshift(`set the time zone: ${show(timeZone.before)} -> ${timeZone.after}`);
   return lines.map((line) => `${plainText(line)}\n`).join("");
 }
 

@@ -1,5 +1,6 @@
 import { didYouMean, type NameLookup, UsageError } from "@pi-controller/cli-kit";
 import { type NewDevice } from "@pi-controller/devices/contract";
+import { timeZoneNamed } from "@pi-controller/runtime";
 import {
   isEmpty,
   matchKey,
@@ -7,7 +8,7 @@ import {
   type TypedMap,
   type TypedNode,
 } from "@pi-controller/runtime/yaml";
-import { parseInput, wrongFileKind } from "@pi-controller/schema";
+import { parseInput, TIME_ZONE_FORM, wrongFileKind } from "@pi-controller/schema";
 import { type ChannelLookup, withDeviceValues } from "../input/device-values.ts";
 import { type Field, fieldsOfObject } from "../input/fields.ts";
 import { keysOf, readEntries } from "../input/read-file-fields.ts";
@@ -20,8 +21,14 @@ export interface FileItem<Spec extends Item = Item> extends Place {
   readonly spec: Spec;
 }
 
-/** The sections that a file has. One that it leaves out is not touched, even by `--prune`. */
-export type HomeFile = ReadonlyMap<Section, readonly FileItem[]>;
+export interface HomeFile {
+  /** The sections that the file has. One that it leaves out is not touched, even by `--prune`. */
+  readonly sections: ReadonlyMap<Section, readonly FileItem[]>;
+  /** The mesh's time zone, if the file sets it. */
+  readonly timeZone: string | undefined;
+}
+
+const TIME_ZONE_KEY = "timeZone";
 
 interface Readers {
   readonly names: Names;
@@ -40,7 +47,7 @@ export async function readHome(
   { channelsOf, lookup }: { readonly channelsOf: ChannelLookup; readonly lookup: Pick<NameLookup, "id"> },
   problems: Problems,
 ): Promise<HomeFile> {
-  const keys = [...sectionKeys, ...sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))];
+  const keys = [TIME_ZONE_KEY, ...sectionKeys, ...sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))];
   const { problems: syntaxErrors, root, topKeys } = parseTypedYaml(text, keys);
   const otherKind = wrongFileKind(topKeys, "home");
   if (otherKind !== undefined) throw new UsageError(`${problems.file} ${otherKind}`);
@@ -56,12 +63,19 @@ export async function readHome(
     reservation: () => Promise.reject(new UsageError("A home file cannot refer to reservations")),
   };
   const lists = new Map<Section, readonly TypedNode[]>();
+  let timeZone: string | undefined;
   for (const { key, line, value } of root.entries) {
+    if (matchKey(key, [TIME_ZONE_KEY])) {
+      if (timeZone !== undefined) problems.add(line, `${TIME_ZONE_KEY} appears twice`);
+      timeZone = value.kind === "scalar" ? timeZoneNamed(value.text) : undefined;
+      if (timeZone === undefined) problems.add(line, `${TIME_ZONE_KEY} ${TIME_ZONE_FORM}`);
+      continue;
+    }
     const section = sections.find((each) => each.key === matchKey(key, sectionKeys));
     if (section === undefined) {
       problems.add(
         line,
-        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, sectionKeys)}`,
+        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, [...sectionKeys, TIME_ZONE_KEY])}`,
       );
     } else if (lists.has(section)) problems.add(line, `${section.key} appears twice; merge the two lists`);
     else if (value.kind === "list") lists.set(section, value.items);
@@ -89,7 +103,7 @@ export async function readHome(
     if (nodes !== undefined) file.set(section, await readItems(section, nodes, readers, problems));
   }
   problems.throwIfAny();
-  return file;
+  return { sections: file, timeZone };
 }
 
 async function readItems(

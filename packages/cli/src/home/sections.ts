@@ -12,8 +12,10 @@ import {
 import {
   deleteJob,
   getJob,
+  type JobSpec,
   jobNameSchema,
-  jobSpecSchema,
+  jobRequestSchema,
+  jobWithTimeZone,
   listJobs,
   pauseJob,
   resumeJob,
@@ -25,8 +27,10 @@ import {
   deleteRule,
   listRules,
   type RuleSpec,
-  ruleSpecSchema,
+  ruleRequestSchema,
+  ruleWithTimeZone,
   specOf,
+  timeZoneOfRule,
   updateRule,
 } from "@pi-controller/rules/contract";
 import { MeshError, standardUnit } from "@pi-controller/schema";
@@ -39,8 +43,12 @@ export interface Item {
 export interface Section<Spec extends Item = Item> {
   readonly key: "devices" | "jobs" | "rules";
   readonly noun: string;
-  /** An item, with the ids of nodes in place of their names. */
-  readonly schema: z.ZodObject & z.ZodType<Spec>;
+  /** An item, with the ids of nodes in place of their names. It may lack its time zone. */
+  readonly schema: z.ZodObject & z.ZodType<Item>;
+  /** Undefined for an item that does not run at a time of day. */
+  timeZoneOf?(spec: Spec): string | undefined;
+  /** Completes an item that needs a time zone and names none. */
+  withTimeZone?(spec: Spec, timeZone: string): Spec;
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** @param before undefined for a new item @param env has the values of secrets */
   save(mesh: Caller, spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): Promise<unknown>;
@@ -77,13 +85,15 @@ function withStandardUnits(settings: DeviceSettings): DeviceSettings {
 export const rules: Section<RuleSpec> = {
   key: "rules",
   noun: "rule",
-  schema: ruleSpecSchema,
+  schema: ruleRequestSchema,
+  timeZoneOf: timeZoneOfRule,
+  withTimeZone: (rule, timeZone) => ruleWithTimeZone(rule, () => timeZone),
   load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),
   save: (mesh, spec, before) => mesh.call(before === undefined ? createRule : updateRule, spec),
   remove: (mesh, name) => mesh.call(deleteRule, { name }),
 };
 
-const homeJobSchema = jobSpecSchema.extend({
+const homeJobSchema = jobRequestSchema.extend({
   name: jobNameSchema,
   paused: z.boolean().default(false),
   /** Only their names; see `secretVariable`. */
@@ -92,7 +102,7 @@ const homeJobSchema = jobSpecSchema.extend({
     .transform((names) => [...new Set(names)].toSorted())
     .default([]),
 });
-export type HomeJob = z.infer<typeof homeJobSchema>;
+export type HomeJob = z.infer<typeof homeJobSchema> & JobSpec;
 
 /** The environment variable with a secret's value. The prefix keeps a file from sending any other variable to a job. */
 export function secretVariable(name: string): string {
@@ -108,6 +118,8 @@ export const jobs: Section<HomeJob> = {
   key: "jobs",
   noun: "job",
   schema: homeJobSchema,
+  timeZoneOf: ({ schedule }) => schedule?.timeZone,
+  withTimeZone: jobWithTimeZone,
   async load(mesh) {
     const loaded: HomeJob[] = [];
     // The first page has all schedules and services.

@@ -5,6 +5,7 @@ import { type Command, nounOf, verbOf } from "../commands.ts";
 import { optionsOf } from "../features.ts";
 import type { MeshNames } from "../names/mesh-names.ts";
 import { withNames } from "../names/show-names.ts";
+import type { CsvOptions } from "../output/csv.ts";
 import { outputText } from "../output/show.ts";
 import { awaitWork } from "./background-work.ts";
 import { followOperation } from "./follow-operation.ts";
@@ -12,6 +13,8 @@ import { followOperation } from "./follow-operation.ts";
 export interface Reporting {
   readonly client: Pick<Client, "call" | "operations">;
   readonly format: Format | undefined;
+  /** Given with `-o csv`. */
+  readonly csv?: CsvOptions | undefined;
   readonly names: Pick<MeshNames, "labels" | "simulated">;
   readonly terminal: Terminal;
   /** False with `--no-wait`. */
@@ -48,8 +51,8 @@ export async function report(command: Command, output: unknown, reporting: Repor
 }
 
 async function printResult(command: Command, output: unknown, reporting: Reporting): Promise<number> {
-  const { format, names, terminal } = reporting;
-  const text = await outputText(command, output, { format, columns: terminal.columns, names });
+  const { csv, format, names, terminal } = reporting;
+  const text = await outputText(command, output, { csv, format, columns: terminal.columns, names });
   terminal.print(text);
   const notes = isForPeople(format) ? await notesOf(command, output, reporting) : [];
   const problems = optionsOf(command.name).problems?.(output, format) ?? [];

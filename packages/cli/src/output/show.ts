@@ -11,6 +11,7 @@ import { operationViewSchema } from "@pi-controller/operations/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { optionsOf } from "../features.ts";
 import { type Labels, namer, withNamedFields } from "../names/show-names.ts";
+import type { CsvOptions } from "./csv.ts";
 import { operationPlanText } from "./operation-plan.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -19,6 +20,8 @@ interface OutputOptions extends Pick<Terminal, "columns"> {
   readonly format: Format | undefined;
   /** Without it, ids are shown as they are. */
   readonly names?: Labels;
+  /** Given with `-o csv`. */
+  readonly csv?: CsvOptions | undefined;
 }
 
 const noNames: Labels = { labels: async () => new Map() };
@@ -27,7 +30,7 @@ const noNames: Labels = { labels: async () => new Map() };
 export async function outputText(
   { name }: Pick<ProcedureDefinition, "name">,
   output: unknown,
-  { format, columns: width, names = noNames }: OutputOptions,
+  { csv, format, columns: width, names = noNames }: OutputOptions,
 ): Promise<string> {
   if (output === null) return "";
   if (format === "json") return `${JSON.stringify(output, null, 2)}\n`;
@@ -37,6 +40,10 @@ export async function outputText(
   const planned = format === undefined ? operationViewSchema.safeParse(output).data : undefined;
   if (planned?.state === "planned") return operationPlanText(planned);
   const rows = options.rows?.(output) ?? itemsOf(output);
+  if (csv !== undefined) {
+    const { rowsCsv } = await import("./csv.ts");
+    return rowsCsv((await withNamedFields(rows ?? [output], names)) as readonly unknown[], csv);
+  }
   if (format === "name") return namesText(rows ?? [output]);
   if (format === "yaml" || rows === undefined) {
     const { default: yaml } = await import("yaml");

@@ -2,14 +2,16 @@ import { readChoice } from "@pi-controller/schema";
 import type { Terminal } from "./terminal.ts";
 import { UsageError } from "./usage-error.ts";
 
-export const formats = ["table", "wide", "json", "yaml", "name"] as const;
-export type Format = (typeof formats)[number];
+const formats = ["table", "wide", "json", "yaml", "name"] as const;
+/** The commands of procedures can also print CSV. */
+export const procedureFormats = [...formats, "csv"] as const;
+export type Format = (typeof procedureFormats)[number];
 
 /** @throws UsageError */
-export function formatOf(text: string | undefined): Format | undefined {
-  const format = readChoice(text ?? "", formats);
+export function formatOf(text: string | undefined, choices: readonly Format[] = formats): Format | undefined {
+  const format = readChoice(text ?? "", choices);
   if (text === undefined || format !== undefined) return format;
-  throw new UsageError(`-o must be one of ${formats.join(", ")}, not “${text}”`);
+  throw new UsageError(`-o must be one of ${choices.join(", ")}, not “${text}”`);
 }
 
 /** Whether the output is for people, and not for a program. */

@@ -32,7 +32,7 @@ export {
 } from "./durations.ts";
 export { exitCodeOf, exitCodes } from "./exit-codes.ts";
 export { type CommonCommand, type FeatureCli } from "./feature-cli.ts";
-export { type Format, formatOf, formats, isForPeople, printAs } from "./format.ts";
+export { type Format, formatOf, isForPeople, printAs, procedureFormats } from "./format.ts";
 export { unconfirmedHostKey } from "./host-key.ts";
 export { interruptible } from "./interruptible.ts";
 export type { Mesh, MeshOptions } from "./mesh.ts";

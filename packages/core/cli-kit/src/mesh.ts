@@ -13,6 +13,8 @@ export interface Mesh extends Caller {
   nodes(): Promise<readonly NodeView[]>;
   /** @returns the ids of the nodes that have all these labels. @throws MeshError NOT_FOUND if there are none */
   selectNodes(selector: readonly string[]): Promise<readonly string[]>;
+  /** Undefined if the mesh has none, or if its node does not tell. */
+  timeZone(): Promise<string | undefined>;
   userName(): Promise<string | undefined>;
   /** The user's rights, for a dry run to check. @returns undefined if the node does not say */
   rights(): Promise<readonly Rule[] | undefined>;

@@ -12,6 +12,8 @@ export interface Terminal {
   readonly isInteractive: boolean;
   /** Width in characters; undefined if the output goes to a file or another program. */
   readonly columns: number | undefined;
+  /** Whether standard output goes to another program, and not to a terminal or a file. */
+  readonly isPiped?: boolean;
   /** Whether a note can be overwritten, as a progress bar needs. */
   readonly isAnimated: boolean;
   /** @throws UsageError if nobody can answer; MeshError CANCELLED on Ctrl-C */

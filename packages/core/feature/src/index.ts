@@ -85,6 +85,8 @@ export interface Feature {
   readonly jobRuns?: JobRuns;
   /** Virtual IP addresses that any node may hold. They go into each node's certificate. */
   readonly sharedAddresses?: () => readonly string[];
+  /** Supplies `MeshContext.timeZone`. Only one feature has it. */
+  readonly timeZone?: () => string | undefined;
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
   readonly healthChecks?: () => Health["checks"];
   /** Its Prometheus metrics, served at `/metrics`. */
@@ -104,6 +106,8 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly newId: () => string;
   /** The time that the mesh agrees on, as Unix time in ms. */
   readonly now: () => number;
+  /** The mesh's IANA time zone, or undefined if it has none. Admins can change it, so do not keep the result. */
+  readonly timeZone: () => string | undefined;
   /** Increases with each start of this peer. */
   readonly bootEpoch: number;
   /**

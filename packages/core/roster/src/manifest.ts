@@ -39,6 +39,9 @@ export const manifest = defineManifest({
       bad(`is down: ${reason}`),
     ),
     "cluster.node.left": localEvent({ previous: z.string() }, () => info("was shut down")),
+    "mesh.time-zone.changed": meshEvent({ timeZone: z.string(), by: z.string() }, ({ by, timeZone }) =>
+      info(`set the mesh's time zone to ${timeZone} for ${by}`),
+    ),
     "mesh.partition.suspected": localEvent(
       { reachable: z.int(), unreachable: z.array(z.string()) },
       ({ reachable, unreachable }, format) => {

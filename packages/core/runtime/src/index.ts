@@ -41,7 +41,16 @@ export { SerialQueue } from "./serial-queue.ts";
 export { type Service, startAll, stopAll } from "./service.ts";
 export { backgroundService, SingleTimer, Subscriptions } from "./subscriptions.ts";
 export { didYouMean } from "./suggest.ts";
-export { isTimeZone } from "./time-zone.ts";
+export {
+  instantOf,
+  isTimeZone,
+  localTimeZone,
+  timeZoneNamed,
+  timeZoneOrUtc,
+  utcOffsetMs,
+  wallClockText,
+  zonedTimeText,
+} from "./time-zone.ts";
 export { trustedAuthorities } from "./trusted-authorities.ts";
 export { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
 export { ulidFactory } from "./ulid.ts";

@@ -1,10 +1,78 @@
+// IANA time zones. Intl's zone data stays in memory once it is loaded, so an idle peer calls these only for UTC.
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+
+/** The formatter of the zone that was used last. Creating one takes milliseconds on a Pi. */
+let latest: { readonly timeZone: string; readonly format: Intl.DateTimeFormat } | undefined;
+
+/** @throws RangeError for an unknown zone */
+function formatIn(timeZone: string): Intl.DateTimeFormat {
+  if (latest?.timeZone !== timeZone)
+    latest = { timeZone, format: new Intl.DateTimeFormat("en", { timeZone, timeZoneName: "longOffset" }) };
+  return latest.format;
+}
+
 /** Whether this is the name of an IANA time zone, such as Europe/Berlin. */
 export function isTimeZone(timeZone: string): boolean {
+  return timeZoneNamed(timeZone) !== undefined;
+}
+
+/** Corrects the case of an IANA time zone's name. @returns undefined if there is no such zone */
+export function timeZoneNamed(name: string): string | undefined {
+  if (name === "UTC") return name;
   // Intl accepts abbreviations, but reads BST as Bangladesh, and EST as a zone without daylight saving time.
-  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(timeZone)) return false;
+  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(name)) return undefined;
   try {
-    return /^[A-Za-z]/.test(new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone);
+    const resolved = formatIn(name).resolvedOptions().timeZone;
+    if (!/^[A-Za-z]/.test(resolved)) return undefined;
+    // Intl also replaces current names by former ones, such as Asia/Kolkata by Asia/Calcutta.
+    if (resolved.toLowerCase() === name.toLowerCase()) return resolved;
+    return name.replace(/(?<![A-Za-z])[a-z]/g, (initial) => initial.toUpperCase());
   } catch {
-    return false;
+    return undefined;
   }
+}
+
+/** The zone of this process or browser, or UTC if it has none that is valid. */
+export function localTimeZone(): string {
+  return timeZoneOrUtc(new Intl.DateTimeFormat().resolvedOptions().timeZone);
+}
+
+/** Falls back to UTC for a missing zone, and for one that is newer than this program's zone data. */
+export function timeZoneOrUtc(timeZone: string | undefined): string {
+  return timeZone !== undefined && isTimeZone(timeZone) ? timeZone : "UTC";
+}
+
+/** How far a zone's clocks are ahead of UTC at a Unix time, both in ms. @throws RangeError for an unknown zone */
+export function utcOffsetMs(timeMs: number, timeZone: string): number {
+  if (timeZone === "UTC") return 0;
+  const [, sign, hours = 0, minutes = 0] =
+    /GMT([+-])(\d+):(\d+)/.exec(formatIn(timeZone).format(timeMs)) ?? [];
+  return (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE_MS;
+}
+
+/**
+ * The Unix time in ms at which a zone's clocks first show a time. A skipped time is read with the offset before the change.
+ *
+ * @param wallClockMs what the clocks show, as if it were UTC
+ * @throws RangeError for an unknown zone
+ */
+export function instantOf(wallClockMs: number, timeZone: string): number {
+  const before = utcOffsetMs(wallClockMs - DAY_MS, timeZone);
+  const isInForce = (offsetMs: number) => utcOffsetMs(wallClockMs - offsetMs, timeZone) === offsetMs;
+  if (isInForce(before)) return wallClockMs - before;
+  const after = utcOffsetMs(wallClockMs + DAY_MS, timeZone);
+  return wallClockMs - (isInForce(after) ? after : before);
+}
+
+/** What a zone's clocks show at a Unix time in ms, such as `2026-06-01 14:00:00`. @throws RangeError for an unknown zone */
+export function wallClockText(timeMs: number, timeZone: string): string {
+  return new Date(timeMs + utcOffsetMs(timeMs, timeZone)).toISOString().slice(0, 19).replace("T", " ");
+}
+
+/** An RFC 3339 time for messages, such as `2026-06-01 14:00 Europe/Berlin`. See `timeZoneOrUtc`. */
+export function zonedTimeText(timestamp: string, timeZone: string | undefined): string {
+  const zone = timeZoneOrUtc(timeZone);
+  return `${wallClockText(Date.parse(timestamp), zone).slice(0, 16)} ${zone}`;
 }

@@ -6,6 +6,13 @@ export const nodeIdSchema = z
   .regex(/^[A-Za-z0-9-]{8,128}$/, "must be a node id: 8 to 128 letters, digits and hyphens");
 export type NodeId = z.infer<typeof nodeIdSchema>;
 
+export const TIME_ZONE_FORM = "must be an IANA time zone such as Europe/Berlin";
+/** Checks only the form of the name, because looking it up loads the data of all zones. */
+export const timeZoneSchema = z
+  .string()
+  .max(64)
+  .regex(/^[A-Za-z][\w+/-]*$/, TIME_ZONE_FORM);
+
 /** An RFC 3339 timestamp in UTC. */
 export const timestampSchema = z.iso.datetime();
 

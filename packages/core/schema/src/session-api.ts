@@ -8,6 +8,7 @@ import {
   nodeIdSchema,
   nodeNameSchema,
   timestampSchema,
+  timeZoneSchema,
 } from "./primitives.ts";
 import { releasedRuleSchema, splitRulesShape } from "./released-rules.ts";
 
@@ -20,6 +21,7 @@ export const setupRequestSchema = z.strictObject({
   /** A free-form name such as `Zu Hause`. Defaults to `meshName`. */
   meshDisplayName: displayNameSchema.optional(),
   nodeName: nodeNameSchema.optional(),
+  timeZone: timeZoneSchema.optional().describe("The mesh's time zone; by default that of this machine"),
   userName: userNameSchema,
   password: newPasswordSchema,
 });

@@ -6,6 +6,7 @@ import { contentOf, type MeshContent, type SavedParts } from "./format/mesh-cont
 
 export interface MeshSourceComponents {
   readonly trust: Pick<Trust, "view">;
+  readonly timeZone: () => string | undefined;
   readonly parts: () => readonly BackupPart[];
 }
 
@@ -19,7 +20,8 @@ export class MeshSource {
 
   describe(): About["mesh"] {
     const { meshDisplayName: displayName, meshId: id, meshName: name } = this.#components.trust.view;
-    return { id, name, ...(displayName === undefined ? {} : { displayName }) };
+    const timeZone = this.#components.timeZone();
+    return { id, name, ...(displayName === undefined ? {} : { displayName }), ...(timeZone && { timeZone }) };
   }
 
   /** The name of a user who can restore the mesh. */

@@ -70,7 +70,7 @@ export function createModules(
     own: documents.own,
     documentOf: (node: NodeId) => documents.node(node),
     nodes: { ...nodes, memoryBytesOf: (node: NodeId) => boardOf(node)?.memoryBytes },
-    source: new MeshSource(ports),
+    source: new MeshSource({ ...ports, timeZone: context.timeZone }),
     sign: (bytes: Uint8Array) => signer.sign(bytes),
   };
   const verify: NodeSigner["verify"] = (node, bytes, signature) => signer.verify(node, bytes, signature);

@@ -50,7 +50,7 @@ export async function restoreMesh(
   const saved = verifyStatements(opened, components.signer);
   const { about, content } = opened;
   const replaces = replacedNode(opened, request.replaces);
-  const { displayName, name } = about.mesh;
+  const { displayName, name, timeZone } = about.mesh;
   const root = await createRoot(name);
   try {
     const nowMs = now();
@@ -60,6 +60,7 @@ export async function restoreMesh(
       {
         meshName: name,
         meshDisplayName: displayName,
+        timeZone,
         rootCertificate: root.certificatePem,
         rootKey: root.privateKeyPkcs8,
         node: nodeKey,

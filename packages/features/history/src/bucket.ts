@@ -62,6 +62,38 @@ export function downsample(type: Column["type"], buckets: Buckets, factor: numbe
   return merged;
 }
 
+/**
+ * Merges hours into steps of any length. An hour that straddles two steps, as at midnight in India, is divided between them in
+ * proportion, and its minimum and maximum count for both.
+ *
+ * @param limitsMs the start of each step, and the end of the last
+ */
+export function mergeHours(
+  type: Column["type"],
+  hours: Buckets,
+  limitsMs: readonly number[],
+  nowMs: number,
+): Buckets {
+  const merged: Buckets = new Map();
+  for (const [index, toMs] of limitsMs.slice(1).entries()) {
+    const fromMs = limitsMs[index] ?? toMs;
+    for (let hour = Math.floor(fromMs / HOUR_MS); hour * HOUR_MS < toMs; hour++) {
+      const bucket = hours.get(hour);
+      const startMs = hour * HOUR_MS;
+      // The current hour has measured nothing after now.
+      const endMs = Math.min(startMs + HOUR_MS, Math.max(nowMs, startMs + 1));
+      const share = (Math.min(endMs, toMs) - Math.max(startMs, fromMs)) / (endMs - startMs);
+      if (bucket === undefined || share <= 0) continue;
+      const value = type === "total" ? bucket.value * share : bucket.value;
+      merged.set(
+        index,
+        merge(type, merged.get(index), { ...bucket, value, seconds: bucket.seconds * share }),
+      );
+    }
+  }
+  return merged;
+}
+
 /** The numbers that a bucket is stored as. */
 export const BUCKET_FLOATS = 4;
 

@@ -1,23 +1,13 @@
 import { text } from "node:stream/consumers";
+import { csvDialect } from "@pi-controller/runtime/csv";
 import { describe, expect, it } from "vitest";
 import { DAY_MS } from "./bucket.ts";
 import type { History, Period } from "./contract/index.ts";
-import { csvOf, exportCsv, textCell } from "./csv.ts";
+import { csvOf, exportCsv } from "./csv.ts";
 import { seedHours } from "./testing/seed.ts";
 import { COUNT, LEVEL, START_MS, TestNode } from "./testing/test-node.ts";
 
-describe("textCell", () => {
-  it.each(["=1+1", "+1", "-1", "@sum", "\t=1", "1e5", "007", "1-2", "mar-1", "true"])(
-    "marks %j as text",
-    (name) => {
-      expect(textCell(name)).toBe(`"'${name}"`);
-    },
-  );
-
-  it("only quotes other text", () => {
-    expect(["marker-1", 'level (",=1)'].map(textCell)).toEqual(['"marker-1"', '"level ("",=1)"']);
-  });
-});
+const portable = csvDialect(undefined);
 
 describe("CSV files", () => {
   it("have a row for each step with values, and empty cells for gaps", () => {
@@ -31,7 +21,7 @@ describe("CSV files", () => {
         { ...COUNT, type: "total", increase: [4, null, 0] },
       ],
     };
-    expect(csvOf({ kind: "device", name: "1e5" }, [part]).split("\r\n")).toEqual([
+    expect(csvOf({ kind: "device", name: "1e5" }, [part], portable).split("\r\n")).toEqual([
       '\uFEFF"time","device","level min (%)","level mean (%)","level max (%)","count increase (l)"',
       `1970-01-02T00:00:00Z,"'1e5",-1,0,2.5,4`,
       `1970-01-02T00:02:00Z,"'1e5",,,,0`,
@@ -49,7 +39,11 @@ describe("CSV files", () => {
     });
     await node.start();
     const read = async (period: Period) => ({ node: "a", ...(await node.query("meter", period)) }) as History;
-    const file = await exportCsv({ kind: "device", name: "meter", read }, { range: "year" }, START_MS);
+    const file = await exportCsv(
+      { kind: "device", name: "meter", read },
+      { range: "year" },
+      { nowMs: START_MS, dialect: portable },
+    );
     const rows = (await text(file.content)).trim().split("\r\n").slice(1);
     const firstHour = (START_MS / DAY_MS - 365) * 24;
     expect(rows.map((row) => Number(row.split(",")[2]))).toEqual(

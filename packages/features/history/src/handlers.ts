@@ -1,7 +1,9 @@
 // The procedure handlers. Loaded on first use.
+
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import type { FileToDownload } from "@pi-controller/procedures/download";
+import { csvDialect } from "@pi-controller/runtime/csv";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NODE_SERIES } from "./bucket.ts";
 import {
@@ -16,13 +18,14 @@ import type { LocalHistory } from "./local-history.ts";
 import { queryHistory } from "./query.ts";
 import type { Devices } from "./recording/sources.ts";
 
-export interface HandlerComponents extends Pick<MeshContext, "calls" | "nodes" | "now"> {
+export interface HandlerComponents extends Pick<MeshContext, "calls" | "nodes" | "now" | "timeZone"> {
   readonly devices: Pick<Devices, "get">;
   readonly history: LocalHistory;
 }
 
 type DeviceQuery = Period & { readonly name: string; readonly node?: NodeId | undefined };
 type NodeQuery = Period & { readonly node: NodeId };
+type Localized = { readonly locale?: string | undefined };
 
 export async function readDevice(
   components: HandlerComponents,
@@ -41,31 +44,37 @@ export function readNode(components: HandlerComponents, query: NodeQuery): Promi
 }
 
 async function readSeries(
-  { history, nodes, now }: HandlerComponents,
+  { history, nodes, now, timeZone }: HandlerComponents,
   series: string,
   period: Period,
 ): Promise<History> {
-  const found = await queryHistory(history, series, period, now());
+  const found = await queryHistory(history, series, period, { nowMs: now(), timeZone: timeZone() });
   if (found === undefined) throw noHistory(nodes, series);
   return { node: nodes.self, ...found };
 }
 
 export function exportDevice(
-  { calls, now }: HandlerComponents,
-  { name, node, ...period }: DeviceQuery,
+  { calls, now, timeZone }: HandlerComponents,
+  { name, node, locale, ...period }: DeviceQuery & Localized,
   call: CallContext,
 ): Promise<FileToDownload> {
   const read = (part: Period) => calls.call(getDeviceHistory, { name, node, ...part }, call);
-  return exportCsv({ kind: "device", name, read }, period, now());
+  return exportCsv({ kind: "device", name, read }, period, {
+    nowMs: now(),
+    dialect: csvDialect(locale, timeZone()),
+  });
 }
 
 export function exportNode(
-  { calls, nodes, now }: HandlerComponents,
-  { node, ...period }: NodeQuery,
+  { calls, nodes, now, timeZone }: HandlerComponents,
+  { node, locale, ...period }: NodeQuery & Localized,
   call: CallContext,
 ): Promise<FileToDownload> {
   const read = (part: Period) => calls.call(getNodeHistory, { node, ...part }, call);
-  return exportCsv({ kind: "node", name: nodes.nameOf(node), read }, period, now());
+  return exportCsv({ kind: "node", name: nodes.nameOf(node), read }, period, {
+    nowMs: now(),
+    dialect: csvDialect(locale, timeZone()),
+  });
 }
 
 export async function listDevices(

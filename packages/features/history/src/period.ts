@@ -1,3 +1,4 @@
+import { instantOf, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
 import { fieldError } from "@pi-controller/schema";
 import { DAY_MS, HOUR_MS } from "./bucket.ts";
 import {
@@ -19,6 +20,14 @@ export interface Steps {
   readonly fromMs: number;
   readonly toMs: number;
   readonly step: Step;
+  /** The limits of all steps, from `fromMs` to `toMs`, if they follow a zone's clocks and so can differ in length. */
+  readonly limitsMs?: readonly number[];
+}
+
+export interface StepOptions {
+  /** Steps above an hour start at midnight in this zone, unless the period has a `utcOffset`. */
+  readonly timeZone?: string | undefined;
+  readonly wantedPoints?: number;
 }
 
 export const stepMsOf = (step: Step): number => STEP_SECONDS[step] * 1_000;
@@ -29,7 +38,11 @@ export const stepMsOf = (step: Step): number => STEP_SECONDS[step] * 1_000;
  *
  * @throws MeshError INVALID_ARGUMENT
  */
-export function stepsOf(period: Period, nowMs: number, wantedPoints: number = CHART_POINTS): Steps {
+export function stepsOf(
+  period: Period,
+  nowMs: number,
+  { timeZone, wantedPoints = CHART_POINTS }: StepOptions = {},
+): Steps {
   const { range, since, until, utcOffset = 0 } = period;
   if (since !== undefined && range !== undefined)
     throw invalid("range", "must be left out when since is given");
@@ -46,14 +59,30 @@ export function stepsOf(period: Period, nowMs: number, wantedPoints: number = CH
   if (!hasMinutes && stepMsOf(step) < HOUR_MS) {
     throw invalid("step", "must be 1h or longer for a period that starts more than two days ago");
   }
+  if (timeZone !== undefined && period.utcOffset === undefined && stepMsOf(step) > HOUR_MS)
+    return localSteps({ fromMs: firstMs, toMs: lastMs, step }, timeZoneOrUtc(timeZone));
   const align = (round: (steps: number) => number, ms: number) =>
     round((ms + utcOffset * HOUR_MS) / stepMsOf(step)) * stepMsOf(step) - utcOffset * HOUR_MS;
   return { fromMs: align(Math.floor, firstMs), toMs: align(Math.ceil, lastMs), step };
 }
 
+/** Widens a period to steps that start at a zone's midnight. */
+function localSteps({ fromMs, toMs, step }: Steps, timeZone: string): Steps {
+  const stepMs = stepMsOf(step);
+  const firstStep = Math.floor((fromMs + utcOffsetMs(fromMs, timeZone)) / stepMs);
+  const startMs = instantOf(firstStep * stepMs, timeZone);
+  const limitsMs = [startMs];
+  let endMs = startMs;
+  while (endMs < toMs) {
+    endMs = instantOf((firstStep + limitsMs.length) * stepMs, timeZone);
+    limitsMs.push(endMs);
+  }
+  return { fromMs: startMs, toMs: endMs, step, limitsMs };
+}
+
 /** @throws MeshError INVALID_ARGUMENT if there are more steps than one response may have */
-export function countOf({ fromMs, toMs, step }: Steps): number {
-  const count = (toMs - fromMs) / stepMsOf(step);
+export function countOf({ fromMs, toMs, step, limitsMs }: Steps): number {
+  const count = limitsMs === undefined ? (toMs - fromMs) / stepMsOf(step) : limitsMs.length - 1;
   if (count <= MAX_POINTS) return count;
   throw invalid(
     "step",

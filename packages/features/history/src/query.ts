@@ -1,4 +1,4 @@
-import { type Bucket, type Buckets, type Column, downsample, HOUR_MS, keyOf } from "./bucket.ts";
+import { type Bucket, type Buckets, type Column, downsample, HOUR_MS, keyOf, mergeHours } from "./bucket.ts";
 import { type ChannelHistory, type History, MAX_CHANNELS, type Period } from "./contract/index.ts";
 import type { LocalHistory } from "./local-history.ts";
 import { countOf, stepMsOf, stepsOf } from "./period.ts";
@@ -17,17 +17,25 @@ export async function queryHistory(
   history: LocalHistory,
   series: string,
   period: Period,
-  nowMs: number,
+  { nowMs, timeZone }: { readonly nowMs: number; readonly timeZone?: string | undefined },
 ): Promise<Omit<History, "node"> | undefined> {
-  const steps = stepsOf(period, nowMs);
+  const steps = stepsOf(period, nowMs, { timeZone });
   const count = countOf(steps);
   const columns = (await history.columns()).filter((column) => column.series === series);
   if (columns.length === 0) return undefined;
-  const { fromMs, toMs } = steps;
+  const { fromMs, limitsMs, toMs } = steps;
   const stepMs = stepMsOf(steps.step);
   const tier = stepMs < HOUR_MS ? MINUTES : HOURS;
-  const points = await history.read(columns, { tier, fromMs, toMs }, ({ type }, buckets) =>
-    downsample(type, buckets, stepMs / tier.intervalMs, fromMs / tier.intervalMs),
+  const { intervalMs } = tier;
+  const span = {
+    tier,
+    fromMs: Math.floor(fromMs / intervalMs) * intervalMs,
+    toMs: Math.ceil(toMs / intervalMs) * intervalMs,
+  };
+  const points = await history.read(columns, span, ({ type }, buckets) =>
+    limitsMs === undefined
+      ? downsample(type, buckets, stepMs / intervalMs, fromMs / intervalMs)
+      : mergeHours(type, buckets, limitsMs, nowMs),
   );
   const current = new Set(history.recorder.columns().map(keyOf));
   const channels = columns.flatMap((column) => {
@@ -39,6 +47,8 @@ export async function queryHistory(
     since: new Date(fromMs).toISOString(),
     until: new Date(toMs).toISOString(),
     stepSeconds: stepMs / 1_000,
+    ...(timeZone && { timeZone }),
+    ...(limitsMs && { starts: limitsMs.slice(0, -1).map((ms) => new Date(ms).toISOString()) }),
     channels: channels.slice(0, MAX_CHANNELS),
     ...(problem === undefined ? {} : { problem }),
   };

@@ -27,6 +27,7 @@ export interface SchedulerContext
     | "now"
     | "random"
     | "signer"
+    | "timeZone"
   > {
   readonly documents: { readonly mesh: Pick<Context["documents"]["mesh"], "collection"> };
   readonly evidence: Pick<Context["evidence"], "recallIntent" | "verifyIntent">;

@@ -7,6 +7,7 @@ import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
 
 export { nodeMetrics } from "./metrics.ts";
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
+export { timeZoneFeature } from "./time-zone.ts";
 
 /** Lets users list, register, change and remove nodes, and read their metrics and events. */
 export function nodesFeature(

@@ -10,7 +10,10 @@ import type { manifest } from "./manifest.ts";
 type Context = MeshContext<typeof manifest>;
 
 export interface RulesContext
-  extends Pick<Context, "calls" | "caughtUp" | "clock" | "logger" | "newId" | "nodes" | "now" | "random"> {
+  extends Pick<
+    Context,
+    "calls" | "caughtUp" | "clock" | "logger" | "newId" | "nodes" | "now" | "random" | "timeZone"
+  > {
   readonly documents: {
     readonly own: Pick<Context["documents"]["own"], "collection">;
     node(node: NodeId): Pick<ReturnType<Context["documents"]["node"]>, "collection">;

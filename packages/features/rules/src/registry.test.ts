@@ -262,3 +262,25 @@ it("restores rules from a backup, on the node that now has the old name", async 
   for (const difference of await differences()) if ("apply" in difference) await difference.apply();
   expect([specOf(await home.rule()), await differences()]).toEqual([specOf(rule), []]);
 });
+
+describe("a time rule that names no zone", () => {
+  const rule = { name, when: { type: "time", at: "07:00" }, actions: [alert] } satisfies RuleInput;
+
+  it("is refused in a mesh without one", async () => {
+    const home = await TestHome.start();
+    await expect(home.create(rule)).rejects.toThrow("is required, because the mesh has no time zone");
+  });
+
+  it("gets the mesh's, and keeps it when it is edited after that has changed", async () => {
+    const home = await TestHome.start();
+    home.node(HOUSE).timeZone = "Asia/Tokyo";
+    await home.create(rule);
+    home.node(HOUSE).timeZone = "Europe/Berlin";
+    const edited = await home.call(
+      updateRule,
+      { ...rule, when: { type: "time", at: "08:00" } },
+      { at: HOUSE },
+    );
+    expect(edited.when).toEqual({ type: "time", at: "08:00", timeZone: "Asia/Tokyo" });
+  });
+});

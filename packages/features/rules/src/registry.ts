@@ -3,7 +3,16 @@ import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, sleepUntilWoken } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { checkRule } from "./check-rule.ts";
-import { inputOf, outputsOf, type Rule, type RuleSpec, specOf } from "./contract/index.ts";
+import {
+  inputOf,
+  outputsOf,
+  type Rule,
+  type RuleRequest,
+  type RuleSpec,
+  ruleWithTimeZone,
+  specOf,
+  timeZoneOfRule,
+} from "./contract/index.ts";
 import * as messages from "./messages.ts";
 import type { RulesComponents } from "./ports.ts";
 import { type PlacedRule, publishedRules, rulesCollection, viewOf } from "./published.ts";
@@ -44,8 +53,9 @@ export class Registry {
     return rule;
   }
 
-  async create(spec: RuleSpec, call: CallContext): Promise<Rule> {
-    call.tell?.({ target: spec.name });
+  async create(request: RuleRequest, call: CallContext): Promise<Rule> {
+    call.tell?.({ target: request.name });
+    const spec = ruleWithTimeZone(request, () => this.#meshTimeZone());
     if (publishedRules(this.#components).some((rule) => rule.spec.name === spec.name))
       throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${spec.name}`);
     const node = this.#nodeFor(spec, this.#components.nodes.self);
@@ -54,10 +64,11 @@ export class Registry {
   }
 
   /** A rule whose outputs are now on another node moves there. */
-  async update(spec: RuleSpec, call: CallContext): Promise<Rule> {
+  async update(request: RuleRequest, call: CallContext): Promise<Rule> {
     const { calls } = this.#components;
-    const { name } = spec;
-    const { node: from } = this.#find(name);
+    const { name } = request;
+    const { node: from, spec: before } = this.#find(name);
+    const spec = ruleWithTimeZone(request, () => timeZoneOfRule(before) ?? this.#meshTimeZone());
     const node = this.#nodeFor(spec, from);
     const submission = await this.#checkAndSign(spec, node, call);
     const saved = await calls.call(messages.replaceAtNode, submission, call);
@@ -103,6 +114,12 @@ export class Registry {
     const rule = found.find(({ node }) => this.#components.nodes.isAlive(node)) ?? found[0];
     if (rule === undefined) throw notFound(name);
     return rule;
+  }
+
+  #meshTimeZone(): string {
+    const timeZone = this.#components.timeZone();
+    if (timeZone !== undefined) return timeZone;
+    throw fieldError("Invalid rule", "when.timeZone", "is required, because the mesh has no time zone");
   }
 
   #nodeFor(spec: RuleSpec, fallback: NodeId): NodeId {

@@ -31,6 +31,8 @@ export class TestNode {
   readonly audited: AuditedCall[] = [];
   bootEpoch = 0;
   timeBasis: TimeBasis = "mesh";
+  /** The time zone of the mesh, as this node knows it. */
+  timeZone: string | undefined;
   /** Its latest sample, as the roster shows it on all nodes. */
   metrics: MetricsSample | undefined;
 

@@ -196,6 +196,7 @@ export class TestPeer<Each extends Features> {
       ...base,
       newId: ulidFactory(base),
       now: () => trust.now(),
+      timeZone: () => node.timeZone,
       bootEpoch: node.bootEpoch,
       isCardChanged,
       nodes: { ...membership, self: node.id, isAlive: (id) => membership.stateOf(id) === "alive" },

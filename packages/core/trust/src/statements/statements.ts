@@ -48,6 +48,8 @@ export const genesisSchema = z.object({
   meshName: nodeNameSchema,
   /** A free-form name. The first release ignores it. */
   displayName: displayNameSchema.optional(),
+  /** The mesh's time zone, until an admin sets another. Earlier releases ignore it. */
+  timeZone: z.string().max(64).optional(),
   authority: bytes(32),
   /** In PEM format. */
   rootCertificate: pem,

@@ -19,6 +19,8 @@ export interface RejectedStatement {
 export interface TrustView {
   readonly meshId: string;
   readonly meshName: string;
+  /** The time zone that the mesh was founded with. An admin may have set another since. */
+  readonly foundingTimeZone: string | undefined;
   readonly meshDisplayName: string | undefined;
   /** Ed25519, raw. */
   readonly authority: Uint8Array;
@@ -102,6 +104,7 @@ export function viewOf(
   return {
     meshId,
     meshName: genesis.statement.meshName,
+    foundingTimeZone: genesis.statement.timeZone,
     meshDisplayName: genesis.statement.displayName,
     authority: fromBase64Url(genesis.statement.authority) ?? new Uint8Array(),
     rootCertificate: genesis.statement.rootCertificate,

@@ -26,7 +26,12 @@ const aboutSchema = z.object({
   version: z.string().max(64),
   madeAt: timestampSchema,
   node: nodeIdSchema,
-  mesh: z.object({ id: z.string(), name: z.string(), displayName: z.string().optional() }),
+  mesh: z.object({
+    id: z.string(),
+    name: z.string(),
+    displayName: z.string().optional(),
+    timeZone: z.string().max(64).optional(),
+  }),
   summary: backupSummarySchema,
   /** The hash of `mesh.json`. */
   sha256: z.string(),

@@ -1,6 +1,7 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
+import { timeZoneOrUtc, wallClockText } from "@pi-controller/runtime";
 import {
-  type ChannelHistory,
+  type ChannelInfo,
   deleteHistory,
   exportDeviceHistory,
   exportNodeHistory,
@@ -12,33 +13,46 @@ import {
   timesOf,
 } from "../contract/index.ts";
 
-interface Point {
+type Field = "min" | "mean" | "max" | "increase";
+
+interface Point extends ChannelInfo, Partial<Record<Field, number | null | undefined>> {
   readonly time: string;
-  readonly channel: ChannelHistory;
-  readonly index: number;
+  readonly timeZone: string | undefined;
 }
 
 /** Oldest first, so that the latest values end up above the prompt. */
 function pointsOf(history: History): Point[] {
+  const { channels, timeZone } = history;
   return timesOf(history).flatMap((timeMs, index) =>
-    history.channels
+    channels
       .filter((channel) => mainValues(channel)[index] !== null)
-      .map((channel) => ({
-        time: new Date(timeMs).toISOString().slice(0, 16).replace("T", " "),
-        channel,
-        index,
-      })),
+      .map((channel) => {
+        const { decimals, name, type, unit } = channel;
+        const values =
+          channel.type === "total"
+            ? { increase: channel.increase[index] }
+            : { min: channel.min[index], mean: channel.mean[index], max: channel.max[index] };
+        return { time: new Date(timeMs).toISOString(), name, ...values, unit, type, decimals, timeZone };
+      }),
   );
 }
 
-function valueText(field: "min" | "mean" | "max" | "increase") {
-  return ({ channel, index }: Point): string | undefined => {
-    const values: Partial<Record<typeof field, readonly (number | null)[]>> = channel;
-    const value = values[field]?.[index] ?? undefined;
+function minuteText({ time, timeZone }: Point): string {
+  return wallClockText(Date.parse(time), timeZoneOrUtc(timeZone)).slice(0, 16);
+}
+
+function valueText(field: Field) {
+  return (point: Point): string | undefined => {
+    const value = point[field] ?? undefined;
     if (value === undefined) return undefined;
-    if (channel.type === "binary" && field === "mean") return `${Number((value * 100).toPrecision(3))} %`;
-    return `${value.toFixed(channel.decimals)} ${channel.unit}`.trim();
+    if (point.type === "binary" && field === "mean") return `${Number((value * 100).toPrecision(3))} %`;
+    return `${value.toFixed(point.decimals)} ${point.unit}`.trim();
   };
+}
+
+function noteOf({ problem, timeZone }: History): string | null {
+  const notes = [timeZone && `Times are in ${timeZoneOrUtc(timeZone)}.`, problem];
+  return notes.filter(Boolean).join(" ") || null;
 }
 
 export const cli: FeatureCli = {
@@ -46,14 +60,15 @@ export const cli: FeatureCli = {
     command([getDeviceHistory, getNodeHistory], {
       rows: pointsOf,
       columns: [
-        { title: "Time (UTC)", of: ({ time }) => time },
-        { title: "Channel", of: ({ channel }) => channel.name },
+        { title: "Time (UTC)", of: (point) => (point.timeZone ? null : minuteText(point)), isOptional: true },
+        { title: "Time", of: (point) => point.timeZone && minuteText(point), isOptional: true },
+        { title: "Channel", of: ({ name }) => name },
         { title: "Min", of: valueText("min"), isOptional: true },
         { title: "Mean", of: valueText("mean"), isOptional: true },
         { title: "Max", of: valueText("max"), isOptional: true },
         { title: "Increase", of: valueText("increase"), isOptional: true },
       ],
-      note: ({ problem }) => problem ?? null,
+      note: noteOf,
     }),
     command(getDeviceHistory, { example: "greenhouse --range week --step 1d" }),
     command(getNodeHistory, { example: "kitchen --since 10m" }),

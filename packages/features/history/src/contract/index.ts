@@ -16,6 +16,13 @@ const deviceQuerySchema = z.strictObject({
   node: nodeIdSchema.optional().describe("The node that the device was on, if it was deleted or moved"),
 });
 const nodeQuerySchema = z.strictObject({ node, ...periodSchema.shape });
+const locale = z
+  .string()
+  .max(64)
+  .optional()
+  .describe(
+    "Write it for spreadsheets in this language, such as de or en-GB, with the mesh's local times; C is for programs",
+  );
 
 const POINTS =
   "Each point has the minimum, time-weighted mean and maximum of one step, or the increase of a total. It is null where " +
@@ -53,7 +60,7 @@ export const exportDeviceHistory = downloadProcedure({
   name: "history.export-device",
   summary: "Download the history of a device as CSV",
   description: ROWS,
-  input: deviceQuerySchema,
+  input: deviceQuerySchema.extend({ locale }),
   right: { verb: "get", resource: "devices", name: "name" },
   http: { method: "GET", path: "/api/v1/devices/{name}/history/csv" },
   mediaType: "text/csv",
@@ -63,7 +70,7 @@ export const exportNodeHistory = downloadProcedure({
   name: "history.export-node",
   summary: "Download the history of a node's metrics as CSV",
   description: ROWS,
-  input: nodeQuerySchema,
+  input: nodeQuerySchema.extend({ locale }),
   right: { verb: "get", resource: "metrics", name: "node" },
   http: { method: "GET", path: "/api/v1/nodes/{node}/history/csv" },
   mediaType: "text/csv",

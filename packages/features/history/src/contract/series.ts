@@ -32,7 +32,7 @@ export const periodSchema = z.strictObject({
     .min(-12)
     .max(14)
     .optional()
-    .describe("Start days at midnight in the time zone this many hours ahead of UTC"),
+    .describe("Start days at midnight this many hours ahead of UTC, and not in the mesh's time zone"),
 });
 export type Period = z.infer<typeof periodSchema>;
 
@@ -62,6 +62,10 @@ export const historySchema = z.object({
   /** The end of the last point, which may not be over yet. */
   until: timestampSchema,
   stepSeconds: z.int().min(60),
+  /** The mesh's time zone, if it has one. */
+  timeZone: z.string().max(64).optional(),
+  /** The start of each point, if steps follow the clocks of that zone. A day may then have 23 or 25 hours. */
+  starts: z.array(timestampSchema).max(MAX_POINTS).optional(),
   channels: z.array(channelHistorySchema).max(MAX_CHANNELS),
   /** Why the node is not saving new values. */
   problem: z.string().max(500).optional(),
@@ -69,11 +73,14 @@ export const historySchema = z.object({
 export type History = z.infer<typeof historySchema>;
 
 /** The start of each point, as Unix time in ms. */
-export function timesOf({ channels, since, stepSeconds }: History): number[] {
+export function timesOf({ channels, since, starts, stepSeconds }: History): number[] {
   const [first] = channels;
   const values = first === undefined ? [] : mainValues(first);
   const sinceMs = Date.parse(since);
-  return values.map((_, index) => sinceMs + index * stepSeconds * 1_000);
+  return values.map((_, index) => {
+    const start = starts?.[index];
+    return start === undefined ? sinceMs + index * stepSeconds * 1_000 : Date.parse(start);
+  });
 }
 
 /** A total's increases, or any other channel's means. */

@@ -78,7 +78,7 @@ export class TestNode {
   }
 
   query(series: string, period: Period) {
-    return queryHistory(this.history, series, period, this.clock.now());
+    return queryHistory(this.history, series, period, { nowMs: this.clock.now() });
   }
 
   /** The means or increases of a series' first channel, by default since `START_MS`. */

@@ -48,9 +48,16 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
   return [
     implement(submitJob, async (request, call) => {
       const { controls, submissions } = await load();
-      return controls.localView(await submissions.submit(request, call));
+      return controls.localView(await submissions.submit(submissions.withTimeZone(request), call));
     }),
-    implement(planJob, async (spec, call) => (await load()).queries.plan(spec, call)),
+    implement(planJob, async (request, call) => {
+      const { queries, submissions } = await load();
+      const spec = submissions.withTimeZone(request);
+      return {
+        ...(await queries.plan(spec, call)),
+        ...(spec.schedule && { timeZone: spec.schedule.timeZone }),
+      };
+    }),
     implement(listJobs, async (input, call) => (await load()).queries.list(input, call)),
     implement(getJob, async ({ id }, call) => (await load()).queries.get(id, call)),
     implement(listRuns, async (input, call) => (await load()).queries.runs(input, call)),

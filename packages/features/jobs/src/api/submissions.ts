@@ -7,7 +7,7 @@ import type { Admission } from "../admission.ts";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
 import { MAX_STANDING_JOBS } from "../contract/index.ts";
 import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
-import { type JobSpec, jobKindOf } from "../contract/spec.ts";
+import { type JobRequest, type JobSpec, jobKindOf, jobWithTimeZone } from "../contract/spec.ts";
 import { type DelegationComponents, delegableSchedule, signDelegated } from "../delegation.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Journal } from "../history/journal.ts";
@@ -40,11 +40,11 @@ const DELIVER_WITHIN_MS = 30_000;
 const MIN_SIGNED_MS = 10_000;
 
 type Origin = Pick<CallContext, "correlationId" | "requester">;
-type Request = z.output<typeof submitJob.input>;
+type Request = z.output<typeof submitJob.input> & JobSpec;
 
 export interface SubmissionComponents
   extends DelegationComponents,
-    Pick<SchedulerContext, "caughtUp" | "newId" | "now"> {
+    Pick<SchedulerContext, "caughtUp" | "newId" | "now" | "timeZone"> {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
@@ -83,6 +83,14 @@ export class Submissions {
       await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
     const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);
     return this.#launch({ ...job, ...(secrets && { secrets }) }, call);
+  }
+
+  /** Gives a schedule without a time zone that of the schedule that it replaces, or else the mesh's. */
+  withTimeZone<Given extends JobRequest>(request: Given): Given & JobSpec {
+    const { store, timeZone } = this.#components;
+    const before = request.name === undefined ? undefined : store.job(request.name);
+    const kept = before?.state === "deleted" ? undefined : before?.spec.schedule?.timeZone;
+    return jobWithTimeZone(request, kept ?? timeZone());
   }
 
   /** Submits a one-off copy of a schedule. */

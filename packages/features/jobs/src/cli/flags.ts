@@ -37,7 +37,7 @@ export const jobFlags = {
 
   name: { value: "NAME", help: "The job's name; required for a schedule or service" },
   schedule: { value: "CRON", help: "Run on a schedule, such as '30 2 * * *' or @daily" },
-  "time-zone": { value: "ZONE", help: "The schedule's time zone; this computer's by default" },
+  "time-zone": { value: "ZONE", help: "The schedule's time zone; by default the mesh's" },
   missed: {
     value: "run-once|skip",
     choices: ["run-once", "skip"],

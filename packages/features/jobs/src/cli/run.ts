@@ -13,6 +13,7 @@ import {
   trappingSignals,
   UsageError,
 } from "@pi-controller/cli-kit";
+import { localTimeZone } from "@pi-controller/runtime";
 import { MeshError, rulesAllow } from "@pi-controller/schema";
 import { type Job, type JobSpec, jobKindOf, planJob, RUN_JOBS, submitJob } from "../contract/index.ts";
 import {
@@ -30,7 +31,7 @@ import { listOf, mergeOptions, specOf } from "./job-spec.ts";
 import { exitCodeOfJob } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
-import { wouldReplace } from "./replacement.ts";
+import { defaultTimeZone, wouldReplace } from "./replacement.ts";
 import { StatusNotes } from "./status-notes.ts";
 import { notesText, previewProblem, previewText, submittedText } from "./texts.ts";
 
@@ -48,12 +49,13 @@ export async function run(args: readonly string[], environment: CommandEnvironme
   const submit = async (mesh: Mesh): Promise<number> => {
     const nodeIds: string[] = [];
     for (const name of listOf(options.node ?? [])) nodeIds.push(await mesh.names.id("node", name));
+    const timeZone = options.schedule === undefined ? undefined : await defaultTimeZone(mesh, options.name);
     const spec = specOf(options, {
       env,
       nodeIds,
       // With Windows line ends, the first line would name an interpreter that does not exist.
       script: script?.replaceAll("\r\n", "\n"),
-      timeZone: () => Intl.DateTimeFormat().resolvedOptions().timeZone,
+      timeZone: () => timeZone ?? localTimeZone(),
     });
     return (options["dry-run"] === true ? preview : start)({ env, mesh, terminal }, spec, options);
   };

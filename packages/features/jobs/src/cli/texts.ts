@@ -1,6 +1,8 @@
 // Tables and messages about jobs.
+
 import { ageText, type Column, plainText, tableText } from "@pi-controller/cli-kit";
 import { formatDiskBytes } from "@pi-controller/schema";
+import { zonedTimeText } from "@pi-controller/runtime";
 import {
   type Job,
   type JobDetails,
@@ -68,6 +70,11 @@ function timeText(timestamp: string): string {
   return `${date.toLocaleDateString("sv")} ${time}`;
 }
 
+/** A schedule's times are shown in its own zone, in which they match its cron line. */
+function scheduledTimeText(timestamp: string, timeZone: string | undefined): string {
+  return timeZone === undefined ? timeText(timestamp) : zonedTimeText(timestamp, timeZone);
+}
+
 export function unreachableText({ unreachable }: { readonly unreachable: Unreachable }): string | null {
   if (unreachable.length === 0) return null;
   return `No response from ${unreachable.map(({ name }) => name).join(", ")}, so this may be incomplete`;
@@ -86,7 +93,7 @@ export async function jobText(job: JobDetails, width: number | undefined): Promi
     Secrets: secretNames.join(", "),
     Where: placementText(job),
     When: scheduleText(job),
-    "Next run": nextRunAt && timeText(nextRunAt),
+    "Next run": nextRunAt && scheduledTimeText(nextRunAt, job.schedule?.timeZone),
     Submitted: `${timeText(job.submittedAt)} by ${job.submittedBy}`,
   }).flatMap(([name, value]) => (value ? [`${`${name}:`.padEnd(11)}${plainText(value)}\n`] : []));
   if (latestRuns.length === 0) return facts.join("");
@@ -97,7 +104,7 @@ export async function jobText(job: JobDetails, width: number | undefined): Promi
 }
 
 export async function previewText(
-  { nextRuns, nodes, notes = [] }: PlacementPreview,
+  { nextRuns, nodes, notes = [], timeZone }: PlacementPreview,
   width: number | undefined,
 ): Promise<string> {
   const columns: readonly Column<(typeof nodes)[number]>[] = [
@@ -110,7 +117,7 @@ export async function previewText(
     { title: "Runs the job", of: verdictText },
   ];
   const table = await tableText(nodes, columns, width);
-  const times = nextRuns.map((time) => `  ${timeText(time)}\n`).join("");
+  const times = nextRuns.map((time) => `  ${scheduledTimeText(time, timeZone)}\n`).join("");
   return [nodes.length === 0 ? "" : table, times && `Next runs:\n${times}`, notesText(notes)]
     .filter(Boolean)
     .join("\n");
@@ -125,7 +132,8 @@ export function previewProblem({ nodes }: PlacementPreview): string | null {
 }
 
 /** The message shown after submitting a job that pictl does not wait for. */
-export function submittedText({ id, nextRunAt }: Job): string {
-  const next = nextRunAt === null ? "" : `The first run is at ${timeText(nextRunAt)}. `;
+export function submittedText({ id, nextRunAt, schedule }: Job): string {
+  const next =
+    nextRunAt === null ? "" : `The first run is at ${scheduledTimeText(nextRunAt, schedule?.timeZone)}. `;
   return `${next}To see its output: pictl jobs logs ${id} --follow\n`;
 }

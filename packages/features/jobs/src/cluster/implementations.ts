@@ -8,8 +8,10 @@ import {
   deleteJob,
   followJob,
   getJob,
+  type JobRequest,
   type JobSpec,
   jobKindOf,
+  jobWithTimeZone,
   listJobs,
   listRuns,
   pauseJob,
@@ -37,6 +39,7 @@ const PREVIEWED_RUNS = 5;
 
 export interface ClusterJobsComponents extends ClusterJobComponents, ServerComponents {
   readonly clusters: ClusterAccess;
+  readonly timeZone: () => string | undefined;
 }
 
 /** Runs the mesh's own implementation of a procedure. */
@@ -95,9 +98,17 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
     }
     return cluster;
   };
+  /** Gives a schedule without a time zone that of the CronJob that it replaces, or else the mesh's. */
+  const withTimeZone = async <Given extends JobRequest>(request: Given, call: CallContext) => {
+    const { name, placement, schedule } = request;
+    const mayKeep = placement.kind === "cluster" && schedule !== undefined && schedule.timeZone === undefined;
+    const before =
+      mayKeep && name !== undefined ? (await findInClusters(components, name, call)).found[0] : undefined;
+    return jobWithTimeZone(request, before?.details.schedule?.timeZone ?? components.timeZone());
+  };
   return [
     implement(submitJob, async (input, call) => {
-      const { paused, secrets = {}, ...spec } = input;
+      const { paused, secrets = {}, ...spec } = await withTimeZone(input, call);
       const cluster = await check(spec, Object.keys(secrets), call);
       if (cluster === undefined) return inMesh(submitJob, input, call);
       if (paused === true) {
@@ -110,12 +121,13 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
       const id = standingNameOf(spec) ?? newId();
       return sendSigned(components, submitOnServer, { cluster, id, body: { spec, secrets } }, call);
     }),
-    implement(planJob, async (spec, call) => {
-      if ((await check(spec, [], call)) === undefined) return inMesh(planJob, spec, call);
+    implement(planJob, async (request, call) => {
+      const spec = await withTimeZone(request, call);
+      if ((await check(spec, [], call)) === undefined) return inMesh(planJob, request, call);
       if (spec.schedule === undefined) return { nodes: [], nextRuns: [] };
       const times = kubernetesTimes(kubernetesTiming(spec.schedule), now(), PREVIEWED_RUNS);
       const nextRuns = times.map((ms) => new Date(ms).toISOString());
-      return { nodes: [], nextRuns, notes: clusterNotes(spec.schedule, now()) };
+      return { nodes: [], nextRuns, timeZone: spec.schedule.timeZone, notes: clusterNotes(spec.schedule, now()) };
     }),
   ];
 }

@@ -2,7 +2,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { secretValuesSchema } from "./attachments.ts";
-import { jobKindSchema, jobNameSchema, jobSpecSchema } from "./spec.ts";
+import { jobKindSchema, jobNameSchema, jobRequestSchema } from "./spec.ts";
 import {
   jobDetailsSchema,
   jobIdSchema,
@@ -51,7 +51,7 @@ export const submitJob = procedure({
   description:
     "A job runs once, on a schedule, or as a service. A schedule or service replaces the one of the same name. The response " +
     "does not wait for the job to start.",
-  input: jobSpecSchema.extend({
+  input: jobRequestSchema.extend({
     secrets: secretValuesSchema.optional().describe("Variables that only the node that runs the job may see"),
     paused: z.boolean().optional().describe("Store a schedule or service without starting it"),
   }),
@@ -64,7 +64,7 @@ export const submitJob = procedure({
 export const planJob = procedure({
   name: "jobs.plan",
   summary: "Show where and when a job would run, and why not elsewhere",
-  input: jobSpecSchema,
+  input: jobRequestSchema,
   output: placementPreviewSchema,
   right: { verb: "list", resource: "jobs" },
   errors: ["NOT_FOUND"],

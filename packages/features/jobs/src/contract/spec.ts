@@ -208,11 +208,36 @@ export const jobSpecSchema = z.strictObject({
 export type JobSpec = z.output<typeof jobSpecSchema>;
 export type JobSpecInput = z.input<typeof jobSpecSchema>;
 
+/** A job to submit. Unlike a stored one, its schedule may leave out the time zone. */
+export const jobRequestSchema = jobSpecSchema.extend({
+  schedule: scheduleSchema
+    .extend({
+      timeZone: scheduleSchema.shape.timeZone
+        .unwrap()
+        .optional()
+        .describe(
+          "An IANA time zone, such as Europe/Berlin; by default the job's present one, or the mesh's, or UTC",
+        ),
+    })
+    .optional(),
+});
+export type JobRequest = z.output<typeof jobRequestSchema>;
+
+/** Completes a schedule that names no zone, with `fallback` or else UTC. */
+export function jobWithTimeZone<Request extends JobRequest>(
+  request: Request,
+  fallback: string | undefined,
+): Request & JobSpec {
+  const { schedule } = request;
+  const timeZone = schedule?.timeZone ?? fallback ?? "UTC";
+  return { ...request, ...(schedule && { schedule: { ...schedule, timeZone } }) } as Request & JobSpec;
+}
+
 /** `once` is a one-off job. The other two are standing jobs, which last until they are deleted. */
 export const jobKindSchema = z.enum(["once", "schedule", "service"]);
 export type JobKind = z.infer<typeof jobKindSchema>;
 
-export function jobKindOf({ schedule, service }: Pick<JobSpec, "schedule" | "service">): JobKind {
+export function jobKindOf({ schedule, service }: Pick<JobRequest, "schedule" | "service">): JobKind {
   if (service) return "service";
   return schedule === undefined ? "once" : "schedule";
 }

@@ -6,16 +6,20 @@ import {
   dataText,
   type FeatureCli,
   NODE_ID_PATTERN,
+  plainText,
 } from "@pi-controller/cli-kit";
 import type { NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   getNodeMetrics,
   getNodeWear,
+  getTimeZone,
   listEvents,
   listNodes,
+  otherZonesText,
   registerNode,
   removeNode,
+  setTimeZone,
   updateNode,
 } from "../contract/index.ts";
 import { nodeColumns } from "./columns.ts";
@@ -68,6 +72,12 @@ export const cli: FeatureCli = {
     command(removeNode, { verb: "delete" }),
     command(getNodeMetrics, { example: "kitchen --since 5m", boards: ({ node }) => [node] }),
     command(getNodeWear, { boards: ({ node }) => [node] }),
+    command(getTimeZone, { text: async ({ timeZone }) => `${plainText(timeZone ?? "none")}\n` }),
+    command(setTimeZone, {
+      example: "Europe/Berlin",
+      text: async ({ timeZone }) => `The time zone is now ${plainText(timeZone)}.\n`,
+      note: ({ inOtherZones }) => otherZonesText(inOtherZones),
+    }),
     command(listEvents, {
       example: "--node kitchen --since 10m",
       newestPageOnly: true,

@@ -16,6 +16,8 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 
+export * from "./time-zone.ts";
+
 const nodes = "/api/v1/nodes";
 const nodeInputSchema = z.strictObject({ id: nodeIdSchema });
 

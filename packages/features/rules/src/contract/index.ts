@@ -1,7 +1,7 @@
 import { deviceNameSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
-import { ruleSchema, ruleSpecSchema } from "./schemas.ts";
+import { ruleRequestSchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
 
 export * from "./schemas.ts";
 
@@ -36,7 +36,7 @@ export const createRule = procedure({
   description:
     "It runs on the node of its outputs, with your rights: you must be allowed to do everything that it does. Rules that " +
     "would trigger each other in a loop are refused.",
-  input: ruleSpecSchema,
+  input: ruleRequestSchema,
   output: ruleSchema,
   right: { verb: "create", resource: "rules" },
   errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
@@ -46,8 +46,9 @@ export const createRule = procedure({
 export const updateRule = procedure({
   name: "rules.update",
   summary: "Replace a rule",
-  description: "Fields that you leave out get their defaults. From then on, the rule has your rights.",
-  input: ruleSpecSchema,
+  description:
+    "Fields that you leave out get their defaults, but a time trigger keeps its zone. From then on, the rule has your rights.",
+  input: ruleRequestSchema,
   output: ruleSchema,
   right: mayUpdate,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],

@@ -108,7 +108,44 @@ export const ruleSpecSchema = z.strictObject({
   node: nodeIdSchema.optional().describe("The node that runs a rule without outputs"),
 });
 export type RuleSpec = z.infer<typeof ruleSpecSchema>;
-export type RuleInput = z.input<typeof ruleSpecSchema>;
+
+const [changeTrigger, readingTrigger, eventTrigger, timeTrigger] = triggerSchema.options;
+
+/** A rule to save. Unlike a stored one, it may leave out its time zone. */
+export const ruleRequestSchema = ruleSpecSchema.extend({
+  when: z
+    .discriminatedUnion("type", [
+      changeTrigger,
+      readingTrigger,
+      eventTrigger,
+      timeTrigger.extend({
+        timeZone: timeTrigger.shape.timeZone
+          .optional()
+          .describe(
+            "An IANA time zone such as Europe/Berlin; by default the rule's present one, or the mesh's",
+          ),
+      }),
+    ])
+    .optional()
+    .describe("The trigger: a change, reading, event or time"),
+});
+export type RuleRequest = z.infer<typeof ruleRequestSchema>;
+export type RuleInput = z.input<typeof ruleRequestSchema>;
+
+/** Undefined for a rule without a time trigger. */
+export function timeZoneOfRule({ when }: RuleRequest): string | undefined {
+  return when?.type === "time" ? when.timeZone : undefined;
+}
+
+/** Completes a time trigger that names no zone. `fallback` is called only for such a one. */
+export function ruleWithTimeZone(request: RuleRequest, fallback: () => string): RuleSpec {
+  const { when, ...others } = request;
+  if (when === undefined) return others;
+  return {
+    ...request,
+    when: when.type === "time" ? { ...when, timeZone: when.timeZone ?? fallback() } : when,
+  };
+}
 
 export const ruleSchema = z.object({
   ...ruleSpecSchema.shape,

@@ -114,12 +114,21 @@ export function createSetup(components: SetupComponents, options: SetupOptions):
   }
 
   async function createMesh(request: SetupRequest): Promise<string> {
-    const { meshName, meshDisplayName, password, userName } = request;
+    const { meshName, meshDisplayName, password, timeZone, userName } = request;
     const root = await createRoot(meshName);
     try {
       const rooted = { rootCertificate: root.certificatePem, rootKey: root.privateKeyPkcs8 };
       const nowMs = Math.max(clock.now(), buildDateMs);
-      const wanted = { meshName, meshDisplayName, userName, password, ...rooted, node: nodeKey, nowMs };
+      const wanted = {
+        meshName,
+        meshDisplayName,
+        timeZone,
+        userName,
+        password,
+        ...rooted,
+        node: nodeKey,
+        nowMs,
+      };
       const mesh = await newMesh({ hasher }, wanted);
       try {
         await store(mesh.meshId, [...mesh.envelopes, ...((await signFirst?.(mesh)) ?? [])]);

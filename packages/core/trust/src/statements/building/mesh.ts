@@ -16,6 +16,7 @@ import { newUser } from "./users.ts";
 export interface NewFoundation {
   readonly meshName: string;
   readonly meshDisplayName?: string | undefined;
+  readonly timeZone?: string | undefined;
   /** In PEM format. */
   readonly rootCertificate: string;
   /** Its private key: PKCS #8, DER. Copied. */
@@ -70,7 +71,7 @@ export async function newMesh(
 
 /** Starts founding a mesh. @throws MeshError INVALID_ARGUMENT for an invalid name */
 export function newFoundation(mesh: NewFoundation): Foundation {
-  const { meshName, meshDisplayName: displayName, rootCertificate, rootKey, node } = mesh;
+  const { meshName, meshDisplayName: displayName, rootCertificate, rootKey, node, timeZone } = mesh;
   const issuedAt = new Date(mesh.nowMs).toISOString();
   const signer: StatementSigner = {
     sign: (draft, keys) => signStatement({ version: 1, issuedAt, ...draft }, keys),
@@ -79,7 +80,7 @@ export function newFoundation(mesh: NewFoundation): Foundation {
   const authorityKey = signingKey({ kind: "authority" }, seed);
   const authorityPublicKey = toBase64Url(publicKeyOfSeed(seed));
   const names = displayName === undefined ? { meshName } : { meshName, displayName };
-  const founded = { ...names, authority: authorityPublicKey, rootCertificate };
+  const founded = { ...names, ...(timeZone && { timeZone }), authority: authorityPublicKey, rootCertificate };
   const genesis = signer.sign({ kind: "genesis", version: 1, ...founded }, [authorityKey]);
   return {
     signer,

@@ -1,0 +1,41 @@
+import { procedure } from "@pi-controller/procedures/contract";
+import { timeZoneSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+const path = "/api/v1/mesh/time-zone";
+
+/** A schedule or a time rule. Each has a time zone of its own. */
+const zonedItemSchema = z.object({ kind: z.enum(["job", "rule"]), name: z.string(), timeZone: z.string() });
+export type ZonedItem = z.infer<typeof zonedItemSchema>;
+
+export const getTimeZone = procedure({
+  name: "time-zone.get",
+  summary: "Show the mesh's time zone",
+  input: z.strictObject({}),
+  output: z.object({ timeZone: z.string().nullable() }),
+  returns: "The time zone, or null if the mesh has none",
+  right: "authenticated",
+  errors: [],
+  http: { method: "GET", path },
+});
+
+export const setTimeZone = procedure({
+  name: "time-zone.set",
+  summary: "Set the mesh's time zone",
+  description:
+    "Alerts, history and CSV files use it at once, and it is the default for new schedules and rules. Existing ones keep their zone.",
+  input: z.strictObject({ timeZone: timeZoneSchema.describe("An IANA time zone, such as Europe/Berlin") }),
+  output: z.object({ timeZone: z.string(), inOtherZones: z.array(zonedItemSchema) }),
+  returns:
+    "The time zone, and the schedules and rules that keep another one, as far as the caller may list them",
+  right: { verb: "update", resource: "mesh" },
+  errors: [],
+  http: { method: "PUT", path },
+});
+
+/** Tells a user which schedules and rules do not follow the mesh's time zone. @returns null if there are none */
+export function otherZonesText(items: readonly ZonedItem[]): string | null {
+  if (items.length === 0) return null;
+  const names = items.map(({ kind, name, timeZone }) => `${kind} ${name} (${timeZone})`);
+  return `These keep their own time zone until you change it: ${names.join(", ")}.`;
+}

@@ -302,7 +302,7 @@ export class Home {
       isAlive: (node: string) => !isGone(nodes, node),
     };
     const rules: RulesFeature = rulesFeature(
-      { ...context, nodes: knownNodes, evidence: { ...evidence, recallIntent } },
+      { ...context, nodes: knownNodes, evidence: { ...evidence, recallIntent }, timeZone: () => undefined },
       { ...this.#rulesPorts(), devices: devices.directory },
       storeIn(machine.rulesFile),
     );

@@ -51,7 +51,7 @@ export function TimeZonePanel() {
           onClose={() => setChosen(null)}
         >
           <TimeZoneField
-            field="timeZone"
+            name="timeZone"
             value={chosen}
             onChange={setChosen}
             hint="For alerts, history, CSV files, and new schedules and rules. Existing schedules and rules keep their zone."

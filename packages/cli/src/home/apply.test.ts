@@ -414,9 +414,14 @@ rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{
   it("leaves existing items in their zone when the mesh's changes, and says so", async () => {
     const { apply, writes } = createMesh();
     await apply(`timeZone: Asia/Tokyo\n${TIMED}`);
-    const printed = await apply(`timeZone: Europe/Berlin\n${TIMED}`);
+    const notes: string[] = [];
+    const printed = await apply(
+      `timeZone: Europe/Berlin\n${TIMED}`,
+      {},
+      { note: (text) => void notes.push(text) },
+    );
     expect(printed).toContain("set the time zone: Asia/Tokyo -> Europe/Berlin\n");
-    expect(printed).toContain("job morning (Asia/Tokyo), rule wake (Asia/Tokyo).");
+    expect(notes.join("")).toContain("job morning (Asia/Tokyo), rule wake (Asia/Tokyo).");
     expect(writes).toEqual([]);
   });
 

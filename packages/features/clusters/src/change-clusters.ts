@@ -136,7 +136,16 @@ function restoreClusterProcedure(components: ChangeComponents): Implementation {
     const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "restore" });
     const first = planned.find(({ role }) => role === "server");
     if (first === undefined) throw invalidNodes("must include a server, or a node without a role");
-    const plan = planRestore({ ...survey, record, former, members, nodes: planned, first, saved });
+    const plan = planRestore({
+      ...survey,
+      record,
+      former,
+      members,
+      nodes: planned,
+      first,
+      saved,
+      timeZone: components.timeZone(),
+    });
     const volumes = await volumesOn(
       components,
       [...onlineNodes(members), ...survey.withLeftovers],

@@ -17,7 +17,7 @@ export interface ClustersPorts {
 export interface ClustersComponents
   extends ClustersPorts,
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "caughtUp" | "operations">,
-    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "network">,
+    Pick<FeatureContext, "nodes" | "boardOf" | "hostNames" | "network" | "timeZone">,
     Pick<SignedCollectionComponents, "signatures" | "trust"> {
   readonly host: Host & K3sClient;
   readonly documents: Omit<FeatureContext["documents"], "status">;

@@ -1,4 +1,5 @@
 import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { zonedTimeText } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { SavedCluster } from "../ports.ts";
@@ -55,6 +56,8 @@ const NO_NETWORK = "The nodes are not ready, and pods do not start, until you in
 
 /** `record` describes the cluster after the restore. */
 export interface RestorePlanOptions extends Founding {
+  /** The mesh's. */
+  readonly timeZone?: string | undefined;
   /** The cluster's current record; undefined if it was deleted. */
   readonly former: ClusterRecord | undefined;
   /** The nodes that are still in the cluster. */
@@ -109,7 +112,7 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
       }),
     ],
     remarks: [
-      `The cluster will be restored to its state on ${saved.madeAt.slice(0, 16).replace("T", " at ")} (UTC).`,
+      `The cluster will be restored to its state on ${zonedTimeText(saved.madeAt, options.timeZone)}.`,
       ...(present.length === 0
         ? []
         : [

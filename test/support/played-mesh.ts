@@ -173,6 +173,7 @@ export class PlayedMesh {
       },
       boardOf: () => board,
       hostNames: () => [`${name}.local`],
+      timeZone: () => undefined,
       documents: {
         mesh: this.mesh,
         own,

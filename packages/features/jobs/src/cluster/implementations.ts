@@ -127,7 +127,12 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
       if (spec.schedule === undefined) return { nodes: [], nextRuns: [] };
       const times = kubernetesTimes(kubernetesTiming(spec.schedule), now(), PREVIEWED_RUNS);
       const nextRuns = times.map((ms) => new Date(ms).toISOString());
-      return { nodes: [], nextRuns, timeZone: spec.schedule.timeZone, notes: clusterNotes(spec.schedule, now()) };
+      return {
+        nodes: [],
+        nextRuns,
+        timeZone: spec.schedule.timeZone,
+        notes: clusterNotes(spec.schedule, now()),
+      };
     }),
   ];
 }

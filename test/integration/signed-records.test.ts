@@ -150,6 +150,7 @@ it("restores validly signed records from a backup into a new mesh", async () => 
   const send = asAdmin(fresh);
   const backups = async () => (await send("GET", "backups")) as BackupList;
   await waitFor("the restore has finished", async () => (await backups()).restoredFrom !== null);
+  expect(await send("GET", "mesh/time-zone")).toEqual({ timeZone: "Europe/Berlin" });
   // A cluster that does not respond would block new schedules, whose names it might have.
   await send("DELETE", "clusters/lab");
   await expect.poll(() => send("GET", "clusters")).toMatchObject({ items: [] });

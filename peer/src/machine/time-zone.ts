@@ -1,7 +1,7 @@
 import { readlinkSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { timeZoneNamed } from "@pi-controller/runtime";
-import { fieldError, TIME_ZONE_FORM } from "@pi-controller/schema";
+import { isTimeZone } from "@pi-controller/runtime";
+import { fieldError, standardTimeZone, TIME_ZONE_FORM } from "@pi-controller/schema";
 
 const REGION_AND_CITY = /^(?!Etc\/)[A-Z][A-Za-z]+\/[\w/-]+$/;
 
@@ -23,7 +23,10 @@ export function foundingTimeZone(
   requested: string | undefined,
   { root = "/", variable }: MachineZone,
 ): string | undefined {
-  const lookUp = (name: string) => (hasZoneFile(root, name) ? name : timeZoneNamed(name));
+  const lookUp = (name: string) => {
+    if (name === "UTC" || hasZoneFile(root, name)) return name;
+    return isTimeZone(name) ? standardTimeZone(name) : undefined;
+  };
   if (requested === undefined) {
     const own = (variable ?? linkTarget(join(root, "etc/localtime"))).replace(/^.*zoneinfo\/|^:/, "");
     return REGION_AND_CITY.test(own) ? lookUp(own) : undefined;

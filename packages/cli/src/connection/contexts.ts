@@ -1,7 +1,7 @@
 import { access, constants, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { UsageError, unreadableFile, readTextFile } from "@pi-controller/cli-kit";
+import { readTextFile, UsageError, unreadableFile } from "@pi-controller/cli-kit";
 import { decodeTyped, errorCode, makeDirectory, readLimitedFile } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";

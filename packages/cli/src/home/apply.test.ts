@@ -71,7 +71,13 @@ function createMesh(rights?: readonly Rule[]) {
       nodes.find(({ name }) => name === text)?.id ??
       Promise.reject(new MeshError("NOT_FOUND", `There is no node called ${text}`)),
   };
-  const mesh = { call, names, nodes: async () => nodes, rights: async () => rights, timeZone: async () => timeZone } as unknown as Mesh;
+  const mesh = {
+    call,
+    names,
+    nodes: async () => nodes,
+    rights: async () => rights,
+    timeZone: async () => timeZone,
+  } as unknown as Mesh;
 
   async function apply(
     text: string,

@@ -1,6 +1,6 @@
 import { didYouMean, type NameLookup, UsageError } from "@pi-controller/cli-kit";
 import { type NewDevice } from "@pi-controller/devices/contract";
-import { timeZoneNamed } from "@pi-controller/runtime";
+import { isTimeZone } from "@pi-controller/runtime";
 import {
   isEmpty,
   matchKey,
@@ -8,7 +8,7 @@ import {
   type TypedMap,
   type TypedNode,
 } from "@pi-controller/runtime/yaml";
-import { parseInput, TIME_ZONE_FORM, wrongFileKind } from "@pi-controller/schema";
+import { parseInput, standardTimeZone, TIME_ZONE_FORM, wrongFileKind } from "@pi-controller/schema";
 import { type ChannelLookup, withDeviceValues } from "../input/device-values.ts";
 import { type Field, fieldsOfObject } from "../input/fields.ts";
 import { keysOf, readEntries } from "../input/read-file-fields.ts";
@@ -47,7 +47,11 @@ export async function readHome(
   { channelsOf, lookup }: { readonly channelsOf: ChannelLookup; readonly lookup: Pick<NameLookup, "id"> },
   problems: Problems,
 ): Promise<HomeFile> {
-  const keys = [TIME_ZONE_KEY, ...sectionKeys, ...sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))];
+  const keys = [
+    TIME_ZONE_KEY,
+    ...sectionKeys,
+    ...sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema))),
+  ];
   const { problems: syntaxErrors, root, topKeys } = parseTypedYaml(text, keys);
   const otherKind = wrongFileKind(topKeys, "home");
   if (otherKind !== undefined) throw new UsageError(`${problems.file} ${otherKind}`);
@@ -67,8 +71,8 @@ export async function readHome(
   for (const { key, line, value } of root.entries) {
     if (matchKey(key, [TIME_ZONE_KEY])) {
       if (timeZone !== undefined) problems.add(line, `${TIME_ZONE_KEY} appears twice`);
-      timeZone = value.kind === "scalar" ? timeZoneNamed(value.text) : undefined;
-      if (timeZone === undefined) problems.add(line, `${TIME_ZONE_KEY} ${TIME_ZONE_FORM}`);
+      timeZone = value.kind === "scalar" ? standardTimeZone(value.text) : "";
+      if (!isTimeZone(timeZone)) problems.add(line, `${TIME_ZONE_KEY} ${TIME_ZONE_FORM}`);
       continue;
     }
     const section = sections.find((each) => each.key === matchKey(key, sectionKeys));

@@ -45,7 +45,6 @@ export {
   instantOf,
   isTimeZone,
   localTimeZone,
-  timeZoneNamed,
   timeZoneOrUtc,
   utcOffsetMs,
   wallClockText,

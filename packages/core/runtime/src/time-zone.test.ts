@@ -1,18 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { instantOf, timeZoneNamed, zonedTimeText } from "./time-zone.ts";
+import { instantOf, isTimeZone, zonedTimeText } from "./time-zone.ts";
 
-describe("timeZoneNamed", () => {
-  it.each([
-    ["europe/berlin", "Europe/Berlin"],
-    ["Asia/Kolkata", "Asia/Kolkata"],
-    ["asia/kolkata", "Asia/Kolkata"],
-    ["utc", "UTC"],
-  ])("reads %s as %s", (typed, name) => {
-    expect(timeZoneNamed(typed)).toBe(name);
-  });
-
+describe("isTimeZone", () => {
   it.each(["", "BST", "+01:00", "Berlin", "Etc/Unknown"])("refuses %j", (typed) => {
-    expect(timeZoneNamed(typed)).toBeUndefined();
+    expect(isTimeZone(typed)).toBe(false);
   });
 });
 

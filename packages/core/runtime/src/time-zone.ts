@@ -15,22 +15,13 @@ function formatIn(timeZone: string): Intl.DateTimeFormat {
 
 /** Whether this is the name of an IANA time zone, such as Europe/Berlin. */
 export function isTimeZone(timeZone: string): boolean {
-  return timeZoneNamed(timeZone) !== undefined;
-}
-
-/** Corrects the case of an IANA time zone's name. @returns undefined if there is no such zone */
-export function timeZoneNamed(name: string): string | undefined {
-  if (name === "UTC") return name;
+  if (timeZone === "UTC") return true;
   // Intl accepts abbreviations, but reads BST as Bangladesh, and EST as a zone without daylight saving time.
-  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(name)) return undefined;
+  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(timeZone)) return false;
   try {
-    const resolved = formatIn(name).resolvedOptions().timeZone;
-    if (!/^[A-Za-z]/.test(resolved)) return undefined;
-    // Intl also replaces current names by former ones, such as Asia/Kolkata by Asia/Calcutta.
-    if (resolved.toLowerCase() === name.toLowerCase()) return resolved;
-    return name.replace(/(?<![A-Za-z])[a-z]/g, (initial) => initial.toUpperCase());
+    return /^[A-Za-z]/.test(formatIn(timeZone).resolvedOptions().timeZone);
   } catch {
-    return undefined;
+    return false;
   }
 }
 

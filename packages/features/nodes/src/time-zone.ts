@@ -5,8 +5,8 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { SignedCollection } from "@pi-controller/feature/signed-collection";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
-import { Subscriptions, timeZoneNamed } from "@pi-controller/runtime";
-import { fieldError, TIME_ZONE_FORM, timeZoneSchema } from "@pi-controller/schema";
+import { isTimeZone, Subscriptions } from "@pi-controller/runtime";
+import { fieldError, standardTimeZone, TIME_ZONE_FORM, timeZoneSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { getTimeZone, setTimeZone, type ZonedItem } from "./contract/index.ts";
 
@@ -47,8 +47,8 @@ export function timeZoneFeature(
   };
 
   async function set(typed: string, call: CallContext): Promise<string> {
-    const timeZone = timeZoneNamed(typed);
-    if (timeZone === undefined) throw fieldError("Invalid time zone: timeZone", "timeZone", TIME_ZONE_FORM);
+    const timeZone = standardTimeZone(typed);
+    if (!isTimeZone(timeZone)) throw fieldError("Invalid time zone: timeZone", "timeZone", TIME_ZONE_FORM);
     const isChanged = timeZone !== current();
     await records.put({ timeZone }, call);
     await load();

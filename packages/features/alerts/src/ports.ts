@@ -30,7 +30,7 @@ export interface NodeFacts {
 export interface AlertsContext
   extends Pick<
     MeshContext,
-    "calls" | "caughtUp" | "clock" | "logger" | "network" | "newId" | "now" | "random" | "trust"
+    "calls" | "caughtUp" | "clock" | "logger" | "network" | "newId" | "now" | "random" | "timeZone" | "trust"
   > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly nodes: KnownNodes;

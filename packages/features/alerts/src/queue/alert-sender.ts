@@ -36,7 +36,7 @@ const SILENCE_MS = 60_000;
 
 export interface AlertSenderComponents
   extends JournalExchangeComponents,
-    Pick<AlertsContext, "logger" | "membership" | "newId" | "now" | "random" | "roster"> {
+    Pick<AlertsContext, "logger" | "membership" | "newId" | "now" | "random" | "roster" | "timeZone"> {
   readonly transport: Transport;
 }
 
@@ -172,7 +172,9 @@ export class AlertSender {
         ({ deferred, node, topic }) => !deferred && (topic !== "nodes" || !doubtful.includes(node)),
       )
       .map(plainAlert);
-    const batch = this.#plan.next(ready, () => nextBatch(ready, limitOf(destination)));
+    const batch = this.#plan.next(ready, () =>
+      nextBatch(ready, limitOf(destination), this.#components.timeZone()),
+    );
     if (batch === undefined) {
       return problem === undefined
         ? this.#standBy()
@@ -198,10 +200,15 @@ export class AlertSender {
     destination: Destination,
     { alerts, form }: Batch,
   ): Promise<void> {
-    const { logger, nodes, now, state, transport } = this.#components;
+    const { logger, nodes, now, state, timeZone, transport } = this.#components;
     const update = (change: (journal: Journal) => Journal) => state.updateJournal(id, change);
     const { dropped, droppedReported } = state.journal(id);
-    const whole = composeMessage(alerts, nodes.nameOf(nodes.self), Math.max(dropped - droppedReported, 0));
+    const whole = composeMessage(
+      alerts,
+      nodes.nameOf(nodes.self),
+      Math.max(dropped - droppedReported, 0),
+      timeZone(),
+    );
     const receipt = await transport.deliver(destination, reduceMessage(whole, form, limitOf(destination)));
     if (form === "notice") {
       const problem = this.#refusal;

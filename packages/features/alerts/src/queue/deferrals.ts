@@ -17,7 +17,7 @@ import {
   withoutIdleFailure,
   withRefusal,
 } from "./journal.ts";
-import { composeMessage, nextBatch } from "./message.ts";
+import { composeMessage, DEFAULT_LIMIT, nextBatch } from "./message.ts";
 import type { Receipt, Transport } from "./transport.ts";
 
 const RETRY: BackoffOptions = { initialMs: 10_000, maximumMs: 900_000, jitterFraction: 0.2 };
@@ -46,7 +46,8 @@ export function withReceipt(
   return withFailure(enqueue(recorded, copies), shown.problem, nowMs);
 }
 
-export interface DeferralsComponents extends Pick<AlertsContext, "clock" | "nodes" | "now" | "random"> {
+export interface DeferralsComponents
+  extends Pick<AlertsContext, "clock" | "nodes" | "now" | "random" | "timeZone"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
   readonly transport: Pick<Transport, "deliver">;
 }
@@ -81,8 +82,9 @@ export class Deferrals {
     if (destination.kind !== "email" || !destination.to.includes(address)) {
       return update((journal) => withoutIdleFailure(settle(journal, idsOf(waiting)), now()));
     }
-    const batch = nextBatch(waiting);
-    const message = composeMessage(batch.map(plainAlert), nodes.nameOf(nodes.self), 0);
+    const timeZone = this.#components.timeZone();
+    const batch = nextBatch(waiting, DEFAULT_LIMIT, timeZone);
+    const message = composeMessage(batch.map(plainAlert), nodes.nameOf(nodes.self), 0, timeZone);
     try {
       await transport.deliver({ ...destination, to: [address] }, message);
       update((journal) => withDelivery(settle(journal, idsOf(batch)), message, now()));

@@ -1,3 +1,4 @@
+import { zonedTimeText } from "@pi-controller/runtime";
 import { type Alert, MAX_TITLE_CHARACTERS, type Severity } from "../contract/index.ts";
 import { alertId, oneLine } from "../sources/new-alert.ts";
 import { idsOf, urgency } from "./journal.ts";
@@ -31,7 +32,11 @@ export const DEFAULT_LIMIT: TextLimit = { max: 3_700, sizeOf: (text) => Buffer.b
 const NOTE_SIZE = 80;
 
 /** The alerts for the next message: as many as fit, and the most urgent ones if not all do. */
-export function nextBatch<T extends Alert>(waiting: readonly T[], limit = DEFAULT_LIMIT): T[] {
+export function nextBatch<T extends Alert>(
+  waiting: readonly T[],
+  limit = DEFAULT_LIMIT,
+  timeZone?: string,
+): T[] {
   const chosen = new Set<T>();
   let size = NOTE_SIZE;
   // An alert does not overtake an older one about the same thing, or "down again" could arrive before "is back".
@@ -39,15 +44,23 @@ export function nextBatch<T extends Alert>(waiting: readonly T[], limit = DEFAUL
     each.slice(0, 1),
   );
   for (const alert of new Set([...firsts.toSorted((a, b) => urgency(b) - urgency(a)), ...waiting])) {
-    size += limit.sizeOf(paragraphOf(alert)) + 2;
+    size += limit.sizeOf(paragraphOf(alert, timeZone)) + 2;
     if (chosen.size > 0 && size > limit.max) break;
     chosen.add(alert);
   }
   return waiting.filter((alert) => chosen.has(alert));
 }
 
-/** @param dropped how many alerts the full queue has lost since the last message */
-export function composeMessage(alerts: readonly Alert[], sender: string, dropped: number): Message {
+/**
+ * @param dropped how many alerts the full queue has lost since the last message
+ * @param timeZone of the times in the text; UTC by default
+ */
+export function composeMessage(
+  alerts: readonly Alert[],
+  sender: string,
+  dropped: number,
+  timeZone?: string,
+): Message {
   const lead = alerts.reduce((best, alert) => (urgency(alert) > urgency(best) ? alert : best));
   const more = alerts.length === 1 ? "" : ` (and ${alerts.length - 1} more)`;
   const loss = dropped === 0 ? [] : [`The queue was full, so at least ${dropped} other alerts were dropped.`];
@@ -55,7 +68,7 @@ export function composeMessage(alerts: readonly Alert[], sender: string, dropped
     id: alertId(...idsOf(alerts).sort()),
     severity: lead.severity,
     title: oneLine(lead.title, MAX_TITLE_CHARACTERS - more.length) + more,
-    text: [...alerts.map(paragraphOf), ...loss].join("\n\n"),
+    text: [...alerts.map((alert) => paragraphOf(alert, timeZone)), ...loss].join("\n\n"),
     alerts,
     sender,
     isTest: false,
@@ -106,6 +119,6 @@ export function withoutEncodedWords(title: string): string {
 }
 
 /** It has the time, because a message can be hours late. */
-function paragraphOf({ at, text, title }: Alert): string {
-  return `${title} (${at.slice(0, 10)} ${at.slice(11, 16)} UTC)${text === "" ? "" : `\n${text}`}`;
+function paragraphOf({ at, text, title }: Alert, timeZone: string | undefined): string {
+  return `${title} (${zonedTimeText(at, timeZone)})${text === "" ? "" : `\n${text}`}`;
 }

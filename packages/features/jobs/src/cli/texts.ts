@@ -1,8 +1,8 @@
 // Tables and messages about jobs.
 
 import { ageText, type Column, plainText, tableText } from "@pi-controller/cli-kit";
-import { formatDiskBytes } from "@pi-controller/schema";
 import { zonedTimeText } from "@pi-controller/runtime";
+import { formatDiskBytes } from "@pi-controller/schema";
 import {
   type Job,
   type JobDetails,

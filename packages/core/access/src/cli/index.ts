@@ -45,7 +45,11 @@ export const cli: FeatureCli = {
     ...tables,
     command(changePassword, { emptyText: PASSWORD_CHANGED }),
     command(createApiToken, { example: "deploy 90d" }),
-    command(listAuditRecords, { example: "--node kitchen --actor mona", newestPageOnly: true }),
+    command(listAuditRecords, {
+      example: "--node kitchen --actor mona",
+      newestPageOnly: true,
+      emptyText: "There are no matching audit records",
+    }),
     command(issueClientCertificate, {
       verb: "create",
       example: "mona sensor --expires-in 365d --file request.yaml",

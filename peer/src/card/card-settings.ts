@@ -42,12 +42,12 @@ export interface CardReading {
   readonly text: string;
 }
 
-const KEYS = [
+export const KEYS = [
   ...["name", "setup-code", "join-token", "wifi", "time-server", "ssh-key"],
   ...["read-only-root", "second-system"],
   ...interfaceNames,
 ];
-const WIFI_KEYS = ["name", "password", "country", "hidden"];
+export const WIFI_KEYS = ["name", "password", "country", "hidden"];
 const HOST_LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
 /** A WPA passphrase of 8 to 63 ASCII characters, or the key derived from one. */
 const WIFI_PASSWORD = /^(?:[ -~]{8,63}|[0-9a-f]{64})$/i;

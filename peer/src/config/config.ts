@@ -166,7 +166,7 @@ function fromEnvironment(env: ConfigSources["env"], problems: FieldProblem[]): M
   return settings;
 }
 
-function variableOf(key: string): string {
+export function variableOf(key: string): string {
   return `${ENVIRONMENT_PREFIX}${key.replaceAll("-", "_").toUpperCase()}`;
 }
 

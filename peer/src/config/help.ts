@@ -29,7 +29,7 @@ You can also set every flag in a YAML file (--config, or ${DEFAULT_CONFIG_FILE})
 `;
 }
 
-function flagOf({ key, placeholder }: SettingDefinition): string {
+export function flagOf({ key, placeholder }: SettingDefinition): string {
   return placeholder === undefined ? `--${key}` : `--${key} ${placeholder}`;
 }
 

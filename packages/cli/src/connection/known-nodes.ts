@@ -6,7 +6,7 @@ import { type Connection, connectionOf, readSettings, settingsFile, writeSetting
 import { reachableUrl } from "./failover.ts";
 import { transportOf } from "./transport.ts";
 
-const MAX_URLS = 8;
+export const MAX_URLS = 8;
 /** A node that takes longer to say who it is would be no use for the command either. */
 const STATUS_TIMEOUT_MS = 5_000;
 export const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;

@@ -14,7 +14,7 @@ const GETTING_STARTED: readonly CommonCommand[] = [
   { topic: "Getting started", rank: 11, usage: "status", summary: "Show the state of the mesh at a glance" },
 ];
 
-const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">, Row>> = {
+export const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">, Row>> = {
   output: ["-o, --output FORMAT", "table, wide, json, yaml, name or csv"],
   selector: ["-l, --selector KEY=VALUE", "Select nodes by label, or set a label on a node"],
   file: ["-f, --file FILE", "Read the input from YAML or JSON; - for standard input"],
@@ -25,6 +25,17 @@ const COMMON_FLAGS: Readonly<Record<Exclude<keyof typeof commonOptions, "help">,
 };
 
 type Row = readonly [string, string];
+
+/** The parts of a command's help, which the manual also shows. */
+export interface CommandHelp {
+  readonly summary: string;
+  readonly description: string | undefined;
+  readonly usage: string;
+  /** The spelling and meaning of each of its own arguments and flags. */
+  readonly flags: readonly Row[];
+  readonly commonFlags: readonly (keyof typeof COMMON_FLAGS)[];
+  readonly example: string;
+}
 
 /** The first help screen: the commands that most people need, by topic. */
 export function generalHelp(): string {
@@ -98,6 +109,14 @@ export function usageOf(definition: Command): string {
 }
 
 export function procedureHelp(definition: Command): string {
+  return helpText(describeProcedure(definition));
+}
+
+export function builtInHelp(command: CustomCommand & { readonly name: string }): string {
+  return helpText(describeBuiltIn(command));
+}
+
+export function describeProcedure(definition: Command): CommandHelp {
   const { description, summary } = definition;
   const { flags, positional } = fieldsOf(definition);
   const lines = [
@@ -110,17 +129,17 @@ export function procedureHelp(definition: Command): string {
     text.replaceAll(/`([\w.]+)`/g, (whole, name: string) =>
       flagOf.has(name) ? `--${flagOf.get(name)}` : whole,
     );
-  return sections([
-    `${summary}.`,
-    description && withFlags(description),
-    usageOf(definition),
-    columns(lines.map(([left, field]) => [left, withFlags(describeField(field))])),
-    columns(commonFlagsOf(definition).map((flag) => COMMON_FLAGS[flag])),
-    `Example:\n  ${exampleOf(definition)}`,
-  ]);
+  return {
+    summary,
+    description: description && withFlags(description),
+    usage: usageOf(definition),
+    flags: lines.map(([left, field]) => [left, withFlags(describeField(field))]),
+    commonFlags: commonFlagsOf(definition),
+    example: exampleOf(definition),
+  };
 }
 
-export function builtInHelp({
+export function describeBuiltIn({
   description,
   example,
   flags,
@@ -128,18 +147,30 @@ export function builtInHelp({
   summary,
   trailing,
   usage,
-}: CustomCommand & { readonly name: string }): string {
+}: CustomCommand & { readonly name: string }): CommandHelp {
   const rows = Object.entries(flags).map(([flag, { help, short, value }]) => {
     const spelling = `${short === undefined ? "" : `-${short}, `}--${flag} ${value ?? ""}`;
     return [spelling.trimEnd(), help] as const;
   });
   const words = ["Usage: pictl", name, usage, rows.length === 0 ? undefined : "[--FLAG VALUE ...]", trailing];
+  return {
+    summary,
+    description,
+    usage: words.filter((word) => word !== undefined).join(" "),
+    flags: rows,
+    commonFlags: [],
+    example: `pictl ${name} ${example}`.trimEnd(),
+  };
+}
+
+function helpText({ commonFlags, description, example, flags, summary, usage }: CommandHelp): string {
   return sections([
     `${summary}.`,
     description,
-    words.filter((word) => word !== undefined).join(" "),
-    columns(rows),
-    `Example:\n  pictl ${name} ${example}`.trimEnd(),
+    usage,
+    columns(flags),
+    columns(commonFlags.map((flag) => COMMON_FLAGS[flag])),
+    `Example:\n  ${example}`,
   ]);
 }
 

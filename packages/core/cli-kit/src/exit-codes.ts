@@ -1,6 +1,6 @@
 import type { ErrorCode } from "@pi-controller/schema";
 
-/** The exit codes of pictl, as listed in docs/cli.md. */
+/** The exit codes of pictl, as listed in docs/reference/commands.md. */
 export const exitCodes = {
   done: 0,
   failed: 1,

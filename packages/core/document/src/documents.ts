@@ -40,7 +40,7 @@ import { type SchedulerComponents, SyncScheduler } from "./sync/scheduler.ts";
 const MESH: Scope = { kind: "mesh" };
 
 /** Limit on a document's log for this peer's writes, because it must fit into one response. */
-const MAX_DOCUMENT_BYTES = 8 * 1024 * 1024;
+export const MAX_DOCUMENT_BYTES = 8 * 1024 * 1024;
 /** Spreads the exchanges over new connections, which often arrive in bursts. */
 const CONNECTED_WITHIN_MS = 250;
 /** Delay for updates that a broadcast will probably still deliver. */

@@ -1,4 +1,4 @@
-const MAX_NAME_LENGTH = 63;
+export const MAX_NAME_LENGTH = 63;
 const withoutAccents = (text: string) => text.normalize("NFKD").replace(/\p{M}/gu, "");
 
 /**

@@ -32,7 +32,7 @@ export const multiaddrTextSchema = z
 
 const LABEL_KEY = /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$/;
-const MAX_LABELS = 64;
+export const MAX_LABELS = 64;
 
 const labelKeySchema = z
   .string()

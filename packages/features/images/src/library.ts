@@ -21,7 +21,7 @@ import { spool } from "./spool.ts";
 import { imageView } from "./view.ts";
 
 /** Counts each upload of each tag. */
-const MAX_IMAGES = 300;
+export const MAX_IMAGES = 300;
 const MAX_WAITING_UPLOADS = 8;
 
 export type ImageCaller = Pick<CallContext, "signal" | "signIntent"> & {

@@ -7,7 +7,7 @@ import type { BridgeStatus } from "./contract/index.ts";
 import type { CommandCaller, MqttComponents } from "./ports.ts";
 
 /** For each device, so that one runaway automation cannot block the commands to others. Each command is an audit record. */
-const COMMAND_RATE = { perSecond: 20, burst: 200, maxSenders: 1_024 };
+export const COMMAND_RATE = { perSecond: 20, burst: 200, maxSenders: 1_024 };
 const HOLD_OFF_MS = 1_000 / COMMAND_RATE.perSecond;
 const MAX_PAYLOAD_LENGTH = 64;
 const LOG_EVERY_MS = 60_000;

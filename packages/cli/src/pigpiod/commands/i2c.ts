@@ -3,7 +3,7 @@ import { CommandError, inRange, toCommandError } from "../command-error.ts";
 import { type Request, type Result, thirdParameter } from "../frames.ts";
 import type { Handler, Handlers } from "./context.ts";
 
-const MAX_TRANSFER_BYTES = 4_096;
+export const MAX_TRANSFER_BYTES = 4_096;
 const MAX_BLOCK_BYTES = 32;
 
 /** I2C and SMBus. Words are little-endian. */

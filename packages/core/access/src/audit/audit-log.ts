@@ -50,7 +50,7 @@ const defaultAuditRetention: AuditRetention = {
   minRecords: 1_000,
 };
 /** Enough for 50,000 records of about 400 bytes, their index, and some long ones. */
-const MAX_BYTES = 64 * 2 ** 20;
+export const MAX_BYTES = 64 * 2 ** 20;
 /** Records that arrive within this time share one write to the disk. */
 const WRITE_DELAY_MS = 500;
 /** Records that may wait for a failing disk. Further ones are dropped, and counted. */

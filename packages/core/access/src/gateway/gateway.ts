@@ -61,7 +61,7 @@ export interface GatewayCallOptions
   readonly timeoutMs?: number | undefined;
 }
 
-const DEFAULT_LIMITS: GatewayLimits = {
+export const DEFAULT_LIMITS: GatewayLimits = {
   requestsPerSecondOfUser: 100,
   requestBurstOfUser: 400,
   highRatePerSecondOfUser: 2_000,

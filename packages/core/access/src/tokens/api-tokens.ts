@@ -36,7 +36,7 @@ export interface ApiTokensOptions {
 }
 
 const DAY_MS = 86_400_000;
-const DEFAULT_MAX_PER_USER = 100;
+export const DEFAULT_MAX_PER_USER = 100;
 
 /** API tokens. Users create their own, every node accepts them, and the mesh stores only their public keys. */
 export class ApiTokens {

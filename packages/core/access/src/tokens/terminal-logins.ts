@@ -37,7 +37,7 @@ interface Waiting {
 }
 
 /** Long enough to log in on the page first. */
-const LIFETIME_MS = 5 * 60_000;
+export const LIFETIME_MS = 5 * 60_000;
 /** 40 bits, which cannot be guessed within a code's lifetime and the allowed attempts. */
 const CODE_DIGITS = 8;
 /** Bounded, because strangers can begin a login. */

@@ -18,7 +18,7 @@ export interface RolesComponents {
   readonly keyring: Pick<Keyring, "unlockAuthority">;
 }
 
-const MAX_ROLES = 200;
+export const MAX_ROLES = 200;
 /** Maximum number of users that the error for a role in use lists. */
 const MAX_NAMED = 5;
 

@@ -55,7 +55,7 @@ export interface UsersComponents {
   ) => void;
 }
 
-const MAX_USERS = 500;
+export const MAX_USERS = 500;
 
 type User = StatementOf<"user">;
 

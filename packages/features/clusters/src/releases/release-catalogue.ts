@@ -125,7 +125,7 @@ function isOf(fileName: string, architecture: ReleaseArchitecture, kind: Release
 }
 
 /** The cache size for automatic downloads: about four versions of K3s. */
-const KEPT_BYTES = 1024 ** 3;
+export const KEPT_BYTES = 1024 ** 3;
 
 export interface DropOldFilesComponents {
   readonly catalogue: { all(): readonly { readonly sha256: string }[] };

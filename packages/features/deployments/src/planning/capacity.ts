@@ -7,7 +7,7 @@ import { sum } from "./probability.ts";
 import { counted, listed, mebibytes } from "./wording.ts";
 
 /** The kubelet's default for `max-pods`. */
-const PODS_PER_NODE = 110;
+export const PODS_PER_NODE = 110;
 
 interface Resource {
   /** The amount of this resource that one replica requests. */

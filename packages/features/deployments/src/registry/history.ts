@@ -3,7 +3,7 @@ import type { Ancestors } from "./records.ts";
 import type { Deletion, Revision, StoredDeployment } from "./revisions.ts";
 
 /** The mesh document holds 8 MiB for all features, so histories are short. */
-const MAX_REVISIONS = 5;
+export const MAX_REVISIONS = 5;
 /** A cluster that is offline for more deletions than these misses the oldest. */
 const MAX_DELETIONS = 500;
 /** How many changes ahead one side of a partition can get while the other side's changes are still recognised as overruled. */

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 
 /** Two names and a suffix have to fit into the 63 characters of a Kubernetes name. */
-const MAX_NAME_LENGTH = 30;
+export const MAX_NAME_LENGTH = 30;
 const HASH_LENGTH = 6;
 
 /** Turns a key such as `Record.echo` into a DNS label such as `record-echo`. A valid name is returned unchanged. */

@@ -5,7 +5,7 @@ import { SIGNED_COLLECTIONS } from "./records.ts";
 /** A record of the mesh document holds 64 Ki characters, including the signature. */
 const MAX_DEFINITION_LENGTH = 56 * 1024;
 /** Half of the mesh document, so that the roster and the other features always have room. */
-const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
+export const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
 
 /**
  * Checks that new packages or revisions can be stored.

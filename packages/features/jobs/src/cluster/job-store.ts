@@ -24,9 +24,9 @@ import { type LogPage, type LogPosition, logPageOf, logQuery } from "./log-pages
 import { cronJobManifest, jobManifest, secretManifest } from "./manifests.ts";
 
 /** Listing reads all objects, so these bound its cost. */
-const MAX_ACTIVE_JOBS = 100;
-const MAX_ENDED_JOBS = 100;
-const MAX_SCHEDULES = 50;
+export const MAX_ACTIVE_JOBS = 100;
+export const MAX_ENDED_JOBS = 100;
+export const MAX_SCHEDULES = 50;
 
 /** Reads and changes our jobs in one cluster. Every change is safe to repeat. Methods throw KubeError. */
 export class JobStore {

@@ -4,7 +4,7 @@ import { scheduleProblem } from "../model/cron.ts";
 import { untranslatable } from "./cron-schedule.ts";
 
 /** Kubernetes appends 11 characters to the name of a CronJob to name its Jobs. */
-const MAX_CRON_JOB_NAME_LENGTH = 52;
+export const MAX_CRON_JOB_NAME_LENGTH = 52;
 
 const defaults = jobSpecSchema.parse({});
 

@@ -8,7 +8,7 @@ import { MAX_JOB_FILE_BYTES, MAX_JOB_FILES } from "./file-limits.ts";
 
 export { MAX_JOB_FILE_BYTES, MAX_JOB_FILES };
 
-const MAX_SECRETS = 32;
+export const MAX_SECRETS = 32;
 /** Size limit for all secret names and values of one job, as JSON. */
 export const MAX_SECRETS_BYTES = 32 * 1024;
 export const MAX_KEEPERS = 3;

@@ -7,7 +7,7 @@ import type { RunnerCapabilities } from "../runner/runner.ts";
 /** Memory that jobs cannot reserve, which is left for the system and the peer. */
 const SYSTEM_MEMORY_BYTES = 256 * 2 ** 20;
 /** Bounds the runs that reserve nothing. */
-const RUNS_PER_CORE = 8;
+export const RUNS_PER_CORE = 8;
 
 export const ROOT_NOT_ALLOWED =
   "does not allow jobs to run as root; that needs allow-root: true in its /etc/pi-controller/jobs.yaml";

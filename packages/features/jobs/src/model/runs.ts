@@ -10,7 +10,7 @@ import type { RunExit } from "../runner/runner.ts";
 import type { JobDefinition } from "./definition.ts";
 import { type Attempt, attemptShape, type RunKey } from "./progress.ts";
 
-const MAX_RETRY_DELAY_MS = 300_000;
+export const MAX_RETRY_DELAY_MS = 300_000;
 /** Keeps a service that fails at once from spinning. */
 const MIN_RESTART_DELAY_MS = 1_000;
 /** A service that ran for this long was healthy, so its next restart is quick again. */

@@ -26,7 +26,7 @@ export interface DepositStoreComponents {
   readonly hasFinished: (lock: string) => Promise<boolean>;
 }
 
-const MAX_DEPOSITS = 2_048;
+export const MAX_DEPOSITS = 2_048;
 
 /** The secrets and shares on this node's disk: one sealed file each, named by the digest, and deleted when no job needs it. */
 export class DepositStore implements Service {

@@ -23,7 +23,7 @@ const NOT_APPLICABLE = {
 } as const;
 
 /** How many claims can use one I2C bus at a time. Six buses and all pins then still fit into a ResourceSlice (128 devices). */
-const MAX_SHARES = 16;
+export const MAX_SHARES = 16;
 
 /**
  * Lists a board's pins and enabled buses. The pins of an enabled bus are not offered on their own, so no two devices ever need the

@@ -13,7 +13,7 @@ export const MAX_RULES_PER_NODE = 500;
 export const weekdays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
 export type Weekday = (typeof weekdays)[number];
 
-const WEEK_SECONDS = 7 * 86_400;
+export const WEEK_SECONDS = 7 * 86_400;
 const duration = z.number().min(0.01).max(WEEK_SECONDS);
 const durationOrZero = z.number().min(0).max(WEEK_SECONDS);
 

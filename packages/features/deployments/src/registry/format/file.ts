@@ -28,7 +28,7 @@ export interface ParsedFile extends Definitions {
 
 /** The key and the binding of the only function of a web app. */
 const WEB_FUNCTION = "web";
-const MAX_DEPLOYMENTS = 100;
+export const MAX_DEPLOYMENTS = 100;
 /** Keys where users often forget the space after the colon. */
 const COMMON_KEYS = [
   ...["name", "version", "image", "port", "availability", "throughput", "clusters", "state", "key"],

@@ -10,7 +10,7 @@ import { modeChangeSchema, renewalSchema, renewedSchema } from "./reservations.t
 import { gpioBatchSchema } from "./writes.ts";
 
 /** More than any board has. */
-const MAX_PINS = 64;
+export const MAX_PINS = 64;
 const id = reservationIdSchema;
 
 /** A message from the client on `/api/v1/gpio/channel`. */

@@ -1,0 +1,151 @@
+// The home file, from the zod schemas of its sections and from the way in which pictl reads their fields.
+import { sections } from "../../../packages/cli/src/home/sections.ts";
+import { type Field, fieldsOfObject, type ValueType } from "../../../packages/cli/src/input/fields.ts";
+import { settingDefaults, settingsOfKind } from "../../../packages/features/devices/src/contract/settings.ts";
+import { capitalized } from "../markdown.ts";
+import {
+  boolean,
+  either,
+  type FileField,
+  type FileFormat,
+  mapOf,
+  object,
+  optional,
+  type Shape,
+  text,
+} from "./model.ts";
+
+/** The part of JSON Schema that zod generates for these sections. */
+interface Generated {
+  readonly type?: string;
+  readonly description?: string;
+  readonly default?: unknown;
+  readonly const?: string | number;
+  readonly enum?: readonly (string | number)[];
+  readonly minimum?: number;
+  readonly maximum?: number;
+  readonly items?: Generated;
+  readonly properties?: Readonly<Record<string, Generated>>;
+  readonly additionalProperties?: Generated | false;
+  readonly required?: readonly string[];
+  readonly anyOf?: readonly Generated[];
+  readonly oneOf?: readonly Generated[];
+}
+
+/** For the fields that the API does not describe: by key, or by their table's title and key. */
+const MEANINGS: Readonly<Record<string, string>> = {
+  type: "Selects this form",
+  kind: "Selects this form",
+  op: "Selects this form",
+  sha256: "The hash that `pictl job-files upload` prints",
+  "Job inputs bytes": "The file's size",
+  mode: "Selects this form",
+  device: "The device's name",
+  above: "Fire when the reading rises above this",
+  below: "Fire when the reading falls below this",
+  event: "The event's type, such as jobs.run.failed",
+  at: "The time of day, such as 7:30",
+  value: "What to set the device to",
+  title: "The alert's title",
+  text: "The alert's text",
+  severity: "The alert's severity",
+  offset: "Added to the reading, after scaling",
+  scale: "Multiplies the reading",
+  unit: "Replaces the chip's unit",
+  name: "Its name",
+  needs: "What the job needs of a node",
+  schedule: "Run the job on a schedule",
+  paused: "Store the job without running it",
+  secrets: "The names of its secrets; `pictl apply` reads each value from the variable `PICTL_SECRET_NAME`",
+  pull: "The pull resistor",
+  initial: "The pin's level at the start of a run",
+  register: "The register's number",
+  bytes: "The bytes to write",
+  length: "How many bytes to read",
+};
+
+export function homeFormat(): FileFormat {
+  const fields = sections.map(({ key, noun, schema }) => {
+    const generated = schema.toJSONSchema({ io: "input" }) as Generated;
+    const { fields: own } = objectOf(generated, fieldsOfObject(schema), capitalized(noun));
+    const item = object(capitalized(noun), key === "devices" ? own.map(withDeviceDetails) : own);
+    return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${key}`);
+  });
+  return { title: "Pi-Controller home file", root: object("Sections", fields) };
+}
+
+/** @param readers how pictl reads the fields */
+function objectOf({ properties = {}, required = [] }: Generated, readers: readonly Field[], title: string) {
+  const fields = Object.entries(properties).map(([key, property]): FileField => {
+    const type = readers.find(({ path }) => path.at(-1) === key)?.type;
+    const shape = shapeOf(property, type, `${title} ${key}`);
+    return {
+      key,
+      aliases:
+        type?.kind === "duration"
+          ? [type.flag.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase())]
+          : [],
+      // A command is not split at commas, as other lists are.
+      shape: key === "command" && shape.kind === "list" ? { ...shape, takesOne: false } : shape,
+      meaning: property.description ?? MEANINGS[`${title} ${key}`] ?? MEANINGS[key] ?? "",
+      isRequired: required.includes(key),
+      defaultValue: property.default,
+    };
+  });
+  return object(title, fields);
+}
+
+function shapeOf(generated: Generated, type: ValueType | undefined, title: string): Shape {
+  const options = generated.oneOf ?? generated.anyOf;
+  if (options !== undefined) {
+    const shapes = options.map((option) => shapeOf(option, type, variantTitle(option, title)));
+    // Such as `open` or `pressed`, whose meaning depends on the device.
+    return either(...shapes.map((shape) => (shape.kind === "choice" ? { ...shape, isOpen: true } : shape)));
+  }
+  const inner = type?.kind === "list" || type?.kind === "entries" ? type.of : undefined;
+  const { additionalProperties, items, properties } = generated;
+  if (items !== undefined) return { kind: "list", of: shapeOf(items, inner, title), takesOne: true };
+  if (properties !== undefined)
+    return { ...objectOf(generated, type?.kind === "object" ? type.fields : [], title), takesText: true };
+  if (typeof additionalProperties === "object") return mapOf(shapeOf(additionalProperties, inner, title));
+  return scalarOf(generated, type, title);
+}
+
+function scalarOf(generated: Generated, type: ValueType | undefined, title: string): Shape {
+  if (generated.type === "boolean") return boolean;
+  if (generated.type === "number" || generated.type === "integer") {
+    const { maximum = generated.const, minimum = generated.const } = generated;
+    const name = generated.type === "integer" ? "whole number" : "number";
+    return {
+      kind: "number",
+      name: type?.kind === "duration" ? "duration" : name,
+      ...(typeof minimum === "number" && { minimum }),
+      ...(typeof maximum === "number" && maximum < Number.MAX_SAFE_INTEGER && { maximum }),
+    };
+  }
+  const choices = generated.const === undefined ? generated.enum : [generated.const];
+  if (choices === undefined) return text;
+  const isOpen = (type !== undefined && "notation" in type) || title.endsWith(" to");
+  return { kind: "choice", choices: choices.map(String), isOpen };
+}
+
+/** Adds the value that selects a member of a discriminated union. */
+function variantTitle({ properties = {} }: Generated, title: string): string {
+  const selector = Object.values(properties).find((property) => property.const !== undefined);
+  return selector === undefined ? title : `${title}: ${selector.const}`;
+}
+
+/** The schema of a device is the same for all kinds, and has no defaults. */
+function withDeviceDetails(field: FileField): FileField {
+  const all = Object.entries<readonly string[]>(settingsOfKind);
+  const kinds = all.filter(([, settings]) => settings.includes(field.key)).map(([kind]) => kind);
+  const preset = Object.entries(settingDefaults).find(([key]) => key === field.key)?.[1];
+  const presets =
+    typeof preset === "object" ? Object.entries(preset).map(([kind, value]) => `${value} for a ${kind}`) : [];
+  const sentences = [
+    field.meaning,
+    ...(kinds.length === 0 || kinds.length === all.length ? [] : [`For: ${kinds.join(", ")}`]),
+    ...(presets.length === 0 ? [] : [`By default ${presets.join(", ")}`]),
+  ];
+  return { ...field, meaning: sentences.join(". "), defaultValue: presets.length === 0 ? preset : undefined };
+}

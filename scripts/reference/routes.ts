@@ -1,0 +1,102 @@
+// The page of all routes: one table for each contract in the catalog, and one for the routes that have no procedure.
+import { contracts } from "../../packages/catalog/src/contracts.ts";
+import { type Definition, definitions } from "../../packages/client/src/procedures.ts";
+import { pathFields, type Right, subjectOf } from "../../packages/core/procedures/src/procedure.ts";
+import { setupRoutes } from "../../packages/edges/http/src/routes/setup-routes.ts";
+import { memberRoutes } from "../../packages/edges/http/src/testing/ask.ts";
+import { memorySetup } from "../../packages/edges/http/src/testing/memory-acts.ts";
+import { code, codeList, page, prose, section, table, titleOf } from "./markdown.ts";
+
+interface DocumentedRoute {
+  readonly method: string;
+  readonly path: string;
+  readonly summary: string;
+  /** The fields of its query and body. */
+  readonly fields: readonly string[];
+  readonly access: "public" | "authenticated" | Right;
+  /** The rights that it needs when a field of its input is true, by that field. */
+  readonly conditionalRights: Readonly<Record<string, Right>>;
+}
+
+const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples and the conventions, and each peer describes all fields and answers at
+\`/api/v1/openapi.json\`.
+
+- **Needs** is the [right](rights.md) that the caller must have. "Login" means any user, and "nothing" means that no login is needed. Some
+  requests need more, depending on what they ask for: submitting a job also needs the right to run commands.
+- **Takes** lists the parameters other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body for \`POST\`
+  and \`PUT\`.
+- Lists of sessions and tokens show your own. Add \`?all=true\` to see everybody's, if you have that right.
+- The routes that end in \`/changes\` are WebSockets, which stream changes as they happen. \`/api/v1/events\` is also one.
+- The routes below \`/api/class/\` call your apps and reach their objects. They are not listed here.`;
+
+/** The prefix of the procedures that exist only in the tests of the HTTP edge. */
+const TEST_ROUTES = "/api/v1/things";
+
+export function routesPage(): string {
+  const features = Object.entries(contracts).map(([name, contract]) => {
+    const exported: readonly unknown[] = Object.values(contract);
+    const routes = definitions.filter((definition) => exported.includes(definition)).map(routeOf);
+    return { title: titleOf(name), routes };
+  });
+  const sections = [...features, { title: "Logins, setup and other routes", routes: plainRoutes() }]
+    .filter(({ routes }) => routes.length > 0)
+    .map(({ title, routes }) => section(title, tableOf(routes)));
+  return page("Routes", INTRODUCTION, ...sections);
+}
+
+export function routeOf(definition: Definition): DocumentedRoute {
+  const { method = "", path = "" } = definition.http ?? {};
+  const fields = fieldsOf(subjectOf(definition)).filter((field) => !pathFields(path).includes(field));
+  const { allUsersRight, withForce } = "effect" in definition ? definition : {};
+  const conditionalRights = {
+    ...(withForce && { force: withForce }),
+    ...(allUsersRight && { all: allUsersRight }),
+  };
+  return { method, path, summary: definition.summary, fields, access: definition.right, conditionalRights };
+}
+
+/** The routes that have no procedure. */
+export function plainRoutes(): readonly DocumentedRoute[] {
+  const documented = new Set(definitions.map(routeOf).map(nameOf));
+  const routes = [...memberRoutes(), ...setupRoutes({ setup: memorySetup() })]
+    .filter((route) => !route.path.startsWith(TEST_ROUTES) && !documented.has(nameOf(route)))
+    .map((route) => ({
+      ...route,
+      fields: [...fieldsOf(route.query), ...fieldsOf(route.body)],
+      conditionalRights: {},
+    }));
+  // Members and unclaimed nodes have some routes in common.
+  return [...new Map(routes.map((route) => [nameOf(route), route])).values()];
+}
+
+function tableOf(routes: readonly DocumentedRoute[]): string {
+  const rows = routes
+    .toSorted(byPathAndMethod)
+    .map((route) => [code(nameOf(route)), prose(route.summary), needsOf(route), codeList(route.fields)]);
+  return table(["route", "purpose", "needs", "takes"], rows);
+}
+
+function needsOf({ access, conditionalRights, fields }: DocumentedRoute): string {
+  const textOf = ({ resource, verb }: Right): string => code(`${verb} ${resource}`);
+  const usual =
+    typeof access === "string" ? { public: "nothing", authenticated: "login" }[access] : textOf(access);
+  const others = Object.entries(conditionalRights).map(
+    ([field, right]) =>
+      `${fields.includes(field) ? `with ${code(field)}` : "for other users"}, ${textOf(right)}`,
+  );
+  return [usual, ...others].join("; ");
+}
+
+/** Compares by code units, so that the order does not depend on the locale. */
+function byPathAndMethod(one: DocumentedRoute, other: DocumentedRoute): number {
+  if (one.path !== other.path) return one.path < other.path ? -1 : 1;
+  return one.method < other.method ? -1 : 1;
+}
+
+export function nameOf({ method, path }: Pick<DocumentedRoute, "method" | "path">): string {
+  return `${method} ${path}`;
+}
+
+function fieldsOf(schema: object | undefined): readonly string[] {
+  return schema !== undefined && "shape" in schema ? Object.keys(schema.shape as object) : [];
+}

@@ -13,7 +13,7 @@ import type { Client, EventFilter, StreamDefinition } from "@pi-controller/clien
 import { listEvents } from "@pi-controller/nodes/contract";
 import { type GpioStreamQuery, watchPins } from "@pi-controller/pins/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import type { MeshEvent } from "@pi-controller/schema";
+import { formerNodeNames, type MeshEvent } from "@pi-controller/schema";
 import type * as z from "zod";
 import { optionsOf } from "./features.ts";
 import { hasAddedFilter } from "./list-filters.ts";
@@ -206,5 +206,6 @@ function eventLine({
   timestamp,
   type,
 }: Pick<MeshEvent, "data" | "node" | "timestamp" | "type">): string {
-  return [timestamp, node, type, dataText(data)].join("  ");
+  const subject = formerNodeNames([{ data, node, type }]).get(node) ?? node;
+  return [timestamp, subject, type, dataText(data)].join("  ");
 }

@@ -53,4 +53,8 @@ describe("subjectOf", () => {
     expect(subjectOf(removed, new Map())).toBe("pi-old");
     expect(subjectOf(eventOf({ data: {} }), new Map())).toBeNull();
   });
+
+  it("is never the name of something else on a node that is gone", () => {
+    expect(subjectOf(eventOf({ type: "rules.rule.failed", data: { name: "frost" } }), new Map())).toBeNull();
+  });
 });

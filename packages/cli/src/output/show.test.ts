@@ -1,5 +1,6 @@
 import { listBackups } from "@pi-controller/backups/contract";
 import { listClusterPins } from "@pi-controller/kubernetes/contract";
+import { listEvents } from "@pi-controller/nodes/contract";
 import { describe, expect, it } from "vitest";
 import { outputText } from "./show.ts";
 
@@ -35,6 +36,16 @@ describe("command output", () => {
     expect(await outputText(list, named, { format: "yaml", columns: 10 })).toBe(
       'items:\n  - id: "1"\n    name: kitchen\n',
     );
+  });
+
+  it("names a revoked node in all of its events", async () => {
+    const event = { timestamp: new Date().toISOString(), node: "id-of-shed" };
+    const items = [
+      { ...event, type: "security.node.revoked", data: { name: "shed" } },
+      { ...event, type: "rules.rule.failed", data: { name: "frost" } },
+    ];
+    const text = await outputText(listEvents, { items }, { format: undefined, columns: undefined });
+    expect(text).toMatch(/rules\.rule\.failed +shed .*\n.*security\.node\.revoked +shed /);
   });
 
   it("lists cluster backups below mesh backups, and omits them with -o name", async () => {

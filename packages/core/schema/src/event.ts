@@ -19,3 +19,16 @@ export const eventSchema = z.object({
   data: z.record(z.string(), z.unknown()),
 });
 export type MeshEvent = z.infer<typeof eventSchema>;
+
+const DEPARTURES = ["security.node.revoked", "security.node.left", "cluster.node.removed"];
+
+/** The last names of the nodes that these events report as gone, by id. The list of nodes no longer has them. */
+export function formerNodeNames(
+  events: readonly Pick<MeshEvent, "data" | "node" | "type">[],
+): ReadonlyMap<string, string> {
+  return new Map(
+    events.flatMap(({ data: { name }, node, type }) =>
+      DEPARTURES.includes(type) && typeof name === "string" ? [[node, name] as const] : [],
+    ),
+  );
+}

@@ -15,6 +15,7 @@ import {
   type EventFormat,
   eventText,
   eventTypesOf,
+  formerNodeNames,
   type MeshEvent,
   type NodeView,
 } from "@pi-controller/schema";
@@ -93,7 +94,7 @@ export const listRecentEvents = tool({
     const id = node === undefined ? undefined : nodeCalled(node, nodes).id;
     const { items, nextCursor } = await mesh.call(listEvents, { node: id, type, limit, cursor });
     if (nextCursor !== null) mesh.omitted.push("events: older ones");
-    return { events: items.map((event) => describeEvent(event, nodes).line), nextCursor };
+    return { events: describeEvents(items, nodes).map(({ line }) => line), nextCursor };
   },
 });
 
@@ -146,17 +147,27 @@ function nameOf(id: string, nodes: readonly NodeView[]): string {
 
 /** The newest problems and the newest other events, so that routine does not push out the cause of a failure. */
 function notableEvents(events: readonly MeshEvent[], nodes: readonly NodeView[]): string[] {
-  const described = events.map((event) => describeEvent(event, nodes));
+  const described = describeEvents(events, nodes);
   const newest = (isProblem: boolean) =>
     described.filter((each) => each.isProblem === isProblem).slice(0, ENTRIES);
   const notable = new Set([...newest(true), ...newest(false)]);
   return described.filter((each) => notable.has(each)).map(({ line }) => line);
 }
 
-function describeEvent(event: MeshEvent, nodes: readonly NodeView[]): { line: string; isProblem: boolean } {
+interface DescribedEvent {
+  readonly line: string;
+  readonly isProblem: boolean;
+}
+
+function describeEvents(events: readonly MeshEvent[], nodes: readonly NodeView[]): DescribedEvent[] {
+  const names = new Map([...formerNodeNames(events), ...nodes.map(({ id, name }) => [id, name] as const)]);
+  return events.map((event) => describeEvent(event, names));
+}
+
+function describeEvent(event: MeshEvent, names: ReadonlyMap<string, string>): DescribedEvent {
   const seconds = (durationMs: number) => `${Math.round(Math.abs(durationMs) / 1_000)} s`;
   const format: EventFormat = {
-    nodeName: (id) => nameOf(id, nodes),
+    nodeName: (id) => names.get(id) ?? id,
     celsius: (degrees) => `${degrees.toFixed(1)} °C`,
     duration: seconds,
     moment: (timestamp) => timestamp,

@@ -8,7 +8,7 @@ import {
   NODE_ID_PATTERN,
   plainText,
 } from "@pi-controller/cli-kit";
-import type { NodeView } from "@pi-controller/schema";
+import { formerNodeNames, type NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   getNodeMetrics,
@@ -81,7 +81,10 @@ export const cli: FeatureCli = {
     command(listEvents, {
       example: "--node kitchen --since 10m",
       newestPageOnly: true,
-      rows: ({ items }) => items.toReversed(),
+      rows({ items }) {
+        const former = formerNodeNames(items);
+        return items.toReversed().map((event) => ({ ...event, node: former.get(event.node) ?? event.node }));
+      },
       columns: [
         { title: "Time", of: ({ timestamp }) => timestamp },
         { title: "Event", of: ({ type }) => type },

@@ -79,6 +79,16 @@ it("keeps the list if no node is usable", async () => {
   expect(await startCommand(urls)).toEqual({ used: urls, saved: urls });
 });
 
+it("does not ask the address in PICTL_URL for other nodes", async () => {
+  let connections = 0;
+  const server = createServer().on("connection", () => connections++);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { urls } = await liveConnectionOf({ PICTL_URL: url, PICTL_TOKEN: "t" }, undefined);
+  expect({ urls, connections }).toEqual({ urls: [url], connections: 0 });
+});
+
 it.each(["http://192.168.1.3:8080", "https://example.com", "http://127.0.0.1:8080", "nonsense"])(
   "ignores the announced URL %s",
   (url) => {

@@ -11,12 +11,13 @@ export const MAX_URLS = 8;
 const STATUS_TIMEOUT_MS = 5_000;
 export const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
-/** Like `connectionOf`, with the node to use first in `urls`. @throws UsageError as `connectionOf` */
+/** Like `connectionOf`, with the node to use first in `urls`. `PICTL_URL` is used as it is. @throws UsageError as `connectionOf` */
 export async function liveConnectionOf(
   env: NodeJS.ProcessEnv,
   wanted: string | undefined,
 ): Promise<Connection> {
-  return refreshConnection(await connectionOf(env, wanted), settingsFile(env));
+  const connection = await connectionOf(env, wanted);
+  return connection.isFromEnvironment ? connection : refreshConnection(connection, settingsFile(env));
 }
 
 /**

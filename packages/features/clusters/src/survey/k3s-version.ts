@@ -62,7 +62,7 @@ export function checkUpgrade(from: string, to: string): void {
   }
 }
 
-/** For each minor version, the first patch that pins cached images again (k3s-io/k3s issue 14265). */
+/** For each minor version, the first patch that pins cached images again (k3s-io/k3s pull request 14266, backported in July 2026). */
 const FIRST_PINNING_PATCH: Readonly<Record<number, number>> = { 34: 10, 35: 7, 36: 3 };
 const FIRST_PINNING_MINOR = 37;
 

@@ -1,9 +1,13 @@
-import type { FeatureContext } from "@pi-controller/feature";
+import type { WritableDocument } from "@pi-controller/document";
 import { FileCopies, type FileCopiesComponents } from "@pi-controller/files";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { InputFile } from "../contract/attachments.ts";
 import { standingJobsCollection } from "../standing-collection.ts";
 import type { InputFiles } from "./input-files.ts";
+
+interface InputCopiesComponents extends FileCopiesComponents {
+  readonly documents: { readonly mesh: Pick<WritableDocument, "collection"> };
+}
 
 /**
  * Keeps the input files of schedules and services on three nodes. Otherwise a job could not move away from a node that is
@@ -12,7 +16,7 @@ import type { InputFiles } from "./input-files.ts";
  * @param wanted the input files of the schedules and services that this node has accepted
  */
 export function inputCopies(
-  context: FileCopiesComponents & Pick<FeatureContext, "documents">,
+  context: InputCopiesComponents,
   inputs: Pick<InputFiles, "fetch">,
   wanted: () => readonly InputFile[],
 ): Service {

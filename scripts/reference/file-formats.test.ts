@@ -63,9 +63,12 @@ describe("the JSON Schemas", () => {
     const [example = ""] = filesInManual(/^devices:[^]*^rules:[^]*^jobs:/m);
     const home = await readHomeFile(example);
     for (const section of sections) {
-      vi.spyOn(section, "load").mockResolvedValue((home.get(section) ?? []).map(({ spec }) => spec));
+      vi.spyOn(section, "load").mockResolvedValue((home.sections.get(section) ?? []).map(({ spec }) => spec));
     }
-    const mesh = { names: { labels: () => Promise.resolve(new Map([[NODE, "pi-a"]])) } };
+    const mesh = {
+      timeZone: () => Promise.resolve("Europe/Berlin"),
+      names: { labels: () => Promise.resolve(new Map([[NODE, "pi-a"]])) },
+    };
     const exported = await exportHome(mesh as unknown as Parameters<typeof exportHome>[0]);
     expect(exported).toContain("maxOnSeconds: 7200");
     expect(problemsOf("home", exported)).toBe("");

@@ -71,7 +71,8 @@ export function homeFormat(): FileFormat {
     const item = object(capitalized(noun), key === "devices" ? own.map(withDeviceDetails) : own);
     return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${key}`);
   });
-  return { title: "Pi-Controller home file", root: object("Sections", fields) };
+  const timeZone = optional("timeZone", text, "Sets the mesh's time zone, such as `Europe/Berlin`");
+  return { title: "Pi-Controller home file", root: object("Fields of a home file", [timeZone, ...fields]) };
 }
 
 /** @param readers how pictl reads the fields */

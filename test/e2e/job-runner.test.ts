@@ -327,13 +327,15 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
   it("leaves no container on the card after a power cut", async () => {
     const containers = () => machine.run(["podman", "ps", "--all", "--format={{.Names}}"]);
     const id = await serve({ program: inContainer("echo ready; exec sleep 600") });
+    await ended(await submit("true"));
+    expect(await containers()).toContain(id);
     await machine.run(["podman", "create", "--name=bystander", "--network=host", BUSYBOX_IMAGE, "true"]);
     await machine.pullPlug();
     await machine.powerOn();
     runner = newRunner();
-    expect(await containers()).toContain(id);
+    // The peer removes it when it starts, although it knows nothing of this run.
+    await expect.poll(containers, { interval: 1_000 }).toBe("bystander");
     expect(await runner.wait(id)).toMatchObject({ reason: "lost" });
-    expect(await containers()).toBe("bystander");
   });
 
   it("keeps results and output across a reboot, and reports interrupted runs as lost", async () => {

@@ -39,7 +39,7 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
       const id = "nightly";
       // Due in about half a year, whenever the test runs.
       const cron = `30 2 1 ${((new Date().getMonth() + 6) % 12) + 1} *`;
-      const schedule = { cron, timeZone: "europe/berlin", overlap: "allow" };
+      const schedule = { cron, timeZone: "europe/berlin", overlap: "allow" as const };
       const spec = { ...inCluster, name: id, schedule };
       await submit({ ...spec, secrets: { OLD: "first-secret" } });
       const job = await submit({ ...spec, command: ["true"], secrets: { KEY: "second-secret" } });

@@ -11,7 +11,7 @@ import { repositoryManifest, secondsSince } from "./processes.ts";
 
 const USAGE = `Usage: npm run container -- [--arch ARCHITECTURE]...
 
-Builds a container image for each architecture, in dist/packages, with files for Compose and Kubernetes that run it: see docs/container.md.
+Builds a container image for each architecture, in dist/packages, with files for Compose and Kubernetes that run it: see docs/guides/container.md.
 
   --arch ARCHITECTURE  ${Object.keys(architectures).join(" or ")}; both by default
 `;

@@ -13,7 +13,7 @@ Adds Pi-Controller to a copy of a Raspberry Pi OS Lite (64-bit) image. Does not 
 
   --from IMAGE     the image that you have downloaded, .img or .img.xz
   --to FILE        the new image; by default next to the original
-  --settings FILE  name, Wi-Fi, join token and more for the Pis that boot from it: a pi-controller.yaml, see docs/image.md
+  --settings FILE  name, Wi-Fi, join token and more for the Pis that boot from it: a pi-controller.yaml, see docs/guides/image.md
   --url ADDRESS    where others will download the new image: used in the manifest for Raspberry Pi Imager
 `;
 

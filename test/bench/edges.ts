@@ -1,4 +1,4 @@
-// What reading one pin costs through each edge: `npm run bench -- edges`. The method is in docs/figures.md.
+// What reading one pin costs through each edge: `npm run bench -- edges`. The method is in docs/internals/figures.md.
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { GpioView } from "@pi-controller/hardware/schemas";

@@ -15,7 +15,7 @@ afterAll(() => cleanup.run());
 
 /** The guide's example, on the node that pictl does not talk to, and with a secret. */
 const HOME =
-  `${examplesInSection("docs/home-file.md", "Format")[0]?.text.trimEnd()}\n    secrets: [API_KEY]\n`
+  `${examplesInSection("docs/guides/home-file.md", "Format")[0]?.text.trimEnd()}\n    secrets: [API_KEY]\n`
     .replaceAll("pi-a", "pi-b")
     .replace("chip: bme280", "chip: bme280\n    interval: 1s");
 const SECRET = "correct horse battery staple";

@@ -218,9 +218,9 @@ const LISTENER = {
   spec: { nodeSelector: { "kubernetes.io/hostname": "pi-b" }, pin: 27, mode: "input" },
 };
 
-/** Returns the code block of docs/PAGE.md that starts with this text. */
+/** Returns the code block of docs/guides/PAGE.md that starts with this text. */
 function example(page: string, start: string): string {
-  const file = `docs/${page}.md`;
+  const file = `docs/guides/${page}.md`;
   const blocks = examplesIn(file, readFileSync(join(repositoryRoot, file), "utf8"));
   const found = blocks.find(({ text }) => text.startsWith(start));
   if (found === undefined) throw new Error(`${file} has no example that starts with "${start}"`);

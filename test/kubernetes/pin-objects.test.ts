@@ -99,7 +99,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
 
     it("runs the manual's examples, and the role in them allows pins but not quotas", async () => {
       const examples = ["Pin objects", "Roles"].flatMap((heading) =>
-        examplesInSection("docs/kubernetes.md", heading),
+        examplesInSection("docs/guides/kubernetes.md", heading),
       );
       for (const { language, text } of examples) {
         const file = /^# (.+\.yaml)$/m.exec(text)?.[1];
@@ -221,7 +221,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
       const blink = join(directory, "blink.yaml");
       writeFileSync(
         blink,
-        examplesInSection("docs/kubernetes.md", "Pins in pods").find(({ text }) =>
+        examplesInSection("docs/guides/kubernetes.md", "Pins in pods").find(({ text }) =>
           text.includes("# blink.yaml"),
         )?.text ?? "",
       );

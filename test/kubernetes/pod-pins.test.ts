@@ -141,9 +141,10 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
   afterAll(() => cleanup.run());
 
   it("work as the manual says", async () => {
-    const [manifests = "", commands = ""] = examplesInSection("docs/kubernetes.md", "Pins in pods").map(
-      ({ text }) => text,
-    );
+    const [manifests = "", commands = ""] = examplesInSection(
+      "docs/guides/kubernetes.md",
+      "Pins in pods",
+    ).map(({ text }) => text);
     expect(await cluster.shell(commands, { "blink.yaml": manifests })).toMatch(/high/);
     await allPinsAreFree();
   });

@@ -6,13 +6,13 @@ import { statusByHttps } from "./https-status.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
-/** Starts nginx in front of a peer, as docs/proxies.md says: at `/`, and under `/pi/`. */
+/** Starts nginx in front of a peer, as docs/guides/proxies.md says: at `/`, and under `/pi/`. */
 export async function startNginx(cleanup: Cleanup, peerUrl: string, port: number): Promise<void> {
   const directory = cleanup.temporaryDirectory();
   const [key, certificate] = ["key.pem", "certificate.pem"].map((name) => join(directory, name));
   const request = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=proxy"];
   execFileSync("openssl", [...request, "-keyout", `${key}`, "-out", `${certificate}`], { stdio: "pipe" });
-  const documented = readFileSync(join(repositoryRoot, "docs", "proxies.md"), "utf8");
+  const documented = readFileSync(join(repositoryRoot, "docs/guides/proxies.md"), "utf8");
   const [atRoot = "", underPath = ""] = Array.from(
     documented.matchAll(/```nginx\n(.*?)```/gs),
     ([, lines]) => lines,

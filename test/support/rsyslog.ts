@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import type { Cleanup } from "./peer-process.ts";
 
-/** Debian's rsyslog on loopback, with inputs like those in docs/logs.md. */
+/** Debian's rsyslog on loopback, with inputs like those in docs/guides/logs.md. */
 export class Rsyslog {
   readonly ports: { readonly tcp: number; readonly tls: number };
   /** Its self-signed certificate for 127.0.0.1. */

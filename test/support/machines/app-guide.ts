@@ -1,4 +1,4 @@
-// Follows docs/apps.md on test machines, with the guide's own files and commands.
+// Follows docs/guides/apps.md on test machines, with the guide's own files and commands.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { examplesInSection } from "../examples.ts";
@@ -8,7 +8,7 @@ import { writeProgramImage } from "../program-images.ts";
 import { PORT } from "./installed-peer.ts";
 import type { MachineMesh } from "./machine-mesh.ts";
 
-const GUIDE = "docs/apps.md";
+const GUIDE = "docs/guides/apps.md";
 const DIRECTORY = "/root/guide";
 
 export interface AppGuide {

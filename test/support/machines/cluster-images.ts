@@ -14,7 +14,7 @@ interface ImageIndex {
 
 /**
  * Writes the images archive of a test cluster, which pulls nothing. It holds the test image under its own name, under that of the
- * pause image, and under those that docs/kubernetes.md uses, so that the manual's examples run unchanged.
+ * pause image, and under those that docs/guides/kubernetes.md uses, so that the manual's examples run unchanged.
  *
  * @param directory an empty directory
  * @returns the path of the tar archive in it
@@ -40,6 +40,6 @@ export async function writeClusterImages(directory: string): Promise<string> {
 }
 
 async function imagesOfManual(): Promise<readonly string[]> {
-  const page = await readFile(join(repositoryRoot, "docs/kubernetes.md"), "utf8");
+  const page = await readFile(join(repositoryRoot, "docs/guides/kubernetes.md"), "utf8");
   return page.match(/(?<=^[ -]+image: )\S+/gm) ?? [];
 }

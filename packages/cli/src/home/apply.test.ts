@@ -8,7 +8,7 @@ import * as z from "zod";
 import { type ApplyOptions, applyHome } from "./apply.ts";
 import { exportHome } from "./export.ts";
 
-const guide = readFileSync(new URL("../../../../docs/home-file.md", import.meta.url), "utf8");
+const guide = readFileSync(new URL("../../../../docs/guides/home-file.md", import.meta.url), "utf8");
 const HOME = /```yaml\n([^`]*)```/.exec(guide)?.[1] ?? "";
 const nodes = [
   { id: `12D3KooW${"a".repeat(44)}`, name: "pi-a", membership: { state: "alive" } },

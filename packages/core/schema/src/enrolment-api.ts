@@ -114,7 +114,7 @@ export type RevocationQuestion = z.infer<typeof revocationQuestionSchema>;
 
 /** The signed statements that prove that the node was revoked or has left. Empty if neither is known. */
 export const revocationAnswerSchema = z.object({
-  /** The node that asked verifies them itself: see docs/protocol/statements.md. */
+  /** The node that asked verifies them itself: see docs/internals/protocol/statements.md. */
   envelopes: z
     .array(
       z.object({

@@ -1,4 +1,4 @@
-// Peer-to-peer messages about jobs; see docs/protocol/jobs.md. The feature loads this file even when it is unused.
+// Peer-to-peer messages about jobs; see docs/internals/protocol/jobs.md. The feature loads this file even when it is unused.
 import { type PeerInput, type PeerOutput, peerMethods } from "@pi-controller/mesh";
 import { pollSchema, procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";

@@ -1,4 +1,4 @@
-// How commands begin and end: "Operating" and "Interlocks" in docs/devices.md, and "When an input fails" in docs/rules.md.
+// How commands begin and end: "Operating" and "Interlocks" in docs/guides/devices.md, and "When an input fails" in docs/guides/rules.md.
 import type { SetAction } from "./events.ts";
 import { type Command, type Either, type NodeState, type Output, type Rule, wallTimeOf } from "./state.ts";
 

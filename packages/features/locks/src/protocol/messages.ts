@@ -1,4 +1,4 @@
-// Peer-to-peer lock messages; see docs/protocol/locks.md. Times are durations, because clocks are never compared.
+// Peer-to-peer lock messages; see docs/internals/protocol/locks.md. Times are durations, because clocks are never compared.
 import { peerMethod } from "@pi-controller/mesh";
 import * as z from "zod";
 import { leaseIdSchema, lockNameSchema } from "../contract/index.ts";

@@ -1,4 +1,4 @@
-// The requests between peers. docs/protocol/topology.md has their formats.
+// The requests between peers. docs/internals/protocol/topology.md has their formats.
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import { testBandwidth } from "../contract/index.ts";

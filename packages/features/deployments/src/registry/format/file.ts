@@ -1,4 +1,4 @@
-// Translates the files that users write into the model. docs/packages.md describes them.
+// Translates the files that users write into the model. docs/reference/packages.md describes them.
 import { parseTypedYaml } from "@pi-controller/runtime/yaml";
 import { MeshError, wrongFileKind } from "@pi-controller/schema";
 import type { ClassSpec, DeploymentRequest, Package } from "../model.ts";

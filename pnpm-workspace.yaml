@@ -3,6 +3,7 @@ packages:
   - packages/core/*
   - packages/features/*
   - packages/edges/*
+  - manual
   - peer
   - ui
   - test

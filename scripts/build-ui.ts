@@ -1,31 +1,53 @@
-// Builds the web UI when its sources have changed since the last time.
+// Builds the web UI and the manual, each when its sources have changed since the last time.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fingerprintOf } from "./fingerprint.ts";
-import { repositoryRoot, run, secondsSince } from "./processes.ts";
+import { nodeCommand, repositoryRoot, run, secondsSince } from "./processes.ts";
 
 export const uiDirectory = join(repositoryRoot, "ui", "dist");
-const stamp = join(uiDirectory, ".sources");
+/** Peers serve the manual as part of the UI's files. */
+export const manualDirectory = join(uiDirectory, "manual");
 
-/** @throws Error when the build fails; what was built before is left alone */
+const UI_SOURCES = [
+  "ui/{src,public}/**/*",
+  "ui/*.{ts,html,json}",
+  "packages/{schema,client,core/*,features/*}/src/**/*.ts",
+  "pnpm-lock.yaml",
+];
+
+export const MANUAL_SOURCES: readonly string[] = ["{docs,firmware-notes,manual/src}/**/*", "*.md"];
+
+/** @throws Error when a build fails */
 export async function buildUi(): Promise<void> {
-  const sources = fingerprint();
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === sources) return;
-  const startedMs = performance.now();
   const vite = join(repositoryRoot, "ui", "node_modules", ".bin", "vite");
-  const code = await run([vite, "build", "--logLevel", "warn"], { cwd: join(repositoryRoot, "ui") });
-  if (code !== 0) throw new Error("The web UI failed to build: see above.");
-  writeFileSync(stamp, sources);
-  console.log(`Built the web UI (${secondsSince(startedMs)}).`);
+  await buildIfChanged("web UI", uiDirectory, UI_SOURCES, () =>
+    run([vite, "build", "--logLevel", "warn"], { cwd: join(repositoryRoot, "ui") }),
+  );
+  // Second, because Vite empties the directory.
+  await buildIfChanged("manual", manualDirectory, MANUAL_SOURCES, () =>
+    run([...nodeCommand, "manual/src/build.ts", manualDirectory], { cwd: repositoryRoot }),
+  );
 }
 
-function fingerprint(): string {
-  return fingerprintOf([
-    "ui/{src,public}/**/*",
-    "ui/*.{ts,html,json}",
-    "packages/{schema,client,core/*,features/*}/src/**/*.ts",
-    "pnpm-lock.yaml",
-  ]);
+/** The fingerprint of the sources that a directory was built from; undefined if it is not built. */
+export function builtFrom(directory: string): string | undefined {
+  const stamp = join(directory, ".sources");
+  return existsSync(stamp) ? readFileSync(stamp, "utf8") : undefined;
+}
+
+/** @param build returns an exit code */
+async function buildIfChanged(
+  what: string,
+  directory: string,
+  patterns: readonly string[],
+  build: () => Promise<number>,
+): Promise<void> {
+  const sources = fingerprintOf(patterns);
+  if (builtFrom(directory) === sources) return;
+  const startedMs = performance.now();
+  if ((await build()) !== 0) throw new Error(`The ${what} failed to build: see above.`);
+  writeFileSync(join(directory, ".sources"), sources);
+  console.log(`Built the ${what} (${secondsSince(startedMs)}).`);
 }
 
 if (import.meta.main) await buildUi();

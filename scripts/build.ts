@@ -1,7 +1,6 @@
 // `npm run build`: the peer without its dependencies' folders, with the web UI beside it, in dist/.
 import {
   cpSync,
-  existsSync,
   globSync,
   mkdirSync,
   readdirSync,
@@ -14,7 +13,7 @@ import { basename, join } from "node:path";
 import { build } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
-import { buildUi, uiDirectory } from "./build-ui.ts";
+import { buildUi, builtFrom, manualDirectory, uiDirectory } from "./build-ui.ts";
 import { copyAddons } from "./bundle-addons.ts";
 import {
   builtinsWhenUsed,
@@ -137,12 +136,19 @@ const LAYERS: MergeOptions["layers"] = {
   },
 };
 
-const stamp = join(bundleDirectory, ".sources");
-
 /** Makes dist/peer.mjs and dist/pictl.mjs with their launchers, and dist/ui, unless they are there for these sources. */
 export async function buildPeer(): Promise<void> {
   const sources = fingerprintOf(PEER_SOURCES);
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === sources) return;
+  if (builtFrom(bundleDirectory) !== sources) await buildPrograms(sources);
+  // A change to the manual alone is not worth a new bundle.
+  const manual = join(bundleDirectory, "ui", "manual");
+  if (builtFrom(manual) === builtFrom(manualDirectory)) return;
+  rmSync(manual, { recursive: true, force: true });
+  cpSync(manualDirectory, manual, { recursive: true });
+}
+
+/** @param sources their fingerprint */
+async function buildPrograms(sources: string): Promise<void> {
   const startedMs = performance.now();
   const { version } = repositoryManifest();
   mkdirSync(bundleDirectory, { recursive: true });
@@ -189,7 +195,7 @@ export async function buildPeer(): Promise<void> {
   copyAddons(bundleDirectory, repositoryRoot);
   await buildHelper(bundleDirectory);
   await buildCli(bundleDirectory, version);
-  writeFileSync(stamp, sources);
+  writeFileSync(join(bundleDirectory, ".sources"), sources);
   console.log(`Built dist/peer.mjs (${secondsSince(startedMs)}).`);
 }
 

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { findProgram } from "../test/support/find-program.ts";
 import { buildPeer, PEER_SOURCES } from "./build.ts";
-import { buildUi } from "./build-ui.ts";
+import { buildUi, MANUAL_SOURCES } from "./build-ui.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { type Architecture, architectures, wantedArchitectures } from "./package/architecture.ts";
 import { packageFile, packagesDirectory, packFor } from "./package/debian-package.ts";
@@ -28,9 +28,9 @@ is an apt repository that any web server can serve: see docs/guides/install.md.
 /** The sources of a package. */
 const SOURCES = [
   ...PEER_SOURCES,
+  ...MANUAL_SOURCES,
   "scripts/{package,processes,programs}.ts",
-  "{scripts/package,packaging,firmware-notes}/**/*",
-  "docs/guides/install.md",
+  "{scripts/package,packaging}/**/*",
 ];
 
 /** Builds packages, keeping any whose sources are unchanged. @returns their paths */

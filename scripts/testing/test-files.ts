@@ -8,8 +8,7 @@ import { repositoryRoot } from "../processes.ts";
 export const projectPatterns = {
   unit: [
     "packages/**/src/**/*.test.ts",
-    "peer/src/**/*.test.ts",
-    "ui/src/**/*.test.ts",
+    "{manual,peer,ui}/src/**/*.test.ts",
     "scripts/**/*.test.ts",
     "test/bench/**/*.test.ts",
     "test/nemesis/**/*.test.ts",

@@ -13,7 +13,7 @@ export interface WorkspacePackage {
   readonly dependencies: readonly string[];
 }
 
-const PATTERNS = ["packages/*", "packages/{core,edges,features}/*", "{peer,test,ui}"];
+const PATTERNS = ["packages/*", "packages/{core,edges,features}/*", "{manual,peer,test,ui}"];
 
 /** Reads the packages of the repository at `root`, sorted by name. */
 export function readWorkspace(root: string): WorkspacePackage[] {

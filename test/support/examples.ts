@@ -28,7 +28,7 @@ const MACHINES = /(^|[|&]) *(sudo|ssh|scp|npm|kubectl|docker|podman)\b/m;
 
 const MANUAL = ["README.md", "{docs,firmware-notes}/**/*.md"];
 /** Their examples build, test or change a checkout, or are fragments of code: they are never run. */
-const BESIDE_THE_CODE = ["{packages,peer,ui,packaging,scripts,test}/**/README.md"];
+const BESIDE_THE_CODE = ["{manual,packages,peer,ui,packaging,scripts,test}/**/README.md"];
 
 /** The pages of the manual and the READMEs beside the code, relative to the repository. */
 export function pagesOfManual(): readonly string[] {

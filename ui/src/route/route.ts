@@ -50,7 +50,7 @@ export function pageLink({ routes: [{ path }] }: Page): string {
   return path === "" ? "./" : path;
 }
 
-/** Whether a path belongs to the UI, and not to a file or the API. */
+/** Whether a path belongs to the UI, and not to a file, the API or the manual. */
 export function isPage(path: string): boolean {
-  return !path.startsWith("/api/") && !/\.[a-z0-9]+$/i.test(path);
+  return !/^\/(api|manual)\//.test(path) && !/\.[a-z0-9]+$/i.test(path);
 }

@@ -1,6 +1,6 @@
 /**
- * All routes of a member that need no authentication, apart from the UI's files, which contain no mesh data. A test
- * compares the route table with this list, so making a route public requires a line here.
+ * All routes of a member that need no authentication, apart from the files of the UI and the manual, which contain no
+ * mesh data. A test compares the route table with this list, so making a route public requires a line here.
  */
 export const publicRoutes: readonly string[] = [
   // Liveness and readiness, without the reasons for a failure.

@@ -16,6 +16,9 @@ async function builtUi(): Promise<string> {
   await writeFile(join(directory, ".env"), "the secret");
   await writeFile(join(directory, "assets/index-B4dsf8_2.js"), "console.log(1)");
   await writeFile(join(directory, "assets/index-B4dsf8_2.js.gz"), gzipSync("console.log(1)"));
+  await mkdir(join(directory, "manual/guides"), { recursive: true });
+  await writeFile(join(directory, "manual/index.html"), "<title>Manual</title>");
+  await writeFile(join(directory, "manual/guides/rules.html"), "<title>Rules</title>");
   await symlink(join(root, "secret.txt"), join(directory, "link.txt"));
   return directory;
 }
@@ -87,4 +90,25 @@ describe("the UI", () => {
     expect(response.status).toBe(503);
     expect(await response.text()).toContain("The web UI is not built");
   });
+});
+
+describe("the manual", () => {
+  it.each([
+    ["/manual", "/manual/", "Manual"],
+    ["/manual/", "/manual/", "Manual"],
+    ["/manual/guides/rules", "/manual/guides/rules.html", "Rules"],
+    ["/manual/guides/rules.html", "/manual/guides/rules.html", "Rules"],
+  ])("opens %s at %s", async (path, finalPath, title) => {
+    const { url } = await startApi({ uiDirectory: await builtUi() });
+    const page = await fetch(url + path);
+    expect([page.url, await page.text()]).toEqual([url + finalPath, `<title>${title}</title>`]);
+  });
+
+  it.each(["/manual/gone", "/manual/gone.html", "/manual/guides/", "/manual/guides/rules.html/"])(
+    "has no page at %s",
+    async (path) => {
+      const { url } = await startApi({ uiDirectory: await builtUi() });
+      expect((await fetch(url + path)).status).toBe(404);
+    },
+  );
 });

@@ -1,5 +1,5 @@
 import { open, realpath } from "node:fs/promises";
-import { extname, join, sep } from "node:path";
+import { basename, extname, join, sep } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
 import { percentDecoded } from "../routes/router.ts";
 
@@ -29,6 +29,9 @@ const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
 /** The base element in the built page, which is relative to the requested path. */
 const OWN_BASE = '<base href="./">';
+
+/** The manual's folder among the UI's files. */
+const MANUAL = "manual";
 
 const MISSING = ["ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
 
@@ -73,7 +76,7 @@ export const SETUP_UI_NOT_BUILT =
 export type UiFiles = (path: string, encodings: string) => Promise<UiAnswer | undefined>;
 
 /**
- * Serves the built UI. Files are read for every request, so a new build needs no restart.
+ * Serves the built UI and the manual. Files are read for every request, so a new build needs no restart.
  *
  * @param notBuilt the HTML to show while there is no UI
  */
@@ -81,6 +84,7 @@ export function uiFiles(directory: string | undefined, notBuilt: string): UiFile
   async function answer(path: string, encodings: string): Promise<UiAnswer | undefined> {
     const asset = assetPathOf(path);
     if (asset === undefined) return undefined;
+    if (asset === MANUAL || asset.startsWith(`${MANUAL}/`)) return readManual(path, asset, encodings);
     const file = asset === "" ? undefined : await read(asset, encodings);
     if (file !== undefined) return file;
     // A missing script must not be answered with a page; a page of the UI's router has no extension.
@@ -89,6 +93,16 @@ export function uiFiles(directory: string | undefined, notBuilt: string): UiFile
     if (page !== undefined) return page;
     const headers = { "content-type": contentTypeOf(".html"), "cache-control": "no-store" };
     return { status: 503, body: Buffer.from(notBuilt), headers };
+  }
+
+  /** The manual is a static site. Its links are relative, so a page is served only at its own URL. */
+  async function readManual(path: string, asset: string, encodings: string): Promise<UiAnswer | undefined> {
+    if (path.endsWith("/")) return read(`${asset}/index.html`, encodings);
+    if (extname(asset) !== "") return read(asset, encodings);
+    const isPage = (await readBytes(`${asset}.html`)) !== undefined;
+    if (!isPage && (await readBytes(`${asset}/index.html`)) === undefined) return undefined;
+    const location = `${encodeURIComponent(basename(asset))}${isPage ? ".html" : "/"}`;
+    return { status: 302, body: Buffer.alloc(0), headers: { location } };
   }
 
   /** Sets the page's base relative to the requested path, because a proxy may have stripped a prefix. */

@@ -17,7 +17,7 @@ export interface WebhookBody {
   readonly title: string;
 }
 
-/** Accepts requests to `/hooks/ID` only with a valid signature. The rule is the one in docs/guides/alerts.md. */
+/** Accepts requests to `/hooks/ID` only with a valid signature. The rule is the one in docs/reference/alerts.md. */
 export async function startWebhook(
   cleanup: Cleanup,
   id: string,

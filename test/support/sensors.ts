@@ -4,7 +4,7 @@ import { join } from "node:path";
 /**
  * Sets what a peer's simulated sensors report from their next reading on, replacing earlier lines.
  *
- * @param lines such as `bme280 temperature=30` or `28-0316a279b1ff unplugged`; see docs/guides/sensors.md
+ * @param lines such as `bme280 temperature=30` or `28-0316a279b1ff unplugged`; see docs/reference/sensors.md
  */
 export function setSensors(peer: { readonly dataDirectory: string }, ...lines: readonly string[]): void {
   const path = join(peer.dataDirectory, "simulated-sensors");

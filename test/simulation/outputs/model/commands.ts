@@ -1,4 +1,5 @@
-// How commands begin and end: "Operating" and "Interlocks" in docs/guides/devices.md, and "When an input fails" in docs/guides/rules.md.
+// How commands begin and end: "Why an output is on or off" and "Interlocks" in docs/reference/devices.md,
+// "Switch it on and off" in docs/guides/devices.md, and "When an input fails" in docs/reference/rules.md.
 import type { SetAction } from "./events.ts";
 import { type Command, type Either, type NodeState, type Output, type Rule, wallTimeOf } from "./state.ts";
 

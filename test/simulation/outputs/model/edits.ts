@@ -1,4 +1,4 @@
-// What saving and deleting does: "Editing" in docs/guides/devices.md.
+// What saving and deleting does: "Editing" in docs/reference/devices.md.
 import { isDeepStrictEqual } from "node:util";
 import { interrupt } from "./commands.ts";
 import type { SwitchSettings } from "./events.ts";

@@ -1,4 +1,4 @@
-// "Why an output is on or off" and "Interlocks" in docs/guides/devices.md, and "Thermostats" in docs/guides/rules.md.
+// "Why an output is on or off" and "Interlocks" in docs/reference/devices.md, and "Thermostats" in docs/reference/rules.md.
 import { currentCommand, endCommands, noteEffects, rivalsOf, thermostatOf } from "./commands.ts";
 import type { Thermostat } from "./events.ts";
 import type { Command, NodeState, Output, RuleRun } from "./state.ts";

@@ -1,4 +1,4 @@
-// Triggers, lost inputs and suspensions, as in docs/guides/rules.md.
+// Triggers, lost inputs and suspensions, as in docs/reference/rules.md.
 import { endCommands, fallBack, forgetLast, operate } from "./commands.ts";
 import type { RuleSpec } from "./events.ts";
 import {

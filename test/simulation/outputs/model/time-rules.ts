@@ -1,4 +1,4 @@
-// The trigger `time` in docs/guides/rules.md.
+// The trigger `time` in docs/reference/rules.md.
 import { dueTimes } from "./berlin-time.ts";
 import { endCommands, forgetLast } from "./commands.ts";
 import { fire, type RunningRule, runningRules } from "./rules.ts";

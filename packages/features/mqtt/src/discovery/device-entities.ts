@@ -140,7 +140,7 @@ function sensorOf(device: DeviceInfo, channel: Channel) {
     const contact = { device_class: "opening", payload_on: "OFF", payload_off: "ON" };
     return { platform: "binary_sensor", ...(kind === "contact" ? contact : {}) } as const;
   }
-  const unit = kind === "counter" ? channel.unit.split("/").map(standardUnit).join("/") : channel.unit;
+  const unit = kind === "counter" ? counterUnit(device, channel) : channel.unit;
   return {
     platform: "sensor",
     device_class: sensorClass({ ...channel, unit }, device),
@@ -148,6 +148,15 @@ function sensorOf(device: DeviceInfo, channel: Channel) {
     unit_of_measurement: unit === "" ? undefined : unit,
     suggested_display_precision: channel.decimals,
   } as const;
+}
+
+/**
+ * Earlier releases stored and announced a unit as it was typed. Home Assistant stops an entity's statistics if `l` becomes `L`,
+ * so the spelling is corrected only if it takes both as the same, or the user has asked for a meter.
+ */
+function counterUnit({ meter }: DeviceInfo, { unit }: Channel): string {
+  const mayChange = meter !== undefined || unit === "m3" || unit === "ft3";
+  return mayChange ? unit.split("/").map(standardUnit).join("/") : unit;
 }
 
 function capitalised(name: string): string {

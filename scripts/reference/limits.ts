@@ -148,7 +148,7 @@ const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, value: 
     ["Secrets of a job", count(attachments.MAX_SECRETS)],
     ["All secrets of a job together", bytes(attachments.MAX_SECRETS_BYTES)],
     ["Jobs whose secrets a node keeps", count(deposits.MAX_DEPOSITS)],
-    ["Schedules in a cluster", count(clusterJobs.MAX_SCHEDULES)],
+    ["Schedules in a cluster", count(jobs.MAX_CLUSTER_SCHEDULES)],
     ["Unfinished jobs in a cluster", count(clusterJobs.MAX_ACTIVE_JOBS)],
     ["Finished jobs that a cluster keeps", count(clusterJobs.MAX_ENDED_JOBS)],
     ["The name of a schedule in a cluster", characters(cronJobs.MAX_CRON_JOB_NAME_LENGTH)],

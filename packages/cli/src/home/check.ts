@@ -4,10 +4,10 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import type { Caller } from "@pi-controller/cli-kit";
 import { checkInterlockAmong, checkWiring } from "@pi-controller/devices/checks";
 import { MAX_DEVICES_PER_NODE } from "@pi-controller/devices/contract";
-import { jobKindOf, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
+import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
 import { checkRule } from "@pi-controller/rules/checks";
 import { inputOf, MAX_RULES_PER_NODE, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
-import { coreManifest, type Manifest, type NodeView } from "@pi-controller/schema";
+import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
 import { checkPins } from "./check-pins.ts";
 import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
@@ -27,6 +27,9 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   checkCount(components, plan.of(devices), MAX_DEVICES_PER_NODE, ({ node }) => `devices on ${nameOf(node)}`);
   checkCount(components, plan.of(jobs), MAX_STANDING_JOBS, ({ placement }) =>
     placement.kind === "cluster" ? undefined : "schedules and services",
+  );
+  checkCount(components, plan.of(jobs), MAX_CLUSTER_SCHEDULES, ({ placement }) =>
+    placement.kind === "cluster" ? `schedules in cluster ${placement.cluster}` : undefined,
   );
   components.problems.throwIfAny();
   const planned = await checkDevices(components, plan);
@@ -91,6 +94,11 @@ async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): P
 }
 
 async function checkJobs({ env, mesh, problems }: CheckComponents, plan: Plan): Promise<void> {
+  // A node also counts the jobs that the plan deletes.
+  const unlessRoomIsMade = (error: unknown): void => {
+    const isFull = error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED";
+    if (!isFull || plan.of(jobs).deletions.length === 0) throw error;
+  };
   for (const save of plan.of(jobs).saves.filter(({ before, spec }) => needsSubmission(spec, before))) {
     const { paused: _, secrets, ...spec } = save.spec;
     if (jobKindOf(spec) === "once") {
@@ -105,7 +113,7 @@ async function checkJobs({ env, mesh, problems }: CheckComponents, plan: Plan): 
         message: `saving this job needs the environment variable ${variable}`,
       });
     }
-    await problems.attempt(save, () => mesh.call(planJob, spec));
+    await problems.attempt(save, () => mesh.call(planJob, spec).catch(unlessRoomIsMade));
   }
 }
 

@@ -23,7 +23,7 @@ type Input<Definition extends { input: z.ZodType }> = z.output<Definition["input
 type Output<Definition extends { output: z.ZodType }> = z.input<Definition["output"]>;
 
 export interface QueryComponents extends GatherComponents, Pick<SchedulerContext, "trust"> {
-  readonly submissions: Pick<Submissions, "targetsOf">;
+  readonly submissions: Pick<Submissions, "requireRoomFor" | "targetsOf">;
 }
 
 /** Answers questions about jobs for the whole mesh. */
@@ -116,6 +116,7 @@ export class Queries {
     checkSpec(spec, [], now());
     requireRole(this.#components, spec);
     const targets = submissions.targetsOf(spec);
+    submissions.requireRoomFor(spec);
     const isAnywhere = placement.kind === "anywhere";
     const covered = isAnywhere
       ? rankNodes(spec.name ?? "", members.facts(), () => 0).map(({ id }) => id)

@@ -168,13 +168,21 @@ export class Submissions {
     return targets.filter((node) => suitable.some(({ id }) => id === node));
   }
 
+  /** @throws MeshError RESOURCE_EXHAUSTED if there are too many jobs of its kind */
+  requireRoomFor(spec: JobSpec): void {
+    const { openJobs, store } = this.#components;
+    if (jobKindOf(spec) === "once")
+      return requireRoom(openJobs(), MAX_OPEN_JOBS, "unfinished jobs on this node");
+    const others = store.standingJobs().filter(({ id }) => id !== spec.name);
+    requireRoom(others.length, MAX_STANDING_JOBS, "schedules and services");
+  }
+
   #define(given: JobSpec, call: Origin): JobDefinition {
-    const { members, newId, nodes, openJobs, store } = this.#components;
+    const { members, newId, nodes } = this.#components;
     const spec = { ...given, name: nameOf(given) };
     const targets = this.targetsOf(spec);
+    this.requireRoomFor(spec);
     if (jobKindOf(spec) !== "once") {
-      const others = store.standingJobs().filter(({ id }) => id !== spec.name);
-      requireRoom(others.length, MAX_STANDING_JOBS, "schedules and services");
       const stamp = this.#stamp(spec.name, call);
       return {
         id: spec.name,
@@ -186,7 +194,6 @@ export class Submissions {
         ...stamp,
       };
     }
-    requireRoom(openJobs(), MAX_OPEN_JOBS, "unfinished jobs on this node");
     const isAnywhere = runsAnywhere({ spec });
     if (!isAnywhere && targets.length === 0) {
       throw new MeshError(

@@ -8,6 +8,7 @@ import {
   getJob,
   type JobDetails,
   type JobSpecInput,
+  MAX_CLUSTER_SCHEDULES,
   pauseJob,
   planJob,
   submitJob,
@@ -159,6 +160,14 @@ describe("a named schedule", () => {
     const { mesh, submit } = await setUp();
     await submit(inMesh);
     await expect(mesh.call(planJob, inCluster)).rejects.toThrow("cannot move");
+  });
+
+  it("is refused in a dry run if the cluster is full, unless it replaces one", async () => {
+    const { mesh, submit } = await setUp();
+    for (let index = 0; index < MAX_CLUSTER_SCHEDULES; index++)
+      await submit({ ...inCluster, name: `job-${index}` });
+    await expect(mesh.call(planJob, inCluster)).rejects.toThrow("at most 50 schedules");
+    await mesh.call(planJob, { ...inCluster, name: "job-0" });
   });
 
   it("cannot be triggered in a cluster while its previous run is active", async () => {

@@ -27,6 +27,7 @@ import type { ClusterJob, ClusterJobComponents } from "./cluster-job.ts";
 import { findInClusters, listInClusters } from "./cluster-search.ts";
 import { clusterNotes, kubernetesTimes, kubernetesTiming } from "./cron-schedule.ts";
 import { CURSOR_PREFIX } from "./follow.ts";
+import { requireRoomForSchedule } from "./job-store.ts";
 import { mergePage } from "./merge-pages.ts";
 import { refuseMove } from "./name-conflicts.ts";
 import { type JobAction, submitOnServer } from "./procedures.ts";
@@ -123,8 +124,17 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
     }),
     implement(planJob, async (request, call) => {
       const spec = await withTimeZone(request, call);
-      if ((await check(spec, [], call)) === undefined) return inMesh(planJob, request, call);
+      const cluster = await check(spec, [], call);
+      if (cluster === undefined) return inMesh(planJob, request, call);
       if (spec.schedule === undefined) return { nodes: [], nextRuns: [] };
+      const others = (await listInClusters(components, call)).found.filter(
+        ({ id, kind, placement }) =>
+          kind === "schedule" &&
+          id !== spec.name &&
+          placement.kind === "cluster" &&
+          placement.cluster === cluster,
+      );
+      requireRoomForSchedule(others.length);
       const times = kubernetesTimes(kubernetesTiming(spec.schedule), now(), PREVIEWED_RUNS);
       const nextRuns = times.map((ms) => new Date(ms).toISOString());
       return {

@@ -1,6 +1,6 @@
 import { createInNamespace, type KubeApi, unlessConflict, unlessNotFound } from "@pi-controller/kube";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
-import type { Schedule, SecretValues } from "../contract/index.ts";
+import { MAX_CLUSTER_SCHEDULES, type Schedule, type SecretValues } from "../contract/index.ts";
 import {
   CANCELLED_ANNOTATION,
   CRON_JOBS_PATH,
@@ -26,7 +26,6 @@ import { cronJobManifest, jobManifest, secretManifest } from "./manifests.ts";
 /** Listing reads all objects, so these bound its cost. */
 export const MAX_ACTIVE_JOBS = 100;
 export const MAX_ENDED_JOBS = 100;
-export const MAX_SCHEDULES = 50;
 
 /** Reads and changes our jobs in one cluster. Every change is safe to repeat. Methods throw KubeError. */
 export class JobStore {
@@ -161,7 +160,7 @@ export class JobStore {
     if (all.some(({ metadata }) => metadata.name === submission.id)) {
       return this.#kube.replace(`${CRON_JOBS_PATH}/${submission.id}`, object);
     }
-    if (all.length >= MAX_SCHEDULES) throw tooMany(`${MAX_SCHEDULES} schedules`);
+    requireRoomForSchedule(all.length);
     return createInNamespace(this.#kube, NAMESPACE, { path: CRON_JOBS_PATH, object });
   }
 
@@ -177,6 +176,11 @@ export class JobStore {
   #deleteWithChildren(path: string): Promise<void> {
     return this.#kube.delete(path, { propagationPolicy: "Background" });
   }
+}
+
+/** @param others how many other schedules the cluster has @throws MeshError RESOURCE_EXHAUSTED */
+export function requireRoomForSchedule(others: number): void {
+  if (others >= MAX_CLUSTER_SCHEDULES) throw tooMany(`${MAX_CLUSTER_SCHEDULES} schedules`);
 }
 
 function tooMany(limit: string): MeshError {

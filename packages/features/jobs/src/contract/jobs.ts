@@ -19,6 +19,7 @@ import {
 export const RUN_JOBS = { verb: "create", resource: "job-execution" } as const;
 /** The most schedules and services in a mesh. */
 export const MAX_STANDING_JOBS = 200;
+export const MAX_CLUSTER_SCHEDULES = 50;
 /** The right to read a job's command, environment and output. */
 export const READ_JOB_CONTENTS = { verb: "get", resource: "job-execution" } as const;
 

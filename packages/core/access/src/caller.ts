@@ -1,3 +1,4 @@
+import type { CallOrigin } from "@pi-controller/procedures";
 import type { Access, PrincipalView, Rule } from "@pi-controller/schema";
 import type { RequestOrigin, UserId } from "@pi-controller/trust";
 
@@ -35,7 +36,7 @@ export interface PresentedCredentials {
 }
 
 /** The user on whose behalf a request runs, and where it came from. */
-export interface Acting extends RequestOrigin {
+export interface Acting extends RequestOrigin, Pick<CallOrigin, "beginChange"> {
   readonly principal: Principal;
 }
 

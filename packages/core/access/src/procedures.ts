@@ -96,8 +96,9 @@ function local<Input extends z.ZodObject, Output extends z.ZodType>(
     requester: LocalRequester,
   ) => Answer<Output> | Promise<Answer<Output>>,
 ): Implementation {
-  return implement(definition, (input, { requester }) => {
-    if (requester instanceof LocalRequester) return run(input, requester.acting, requester);
+  return implement(definition, (input, { beginChange, requester }) => {
+    if (requester instanceof LocalRequester)
+      return run(input, { ...requester.acting, beginChange }, requester);
     throw new MeshError("PERMISSION_DENIED", "You must be logged in on the node that handles this request");
   });
 }

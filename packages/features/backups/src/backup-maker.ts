@@ -1,6 +1,7 @@
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { FileStore, StoredFile } from "@pi-controller/files";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { BackupSummary, KitView, Trial } from "./contract/index.ts";
@@ -72,8 +73,9 @@ export class BackupMaker {
    * @param by the user who asked for it; null for a scheduled backup
    * @throws MeshError FAILED_PRECONDITION if there is no emergency kit; as `FileStore.add`
    */
-  make(by: string | null): Promise<BackupRecord> {
+  make(by: string | null, beginChange?: CallOrigin["beginChange"]): Promise<BackupRecord> {
     return this.#queue.run(async () => {
+      beginChange?.();
       const { kit, logger } = this.#components;
       const present = await kit.current();
       if (present === undefined) {

@@ -19,9 +19,9 @@ export function backupProcedures(components: BackupProceduresComponents): readon
   const { clock, directory, kit, lostNodes, maker, schedule, targets, maintenance } = components;
   return [
     implement(contract.listBackups, () => listBackups(components)),
-    implement(contract.createBackup, async (_, { requester }) => {
+    implement(contract.createBackup, async (_, { beginChange, requester }) => {
       await waitForRecord(clock, () => kit.current());
-      const { id } = await maker.make(requester.userName);
+      const { id } = await maker.make(requester.userName, beginChange);
       return directory.viewOf(directory.get(id), await kit.current());
     }),
     implement(contract.downloadBackup, async ({ id }, { timeoutMs }) => {
@@ -36,14 +36,14 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       await waitForRecord(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
       return lostNodes.replaceWithSelf(lostNode, correlationId);
     }),
-    implement(contract.addBackupTarget, async (addition) => {
+    implement(contract.addBackupTarget, async (addition, { beginChange }) => {
       const { node: _, ...settings } = addition;
-      const added = await targets.add(settings);
+      const added = await targets.add(settings, beginChange);
       if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
       maintenance.checkSoon();
       return { hostKey: null, target: targets.all().find(({ id }) => id === added.id) ?? null };
     }),
-    implement(contract.removeBackupTarget, ({ id }) => targets.remove(id)),
+    implement(contract.removeBackupTarget, ({ id }, { beginChange }) => targets.remove(id, beginChange)),
     implement(contract.forgetLostNode, ({ lostNode }) => lostNodes.forget(lostNode)),
   ];
 }

@@ -30,6 +30,17 @@ const change = (id: string, fields: Partial<UserChange>, at = here, by = ada) =>
 const keepers = ({ logins }: Side) => Object.keys(logins.trust.view.authorityBoxes?.boxes ?? {}).toSorted();
 
 describe("Users", () => {
+  it("creates no user for a caller who gave up while the request waited", async () => {
+    let hasLeft = false;
+    const beginChange = () => {
+      if (hasLeft) throw new Error("left");
+    };
+    const [first, second] = [create(), create({ name: "eve" }, here, { ...ada, beginChange })];
+    hasLeft = true;
+    await Promise.all([first, expect(second).rejects.toThrow("left")]);
+    expect(here.users.list(ada).map(({ name }) => name)).toEqual(["ada", "bob"]);
+  });
+
   it("creates a user who can log in on every node with the given role", async () => {
     const bob = await create();
     expect(bob).toMatchObject({ name: "bob", roles: ["operator"], canUnseal: false, self: false });

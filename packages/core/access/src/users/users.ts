@@ -98,7 +98,7 @@ export class Users {
   create(creation: UserCreation, acting: Acting): Promise<UserView> {
     const { trust, keyring, hasher } = this.#components;
     const { name, displayName, roles, newPassword, oidcSubject = null, password } = creation;
-    return this.#serial.run(async () => {
+    return this.#inTurn(acting, async () => {
       if (trust.view.users.size >= MAX_USERS) {
         throw new MeshError(
           "RESOURCE_EXHAUSTED",
@@ -125,7 +125,7 @@ export class Users {
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when it would leave the mesh without an admin */
   change(id: string, change: UserChange, acting: Acting): Promise<UserView> {
     const { trust, keyring } = this.#components;
-    return this.#serial.run(async () => {
+    return this.#inTurn(acting, async () => {
       const before = this.#require(id);
       const changed = markDemotion(before, changedUser(before, change, trust.nextVersion(`user/${id}`)));
       const what = describeChange(before, changed, change.newPassword !== undefined);
@@ -146,7 +146,7 @@ export class Users {
    */
   remove(id: string, { password }: Confirmation, acting: Acting): Promise<void> {
     const { trust, keyring } = this.#components;
-    return this.#serial.run(async () => {
+    return this.#inTurn(acting, async () => {
       requireAdmin(trust.view, removed(this.#require(id)));
       const user = await withOwnAuthority(keyring, acting, password, (authority) => {
         // Read again, because the user may have become an admin during the password check.
@@ -165,12 +165,19 @@ export class Users {
 
   /** @throws MeshError FAILED_PRECONDITION for a built-in role */
   putRole(name: string, change: RoleChange, acting: Acting): Promise<RoleView> {
-    return this.#serial.run(() => putRole(this.#components, name, change, acting));
+    return this.#inTurn(acting, () => putRole(this.#components, name, change, acting));
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION while users have it, or for a built-in one */
   removeRole(name: string, confirmation: Confirmation, acting: Acting): Promise<void> {
-    return this.#serial.run(() => removeRole(this.#components, name, confirmation, acting));
+    return this.#inTurn(acting, () => removeRole(this.#components, name, confirmation, acting));
+  }
+
+  #inTurn<T>({ beginChange }: Acting, change: () => Promise<T>): Promise<T> {
+    return this.#serial.run(() => {
+      beginChange?.();
+      return change();
+    });
   }
 
   /** Publishes a change. A demotion counts at once, and is confirmed if possible, so that a later removal needs no majority. */

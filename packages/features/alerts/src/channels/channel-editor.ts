@@ -1,4 +1,5 @@
 import type { Signer } from "@pi-controller/feature/signing";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -17,6 +18,7 @@ import type { ChannelHolders } from "./holders.ts";
 
 const DEFAULTS: ChannelOptions = { topics: [...TOPICS], delaySeconds: DEFAULT_DELAY_SECONDS, paused: false };
 
+type Caller = Pick<CallOrigin, "beginChange"> & Signer;
 type GivenOptions = Pick<ChannelUpdate, keyof ChannelOptions>;
 
 export interface ChannelEditorComponents extends Pick<AlertsContext, "newId"> {
@@ -34,7 +36,7 @@ export class ChannelEditor {
   }
 
   /** @throws MeshError INVALID_ARGUMENT, ALREADY_EXISTS, RESOURCE_EXHAUSTED */
-  create(input: ChannelCreation, call: Signer): Promise<void> {
+  create(input: ChannelCreation, call: Caller): Promise<void> {
     const { name, kind, topics, delaySeconds, paused, ...fields } = input;
     const { newId, store } = this.#components;
     return this.#change(async () => {
@@ -55,7 +57,7 @@ export class ChannelEditor {
   }
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND */
-  update(input: ChannelUpdate, call: Signer): Promise<void> {
+  update(input: ChannelUpdate, call: Caller): Promise<void> {
     const { name, topics, delaySeconds, paused, ...fields } = input;
     return this.#change(async () => {
       const { record } = this.#components.store.get(name);
@@ -75,7 +77,7 @@ export class ChannelEditor {
   }
 
   /** @throws MeshError NOT_FOUND */
-  delete(name: string, call: Signer): Promise<void> {
+  delete(name: string, call: Caller): Promise<void> {
     return this.#change(() =>
       this.#save({ ...this.#components.store.get(name).record, verb: "delete", to: [] }, call),
     );
@@ -91,12 +93,13 @@ export class ChannelEditor {
 
   async #save(
     fields: Omit<ChannelRecord, "signature" | "version">,
-    call: Signer,
+    call: Caller,
     secret?: Secret,
   ): Promise<void> {
     const { holders, store } = this.#components;
     const { records } = store.settings;
     const record = await records.sign({ ...fields, version: records.nextVersion(fields.name) }, call);
+    call.beginChange?.();
     await store.settings.keep(record, secret);
     // Before the record is published, because that makes the holders of the old secret delete it.
     if (secret !== undefined) await holders.spread({ record, secret });

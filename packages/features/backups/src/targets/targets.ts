@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import { fetchHostKey } from "@pi-controller/hosts/ssh";
+import type { CallOrigin } from "@pi-controller/procedures";
 import { abortable, errorMessage, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
@@ -76,7 +77,10 @@ export class Targets {
    * @returns its id; or, for an SSH server without `hostKey`, only the host key for the user to verify
    * @throws MeshError INVALID_ARGUMENT naming the field; ALREADY_EXISTS; and as `testTarget`
    */
-  async add(settings: TargetSettings): Promise<{ readonly hostKey: string } | { readonly id: string }> {
+  async add(
+    settings: TargetSettings,
+    beginChange?: CallOrigin["beginChange"],
+  ): Promise<{ readonly hostKey: string } | { readonly id: string }> {
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
       return { hostKey: await fetchHostKey(sshPlace(settings)) };
     }
@@ -86,9 +90,16 @@ export class Targets {
     const stored = await sshSettingsToStore(settings);
     return this.#additions.run(async () => {
       const existing = await this.#findAt(stored);
-      if (existing === undefined) await this.#create(id, stored, target.mountPoint);
-      else await this.#queue.run(() => this.#replaceLogin(existing.id, stored));
-      return { id: existing?.id ?? id };
+      if (existing === undefined) {
+        beginChange?.();
+        await this.#create(id, stored, target.mountPoint);
+        return { id };
+      }
+      await this.#queue.run(() => {
+        beginChange?.();
+        return this.#replaceLogin(existing.id, stored);
+      });
+      return { id: existing.id };
     });
   }
 
@@ -142,10 +153,11 @@ export class Targets {
   }
 
   /** Forgets a target and its credentials. The copies stay. @throws MeshError NOT_FOUND */
-  async remove(id: string): Promise<void> {
+  async remove(id: string, beginChange?: CallOrigin["beginChange"]): Promise<void> {
     const { own, secrets } = this.#components;
     this.#get(id);
     await this.#queue.run(async () => {
+      beginChange?.();
       await own.collection(targetsCollection).delete(id);
       await secrets.set(id, undefined);
       this.#checkedMs.delete(id);

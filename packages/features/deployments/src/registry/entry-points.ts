@@ -29,7 +29,9 @@ export function registryProcedures({ isEmpty, load }: LazyRegistry): Implementat
       call.tell?.({ target: `${applied.id}@${applied.version}` });
       return applied;
     }),
-    implement(deletePackage, async (input) => (await load()).packages.delete(input)),
+    implement(deletePackage, async (input, { beginChange }) =>
+      (await load()).packages.delete(input, beginChange),
+    ),
     implement(restorePackage, async ({ definition }, call) =>
       (await load()).backup.restorePackage(definition, call),
     ),

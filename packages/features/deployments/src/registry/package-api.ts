@@ -1,4 +1,5 @@
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import type { CallOrigin } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppliedPackage, PackageSummary, PackageView } from "../contract/packages.ts";
@@ -17,6 +18,8 @@ export interface PackageApiComponents extends Pick<SignedCollectionComponents, "
   /** Shared with deployments, so that a package is not deleted while it is being deployed. */
   readonly changes: SerialQueue;
 }
+
+type Caller = Pick<CallOrigin, "beginChange"> & Signer;
 
 interface Selection {
   readonly id: string;
@@ -46,7 +49,7 @@ export class PackageApi {
 
   async apply(
     { dryRun, source }: { readonly source: string; readonly dryRun: boolean },
-    call: Signer,
+    call: Caller,
   ): Promise<AppliedPackage & { warnings: string[] }> {
     const { deployments, packageStore } = this.#components;
     const packages = await packageStore.all();
@@ -68,24 +71,26 @@ export class PackageApi {
     return { ...applied, warnings };
   }
 
-  store(added: Package, call: Signer, { dryRun } = { dryRun: false }): Promise<AppliedPackage> {
+  store(added: Package, call: Caller, { dryRun } = { dryRun: false }): Promise<AppliedPackage> {
     const { changes, packageStore } = this.#components;
     return changes.run(async () => {
       const applied = await packageStore.check(added);
       if (applied.change === "unchanged") return applied;
       requireRoom(this.#components, new Map([[`The package ${added.name}`, added]]));
+      call.beginChange?.();
       if (!dryRun) await packageStore.put(added, call);
       return applied;
     });
   }
 
-  delete({ id, version }: Selection): Promise<void> {
+  delete({ id, version }: Selection, beginChange?: CallOrigin["beginChange"]): Promise<void> {
     const { changes, deployments, packageStore } = this.#components;
     return changes.run(async () => {
       const packages = await packageStore.all();
       const found = findPackage(packages, id, version);
       const deleted = version === undefined ? versionsOf(packages, id) : [found];
       requireUnused(deleted, packages, deployments.all());
+      beginChange?.();
       await packageStore.delete(deleted);
     });
   }

@@ -1,5 +1,5 @@
 import type { CustomCommand, FeatureCli } from "@pi-controller/cli-kit";
-import { callFlags, classFlags, readObjectFlags } from "./call-flags.ts";
+import { callFlags, classFlags, listObjectsFlags, readObjectFlags } from "./call-flags.ts";
 
 const CLASS = "CLASS is the name of a deployment, or PACKAGE.CLASS.";
 
@@ -21,7 +21,7 @@ export const callCommands = {
     summary: "List the ids of a class's objects",
     description: CLASS,
     usage: "CLASS [PREFIX]",
-    flags: readObjectFlags,
+    flags: listObjectsFlags,
     example: "record order-",
     complete,
     run: async (args, environment) => (await import("./calls.ts")).listObjects(args, environment),

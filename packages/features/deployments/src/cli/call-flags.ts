@@ -18,3 +18,8 @@ export const callFlags = {
 } as const;
 
 export const readObjectFlags = { output: outputFlag, ...classFlags } as const;
+
+export const listObjectsFlags = {
+  limit: { value: "NUMBER", help: "Show at most this many" },
+  ...readObjectFlags,
+} as const;

@@ -77,6 +77,14 @@ describe("pictl objects", () => {
     expect(sent[2]?.line).toBe("GET /api/class/shop/0/objects?prefix=x%3A&cursor=2&limit=1000");
   });
 
+  it("stops listing at the limit", async () => {
+    const objects = ["a", "b", "c"].map((id) => ({ object_id: id }));
+    const { environment, printed, sent } = environmentOf([JSON.stringify({ objects, next_cursor: "1" })]);
+    await listObjects(["shop", "--limit", "2"], environment);
+    expect([printed, sent.length]).toEqual([["a\nb\n"], 1]);
+    await expect(listObjects(["shop", "--limit", "0"], environment)).rejects.toThrow("--limit must be");
+  });
+
   it("shows an object, or prints one entry raw", async () => {
     const { environment, printed } = environmentOf('{"entries":{"k":{"data":"w6k9"},"b":{"data":"//8="}}}');
     await getObject(["shop", "a"], environment);

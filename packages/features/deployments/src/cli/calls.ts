@@ -13,7 +13,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import { type CallsClient, callsClient, type ObjectReference } from "../gateway/calls-client.ts";
-import { callFlags, classFlags, readObjectFlags } from "./call-flags.ts";
+import { callFlags, classFlags, listObjectsFlags, readObjectFlags } from "./call-flags.ts";
 
 /** The most that a node accepts in a call. */
 const MAX_BODY_BYTES = 4 * 1024 ** 2;
@@ -58,11 +58,19 @@ export async function callFunction(
 
 /** `pictl objects list`. @throws UsageError, MeshError */
 export async function listObjects(args: readonly string[], environment: CommandEnvironment): Promise<void> {
-  const { values, words } = readArguments(args, readObjectFlags, 2);
+  const { values, words } = readArguments(args, listObjectsFlags, 2);
   formatOf(values.output);
   const [name, prefix] = words;
   if (name === undefined) throw new UsageError("Specify a class, for example: pictl objects list record");
-  const query = { class: name, partition: parsePartition(values.partition), prefix, limit: PAGE_SIZE };
+  if (values.limit !== undefined && !/^[1-9]\d*$/.test(values.limit))
+    throw new UsageError(`--limit must be a whole number of at least 1, not “${values.limit}”`);
+  const limit = Number(values.limit ?? Infinity);
+  const query = {
+    class: name,
+    partition: parsePartition(values.partition),
+    prefix,
+    limit: Math.min(limit, PAGE_SIZE),
+  };
   const ids = new Set<string>();
   await withCalls(environment, values.context, async ({ objects }) => {
     let cursor: string | undefined;
@@ -70,9 +78,9 @@ export async function listObjects(args: readonly string[], environment: CommandE
       const page = await objects.list({ ...query, cursor });
       for (const id of page.ids) ids.add(id);
       cursor = page.nextCursor ?? undefined;
-    } while (cursor !== undefined);
+    } while (cursor !== undefined && ids.size < limit);
   });
-  const data = [...ids].sort();
+  const data = [...ids].sort().slice(0, limit);
   const text = data.map((id) => `${plainText(id)}\n`).join("");
   await printAs(values.output, { data, text }, environment.terminal);
 }

@@ -2,11 +2,11 @@ import { homedir, hostname } from "node:os";
 import { join } from "node:path";
 import { manifests } from "@pi-controller/catalog/manifests";
 import {
-  hasPortInRange,
   integerSetting,
   type Manifest,
   multiaddrTextSchema,
   nodeNameSchema,
+  readHostPort,
   type SettingDefinition,
   type SettingsOf,
   type SettingValues,
@@ -130,7 +130,7 @@ const coreSettings = [
           z
             .string()
             .regex(/^(\[[0-9A-Fa-f:]+\]|[A-Za-z0-9.-]+)(:\d{1,5})?$|^[0-9A-Fa-f:]+$/)
-            .refine(hasPortInRange),
+            .refine((text) => readHostPort(text) !== undefined),
         ],
         "must be a multiaddr, a host or host:port",
       ),

@@ -1,9 +1,9 @@
 import {
   defineManifest,
   eventText,
-  hasPortInRange,
   meshEvent,
   readableByAll,
+  readHostPort,
   writableByOperators,
 } from "@pi-controller/schema";
 import * as z from "zod";
@@ -98,7 +98,7 @@ export const manifest = defineManifest({
       schema: z
         .string("must be host:port")
         .regex(/^([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):\d{1,5}$/, "must be host:port, such as 127.0.0.1:8888")
-        .refine(hasPortInRange, "must be host:port, such as 127.0.0.1:8888"),
+        .refine((text) => readHostPort(text) !== undefined, "must be host:port, such as 127.0.0.1:8888"),
       defaultValue: "127.0.0.1:8888",
     },
   ],

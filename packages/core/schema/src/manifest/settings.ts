@@ -53,9 +53,3 @@ export function integerSetting(message: string, min: number, max: number): z.Zod
     .transform(Number);
   return z.union([z.number(), digits], message).pipe(z.int(message).min(min, message).max(max, message));
 }
-
-/** Whether the port in `host:port` is valid. True for a host or a bare IPv6 address, which have no port. */
-export function hasPortInRange(text: string): boolean {
-  const [, digits] = /^[^:]*:(\d+)$|\]:(\d+)$/.exec(text)?.filter((part) => part !== undefined) ?? [];
-  return digits === undefined || (Number(digits) >= 1 && Number(digits) <= 65_535);
-}

@@ -110,6 +110,7 @@ async function confirmedInput({
   const names: Names = {
     id: (kind, text, node) => mesh.names.id(kind, text, node),
     reservation: (text, value) => reservations.find(text, value),
+    timeZone: mesh.timeZone,
   };
   const confirmation = new Confirmation(
     { client: mesh, terminal },

@@ -89,10 +89,7 @@ async function overFile(
 /** Looks up names among the objects of the node that an earlier argument has named. */
 function atNode(names: Names, node: unknown): Names {
   if (typeof node !== "string") return names;
-  return {
-    id: (kind, text) => names.id(kind, text, node),
-    reservation: (...args) => names.reservation(...args),
-  };
+  return { ...names, id: (kind, text) => names.id(kind, text, node) };
 }
 
 type Texts = readonly (string | boolean)[];

@@ -1,4 +1,4 @@
-import { readDuration, readTime, requireUnit, UsageError } from "@pi-controller/cli-kit";
+import { needsTimeZone, readDuration, readTime, requireUnit, UsageError } from "@pi-controller/cli-kit";
 import type { Reservation } from "@pi-controller/pins/cli";
 import { type GpioValue, gpioValueSchema, pinValueOf } from "@pi-controller/pins/contract";
 import { readChoice, readNumber, separatorAdvice, withNameSuggestion, yesOrNo } from "@pi-controller/schema";
@@ -11,6 +11,8 @@ export interface Names {
   id(kind: string, text: string, node?: string): Promise<string>;
   /** @param value about to be written; the pin is reserved first if the user does not hold it. @throws MeshError */
   reservation(text: string, value?: GpioValue): Promise<Reservation>;
+  /** The mesh's time zone. Without one, days and times are in this computer's. */
+  readonly timeZone?: () => Promise<string | undefined>;
 }
 
 const NULL_WORDS = /^(?:never|none|null|off)$/i;
@@ -25,7 +27,7 @@ function meansNull(text: string, { isNullable, schema, type }: Field): boolean {
 export async function readField(text: string, field: Field, names: Names): Promise<unknown> {
   if (meansNull(text, field)) return null;
   const isTime = isTimeField(field) && !field.schema.safeParse(text).success;
-  if (isTime) return readTime(field.flag, text);
+  if (isTime) return readTime(field.flag, text, needsTimeZone(text) ? await names.timeZone?.() : undefined);
   const value = await readGiven(text, field.type, names);
   return typeof value === "string" && field.type.kind === "text" && field.secret === null
     ? checkedText(value, field)

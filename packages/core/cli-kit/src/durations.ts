@@ -1,4 +1,4 @@
-import { parseDuration, readNumber, readPointInTime } from "@pi-controller/schema";
+import { parseDuration, readNumber } from "@pi-controller/schema";
 import { UsageError } from "./usage-error.ts";
 
 /** The API puts the unit at the end of a field's name, as in `ttl-ms`. */
@@ -42,13 +42,4 @@ export function requireUnit(name: string, text: string): void {
   if ((readNumber(text) ?? 0) > 0) {
     throw new UsageError(`${name} needs a unit, such as ${text}s, ${text}m, ${text}h or ${text}d`);
   }
-}
-
-/** Turns a point in time, such as `10m` or `yesterday`, into RFC 3339 in UTC. @throws UsageError */
-export function readTime(flag: string, text: string, nowMs: number = Date.now()): string {
-  const time = readPointInTime(text, nowMs);
-  if (time !== undefined) return time;
-  throw new UsageError(
-    `--${flag} must be an age, a day or a time, such as 2h, yesterday or “2026-12-24 18:00”, not “${text}”`,
-  );
 }

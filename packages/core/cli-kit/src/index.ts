@@ -27,7 +27,6 @@ export {
   type DurationField,
   durationField,
   readDuration,
-  readTime,
   requireUnit,
 } from "./durations.ts";
 export { exitCodeOf, exitCodes } from "./exit-codes.ts";
@@ -52,6 +51,7 @@ export {
 export { parseErrorText, parseWords, switchesOf } from "./parse-words.ts";
 export { askPassword, PASSWORD_VARIABLE } from "./password.ts";
 export { numberedLines, plainText } from "./plain-text.ts";
+export { needsTimeZone, readTime } from "./points-in-time.ts";
 export { readBytes, readText, readTextFile, unreadableFile } from "./read-text-file.ts";
 export { exitCodeOfSignal, type TerminationSignal, trappingSignals } from "./signals.ts";
 export { plainSwitches } from "./switches.ts";

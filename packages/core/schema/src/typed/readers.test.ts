@@ -4,13 +4,9 @@ import { parseDuration } from "./durations.ts";
 import { wrongFileKind } from "./file-kinds.ts";
 import { readFraction, readNumber, readSize, separatorAdvice } from "./numbers.ts";
 import { readGpio, standardResource } from "./pins.ts";
-import { readPointInTime, readTimeOfDay, readWeekdays, standardTimeZone } from "./times.ts";
+import { readTimeOfDay, readWeekdays, standardTimeZone } from "./times.ts";
 import { standardUnit } from "./units.ts";
 import { readChoice } from "./words.ts";
-
-const NOW = new Date(2026, 2, 1, 9, 15).getTime();
-const local = (...parts: [number, number, number, number?, number?]): string =>
-  new Date(...parts).toISOString();
 
 function describeReader(
   name: string,
@@ -90,22 +86,6 @@ describeReader(
   (text) => readChoice(text, ["on", "off", "run-once"]),
   { On: "on", " yes ": "on", FALSE: "off", Run_Once: "run-once" },
   ["", "open"],
-);
-describeReader(
-  "readPointInTime",
-  (text) => readPointInTime(text, NOW),
-  {
-    now: local(2026, 2, 1, 9, 15),
-    "2 hours ago": new Date(NOW - 7_200_000).toISOString(),
-    Today: local(2026, 2, 1),
-    yesterday: local(2026, 1, 28),
-    "yesterday 6 pm": local(2026, 1, 28, 18),
-    "7:30": local(2026, 2, 1, 7, 30),
-    "2026-01-24": local(2026, 0, 24),
-    "2026-01-24 18:05": local(2026, 0, 24, 18, 5),
-    "2026-01-24T18:05:07+02:00": "2026-01-24T16:05:07.000Z",
-  },
-  ["", "soon", "2026-02-30", "01/02/2026", "yesterday evening", "99999999999d"],
 );
 describeReader(
   "standardResource",

@@ -3,6 +3,7 @@ import {
   type CustomCommand,
   contextFlag,
   formatOf,
+  needsTimeZone,
   plainText,
   readArguments,
   readTime,
@@ -59,9 +60,12 @@ export const logsCommand: CustomCommand = {
 function logs(args: readonly string[], { terminal, withMesh }: CommandEnvironment): Promise<number> {
   const { values, words: names } = readArguments(args, flags, Number.POSITIVE_INFINITY);
   const { context, follow = false, output, selector, watch = false, ...filter } = values;
-  const { isJournal, query } = queryOf(filter);
+  // Before connecting, so that a usage error needs no connection.
+  const local = queryOf(filter);
   const format = formatOf(output);
   return withMesh(context, async (mesh) => {
+    const isZoned = [filter.since, filter.until].some((text) => needsTimeZone(text ?? ""));
+    const { isJournal, query } = isZoned ? queryOf(filter, await mesh.timeZone()) : local;
     const all = await mesh.nodes();
     const named = await Promise.all(names.map((name) => mesh.names.id("node", name)));
     const ids = [...named, ...(selector === undefined ? [] : await mesh.selectNodes(selector))];
@@ -85,12 +89,19 @@ type FilterFlag = "boot" | "level" | "limit" | "priority" | "search" | "since" |
  *
  * @throws UsageError for flags that contradict each other
  */
-export function queryOf(given: { readonly [Flag in FilterFlag]?: string | undefined }): {
+export function queryOf(
+  given: { readonly [Flag in FilterFlag]?: string | undefined },
+  timeZone?: string,
+): {
   readonly isJournal: boolean;
   readonly query: object;
 } {
   const { boot, level, priority, search, source, unit, until } = given;
-  const common = { search, since: timeOf("since", given.since), limit: wholeNumber("limit", given.limit) };
+  const common = {
+    search,
+    since: timeOf("since", given.since, timeZone),
+    limit: wholeNumber("limit", given.limit),
+  };
   const hasJournalFlag = [boot, priority, unit, until].some((value) => value !== undefined);
   if (source !== "journal" && source !== KERNEL_UNIT && !(source === undefined && hasJournalFlag)) {
     if (hasJournalFlag)
@@ -107,15 +118,15 @@ export function queryOf(given: { readonly [Flag in FilterFlag]?: string | undefi
     ...common,
     unit: source === KERNEL_UNIT ? source : unit,
     priority: priority ?? new Map(Object.entries(priorityOfLevel)).get(level ?? "") ?? level,
-    until: timeOf("until", until),
+    until: timeOf("until", until, timeZone),
     boot: bootsAgo === undefined ? undefined : 0 - bootsAgo,
   };
   return { isJournal: true, query: withoutUndefined(query) };
 }
 
 /** The node reads simple ages itself, by its own clock. */
-function timeOf(flag: string, text: string | undefined): string | undefined {
-  return text === undefined || logTimeSchema.safeParse(text).success ? text : readTime(flag, text);
+function timeOf(flag: string, text: string | undefined, timeZone: string | undefined): string | undefined {
+  return text === undefined || logTimeSchema.safeParse(text).success ? text : readTime(flag, text, timeZone);
 }
 
 function wholeNumber(flag: string, text: string | undefined): number | undefined {

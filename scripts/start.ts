@@ -386,6 +386,7 @@ function tips([first, second = first]: readonly Peer[]): string[] {
     ...(flags.empty
       ? []
       : [`  open the front door:  echo "${DEMO_DOOR_PIN} high" > ${first.dataDirectory}/simulated-pins`]),
+    `  heat up a sensor:     echo "bme280 temperature=35" > ${first.dataDirectory}/simulated-sensors`,
     `  change an input:      echo "GPIO17 high" > ${first.dataDirectory}/simulated-pins`,
     `  use the API:          send the token in ${join(dataDirectory, "api-token")} as "Authorization: Bearer TOKEN"`,
   ];

@@ -6,19 +6,18 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { builtIn } from "../../packages/cli/src/built-in.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
-import { nodeOf } from "../support/acts.ts";
-import { examplesOfManual, pagesOfManual } from "../support/examples.ts";
+import { examplesOfManual, isRecipe, pagesOfManual } from "../support/examples.ts";
 import { startMesh } from "../support/meshes.ts";
 import { problemsOf } from "../support/parse-example.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { runExamples, type TriedMesh } from "../support/run-examples.ts";
+import { runExamples, type TriedMesh, triedMeshOf } from "../support/run-examples.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 const examples = examplesOfManual();
 const tried = Map.groupBy(
-  examples.filter(({ skipped }) => skipped === undefined),
+  examples.filter(({ file, skipped }) => skipped === undefined && !isRecipe(file)),
   ({ file }) => file,
 );
 
@@ -29,14 +28,7 @@ describe("the manual", () => {
     const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
     cleanup.add(() => mirror.stop());
     const [first, second] = await startMesh(cleanup, 2, { flags: mirror.flags });
-    mesh = {
-      ...first.access,
-      urls: [first.url, second.url],
-      nodes: [await nodeOf(first), await nodeOf(second)],
-      rootCertificate: await (await fetch(`${first.url}/root.pem`)).text(),
-      dataDirectory: first.dataDirectory,
-      sharedDirectory: cleanup.temporaryDirectory(),
-    };
+    mesh = await triedMeshOf(cleanup, first, second);
   });
 
   it.each([...tried])("has working examples: %s", async (_file, ofPage) => {

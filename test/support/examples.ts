@@ -11,6 +11,8 @@ export interface Example {
   readonly text: string;
   /** If set, the reason why it is only parsed and not run. */
   readonly skipped: string | undefined;
+  /** If set, the reader is told to save the block as this file. */
+  readonly savedAs: string | undefined;
   /** Placeholders that a reader has to fill in: `[text in the manual, value in the test]`. */
   readonly replacements: readonly (readonly [string, string])[];
 }
@@ -19,9 +21,11 @@ export interface Example {
  * Before a block, or before another such comment, for tests alone:
  *
  *     <!-- example: only parsed, as it takes a Pi -->
+ *     <!-- example: saved as door.yaml -->
  *     <!-- example: 11bc26af-... is $(reservation lamp) -->
  */
-const COMMENT = /^<!-- example: (?:only parsed, (?<reason>.+)|(?<from>.+?) is (?<to>.+)) -->$/;
+const COMMENT =
+  /^<!-- example: (?:only parsed, (?<reason>.+)|saved as (?<name>[\w.-]+)|(?<from>.+?) is (?<to>.+)) -->$/;
 
 /** Commands that need a dedicated machine, or take long. */
 const MACHINES = /(^|[|&]) *(sudo|ssh|scp|npm|kubectl|docker|podman)\b/m;
@@ -29,6 +33,11 @@ const MACHINES = /(^|[|&]) *(sudo|ssh|scp|npm|kubectl|docker|podman)\b/m;
 const MANUAL = ["README.md", "{docs,firmware-notes}/**/*.md"];
 /** Their examples build, test or change a checkout, or are fragments of code: they are never run. */
 const BESIDE_THE_CODE = ["{manual,packages,peer,ui,packaging,scripts,test}/**/README.md"];
+
+/** Whether `recipes.test.ts` runs a page's examples, on a mesh of its own. */
+export function isRecipe(file: string): boolean {
+  return file.startsWith("docs/recipes/") || file === "docs/tutorial.md";
+}
 
 /** The pages of the manual and the READMEs beside the code, relative to the repository. */
 export function pagesOfManual(): readonly string[] {
@@ -52,7 +61,8 @@ export function examplesInSection(file: string, heading: string): readonly Examp
   return examplesIn(file, section);
 }
 
-function examplesOf(patterns: readonly string[]): readonly Example[] {
+/** The fenced blocks of the pages that match. @param patterns relative to the repository */
+export function examplesOf(patterns: readonly string[]): readonly Example[] {
   return filesOf(patterns).flatMap((file) =>
     examplesIn(file, readFileSync(join(repositoryRoot, file), "utf8")),
   );
@@ -71,12 +81,15 @@ export function examplesIn(file: string, page: string): readonly Example[] {
     const end = lines.indexOf("```", start);
     const text = lines.slice(start + 1, end).join("\n");
     const comments = commentsBefore(lines, start);
+    const savedAs = comments.find(({ name }) => name !== undefined)?.name;
+    const reason = comments.find((comment) => comment.reason !== undefined)?.reason;
     examples.push({
       file,
       line: start + 1,
       language,
       text,
-      skipped: comments.find(({ reason }) => reason !== undefined)?.reason ?? reasonOf(language, text),
+      skipped: reason ?? (savedAs === undefined ? reasonOf(language, text) : undefined),
+      savedAs,
       replacements: comments.flatMap(({ from, to }) =>
         from === undefined || to === undefined ? [] : [[from, to] as const],
       ),
@@ -87,7 +100,7 @@ export function examplesIn(file: string, page: string): readonly Example[] {
 }
 
 function commentsBefore(lines: readonly string[], start: number) {
-  const found: Partial<Record<"reason" | "from" | "to", string>>[] = [];
+  const found: Partial<Record<"reason" | "name" | "from" | "to", string>>[] = [];
   for (let line = start - 1; line >= 0; line--) {
     const text = lines[line] ?? "";
     const { groups } = COMMENT.exec(text) ?? {};

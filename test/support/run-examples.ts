@@ -1,11 +1,13 @@
 import { spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { zstdCompressSync } from "node:zlib";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
+import { nodeOf } from "./acts.ts";
 import type { Example } from "./examples.ts";
+import type { Cleanup, PeerProcess } from "./peer-process.ts";
 
 /** A mesh of two nodes, pi-a and pi-b, on which the manual's examples run. */
 export interface TriedMesh {
@@ -21,6 +23,24 @@ export interface TriedMesh {
   readonly dataDirectory: string;
   /** Holds what the pages share to save time: a login, and pictl's compile cache. */
   readonly sharedDirectory: string;
+  /** More values for the pages' comments to refer to, as in `["{ntfy topic}", url]`. */
+  readonly facts?: readonly (readonly [string, string])[];
+}
+
+/** Describes two running peers for {@link runExamples}. */
+export async function triedMeshOf(
+  cleanup: Cleanup,
+  first: PeerProcess,
+  second: PeerProcess,
+): Promise<TriedMesh> {
+  return {
+    ...first.access,
+    urls: [first.url, second.url],
+    nodes: [await nodeOf(first), await nodeOf(second)],
+    rootCertificate: await (await fetch(`${first.url}/root.pem`)).text(),
+    dataDirectory: first.dataDirectory,
+    sharedDirectory: cleanup.temporaryDirectory(),
+  };
 }
 
 /** Commands that run until Ctrl-C are interrupted after this long. */
@@ -45,7 +65,7 @@ pictl() {
 /**
  * Runs a page's examples from top to bottom in one shell, as a reader would.
  *
- * @param directory an empty working directory
+ * @param directory an empty working directory, or the one in which the page's earlier examples ran
  * @returns the error and the example that caused it; undefined on success
  */
 export async function runExamples(
@@ -54,21 +74,12 @@ export async function runExamples(
   directory: string,
 ): Promise<string | undefined> {
   const home = join(directory, "home");
-  mkdirSync(join(directory, "node_modules", "@pi-controller"), { recursive: true });
-  mkdirSync(home);
-  symlinkSync(
-    join(repositoryRoot, "packages", "client"),
-    join(directory, "node_modules", "@pi-controller", "client"),
-  );
-  writeFileSync(join(directory, "api-token"), mesh.apiToken);
-  writeFileSync(join(directory, "root.pem"), mesh.rootCertificate);
-  writeK3sFiles(directory);
-  writeFileSync(join(directory, "package.json"), '{ "type": "module" }');
-  // An error response fails the command.
-  writeFileSync(join(home, ".curlrc"), "fail-with-body\n");
+  if (!existsSync(home)) prepareDirectory(directory, home, mesh);
   const steps = examples.map((example, index) => {
     const place = `${example.file}:${example.line}`;
     const filled = fillIn(example, mesh, directory);
+    if (example.savedAs !== undefined)
+      return `cat > ${example.savedAs} <<'END_OF_FILE'\n${filled}\nEND_OF_FILE\n`;
     if (example.language !== "ts") return `echo "@ ${place}" >&2\n${commandsOf(example.language, filled)}\n`;
     const program = join(directory, `example-${index}.ts`);
     writeFileSync(program, `const token = ${JSON.stringify(mesh.apiToken)};\n${filled}\n`);
@@ -99,6 +110,22 @@ export async function runExamples(
   return `${complaints.slice(complaints.lastIndexOf("@ "))}\n${said.slice(-1_000)}`;
 }
 
+/** Creates the files that the manual expects a reader to have. */
+function prepareDirectory(directory: string, home: string, mesh: TriedMesh): void {
+  mkdirSync(join(directory, "node_modules", "@pi-controller"), { recursive: true });
+  mkdirSync(home);
+  symlinkSync(
+    join(repositoryRoot, "packages", "client"),
+    join(directory, "node_modules", "@pi-controller", "client"),
+  );
+  writeFileSync(join(directory, "api-token"), mesh.apiToken);
+  writeFileSync(join(directory, "root.pem"), mesh.rootCertificate);
+  writeK3sFiles(directory);
+  writeFileSync(join(directory, "package.json"), '{ "type": "module" }');
+  // An error response fails the command.
+  writeFileSync(join(home, ".curlrc"), "fail-with-body\n");
+}
+
 /** A page that logs in or out may end the login that it starts with, so it gets its own. */
 function loginFor(script: string): string {
   if (/pictl log(in|out)/.test(script)) return LOGIN;
@@ -124,6 +151,7 @@ function fillIn({ replacements, text: written }: Example, mesh: TriedMesh, direc
     ["{node b}", nodes[1]],
     ["{page}", secure],
     ["{fingerprint}", new X509Certificate(mesh.rootCertificate).fingerprint256],
+    ...(mesh.facts ?? []),
   ];
   const common: readonly (readonly [string, string])[] = [
     ["https://pi-a.local:8080", secure],

@@ -141,7 +141,6 @@ function copyUdevRules(root: string): void {
 
 function writeDocuments(directory: string, dependencies: string, architecture: Architecture): void {
   mkdirSync(directory, { recursive: true });
-  copyFileSync(join(repositoryRoot, "docs/guides/install.md"), join(directory, "install.md"));
   const node = join(dependencies, "node_modules", `node-linux-${architectures[architecture]}`, "LICENSE");
   const parts = [
     "Pi-Controller is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. It includes Node.js and npm packages, under the licences below.\n",

@@ -19,7 +19,7 @@ const loginFlags = {
   user: { value: "NAME", help: "Your user name; prompted for if omitted" },
   fingerprint: { value: "SHA-256", help: "Expected fingerprint of the mesh's root certificate, for scripts" },
   days: { value: "N", help: `How long the login lasts (default ${TOKEN_DAYS})` },
-  name: { value: "NAME", help: "Your user name; prompted for if omitted" },
+  name: { value: "NAME", help: "What to call the mesh on this computer (default: its own name)" },
 } as const;
 
 export const loginCommand: CustomCommand = {

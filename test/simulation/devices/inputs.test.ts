@@ -89,6 +89,15 @@ describe("a counter", () => {
     expect((await home.state("water")).values).toEqual({ count: 100 + count / 10, rate: 0 });
   });
 
+  it.each<[string, Omit<DeviceUpdate, "name">, string]>([
+    ["keeps the spelling of its unit when all settings are sent again", { ...meter, room: "Cellar" }, "l"],
+    ["takes another spelling of its unit when only that is sent", { unit: "L" }, "L"],
+  ])("%s", async (_what, change, unit) => {
+    const home = await Home.start();
+    await home.add("water", { ...meter, unit: "l" });
+    expect((await home.call(updateDevice, { name: "water", ...change })).channels[0]?.unit).toBe(unit);
+  });
+
   it("counts the edges that the kernel dropped", async () => {
     const home = await Home.start();
     await home.add("water", { kind: "counter", gpio: 27, debounceMs: 0 });
@@ -115,6 +124,7 @@ describe("a counter", () => {
     ["is kept when all settings are sent again", { ...meter, room: "Cellar" }, 102],
     ["is kept when its start count is removed", { unset: ["startCount"] }, 102],
     ["is kept when the units per pulse change", { unitsPerPulse: 0.3 }, 102],
+    ["is kept in another spelling of its unit", { unit: "l", unitsPerPulse: 0.3 }, 102],
     ["is kept on another pin", { gpio: 22 }, 102],
     ["is converted to another unit", { unit: "m³", unitsPerPulse: 0.0001 }, 0.102],
   ])("has a total that %s", async (_what, change, total) => {

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { standardUnit } from "@pi-controller/schema";
-import type { DeviceUpdate } from "../contract/index.ts";
+import type { DeviceSettings, DeviceUpdate } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 import { termsOf } from "./signals.ts";
 
@@ -18,8 +18,31 @@ export interface Edit {
 }
 
 /** Whether an update sets a counter even if its start count stays the same. One that repeats all settings must not. */
-export function setsCount({ kind, replace, startCount }: DeviceUpdate): boolean {
-  return startCount !== undefined && kind === undefined && replace !== true;
+export function setsCount(update: DeviceUpdate): boolean {
+  return update.startCount !== undefined && !repeatsAll(update);
+}
+
+function repeatsAll({ kind, replace }: DeviceUpdate): boolean {
+  return kind !== undefined || replace === true;
+}
+
+/**
+ * Keeps the spelling of units that an update only repeats. Earlier releases stored `l` where the page and pictl now send `L`,
+ * and a new spelling would start the device's history, and its statistics in Home Assistant, afresh.
+ */
+export function withStoredUnits(
+  before: DeviceSettings,
+  after: DeviceSettings,
+  update: DeviceUpdate,
+): DeviceSettings {
+  if (!repeatsAll(update)) return after;
+  const keep = <Part extends Pick<DeviceSettings, "unit">>(part: Part, unit: string | undefined): Part =>
+    unit !== undefined && standardUnit(unit) === part.unit ? { ...part, unit } : part;
+  if (after.calibration === undefined) return keep(after, before.unit);
+  const channels = Object.entries(after.calibration).map(
+    ([name, each]) => [name, keep(each, before.calibration?.[name]?.unit)] as const,
+  );
+  return { ...after, calibration: Object.fromEntries(channels) };
 }
 
 export function editOf(before: DeviceRecord, after: DeviceRecord, update: DeviceUpdate): Edit {

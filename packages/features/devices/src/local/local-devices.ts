@@ -19,7 +19,7 @@ import { deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts"
 import { checkInterlock } from "./check-interlock.ts";
 import { Definitions } from "./definitions.ts";
 import { DeviceEvents } from "./device-events.ts";
-import { type Edit, editOf, setsCount } from "./edit.ts";
+import { type Edit, editOf, setsCount, withStoredUnits } from "./edit.ts";
 import { deviceMetrics } from "./metrics.ts";
 import { isOutdated, missingDevices } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
@@ -179,7 +179,7 @@ export class LocalDevices implements Service {
     return this.#change(async () => {
       beginChange?.();
       const [before, device] = this.#require(update.name);
-      const settings = updatedSettings(before.settings, update);
+      const settings = withStoredUnits(before.settings, updatedSettings(before.settings, update), update);
       if (isDeepStrictEqual(settings, before.settings) && !setsCount(update)) return this.#owned(before);
       const plan = await planDevice(settings, this.#components.sensors);
       const record = { id: before.id, name: before.name, revision: before.revision + 1, ...plan };

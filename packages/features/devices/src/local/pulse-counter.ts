@@ -145,6 +145,7 @@ function pulsesAfter(saved: SavedCounter, settings: DeviceSettings): number {
   if (perPulseBefore === unitsPerPulse && startCount === saved.startCount) return saved.pulses;
   const total = saved.startCount + saved.pulses * perPulseBefore;
   // With another unit the same pulse has another size, as from 1 L to 0.001 m³, and so has the total.
-  const conversion = (saved.unit ?? unit) === unit ? 1 : unitsPerPulse / perPulseBefore;
+  const conversion =
+    standardUnit(saved.unit ?? unit) === standardUnit(unit) ? 1 : unitsPerPulse / perPulseBefore;
   return (total * conversion - startCount) / unitsPerPulse;
 }

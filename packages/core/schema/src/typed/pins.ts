@@ -1,4 +1,4 @@
-const GPIO = /^(?:(?:gpio|bcm)[\s_-]?0?)?(0|[1-9]\d?)$/i;
+const GPIO = /^(?:(?:gpio|bcm)[\s_-]?)?(\d\d?)$/i;
 const I2C_DEVICE = /^i2c-?(\d{1,2}):\s?0x([\da-f]{1,2})$/;
 const SPI_DEVICE = /^spi-?(\d{1,2})[.-](\d)$/;
 

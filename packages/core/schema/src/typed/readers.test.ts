@@ -78,7 +78,7 @@ describeReader(
 describeReader(
   "readGpio",
   readGpio,
-  { "17": 17, GPIO17: 17, "gpio 17": 17, BCM17: 17, GPIO04: 4, GPIO0: 0 },
+  { "17": 17, GPIO17: 17, "gpio 17": 17, BCM17: 17, GPIO04: 4, "04": 4, GPIO0: 0 },
   ["", "GPIO", "pin 17", "GPIO100", "17.0"],
 );
 describeReader(

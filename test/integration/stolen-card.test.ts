@@ -160,7 +160,7 @@ async function listed(path: string): Promise<unknown> {
 }
 
 const named: string[] = [];
-/** A test of one claim of docs/guides/cards.md. */
+/** A test of one claim of docs/security.md. */
 function claim(name: string, prove: () => Promise<void>): void {
   named.push(name);
   it(name, prove);
@@ -433,7 +433,7 @@ describe("a thief with the card of a node cannot", () => {
   });
 });
 
-describe("docs/guides/cards.md", () => {
+describe("docs/security.md", () => {
   it("lists exactly the claims that these tests prove", () => {
     const claims = claimsOfSecurity();
     expect(claims.length).toBeGreaterThanOrEqual(8);

@@ -1,4 +1,4 @@
-// "After a restart" in docs/reference/devices.md, and "Old cards" in docs/guides/cards.md.
+// "After a restart" in docs/reference/devices.md, and "Old cards" in docs/reference/cards.md.
 import { isDeepStrictEqual } from "node:util";
 import { endCommands, issue, thermostatOf } from "./commands.ts";
 import type { NodeEvent } from "./events.ts";

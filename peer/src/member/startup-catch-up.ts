@@ -1,7 +1,7 @@
 import { catchUpWithMesh, type MeshCatchUpComponents } from "@pi-controller/document";
 import { type Service, sleep } from "@pi-controller/runtime";
 
-/** Long enough for a Pi that has just booted to find the others. Stated in docs/limits.md. */
+/** Long enough for a Pi that has just booted to find the others. Stated in docs/concepts/failures.md. */
 const CATCH_UP_MS = 15_000;
 /** Statements and signed records are verified in the background, shortly after they have arrived. */
 const VERIFY_MS = 500;

@@ -19,6 +19,8 @@ type Use = readonly [right: Pick<Access, "resource" | "verb">, purpose: string];
 const CHECKED_BY_HANDLERS: readonly Use[] = [
   [RUN_JOBS, "running a command, script or container as a job"],
   [READ_JOB_CONTENTS, "reading a job's command, variables and output"],
+  [{ verb: "get", resource: "job-directories" }, "listing the directories of other users' jobs"],
+  [{ verb: "delete", resource: "job-directories" }, "deleting the directories of other users' jobs"],
   [gatewayRights.invoke, "calling an app's functions"],
   [gatewayRights.list, "listing an app's objects"],
   [gatewayRights.get, "reading an app's objects"],

@@ -36,7 +36,7 @@ export function accessModelOf(manifests: readonly Manifest[]): AccessModel {
     builtInRoles: {
       admin: { description: "Full access", rules: [{ verbs: ["*"], resources: ["*"] }] },
       operator: {
-        description: "Controls pins and jobs, and sees what a monitor sees",
+        description: "Controls devices, rules and pins, and sees what a monitor sees",
         rules: rulesOf("operator", declared),
       },
       monitor: { description: "Sees nodes, measurements and events", rules: rulesOf("monitor", declared) },

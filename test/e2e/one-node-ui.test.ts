@@ -7,6 +7,7 @@ import { Cleanup } from "../support/peer-process.ts";
 import { describeInstallDialog } from "./web-ui/describe-install.ts";
 import { describeJobsPage } from "./web-ui/describe-jobs.ts";
 import { describeLoginPage } from "./web-ui/describe-login.ts";
+import { describeManual } from "./web-ui/describe-manual.ts";
 import { describeNodePages } from "./web-ui/describe-nodes.ts";
 import { describePhoneLayout } from "./web-ui/describe-phone.ts";
 import { describeSignaturesPage } from "./web-ui/describe-signatures.ts";
@@ -29,4 +30,5 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of one node", () 
   describeJobsPage(() => ui);
   describeLocksFlagsAndTerminal(() => ui);
   describeSignaturesPage(() => ui);
+  describeManual(() => ui);
 });

@@ -17,6 +17,7 @@ import {
 import { resourcesOf } from "./model/placement.ts";
 import { timestampOf } from "./model/runs.ts";
 import { demandNotRevoked, isRevoked } from "./revocation.ts";
+import type { ReplacedJobs } from "./roles/replaced-jobs.ts";
 
 /** Checked on admission, because the scope of the API token that signed a job is not known for as long as the job runs. */
 const RESERVE_PINS: Access = { verb: "create", resource: "gpio", namespace: "default" };
@@ -28,6 +29,7 @@ export function rightsOf({ spec, state }: AcceptedJob): Access[] {
 
 export interface AdmissionComponents extends ConfirmationComponents, DelegationComponents {
   readonly historyLostAtMs?: number | undefined;
+  readonly replaced: Pick<ReplacedJobs, "add">;
   readonly store: JobStore;
   /** Called after a new job or revision has been stored. */
   readonly onAccepted: (job: AcceptedJob, duties: readonly Duty[]) => void;
@@ -101,11 +103,12 @@ export class Admission {
    * @returns the job as it is stored
    */
   accept(job: AcceptedJob, extraDuties: readonly Duty[] = []): AcceptedJob {
-    const { onAccepted, store } = this.#components;
+    const { onAccepted, replaced, store } = this.#components;
     const known = store.job(job.id);
     if (known !== undefined && !supersedes(job, known)) return known;
     const duties = [...this.#dutiesFor(job), ...extraDuties];
     store.saveJob(job, duties);
+    if (known !== undefined) replaced.add(known);
     onAccepted(job, duties);
     return job;
   }

@@ -29,6 +29,7 @@ import type { OldCopyWatch } from "./old-copy.ts";
 import type { AttachmentsPort, DirectoriesPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
 import { RevocationWatch } from "./revocation.ts";
 import { JobRoles } from "./roles/job-roles.ts";
+import { ReplacedJobs } from "./roles/replaced-jobs.ts";
 import type { Runner } from "./runner/runner.ts";
 import { type Handlers, SchedulerRpc } from "./scheduler-rpc.ts";
 import { SignedJobs } from "./signed-jobs.ts";
@@ -73,7 +74,8 @@ export class Scheduler implements Service {
     const store = new JobStore(sql);
     const members = new Members(context);
     const peers = new SchedulerRpc(context, () => handlers);
-    const base = { ...this.#context, members, peers, sql, store };
+    const replaced = new ReplacedJobs(context.clock);
+    const base = { ...this.#context, members, peers, replaced, sql, store };
     const retention = new Retention(base);
     const journal = new Journal({ ...base, retention });
     const admission = new Admission({ ...base, onAccepted: (job, duties) => this.#attend(job, duties) });

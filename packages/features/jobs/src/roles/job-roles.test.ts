@@ -1,6 +1,6 @@
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { describe, expect, it } from "vitest";
-import { deleteJob, type JobSpecInput, pauseJob, planJob, triggerJob } from "../contract/index.ts";
+import { cancelJob, deleteJob, type JobSpecInput, pauseJob, planJob, triggerJob } from "../contract/index.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
 import { runEvidence } from "./credentials.ts";
 
@@ -24,9 +24,14 @@ async function meshWithJob(changes: JobSpecInput = {}) {
   const identify = async (text = token(), at = latest().node) => mesh.scheduler(at).roles.ofToken(text);
   const evidenceFor = (to: string) =>
     runEvidence(simulatedSigner(mesh.node(latest().node).id), latest().request.id, mesh.node(to).id);
-  const forward = (to: string, evidence = evidenceFor(to)) =>
-    mesh.run(mesh.scheduler(to).roles.ofEvidence(evidence, mesh.node(latest().node).id));
-  return { evidenceFor, forward, identify, latest, mesh, spec, token };
+  const forward = async (to: string, evidence = evidenceFor(to)) => {
+    await identify();
+    return mesh.run(mesh.scheduler(to).roles.ofEvidence(evidence, mesh.node(latest().node).id));
+  };
+  const ignoreSigterm = () => {
+    mesh.machine("pi-b").runner.stop = async () => undefined;
+  };
+  return { evidenceFor, forward, identify, ignoreSigterm, latest, mesh, spec, token };
 }
 
 describe("the token of a job with a role", () => {
@@ -55,11 +60,36 @@ describe("the token of a job with a role", () => {
   });
 
   it("does not gain the role of a job that replaces its own", async () => {
-    const { identify, mesh, spec, token } = await meshWithJob({ service: true });
-    const earlier = token();
+    const { forward, identify, ignoreSigterm, mesh, spec } = await meshWithJob({ service: true });
+    ignoreSigterm();
     await mesh.submit({ ...spec, role: "admin" }, "pi-b");
-    await expect(identify(earlier, "pi-b")).rejects.toMatchObject(REFUSED);
+    await mesh.clock.advance(5_000);
+    expect([await identify(), await forward("pi-c")]).toMatchObject([
+      { role: "operator" },
+      { role: "operator" },
+    ]);
+    await mesh.clock.advance(15_000);
+    await expect(identify()).rejects.toMatchObject(REFUSED);
   });
+
+  it.each([
+    ["cancelled", (mesh: JobMesh) => mesh.call(cancelJob, { id: "heat" }), {}],
+    ["paused", (mesh: JobMesh) => mesh.call(pauseJob, { id: "heat" }), { service: true }],
+    ["deleted", (mesh: JobMesh) => mesh.call(deleteJob, { id: "heat" }), { service: true }],
+  ] as const)(
+    "lasts only for the time to handle SIGTERM once its job is %s",
+    async (_state, end, changes) => {
+      const { forward, identify, ignoreSigterm, mesh } = await meshWithJob(changes);
+      ignoreSigterm();
+      await end(mesh);
+      await mesh.clock.advance(9_000);
+      const runs = [await identify(), await forward("pi-a")];
+      expect(runs.map((run) => run.isCurrent())).toEqual([true, true]);
+      await mesh.clock.advance(15_000);
+      expect(runs.map((run) => run.isCurrent())).toEqual([false, false]);
+      await expect(identify()).rejects.toMatchObject(REFUSED);
+    },
+  );
 
   it("is limited by the schedule's signer too when somebody else triggers it", async () => {
     const { identify, mesh } = await meshWithJob({ schedule: { cron: "@yearly" } });
@@ -97,12 +127,13 @@ describe("a call that a job's node forwards", () => {
   });
 
   it("is refused from a node that presents an earlier revision", async () => {
-    const { forward, mesh } = await meshWithJob({ service: true });
+    const { mesh } = await meshWithJob({ service: true });
     const signed = mesh.records.get("heat") ?? expect.fail("No record");
     await mesh.call(pauseJob, { id: "heat" });
-    await mesh.clock.advance(5_000);
+    await mesh.clock.advance(20_000);
     mesh.scheduler("pi-b").roles.signedJobFor = () => signed;
-    await expect(forward("pi-c")).rejects.toThrow("has ended or changed");
+    const forwarded = mesh.scheduler("pi-c").roles.ofEvidence("job-run:x", mesh.node("pi-b").id);
+    await expect(mesh.run(forwarded)).rejects.toThrow("has ended or changed");
   });
 
   it("is refused a day after a one-off job should have started", async () => {

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import type { JobRun } from "@pi-controller/procedures";
+import { RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasRunEnded } from "../contract/views.ts";
 import { checkDelegated, type DelegationComponents } from "../delegation.ts";
@@ -17,13 +18,16 @@ import type { SchedulerContext } from "../ports.ts";
 import { demandNotRevoked } from "../revocation.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { runEvidence, runOfEvidence, runOfToken, runToken } from "./credentials.ts";
+import type { ReplacedJobs } from "./replaced-jobs.ts";
 
 /** Other nodes cannot see a one-off job end, so they stop believing its node this long after it should have. */
 const ONE_OFF_GRACE_MS = 86_400_000;
+const MAX_CALLERS = 1_024;
 
 export interface JobRolesComponents extends DelegationComponents, Pick<SchedulerContext, "now"> {
   readonly members: Pick<Members, "targetsOf" | "targetsOfJob">;
   readonly peers: Pick<SchedulerRpc, "ask">;
+  readonly replaced: Pick<ReplacedJobs, "of">;
   readonly lockHolder: (name: string) => Promise<NodeId | undefined>;
 }
 
@@ -33,6 +37,8 @@ export interface JobRolesComponents extends DelegationComponents, Pick<Scheduler
  */
 export class JobRoles {
   readonly #components: JobRolesComponents;
+  /** The revision of each calling run's token. Other nodes must see that one, since a newer one may have more rights. */
+  readonly #callers = new RecentMap<string, number>(MAX_CALLERS);
 
   constructor(components: JobRolesComponents) {
     this.#components = components;
@@ -41,16 +47,19 @@ export class JobRoles {
   /** For a call by one of this node's runs. */
   ofToken(token: string): JobRun {
     const id = runOfToken(token) ?? "";
-    const job = this.#jobOf(id);
-    if (job === undefined || !isSame(token, runToken(this.#components.signer, id, job.revision)))
-      throw refused("its run has ended, is on another node, or its job has changed");
-    return this.#describe(id, job, () => this.#jobOf(id)?.revision === job.revision);
+    const { signer } = this.#components;
+    const job = this.#revisionsOf(id).find(({ revision }) => isSame(token, runToken(signer, id, revision)));
+    if (job === undefined) throw refused("its run has ended, is on another node, or its job has changed");
+    this.#callers.set(id, job.revision);
+    return this.#describe(id, job, () =>
+      this.#revisionsOf(id).some(({ revision }) => revision === job.revision),
+    );
   }
 
   /** Answers the node to which this one has forwarded a run's call. The evidence keeps others from reading the job. */
   signedJobFor(evidence: string, asker: NodeId): SignedJob {
     const id = runOfEvidence(evidence) ?? "";
-    const job = this.#jobOf(id);
+    const job = this.#revisionsOf(id).find(({ revision }) => revision === this.#callers.get(id));
     if (job === undefined || !isSame(evidence, runEvidence(this.#components.signer, id, asker)))
       throw refused("its run has ended");
     return job.signed;
@@ -73,16 +82,24 @@ export class JobRoles {
     return this.#describe(runOfEvidence(evidence) ?? "", job, isCurrent);
   }
 
-  /** The job of a run that is going on this node. */
-  #jobOf(id: string): AcceptedJob | undefined {
+  /** The revisions that a run on this node can have a token of; none once it has ended. */
+  #revisionsOf(id: string): AcceptedJob[] {
     const { nodes, store } = this.#components;
     const run = store.run(id);
     const isGoing = run?.node === nodes.self && run.startedAt !== null && !hasRunEnded(run);
-    return isGoing ? store.job(run.job) : undefined;
+    return isGoing ? this.#inEffect(run.job) : [];
+  }
+
+  /** The stored revision of a job, and then those that it has just replaced. */
+  #inEffect(id: string): AcceptedJob[] {
+    const { replaced, store } = this.#components;
+    const stored = store.job(id);
+    return stored === undefined ? [] : [stored, ...replaced.of(id)];
   }
 
   #isReplaced(job: AcceptedJob): boolean {
-    const { store } = this.#components;
+    const { replaced, store } = this.#components;
+    if (replaced.of(job.id).some(({ signed }) => signed.text === job.signed.text)) return false;
     const known = store.job(job.id);
     return store.isSpent(job.id) || (known !== undefined && supersedes(known, job));
   }
@@ -96,8 +113,10 @@ export class JobRoles {
   }
 
   #scheduleOf(name: string, role: string): AcceptedJob {
-    const schedule = this.#components.store.job(name);
-    if (schedule?.spec.role === role && schedule.state !== "deleted") return schedule;
+    const schedule = this.#inEffect(name).find(
+      ({ spec, state }) => spec.role === role && state !== "deleted",
+    );
+    if (schedule !== undefined) return schedule;
     throw refused(`the schedule ${name} was deleted, or has another role now`);
   }
 

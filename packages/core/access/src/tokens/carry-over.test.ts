@@ -5,7 +5,7 @@ import { TEST_PASSWORD, testMesh } from "@pi-controller/trust/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { acting, addAdmin, origin } from "../testing/logins.ts";
 import { as, startSide } from "../users/users.fixture.ts";
-import { Intents } from "./intents.ts";
+import { Intents, lastingSigner } from "./intents.ts";
 
 const digest = hash("sha256", "protect the boiler");
 const NEW_PASSWORD = "another long password";
@@ -124,6 +124,17 @@ describe("a signature on a record", () => {
     const { id, signature } = await signWithToken();
     await changeAda({ newPassword: NEW_PASSWORD });
     expect([mesh.trust.view.apiTokens.has(id), await problemOf(signature)]).toEqual([false, undefined]);
+  });
+
+  it("lends a job no rights once a reset has voided its API token, whose scope is then unknown", async () => {
+    const { changeAda, mesh, signWithToken } = await setUp();
+    const { signature } = await signWithToken();
+    const signerIn = await lastingSigner(signature, digest, mesh.trust.view);
+    await changeAda({ newPassword: NEW_PASSWORD });
+    expect(signerIn(mesh.trust.view)).toBeUndefined();
+    await expect(lastingSigner(signature, digest, mesh.trust.view)).rejects.toMatchObject({
+      code: "UNAUTHENTICATED",
+    });
   });
 
   it("does not block a change of password when there are too many to carry over", async () => {

@@ -171,10 +171,13 @@ export async function lastingSigner(
   digest: string,
   view: TrustView,
 ): Promise<(later: TrustView) => Principal | undefined> {
-  const signedAtMs = claimsOf(text).iat * 1_000;
-  const isCarried = carriedSigner(text, digest, view) !== undefined;
-  const jwt = isCarried ? undefined : await verifyIntent(text, digest, view, signedAtMs);
-  return (later) => carriedSigner(text, digest, later) ?? (jwt && principalOfJwt(jwt, later, signedAtMs));
+  const { iat, via } = claimsOf(text);
+  const signedAtMs = iat * 1_000;
+  // A signature that has outlived its API token has lost the token's scope, and would lend all of the user's rights.
+  const carriedIn = (each: TrustView) =>
+    via === "api-token" ? undefined : carriedSigner(text, digest, each);
+  const jwt = carriedIn(view) === undefined ? await verifyIntent(text, digest, view, signedAtMs) : undefined;
+  return (later) => carriedIn(later) ?? (jwt && principalOfJwt(jwt, later, signedAtMs));
 }
 
 async function lastingSignerOf(text: string, digest: string, view: TrustView): Promise<Principal> {

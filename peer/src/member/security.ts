@@ -16,6 +16,7 @@ import {
   type AuthorityKey,
   certifyWaiting,
   createTokenAuthority,
+  dropSpentTokenAuthorities,
   type Enrolment,
   NodeCertificates,
   type NodeNames,
@@ -99,6 +100,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       const waiting = waitingRequests(trust.view).map((request) => request.node);
       await untilInRoster({ clock: context.clock, documents: components.documents }, waiting);
       await signCertificates(key);
+      await dropSpentTokenAuthorities(trust, key);
     },
   });
   const { keyring, oidcLabel } = authentication;

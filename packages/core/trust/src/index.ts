@@ -23,6 +23,7 @@ export {
   type Witness,
 } from "./enrolment/inquiry/revocation-inquiry.ts";
 export { createEnrolment } from "./enrolment/member/enrolment.ts";
+export { dropSpentTokenAuthorities } from "./enrolment/member/join-tokens.ts";
 export type { Enrolment, EnrolmentComponents } from "./enrolment/member/types.ts";
 export {
   type EnrolmentSecretsOptions,

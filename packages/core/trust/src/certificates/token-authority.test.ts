@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { deriveKey, newSeed, newTokenId, publicKeyOfSeed, toBase64Url, unseal } from "../crypto/index.ts";
+import { dropSpentTokenAuthorities } from "../enrolment/member/join-tokens.ts";
 import {
   certificateMesh,
   DAY_MS,
@@ -137,6 +138,16 @@ describe("a node that has joined with a token", () => {
 });
 
 describe("a join token's authority", () => {
+  it("is kept while the token is valid, and dropped once it has expired", async () => {
+    const { authorityKey, clock, token, trust } = await meshWithToken();
+    await dropSpentTokenAuthorities(trust, authorityKey);
+    expect(trust.view.joinTokens.get(token.id)?.authority).toBeDefined();
+    await clock.advance(2 * DAY_MS);
+    await dropSpentTokenAuthorities(trust, authorityKey);
+    expect(trust.view.joinTokens.get(token.id)).toMatchObject({ revoked: false, version: 2 });
+    expect(trust.view.joinTokens.get(token.id)?.authority).toBeUndefined();
+  });
+
   it.each([
     ["bank.example", "permitted"],
     ["203.0.113.5", "permitted"],

@@ -13,9 +13,10 @@ import {
   publicKeyOfSeed,
   toBase64Url,
 } from "../../crypto/index.ts";
-import { withAuthority } from "../../keys.ts";
+import { type AuthorityKey, withAuthority } from "../../keys.ts";
 import { datedBy } from "../../statements/dating.ts";
 import type { StatementOf } from "../../statements/statements.ts";
+import type { Trust } from "../../statements/trust.ts";
 import type { TrustView } from "../../statements/view.ts";
 import type { ActingUser } from "../use-cases.ts";
 import type { EnrolmentComponents } from "./types.ts";
@@ -93,6 +94,21 @@ export async function revokeJoinToken(
     const { authority: _authority, version: _version, issuedAt: _issuedAt, ...rest } = token;
     await trust.publish([trust.sign({ ...rest, revoked: true }, [authority])]);
   });
+}
+
+/** Removes the sealed CA keys of the tokens that are used up or have expired, as revoking them would. */
+export async function dropSpentTokenAuthorities(trust: Trust, authority: AuthorityKey): Promise<void> {
+  const { view } = trust;
+  const envelopes = [...view.joinTokens.values()].flatMap((token) => {
+    const state = joinTokenState(token, view.usesOf(token.id), trust.now());
+    // Members' entries are verified against the dates as they were signed, which the view may have corrected.
+    const signed = trust.statement(`join-token/${token.id}`)?.statement;
+    if (state === "valid" || signed?.kind !== "join-token" || signed.authority === undefined) return [];
+    const { authority: _authority, version: _version, issuedAt: _issuedAt, ...rest } = signed;
+    // Signing a revoked token again would move the time of its revocation.
+    return signed.revoked ? [] : [trust.sign(rest, [authority])];
+  });
+  if (envelopes.length > 0) await trust.publish(envelopes);
 }
 
 function viewOf(token: StatementOf<"join-token">, view: TrustView, nowMs: number): JoinTokenView {

@@ -84,13 +84,22 @@ async function invoke(invocation: Invocation): Promise<number> {
     return exitCodes.done;
   }
   const client = await mesh.client();
-  const { names } = mesh;
+  const { names, timeZone } = mesh;
   const call = () => (procedure.maxBytes === undefined ? callWhole : uploadFile)(client, procedure, input);
-  if (isWatching) return watch(client, { call, format, input, names, procedure, terminal });
+  if (isWatching) return watch(client, { call, format, input, names, procedure, terminal, timeZone });
   const waits = line.common["no-wait"] !== true;
   const skippedQuestion = line.common.yes === true;
-  const csv = format === "csv" ? { locale, timeZone: await mesh.timeZone() } : undefined;
-  return report(procedure, await call(), { client, csv, format, names, skippedQuestion, terminal, waits });
+  const csv = format === "csv" ? { locale, timeZone: await timeZone() } : undefined;
+  return report(procedure, await call(), {
+    client,
+    csv,
+    format,
+    names,
+    skippedQuestion,
+    terminal,
+    timeZone,
+    waits,
+  });
 }
 
 /** @returns undefined if the user declines */

@@ -20,6 +20,7 @@ import { hasAddedFilter } from "./list-filters.ts";
 import type { MeshNames } from "./names/mesh-names.ts";
 import { hasIds, withNames } from "./names/show-names.ts";
 import { outputText } from "./output/show.ts";
+import { displayZone, inZone, type TimeZoneSource } from "./output/zoned-times.ts";
 
 const EVERY_MS = 2_000;
 
@@ -30,6 +31,7 @@ export interface WatchOptions {
   readonly format: Format | undefined;
   readonly names: Pick<MeshNames, "forget" | "labels">;
   readonly terminal: Terminal;
+  readonly timeZone?: TimeZoneSource;
 }
 
 /**
@@ -41,7 +43,7 @@ export function watch(
   client: Pick<Client, "call" | "events" | "follow" | "gpio">,
   options: WatchOptions,
 ): Promise<number> {
-  const { call, format, input, names, procedure, terminal } = options;
+  const { call, format, input, names, procedure, terminal, timeZone } = options;
   if (procedure.name === listEvents.name) return followEvents(client, input, options);
   // A feature's own watch knows nothing of the filters that pictl adds.
   const custom = hasAddedFilter(procedure, input)
@@ -52,7 +54,7 @@ export function watch(
   if (procedure.yields === true) return followProcedure(client, options);
   return showChanges(terminal, async () => {
     names.forget();
-    return outputText(procedure, await call(), { format, columns: terminal.columns, names });
+    return outputText(procedure, await call(), { format, columns: terminal.columns, names, timeZone });
   });
 }
 
@@ -150,7 +152,7 @@ interface Printer {
 }
 
 /** Prints one line for each event, in order: as text with names, or as JSON. */
-function printer({ format, names, terminal }: WatchOptions): Printer {
+function printer({ format, names, terminal, timeZone }: WatchOptions): Printer {
   const isText = isForPeople(format);
   let queue = Promise.resolve();
   let fetchedAtMs = performance.now();
@@ -165,8 +167,9 @@ function printer({ format, names, terminal }: WatchOptions): Printer {
   return {
     print(event, data) {
       queue = queue.then(async () => {
-        const line = isText ? plainText(await named(eventLine({ ...event, data }))) : JSON.stringify(event);
-        return terminal.print(`${line}\n`);
+        if (!isText) return terminal.print(`${JSON.stringify(event)}\n`);
+        const timestamp = inZone(event.timestamp, await displayZone(timeZone));
+        return terminal.print(`${plainText(await named(eventLine({ ...event, data, timestamp })))}\n`);
       });
     },
     flushed: () => queue,

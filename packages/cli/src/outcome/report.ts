@@ -7,6 +7,7 @@ import type { MeshNames } from "../names/mesh-names.ts";
 import { withNames } from "../names/show-names.ts";
 import type { CsvOptions } from "../output/csv.ts";
 import { outputText } from "../output/show.ts";
+import type { TimeZoneSource } from "../output/zoned-times.ts";
 import { awaitWork } from "./background-work.ts";
 import { followOperation } from "./follow-operation.ts";
 
@@ -15,6 +16,7 @@ export interface Reporting {
   readonly format: Format | undefined;
   /** Given with `-o csv`. */
   readonly csv?: CsvOptions | undefined;
+  readonly timeZone?: TimeZoneSource;
   readonly names: Pick<MeshNames, "labels" | "simulated">;
   readonly terminal: Terminal;
   /** False with `--no-wait`. */
@@ -51,8 +53,8 @@ export async function report(command: Command, output: unknown, reporting: Repor
 }
 
 async function printResult(command: Command, output: unknown, reporting: Reporting): Promise<number> {
-  const { csv, format, names, terminal } = reporting;
-  const text = await outputText(command, output, { csv, format, columns: terminal.columns, names });
+  const { csv, format, names, terminal, timeZone } = reporting;
+  const text = await outputText(command, output, { csv, format, columns: terminal.columns, names, timeZone });
   terminal.print(text);
   const notes = isForPeople(format) ? await notesOf(command, output, reporting) : [];
   const problems = optionsOf(command.name).problems?.(output, format) ?? [];

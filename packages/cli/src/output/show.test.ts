@@ -14,6 +14,16 @@ describe("command output", () => {
     );
   });
 
+  it.each([
+    ["Europe/Berlin", "2026-06-02T01:30:00.250+02:00"],
+    ["America/St_Johns", "2026-06-01T21:00:00.250-02:30"],
+    [undefined, "2026-06-01T23:30:00.250Z"],
+  ])("shows a table's times in the mesh's zone: %s", async (zone, shown) => {
+    const items = [{ at: "2026-06-01T23:30:00.250Z" }];
+    const options = { format: undefined, columns: undefined, timeZone: async () => zone };
+    expect(await outputText(list, { items }, options)).toBe(`AT\n${shown}\n`);
+  });
+
   it("is truncated to the width of the terminal", async () => {
     expect(await outputText(list, output, { format: undefined, columns: 10 })).toBe(
       "ID  NAME …\n1   evil …\n",

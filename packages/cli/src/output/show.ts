@@ -13,6 +13,7 @@ import { optionsOf } from "../features.ts";
 import { type Labels, namer, withNamedFields } from "../names/show-names.ts";
 import type { CsvOptions } from "./csv.ts";
 import { operationPlanText } from "./operation-plan.ts";
+import { displayZone, inZone, isUtcTime, type TimeZoneSource } from "./zoned-times.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -22,6 +23,8 @@ interface OutputOptions extends Pick<Terminal, "columns"> {
   readonly names?: Labels;
   /** Given with `-o csv`. */
   readonly csv?: CsvOptions | undefined;
+  /** For the times in tables. Without it, they are in UTC. */
+  readonly timeZone?: TimeZoneSource | undefined;
 }
 
 const noNames: Labels = { labels: async () => new Map() };
@@ -30,7 +33,7 @@ const noNames: Labels = { labels: async () => new Map() };
 export async function outputText(
   { name }: Pick<ProcedureDefinition, "name">,
   output: unknown,
-  { csv, format, columns: width, names = noNames }: OutputOptions,
+  { csv, format, columns: width, names = noNames, timeZone }: OutputOptions,
 ): Promise<string> {
   if (output === null) return "";
   if (format === "json") return `${JSON.stringify(output, null, 2)}\n`;
@@ -63,11 +66,28 @@ export async function outputText(
         .filter(({ isOptional, of }) => isOptional === undefined || part.rows.some((row) => of(row)));
       return tableText(
         part.rows,
-        await namedColumns(shown, part.rows, names),
+        await namedColumns(await zonedColumns(shown, part.rows, timeZone), part.rows, names),
         format === "wide" ? undefined : width,
       );
     });
   return (await Promise.all(texts)).join("\n");
+}
+
+/** The same columns with times in the mesh's zone, which is requested only for a table that has times. */
+async function zonedColumns<Row>(
+  columns: readonly Column<Row>[],
+  rows: readonly Row[],
+  source: TimeZoneSource | undefined,
+): Promise<readonly Column<Row>[]> {
+  if (!rows.some((row) => columns.some(({ of }) => isUtcTime(of(row))))) return columns;
+  const timeZone = await displayZone(source);
+  return columns.map((column) => ({
+    ...column,
+    of(row) {
+      const value = column.of(row);
+      return isUtcTime(value) ? inZone(String(value), timeZone) : value;
+    },
+  }));
 }
 
 /** The same columns with names instead of ids, except in the column that is meant to show the id. */

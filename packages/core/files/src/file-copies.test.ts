@@ -1,4 +1,4 @@
-import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { rendezvousOrder, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { FileCopies } from "./file-copies.ts";
@@ -35,7 +35,7 @@ function meshWith(...hashes: string[]) {
     onTestFinished(() => copies.stop());
     copies.trigger();
   }
-  return { clock, down, holders, join };
+  return { clock, down, holders, join, members };
 }
 
 it("copies a file to two of the nodes that join later, and then sets no timers", async () => {
@@ -62,4 +62,15 @@ it("copies the other files if one cannot be fetched", async () => {
   await join("b");
   await clock.advance(HOUR_MS);
   expect(holders.get("a")).toEqual(["first", "b"]);
+});
+
+it("copies a file to other nodes if the chosen ones make no copy", async () => {
+  const { clock, holders, join, members } = meshWith("a");
+  const [one = "", other = "", ...rest] = rendezvousOrder("a/", ["b", "c", "d", "e"]);
+  members.push(one, other);
+  for (const node of rest) await join(node);
+  await clock.advance(HOUR_MS / 4);
+  expect(holders.get("a")).toEqual(["first"]);
+  await clock.advance(2 * HOUR_MS);
+  expect(holders.get("a")).toEqual(["first", ...rest]);
 });

@@ -28,6 +28,8 @@ export interface FileCopiesOptions<File extends StoredFile> {
 const COPIES = 3;
 /** Long enough to hear which nodes have a file, so that a node that has just started makes no needless copy. */
 const SETTLE_MS = 30_000;
+/** The chosen node may have a full disk, or a release that makes no copies. Each time this passes, one more node steps in. */
+const PATIENCE_MS = 1_800_000;
 const RETRY = { initialMs: SETTLE_MS, maximumMs: 600_000, jitterFraction: 0.2 } as const;
 
 /** Keeps uploaded files on three nodes, including nodes that join later, so that none depends on the node that received it. */
@@ -38,6 +40,8 @@ export class FileCopies<File extends StoredFile> implements Service {
   readonly #reconciler: Reconciler;
   readonly #subscriptions = new Subscriptions();
   readonly #stopping = new AbortController();
+  /** Since when this node has seen each file lack a copy that could be made, on the monotonic clock. */
+  #waitingSinceMs = new Map<string, number>();
 
   constructor(components: FileCopiesComponents, options: FileCopiesOptions<File>) {
     this.name = `copies of ${options.name}`;
@@ -72,14 +76,22 @@ export class FileCopies<File extends StoredFile> implements Service {
   }
 
   async #pass(): Promise<void> {
-    const { files, nodes } = this.#components;
+    const { clock, files, nodes } = this.#components;
     const { signal } = this.#stopping;
     const failures: unknown[] = [];
+    const earlier = this.#waitingSinceMs;
+    this.#waitingSinceMs = new Map();
     for (const file of this.#options.wanted()) {
       const holders = files.holders(file.sha256);
       if (signal.aborted || holders.includes(nodes.self) || holders.length >= COPIES) continue;
+      if (!holders.some((node) => nodes.isAlive(node))) {
+        this.#reconciler.retryLater();
+        continue;
+      }
+      const sinceMs = earlier.get(file.sha256) ?? clock.monotonic();
+      this.#waitingSinceMs.set(file.sha256, sinceMs);
       // One file that cannot be fetched must not hold up the others.
-      if (this.#isChosen(file, holders))
+      if (this.#isChosen(file, holders, clock.monotonic() - sinceMs))
         await this.#options.fetch(file, signal).catch((error: unknown) => failures.push(error));
       else this.#reconciler.retryLater();
     }
@@ -87,12 +99,11 @@ export class FileCopies<File extends StoredFile> implements Service {
   }
 
   /** Every node ranks the candidates in the same way, so they need not talk to each other. */
-  #isChosen({ sha256 }: StoredFile, holders: readonly NodeId[]): boolean {
+  #isChosen({ sha256 }: StoredFile, holders: readonly NodeId[], waitedMs: number): boolean {
     const { nodes } = this.#components;
-    if (!holders.some((node) => nodes.isAlive(node))) return false;
     const candidates = nodes.all().filter((node) => nodes.isAlive(node) && !holders.includes(node));
     return rendezvousOrder(`${sha256}/`, candidates)
-      .slice(0, COPIES - holders.length)
+      .slice(0, COPIES - holders.length + Math.floor(waitedMs / PATIENCE_MS))
       .includes(nodes.self);
   }
 }

@@ -135,3 +135,10 @@ it("writes nothing when all copies exist, even if two servers saved the same clu
   });
   expect(record).toEqual(before);
 });
+
+it("makes new copies although the size of an earlier one cannot be read", async () => {
+  await sync([backup("1")]);
+  const faults = { sizeOf: () => Promise.reject(new MeshError("PERMISSION_DENIED", "Access denied")) };
+  await expect(sync([backup("2"), backup("1")], { faults })).rejects.toThrow("Access denied");
+  expect(record.copies).toEqual(["1", "2"]);
+});

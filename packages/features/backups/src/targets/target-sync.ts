@@ -17,7 +17,8 @@ import {
 import type { CopyTarget } from "./copy-target.ts";
 import { copyVerified } from "./verify.ts";
 
-const MAX_FAILED_WRITES = 3;
+/** A target that fails on this many files is at fault itself, and each attempt may take minutes. */
+const MAX_FAILED_FILES = 3;
 
 export interface TargetSyncComponents {
   readonly files: Pick<FileStore, "fetch">;
@@ -55,7 +56,7 @@ export class TargetSync {
   async run(target: CopyTarget, signal: AbortSignal): Promise<void> {
     const { mountPoint } = target;
     if (mountPoint !== undefined) this.#record = { ...this.#record, mountPoint };
-    await this.#findCopies(target);
+    const failures = await this.#findCopies(target);
     // A copy that cannot be deleted, as under an object lock, must not keep new ones from being made.
     await attemptAll(
       () =>
@@ -65,16 +66,24 @@ export class TargetSync {
       () =>
         attemptEach(missingCopies(this.#present, this.#wanted), (copy) => this.#copy(target, copy, signal)),
     );
+    if (failures.length > 0) throw failures[0];
   }
 
-  async #findCopies(target: CopyTarget): Promise<void> {
+  /** @returns the errors for the copies that could not be checked, which stay as the record has them */
+  async #findCopies(target: CopyTarget): Promise<unknown[]> {
     const { kind, lost } = this.#record;
     const expectedBytes = new Map(wantedCopies(this.#wanted).map(({ file, id }) => [id, file.bytes]));
     const lostBefore = lost === undefined ? [] : fromStored(lost);
     const found: Copy[] = [];
+    const failures: unknown[] = [];
     for (const copy of [...this.#present, ...without(lostBefore, this.#present)]) {
-      const bytes = await target.sizeOf(nameOf(copy));
-      if (bytes !== undefined && bytes === (expectedBytes.get(copy.id) ?? bytes)) found.push(copy);
+      try {
+        const bytes = await target.sizeOf(nameOf(copy));
+        if (bytes !== undefined && bytes === (expectedBytes.get(copy.id) ?? bytes)) found.push(copy);
+      } catch (error) {
+        if (failures.push(error) >= MAX_FAILED_FILES) throw error;
+        if (this.#present.includes(copy)) found.push(copy);
+      }
     }
     const newlyLost = without(without(this.#present, found), lostBefore);
     // People rotate drives, so a copy that has vanished from a folder may come back.
@@ -82,6 +91,7 @@ export class TargetSync {
       this.#record = { ...this.#record, lost: toStored([...lostBefore, ...newlyLost]) };
     }
     this.#present = found;
+    return failures;
   }
 
   async #remove(target: CopyTarget, copy: Copy, signal: AbortSignal): Promise<void> {
@@ -93,8 +103,7 @@ export class TargetSync {
   async #copy(target: CopyTarget, { file, ...copy }: WantedCopy, signal: AbortSignal): Promise<void> {
     const { files, now } = this.#components;
     signal.throwIfAborted();
-    // A target that fails on several files is at fault itself, and each attempt may take minutes.
-    if (this.#failedWrites >= MAX_FAILED_WRITES) return;
+    if (this.#failedWrites >= MAX_FAILED_FILES) return;
     const path = await files.fetch(file, { signal }).catch((error: unknown) => {
       if (!(error instanceof MeshError) || signal.aborted) throw error;
       throw new MeshError(

@@ -1,6 +1,6 @@
 import { type KubeClient, type KubeObject, KubeWatch, recordEvent } from "@pi-controller/kube";
 import type { Service } from "@pi-controller/runtime";
-import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
+import { attemptEach, Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { deviceLabel } from "./devices.ts";
 import { allocatedDevices, podsUsing, type ResourceClaim } from "./resource-claim.ts";
 
@@ -67,27 +67,32 @@ export class StalledRolloutReporter implements Service {
     return lacksDevice && revisionOf(pod) !== undefined && !this.#warned.has(pod.metadata.uid);
   }
 
-  async #checkAll(): Promise<void> {
+  #checkAll(): Promise<void> {
+    const waiting = this.#unscheduled.items.filter((pod) => this.#needsCheck(pod));
+    return attemptEach(
+      Map.groupBy(waiting, ({ metadata }) => metadata.namespace),
+      ([namespace, inNamespace]) => this.#checkNamespace(namespace, inNamespace),
+    );
+  }
+
+  async #checkNamespace(namespace: string | undefined, waiting: readonly RolloutPod[]): Promise<void> {
     const { clock, kube, logger } = this.#components;
     const list = async <T>(path: string) => (await kube.get<{ readonly items: readonly T[] }>(path)).items;
-    const waiting = this.#unscheduled.items.filter((pod) => this.#needsCheck(pod));
-    for (const [namespace, inNamespace] of Map.groupBy(waiting, ({ metadata }) => metadata.namespace)) {
-      const pods = await list<RolloutPod>(`/api/v1/namespaces/${namespace}/pods`);
-      const claims = await list<ResourceClaim>(
-        `/apis/resource.k8s.io/v1/namespaces/${namespace}/resourceclaims`,
-      );
-      for (const pod of inNamespace) {
-        const message = explainStall(pod, pods, claims);
-        if (message === undefined) continue;
-        this.#warned.add(pod.metadata.uid);
-        const news = { type: "Warning", reason: "PinHeldByOldPod", message } as const;
-        await recordEvent(
-          kube,
-          { apiVersion: "v1", kind: "Pod", metadata: pod.metadata },
-          news,
-          clock.now(),
-        ).catch((error: unknown) => logger.info({ error }, "Could not record why a rollout is waiting"));
-      }
+    const pods = await list<RolloutPod>(`/api/v1/namespaces/${namespace}/pods`);
+    const claims = await list<ResourceClaim>(
+      `/apis/resource.k8s.io/v1/namespaces/${namespace}/resourceclaims`,
+    );
+    for (const pod of waiting) {
+      const message = explainStall(pod, pods, claims);
+      if (message === undefined) continue;
+      this.#warned.add(pod.metadata.uid);
+      const news = { type: "Warning", reason: "PinHeldByOldPod", message } as const;
+      await recordEvent(
+        kube,
+        { apiVersion: "v1", kind: "Pod", metadata: pod.metadata },
+        news,
+        clock.now(),
+      ).catch((error: unknown) => logger.info({ error }, "Could not record why a rollout is waiting"));
     }
   }
 }

@@ -60,7 +60,7 @@ export interface Email {
  * defers `grey@` once, and refuses a text with the word "spam".
  */
 const SMTP_SERVER = `
-import email, email.policy, json, signal, ssl, sys
+import email, email.policy, json, ssl, sys, threading
 from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import AuthResult
 port, security, certificate, key, password, log = sys.argv[1:]
@@ -89,7 +89,7 @@ modes = {
 check = lambda server, session, envelope, mechanism, login: AuthResult(success=login.password == password.encode(), handled=False)
 Controller(Handler(), hostname="127.0.0.1", port=int(port), server_hostname="mail.test", ready_timeout=60,
            authenticator=check, auth_required=True, **modes[security]).start()
-signal.pause()
+threading.Event().wait()
 `;
 
 export async function startSmtp(

@@ -93,7 +93,19 @@ export async function serve(
   const port = await freePort();
   const address = `127.0.0.1:${port}`;
   const [program = "", ...args] = command(address);
-  const server = spawn(program, args, { stdio: "ignore", env: { PATH: process.env.PATH, ...env } });
+  const server = spawn(program, args, {
+    stdio: ["ignore", "ignore", "pipe"],
+    env: { PATH: process.env.PATH, ...env },
+  });
+  let log = "";
+  server.stderr.on("data", (chunk: Buffer) => {
+    log = (log + chunk.toString()).slice(-2_000);
+  });
+  // A test would otherwise show only that its connections were refused.
+  server.on("close", (code, signal) => {
+    if (!server.killed)
+      process.stderr.write(`${program} on ${address} ended early (${code ?? signal})\n${log}\n`);
+  });
   const exited = once(server, "exit");
   cleanup.add(async () => {
     server.kill("SIGKILL");

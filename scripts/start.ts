@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { makeDirectory } from "../packages/core/runtime/src/files.ts";
+import { manualUrl } from "../packages/core/schema/src/manual.ts";
 import { buildUi, uiDirectory } from "./build-ui.ts";
 import { startDemoClusters } from "./demo-clusters.ts";
 import { createDemoHome, DEMO_DOOR_PIN } from "./demo-home.ts";
@@ -358,6 +359,8 @@ Try it:
 ${tips(peers).join("\n")}
 
 ${clusters.description}
+
+The manual is at ${manualUrl(peers[0]?.url ?? "")}
 
 A mesh of ${peers.length} ${peers.length === 1 ? "peer" : "peers"} is running after ${secondsSince(startedMs)}. Ctrl-C stops it.
 Open any of these pages:

@@ -22,7 +22,7 @@ services:
     # For `PI_CONTROLLER_PORT: 443`.
     cap_add: [NET_BIND_SERVICE]
     security_opt: ["no-new-privileges:true"]
-    # Settings, see docs/reference/settings.md.
+    # Settings, see "All settings" in the manual.
     # environment:
     #   PI_CONTROLLER_NAME: pi-kitchen
 volumes:

@@ -68,7 +68,8 @@ describe("the doctor", () => {
     const { stdout } = await pictl("doctor", "pi-b", "--jumper", "GPIO23,header:18", "--report", report);
     expect(stdout).toMatch(/^Pi-Controller .* on Raspberry Pi 4 .*\(simulated\)\n/);
     expect(stdout).toMatch(JUMPER_PASSED);
-    expect(readFileSync(report, "utf8")).toBe(stdout);
+    // The report's links into the manual have no address.
+    expect(readFileSync(report, "utf8")).toBe(stdout.replaceAll(/(?<=Help: )\S*(?=\/manual\/)/g, ""));
     const { items } = await clientOf(far).gpio.list({ node: await nodeOf(far) });
     expect(items.map(({ resource }) => resource)).toEqual(["GPIO25"]);
   });

@@ -119,8 +119,13 @@ export class Channel {
     const request = this.#unanswered.shift();
     if (message.kind === "result") request?.resolve(message.result);
     else {
-      const { code, detail, retryAfterMs } = message;
-      request?.reject(new MeshError(code, detail, retryAfterMs === undefined ? {} : { retryAfterMs }));
+      const { code, detail, manual, retryAfterMs } = message;
+      request?.reject(
+        new MeshError(code, detail, {
+          ...(retryAfterMs !== undefined && { retryAfterMs }),
+          ...(manual !== undefined && { manual }),
+        }),
+      );
     }
     if (this.#unsent.length > 0) this.#flush();
   }

@@ -2,6 +2,20 @@ import { describe, expect, it } from "vitest";
 import { errorOfAnswer, errorOfClose } from "./problem.ts";
 
 describe("errorOfAnswer", () => {
+  it("keeps the place in the manual that a problem names", () => {
+    const problem = {
+      type: "about:blank",
+      title: "",
+      status: 503,
+      code: "UNAVAILABLE",
+      detail: "",
+      correlationId: "1",
+    };
+    expect(errorOfAnswer(503, { ...problem, manual: "guides/locks" }, null).details.manual).toBe(
+      "guides/locks",
+    );
+  });
+
   it("keeps the Retry-After delay", () => {
     expect(errorOfAnswer(429, undefined, "3")).toMatchObject({
       code: "RESOURCE_EXHAUSTED",

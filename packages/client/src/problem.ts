@@ -25,11 +25,12 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
   if (!problem.success) {
     return new MeshError(codeFor(status), `The peer responded with status ${status}`, retry);
   }
-  const { code, detail, correlationId, fields } = problem.data;
+  const { code, detail, correlationId, fields, manual } = problem.data;
   return new MeshError(code, detail, {
     ...retry,
     correlationId,
     ...(fields === undefined ? {} : { fields }),
+    ...(manual === undefined ? {} : { manual }),
   });
 }
 

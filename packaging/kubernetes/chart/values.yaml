@@ -13,7 +13,7 @@ priorityClassName: system-node-critical
 # What another device plugin offers, such as `squat.ai/gpio: 1`, in place of the one that is installed with this.
 devices: {}
 
-# Settings by their names in docs/reference/settings.md, such as `port: 443`.
+# Settings by their names in the manual's "All settings", such as `port: 443`.
 settings: {}
 
 # The Secret whose `join-token` new nodes join with.

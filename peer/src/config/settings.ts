@@ -88,7 +88,7 @@ const coreSettings = [
     key: "trusted-proxy",
     placeholder: "ADDRESS",
     list: true,
-    help: "address or network of a reverse proxy whose X-Forwarded headers are trusted; see docs/guides/proxies.md",
+    help: "address or network of a reverse proxy whose X-Forwarded headers are trusted; see Proxies in the manual",
     schema: z.array(
       z.union(
         [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()],

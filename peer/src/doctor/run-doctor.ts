@@ -1,6 +1,8 @@
 // `pi-controller doctor`: checks this machine, whether or not its peer is running or set up.
+
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
+import { readMachineNames } from "@pi-controller/hardware/names";
 import { localAccess } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import {
@@ -16,6 +18,7 @@ import { errorMessage, silentLogger, systemClock, systemRandom } from "@pi-contr
 import { type Board, MeshError, type SessionStatus } from "@pi-controller/schema";
 import type { Config } from "../config/config.ts";
 import { createMachine } from "../machine/board.ts";
+import { pageUrls } from "../network/reachable-names.ts";
 import { askSession } from "../status/print-status.ts";
 import { testDirectly, testThroughPeer } from "./local-jumper-test.ts";
 import { peerSetup } from "./peer-setup.ts";
@@ -42,9 +45,10 @@ export async function runDoctor(config: Config, { jumper, reportFile }: DoctorFl
   );
   const pinChecks = jumper === undefined ? [] : await testJumper(jumper, { board, config, session });
   const checks = [...diagnosis.checks, ...pinChecks];
-  const text = diagnosisText({ ...diagnosis, checks });
-  process.stdout.write(text);
-  const isSaved = reportFile === undefined || (await saveReport(reportFile, text));
+  const results = { ...diagnosis, checks };
+  const [peerUrl] = pageUrls(config, await readMachineNames());
+  process.stdout.write(diagnosisText(results, peerUrl));
+  const isSaved = reportFile === undefined || (await saveReport(reportFile, diagnosisText(results)));
   return isSaved && !hasFailedCheck(checks) ? 0 : 1;
 }
 
@@ -62,7 +66,12 @@ async function testJumper(jumper: Jumper, { board, config, session }: LocalNode)
       ? await testThroughPeer(session.node, jumper)
       : await testDirectly(config, board, jumper);
   } catch (error) {
-    const check: Check = { name: "Jumper", status: "failed", detail: errorMessage(error) };
+    const check: Check = {
+      name: "Jumper",
+      status: "failed",
+      detail: errorMessage(error),
+      manual: "guides/doctor#jumper-test",
+    };
     const isReserved = error instanceof MeshError && error.code === "ALREADY_EXISTS";
     return [isReserved ? { ...check, fix: "Release the pin, or put the jumper on two free pins." } : check];
   }

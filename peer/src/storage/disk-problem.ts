@@ -22,7 +22,9 @@ export async function diskProblem(directory: string): Promise<"full" | "read-onl
 export function diskError(problem: StorageProblem, directory: string): MeshError {
   const { is, remedy } = storageAdvice[problem];
   const code = problem === "full" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
-  return new MeshError(code, `The disk that holds ${directory} ${is}. ${remedy}`);
+  return new MeshError(code, `The disk that holds ${directory} ${is}. ${remedy}`, {
+    manual: "guides/disks#full-or-read-only",
+  });
 }
 
 /** @param mounts as in /proc/self/mountinfo, see proc_pid_mountinfo(5) */

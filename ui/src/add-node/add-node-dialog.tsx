@@ -49,7 +49,7 @@ function AddNodeDialog({ onClose }: MethodProperties) {
   if (approving !== null) return <ApproveDialog node={approving} onClose={onClose} />;
   const waiting = pending.value ?? [];
   return (
-    <Dialog title="Add node" onClose={onClose} wide>
+    <Dialog title="Add node" manual="second-pi" onClose={onClose} wide>
       <div class="stack">
         {waiting.length > 0 && (
           <section aria-label="Nodes found">

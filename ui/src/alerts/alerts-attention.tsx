@@ -30,6 +30,7 @@ export function AlertsAttention() {
         <AttentionItem
           severity="info"
           title={channels.length === 0 ? "Alerts are not set up" : "All alerts are paused"}
+          manual="recipes/node-alert"
           link={{ href: "alerts", text: channels.length === 0 ? "Set up" : "Details" }}
         >
           Nobody is told when a node goes down or a sensor fails.

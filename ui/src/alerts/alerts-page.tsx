@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
 import { TimeOfDay } from "../components/time.tsx";
 import { useMay } from "../context.ts";
@@ -26,6 +27,7 @@ export function AlertsPage() {
     <>
       <div class="title">
         <h1>Alerts</h1>
+        <PageHelp />
         {may("create", "alerts") && (
           <div class="title-actions">
             <Button text="Add channel" look="primary" onClick={() => setEditing("new")} />

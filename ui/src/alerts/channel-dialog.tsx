@@ -61,6 +61,7 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
   return (
     <FormDialog
       title={channel === undefined ? "Add an alert channel" : `Edit ${channel.name}`}
+      manual="guides/alerts#add-a-channel"
       action={channel === undefined ? "Add" : "Save"}
       busyText="Saving…"
       disabled={name === "" || topics.length === 0}

@@ -1,6 +1,7 @@
 import { type ChannelView, TOPICS, testChannel } from "@pi-controller/alerts/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { ManualLink } from "../components/help-link.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
@@ -66,7 +67,10 @@ export function ChannelTable({ channels, onEdit, onDelete, onChange }: Propertie
         rows={channels}
         keyOf={({ name }) => name}
         empty={
-          <p>No channels yet. Add one to get a message on your phone or by email when something fails.</p>
+          <p>
+            No channels yet. Add one to get a message on your phone or by email when something fails.{" "}
+            <ManualLink manual="recipes/node-alert">Follow the recipe</ManualLink>
+          </p>
         }
         columns={[
           { label: "Channel", cell: (channel) => <Identity {...channel} /> },

@@ -7,6 +7,7 @@ const AlertsAttention = lazyPage(async () => (await import("./alerts-attention.t
 export const feature: UiFeature = {
   page: {
     title: "Alerts",
+    manual: "guides/alerts",
     group: "automation",
     order: 20,
     needs: { verb: "list", resource: "alerts" },

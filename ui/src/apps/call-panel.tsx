@@ -44,7 +44,7 @@ export function CallPanel({ deployment }: { readonly deployment: DeploymentView 
     setResult({ status, body, elapsedMs: performance.now() - startedMs });
   };
   return (
-    <Panel title="Try a call">
+    <Panel title="Try a call" manual="reference/calls">
       <div class="stack">
         <Form action="Call" busyText="Calling…" onSubmit={call}>
           <div class="field-grid">

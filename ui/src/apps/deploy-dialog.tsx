@@ -47,7 +47,12 @@ export function DeployDialog({ initialSource = "", onClose, updates }: Propertie
   };
   const cancel = <Button text="Cancel" onClick={onClose} />;
   return (
-    <Dialog title={updates === undefined ? "Deploy" : `Update ${updates}`} wide onClose={onClose}>
+    <Dialog
+      title={updates === undefined ? "Deploy" : `Update ${updates}`}
+      manual="guides/apps#deploy"
+      wide
+      onClose={onClose}
+    >
       {planned === null ? (
         <Form
           key="file"

@@ -2,6 +2,7 @@ import { type DeploymentView, getDeployment } from "@pi-controller/deployments/c
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { Facts, List, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
@@ -54,6 +55,7 @@ function Details({
       <div class="title">
         <h1>{id}</h1>
         <DeploymentBadge state={status.state} />
+        <PageHelp />
         <div class="title-actions">
           {may("create", "deployments") && (
             <Button text="Update" icon="pencil" onClick={() => setOpen("update")} />
@@ -72,7 +74,7 @@ function Details({
       </div>
       {revision !== null && <ScalingPanel units={status.units} />}
       {plan !== null && (
-        <Panel title="Plan">
+        <Panel title="Plan" manual="reference/deployment-plans">
           <PlanView plan={plan} />
         </Panel>
       )}

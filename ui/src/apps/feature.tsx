@@ -7,6 +7,7 @@ const DeploymentPage = lazyPage(async () => (await import("./deployment-page.tsx
 export const feature: UiFeature = {
   page: {
     title: "Apps",
+    manual: "guides/apps",
     group: "compute",
     order: 32,
     needs: { verb: "list", resource: "deployments" },

@@ -24,6 +24,7 @@ export function ImagesSection() {
   return (
     <Section
       title="Images"
+      manual="guides/container-images"
       lead="Upload a container image once, and the nodes of every cluster fetch it from each other. They need no internet."
       actions={
         may("create", "images") && (

@@ -32,6 +32,7 @@ export function PackagesSection() {
   return (
     <Section
       title="Packages"
+      manual="reference/packages"
       lead="A package describes classes and their functions. Deploying a file also stores the package in it."
       actions={
         may("create", "packages") && (

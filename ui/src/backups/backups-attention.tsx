@@ -18,13 +18,19 @@ export function BackupsAttention() {
         <AttentionItem
           severity="warning"
           title={`${lostNodes.length} ${lostNodes.length === 1 ? "node" : "nodes"} to replace`}
+          manual="recipes/replace-a-card"
           link={link("Replace")}
         >
           The mesh was restored from a backup. Choose the machine that takes over from each node.
         </AttentionItem>
       )}
       {kit === null && (
-        <AttentionItem severity="warning" title="No backups" link={link("Set up")}>
+        <AttentionItem
+          severity="warning"
+          title="No backups"
+          manual="guides/backups#set-up"
+          link={link("Set up")}
+        >
           Backups start as soon as you create an emergency kit.
         </AttentionItem>
       )}

@@ -1,3 +1,4 @@
+import { PageHelp } from "../components/page-help.tsx";
 import "./backups.css";
 import {
   type BackupList,
@@ -40,6 +41,7 @@ export function BackupsPage() {
     <>
       <div class="title">
         <h1>Backups</h1>
+        <PageHelp />
         {may("create", "backups") && hasKit && (
           <div class="title-actions">
             <Button

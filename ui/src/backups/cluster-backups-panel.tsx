@@ -42,7 +42,7 @@ export function ClusterBackupsPanel({ list, onChange }: BackupsProperties) {
   const isSimulated = ({ backup, node }: ClusterBackupView) =>
     backup !== null && nodes.some(({ board, id }) => id === node && board?.simulated === true);
   return (
-    <Panel title="Clusters">
+    <Panel title="Clusters" manual="guides/backups#restore-a-cluster">
       <p class="muted">
         All Kubernetes objects are saved with each mesh backup and copied to the backup targets below. Data in
         pod volumes is not included.

@@ -11,6 +11,7 @@ const OldCardBanner = lazyPage(async () => (await import("./old-card-banner.tsx"
 export const feature: UiFeature = {
   page: {
     title: "Backups",
+    manual: "guides/backups",
     group: "admin",
     order: 60,
     needs: { verb: "list", resource: "backups" },

@@ -15,7 +15,7 @@ export function KitPanel({ list: { kit }, onChange }: BackupsProperties) {
   const mayCreate = useMay()("update", "backups");
   const [open, setOpen] = useState(false);
   return (
-    <Panel title="Emergency kit">
+    <Panel title="Emergency kit" manual="guides/backups#set-up">
       {kit === null ? (
         <p>
           The emergency kit is a page to print. It holds the only copy of the key that decrypts your backups.
@@ -66,7 +66,7 @@ function CreateKitDialog({ isFirst, onDone, onClose }: DialogCallbacks & { reado
 function KitDialog({ text, onClose }: { readonly text: string; readonly onClose: () => void }) {
   const key = /AGE-SECRET-KEY-1\w+/.exec(text)?.[0] ?? "";
   return (
-    <Dialog title="Your emergency kit" onClose={onClose} wide guarded>
+    <Dialog title="Your emergency kit" manual="guides/backups#set-up" onClose={onClose} wide guarded>
       <div class="stack">
         <p class="warning">
           <b>This is shown only once.</b> Print it, and keep it away from your Raspberry Pis.

@@ -72,6 +72,7 @@ function ReplaceDialog({ node, onDone, onClose }: DialogProperties) {
   return (
     <FormDialog
       title={`Replace ${name}`}
+      manual="recipes/replace-a-card"
       action={result === null ? "Replace" : "Try again"}
       busyText="Replacing…"
       cancel={result === null ? "Cancel" : "Close"}

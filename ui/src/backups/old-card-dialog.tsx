@@ -33,6 +33,7 @@ export function OldCardDialog({ node, onClose }: { readonly node: string; readon
   return (
     <FormDialog
       title={`Restore the newer devices and rules of ${nodeName}`}
+      manual="guides/cards#old-cards"
       action="Restore"
       busyText="Restoring…"
       cancel="Close"

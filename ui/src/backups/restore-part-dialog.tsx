@@ -52,6 +52,7 @@ export function RestorePartDialog({ backup, onClose, parts = [] }: Properties) {
   return (
     <FormDialog
       title="Partial restore"
+      manual="guides/backups#restore-one-thing"
       action={isPlan ? "Restore" : "Show what would change"}
       busyText={isPlan ? "Restoring…" : "Comparing…"}
       cancel={result === null || isPlan ? "Cancel" : "Close"}

@@ -142,6 +142,7 @@ function AddTargetDialog({ onDone, onClose }: DialogCallbacks) {
   return (
     <FormDialog
       title="Add a backup target"
+      manual="guides/backups#backup-targets"
       action={hostKey === null ? "Add" : "Trust key and add"}
       busyText="Testing the target…"
       disabled={place.trim() === "" || (kind !== "folder" && !hasCredentials)}

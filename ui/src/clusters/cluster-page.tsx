@@ -1,3 +1,4 @@
+import { PageHelp } from "../components/page-help.tsx";
 import "./clusters.css";
 import {
   type ClusterChange,
@@ -76,6 +77,7 @@ function Details({ cluster, latest, onChange }: Properties) {
       <div class="title">
         <h1>{cluster.id}</h1>
         <ClusterState cluster={cluster} />
+        <PageHelp />
         <div class="title-actions">
           {mayChange && (
             <Button text="Add nodes" icon="plus" disabled={isBusy} onClick={() => setOpen("add")} />

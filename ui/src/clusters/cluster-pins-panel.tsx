@@ -36,7 +36,7 @@ export function ClusterPinsPanel({ cluster }: { readonly cluster: ClusterView })
   const changes = useChanges(({ type }) => type.startsWith("gpio."), POLL_EVERY_REFRESHES);
   const loaded = useLoaded((client, call) => client.call(listClusterPins, { id }, call), [id, changes]);
   return (
-    <Panel title="Pins">
+    <Panel title="Pins" manual="guides/kubernetes">
       <LoadedContent loaded={loaded}>
         {(pins) => (
           <>

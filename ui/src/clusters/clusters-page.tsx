@@ -1,3 +1,5 @@
+import { ManualLink } from "../components/help-link.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import "./clusters.css";
 import { type ClusterView, listClusters } from "@pi-controller/clusters/contract";
 import { Icon } from "../components/icon.tsx";
@@ -20,6 +22,7 @@ export function ClustersPage() {
     <>
       <div class="title">
         <h1>Clusters</h1>
+        <PageHelp />
         {mayCreate && (
           <div class="title-actions">
             <a class="button primary" href="new-cluster">
@@ -44,7 +47,8 @@ function NoClusters({ mayCreate }: { readonly mayCreate: boolean }) {
       <h2>No clusters yet</h2>
       <p>
         Turn your nodes into a Kubernetes cluster (K3s): choose the nodes, review the plan, and start. You can
-        begin with one node and add more later.
+        begin with one node and add more later.{" "}
+        <ManualLink manual="first-cluster">Take the tutorial</ManualLink>
       </p>
       {!mayCreate && <p class="muted">Only an admin can create a cluster.</p>}
     </section>

@@ -1,3 +1,4 @@
+import { PageHelp } from "../components/page-help.tsx";
 import "./clusters.css";
 import {
   type ClusterCreation,
@@ -64,6 +65,7 @@ export function CreateClusterPage() {
       <BackLink href="clusters" text="All clusters" />
       <div class="title">
         <h1>Create cluster</h1>
+        <PageHelp />
       </div>
       <div class="panel">
         <Form

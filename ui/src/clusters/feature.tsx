@@ -9,6 +9,7 @@ const NodeClusterPanel = lazyPage(async () => (await import("./node-cluster-pane
 export const feature: UiFeature = {
   page: {
     title: "Clusters",
+    manual: "guides/clusters",
     group: "compute",
     order: 30,
     needs: { verb: "list", resource: "clusters" },

@@ -28,7 +28,7 @@ export function ReleasesPanel() {
   const { refreshes } = useSession();
   const loaded = useLoaded((client, call) => client.call(listReleases, {}, call), [refreshes.value]);
   return (
-    <Panel title="K3s files">
+    <Panel title="K3s files" manual="guides/clusters#without-internet">
       <p class="muted">
         Only one node needs these files: the others copy them from it, even without internet.
       </p>

@@ -1,10 +1,14 @@
+import type { ManualPlace } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
 import { Button } from "./button.tsx";
 import { CopyField } from "./copy-field.tsx";
+import { HelpLink } from "./help-link.tsx";
 
 interface Properties {
   readonly title: string;
+  /** The place in the manual that explains it. */
+  readonly manual?: ManualPlace | undefined;
   readonly onClose: () => void;
   /** Wide enough for a table. */
   readonly wide?: boolean;
@@ -14,7 +18,7 @@ interface Properties {
 }
 
 /** A modal dialog that is open while it is mounted. Escape closes it and restores the focus. */
-export function Dialog({ title, onClose, wide = false, guarded = false, children }: Properties) {
+export function Dialog({ title, manual, onClose, wide = false, guarded = false, children }: Properties) {
   const dialog = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   useEffect(() => {
@@ -32,6 +36,8 @@ export function Dialog({ title, onClose, wide = false, guarded = false, children
     >
       <h2 id={titleId}>{title}</h2>
       {children}
+      {/* Last, because a dialog focuses its first control. */}
+      <HelpLink manual={manual} />
     </dialog>
   );
 }

@@ -1,6 +1,8 @@
+import type { ManualPlace } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { type Loaded, useSession } from "../session/session-context.ts";
 import { Button } from "./button.tsx";
+import { HelpLink } from "./help-link.tsx";
 
 interface Properties<Value> {
   readonly loaded: Pick<Loaded<Value>, "value" | "error" | "reload">;
@@ -17,6 +19,7 @@ export function LoadedContent<Value>({ loaded, children }: Properties<Value>) {
           <p class="problem">
             {error.code === "PERMISSION_DENIED" ? "You don’t have access to this. " : ""}
             {error.message}
+            <HelpLink manual={error.details.manual} />
           </p>
           {error.code !== "PERMISSION_DENIED" && <Button text="Try again" look="quiet" onClick={reload} />}
         </div>
@@ -34,14 +37,17 @@ export function LoadedContent<Value>({ loaded, children }: Properties<Value>) {
 export function Problem({
   text,
   what,
+  manual,
 }: {
   readonly text: string | null | undefined;
   readonly what?: string | undefined;
+  readonly manual?: ManualPlace | undefined;
 }) {
   if (text === null || text === undefined) return null;
   return (
     <p class="problem" role="alert">
       {what === undefined ? text : `${what}: ${text}`}
+      <HelpLink manual={manual} />
     </p>
   );
 }

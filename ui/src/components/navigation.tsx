@@ -2,6 +2,7 @@ import { usePrincipal } from "../context.ts";
 import { type Page, pageGroups } from "../features/define-feature.ts";
 import { useFeaturePages } from "../features/parts.tsx";
 import { mayOpen, pageLink } from "../route/route.ts";
+import { ManualLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
 import { usePopup } from "./use-popup.ts";
 
@@ -34,6 +35,9 @@ export function Navigation({ current }: { readonly current: Page | undefined }) 
             ))}
           </div>
         ))}
+        <div class="page-group">
+          <ManualLink>Manual</ManualLink>
+        </div>
       </div>
     </nav>
   );

@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useIdentity } from "../context.ts";
 import { formatClockError } from "../format/time.ts";
 import { Button } from "./button.tsx";
+import { HelpLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
 
 /** Warns while the node's clock is wrong, and says how to fix it. */
@@ -19,6 +20,7 @@ export function ClockNotice() {
         A Raspberry Pi without a clock battery needs a time server. Run{" "}
         <code>sudo timedatectl set-ntp true</code> on the node, or set its clock by hand. Until then it uses
         the time of the other nodes, and everyone can still log in.
+        <HelpLink manual="concepts/clocks" />
       </p>
     </Banner>
   );
@@ -38,6 +40,7 @@ export function StorageNotice() {
         </strong>{" "}
         Pins in use keep working, and the emergency stop works. Changes that need to be saved are refused for
         now. {remedy}.
+        <HelpLink manual="guides/disks#full-or-read-only" />
       </p>
     </Banner>
   );

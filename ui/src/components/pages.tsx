@@ -1,7 +1,9 @@
 import type { ComponentChildren, ComponentType, FunctionComponent } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "./button.tsx";
+import { ManualLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
+import { PageHelp } from "./page-help.tsx";
 
 interface Properties {
   readonly title: string;
@@ -15,6 +17,7 @@ export function StartPage({ title, children }: Properties) {
       <header class="start-brand">
         <img src="icon.svg" alt="" width="28" height="28" />
         <span>Pi-Controller</span>
+        <ManualLink>Manual</ManualLink>
       </header>
       <main id="main" tabIndex={-1} class="start-main">
         <h1>{title}</h1>
@@ -56,6 +59,7 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
     <>
       <div class="title">
         <h1>{title}</h1>
+        <PageHelp />
       </div>
       <nav class="tabs" aria-label={title} ref={nav}>
         {shown.map((name) => (

@@ -1,24 +1,31 @@
+import type { ManualPlace } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
+import { HelpLink } from "./help-link.tsx";
 
 interface Properties {
   readonly title: string;
   /** A sentence or two that explain the list. */
   readonly lead: ComponentChildren;
+  /** The place in the manual that explains it. */
+  readonly manual?: ManualPlace | undefined;
   /** Buttons beside the title. */
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
 /** A panel with an introduction. */
-export function Section({ title, lead, actions, children }: Properties) {
+export function Section({ title, manual, lead, actions, children }: Properties) {
   const titleId = useId();
   return (
     <section class="panel" aria-labelledby={titleId}>
       <div class="section-head">
         <div>
           <h2 id={titleId}>{title}</h2>
-          <p class="muted">{lead}</p>
+          <p class="muted">
+            {lead}
+            <HelpLink manual={manual} />
+          </p>
         </div>
         {actions}
       </div>
@@ -55,13 +62,22 @@ interface PanelProperties {
   readonly title: string;
   /** The name for screen readers. Defaults to the title. */
   readonly label?: string;
+  /** The place in the manual that explains it. */
+  readonly manual?: ManualPlace | undefined;
   readonly children: ComponentChildren;
 }
 
-export function Panel({ title, label = title, children }: PanelProperties) {
+export function Panel({ title, label = title, manual, children }: PanelProperties) {
   return (
     <section class="panel" aria-label={label}>
-      <h2>{title}</h2>
+      {manual === undefined ? (
+        <h2>{title}</h2>
+      ) : (
+        <div class="panel-title">
+          <h2>{title}</h2>
+          <HelpLink manual={manual} />
+        </div>
+      )}
       {children}
     </section>
   );

@@ -1,4 +1,5 @@
 import { Button } from "../components/button.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { AddFamilyMemberButton } from "./access/add-family-member-button.tsx";
 import { DeviceTable } from "./device-table.tsx";
@@ -22,6 +23,7 @@ export function DevicesPage() {
     <>
       <div class="title">
         <h1>Devices</h1>
+        <PageHelp />
         {hasDevices && (
           <div class="title-actions">
             <AddFamilyMemberButton />

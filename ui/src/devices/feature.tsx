@@ -15,6 +15,7 @@ const NodeDevicesPanel = lazyPage(
 export const feature: UiFeature = {
   page: {
     title: "Devices",
+    manual: "guides/devices",
     group: "home",
     order: 10,
     needs: WATCHING,

@@ -1,3 +1,4 @@
+import { ManualLink } from "../components/help-link.tsx";
 import { useMay } from "../context.ts";
 import { AddDeviceButton } from "./edit/add-device-button.tsx";
 
@@ -11,6 +12,12 @@ export function NoDevices() {
           : "There are no devices for you yet. An admin can add them, or give you access."}
       </p>
       <AddDeviceButton look="primary" />
+      {mayAdd && (
+        <p>
+          Recipes: <ManualLink manual="recipes/relay">a relay</ManualLink>,{" "}
+          <ManualLink manual="recipes/thermometer">a thermometer</ManualLink>
+        </p>
+      )}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { RequestFilter } from "../components/toolbar.tsx";
 import { compareText, shownName } from "../format/names.ts";
 import { formatDuration } from "../format/time.ts";
@@ -35,6 +36,7 @@ export function EventsPage() {
       <div class="title">
         <h1>Events</h1>
         <StreamState paused={paused !== null} />
+        <PageHelp />
         <Button
           text={paused === null ? "Pause" : waiting > 0 ? `Resume (${waiting} new)` : "Resume"}
           icon={paused === null ? "pause" : "play"}

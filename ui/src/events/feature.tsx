@@ -6,6 +6,7 @@ import { NodeEventsPanel } from "./node-events-panel.tsx";
 export const feature: UiFeature = {
   page: {
     title: "Events",
+    manual: "reference/events",
     group: "admin",
     order: 40,
     needs: { verb: "list", resource: "events" },

@@ -1,4 +1,4 @@
-import type { Access, NodeView, Rule } from "@pi-controller/schema";
+import { type Access, type ManualPlace, type NodeView, type Rule } from "@pi-controller/schema";
 import type { ComponentChildren, ComponentType } from "preact";
 import type { May } from "../context.ts";
 
@@ -41,6 +41,8 @@ export const pageGroups = {
 /** An entry in the navigation, with the routes that belong to it. */
 export interface Page {
   readonly title: string;
+  /** The target of its Help link, which `PageHelp` shows. */
+  readonly manual: ManualPlace;
   readonly group: keyof typeof pageGroups;
   /** Position within the group; lower comes first. */
   readonly order: number;

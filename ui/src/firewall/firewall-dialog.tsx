@@ -58,6 +58,7 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
   return (
     <FormDialog
       title={everywhere ? "Firewall for all nodes" : `Firewall for ${nodes[0]?.name}`}
+      manual="guides/firewall"
       action={previews === null ? "Preview rules" : "Turn on"}
       busyText={previews === null ? "Loading…" : "Checking that this page still has access…"}
       wide

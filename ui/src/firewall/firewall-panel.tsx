@@ -1,6 +1,7 @@
 import { listFirewalls, type NodeFirewall, removeFirewall } from "@pi-controller/firewall/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { HelpLink } from "../components/help-link.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
@@ -57,6 +58,7 @@ function Firewalls({ items, everywhere, reload }: Properties) {
     <>
       <div class="panel-title">
         <h2>Firewall</h2>
+        <HelpLink manual="guides/firewall" />
         {may("update", "firewall") && (
           <Button text={isOn ? "Change" : "Turn on"} disabled={isDisabled} onClick={() => setOpen(true)} />
         )}

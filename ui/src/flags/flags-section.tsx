@@ -49,6 +49,7 @@ export function FlagsSection() {
   return (
     <Section
       title="Flags"
+      manual="guides/flags"
       lead="Settings that programs read and watch on any node. Set overrides for nodes or labels with pictl."
       actions={
         may("update", "flags") && <Button text="Add flag…" look="primary" onClick={() => setEditing("new")} />

@@ -1,4 +1,5 @@
 import type { CallOptions } from "@pi-controller/client";
+import type { ManualPlace } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -55,7 +56,7 @@ export function Form(properties: FormProperties) {
         if (!locked && !disabled) void submission.run(properties.onSubmit);
       }}
     >
-      <Problem text={general} />
+      <Problem text={general} manual={submission.error?.details.manual} />
       {submission.lockedUntil !== null && (
         <Lockout until={submission.lockedUntil} what={submission.error?.message ?? "Too many attempts."} />
       )}
@@ -113,6 +114,8 @@ export interface DialogCallbacks {
 
 interface FormDialogProperties<Result> extends Omit<FormProperties, "secondary"> {
   readonly title: string;
+  /** The place in the manual that explains it. */
+  readonly manual?: ManualPlace | undefined;
   readonly cancel?: string;
   /** For content wider than one column of fields. */
   readonly wide?: boolean;
@@ -126,7 +129,7 @@ interface FormDialogProperties<Result> extends Omit<FormProperties, "secondary">
  * it, `onSubmit` decides what happens next.
  */
 export function FormDialog<Result>(properties: FormDialogProperties<Result>) {
-  const { title, onSubmit, onDone, onClose, cancel = "Cancel", wide = false, ...form } = properties;
+  const { title, manual, onSubmit, onDone, onClose, cancel = "Cancel", wide = false, ...form } = properties;
   const submit = async () => {
     const result = await onSubmit();
     if (onDone === undefined) return;
@@ -134,7 +137,7 @@ export function FormDialog<Result>(properties: FormDialogProperties<Result>) {
     onClose();
   };
   return (
-    <Dialog title={title} onClose={onClose} wide={wide}>
+    <Dialog title={title} manual={manual} onClose={onClose} wide={wide}>
       <Form {...form} onSubmit={submit} secondary={<Button text={cancel} onClick={onClose} />} />
     </Dialog>
   );

@@ -94,7 +94,7 @@ export function lockoutMs({ code, details }: MeshError): number | null {
  * @param what the action that failed, shown before the reason
  */
 export function SubmissionError({ of, what }: { readonly of: Submission; readonly what?: string }) {
-  return <Problem what={what} text={of.error?.message} />;
+  return <Problem what={what} text={of.error?.message} manual={of.error?.details.manual} />;
 }
 
 type Problems = Pick<Submission, "error" | "problemOf" | "problemUnder">;

@@ -1,5 +1,6 @@
 import { submitJob } from "@pi-controller/jobs/contract";
 import { useMemo } from "preact/hooks";
+import { PageHelp } from "../components/page-help.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { useClient } from "../context.ts";
 import {
@@ -57,6 +58,7 @@ export function CreateJobPage() {
       <BackLink href="jobs" text="All jobs" />
       <div class="title">
         <h1>New job</h1>
+        <PageHelp />
       </div>
       <div class="panel">
         <Form action={actions[draft.when]} busyText="Submitting…" onSubmit={submit}>

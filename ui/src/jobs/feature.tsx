@@ -8,6 +8,7 @@ const CreateJobPage = lazyPage(async () => (await import("./create-job-page.tsx"
 export const feature: UiFeature = {
   page: {
     title: "Jobs",
+    manual: "guides/jobs",
     group: "automation",
     order: 35,
     needs: { verb: "list", resource: "jobs" },

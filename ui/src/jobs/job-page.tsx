@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { Facts, Panel } from "../components/panel.tsx";
 import { FromNow, TimeOfDay } from "../components/time.tsx";
@@ -53,6 +54,7 @@ function JobView({ job, onChange, runs }: Properties) {
       <div class="title">
         <h1>{job.name}</h1>
         <JobBadge state={job.state} />
+        <PageHelp />
         <JobActions job={job} onChange={onChange} />
       </div>
       <div class="stack job-page">

@@ -1,6 +1,7 @@
 import { type Job, listJobs } from "@pi-controller/jobs/contract";
 import { placementText, scheduleText } from "@pi-controller/jobs/follow";
 import { Button } from "../components/button.tsx";
+import { ManualLink } from "../components/help-link.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Panel, Section } from "../components/panel.tsx";
@@ -57,7 +58,11 @@ export function JobsSection() {
                 label="One-off jobs, newest first"
                 rows={items.filter(({ kind }) => kind === "once")}
                 keyOf={({ id }) => id}
-                empty="No one-off jobs yet."
+                empty={
+                  <p>
+                    No one-off jobs yet. <ManualLink manual="recipes/nightly-job">Follow a recipe</ManualLink>
+                  </p>
+                }
                 columns={[
                   ...commonColumns,
                   { label: "Submitted", cell: ({ submittedAt }) => <Ago timestamp={submittedAt} /> },

@@ -27,6 +27,7 @@ export function LocksSection() {
     <>
       <Section
         title="Held locks"
+        manual="guides/locks"
         lead="A lock has one holder at a time in the whole mesh, and expires unless it is renewed."
       >
         <LoadedTable
@@ -46,7 +47,7 @@ export function LocksSection() {
           actions={revokeButton}
         />
       </Section>
-      <Section title="Voters" lead={voters.value?.summary}>
+      <Section title="Voters" manual="guides/locks#voters" lead={voters.value?.summary}>
         <LoadedContent loaded={voters}>
           {({ items }) => (
             <ListTable

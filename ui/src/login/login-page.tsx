@@ -1,5 +1,6 @@
 import { loginRequestSchema, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
+import { ManualLink } from "../components/help-link.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Problem } from "../components/loaded-content.tsx";
 import { ClockNotice, StorageNotice } from "../components/notices.tsx";
@@ -71,8 +72,8 @@ export function LoginPage() {
         <OidcButton />
       </section>
       <p class="muted">
-        You are on node <b>{status?.nodeName}</b>. Your account works on every node of the mesh. Forgot your
-        password? Ask an admin to reset it.
+        You are on node <b>{status?.nodeName}</b>. Your account works on every node of the mesh.{" "}
+        <ManualLink manual="troubleshooting#i-forgot-my-password">Forgot your password?</ManualLink>
       </p>
     </StartPage>
   );

@@ -29,6 +29,7 @@ function CollapsedLogPanel({ node }: NodeProperties) {
 export const feature: UiFeature = {
   page: {
     title: "Logs",
+    manual: "guides/logs",
     group: "admin",
     order: 45,
     needs: { verb: "get", resource: "logs" },

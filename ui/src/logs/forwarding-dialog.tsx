@@ -52,6 +52,7 @@ export function ForwardingDialog({ settings, ...callbacks }: Properties) {
   return (
     <FormDialog
       title="Forward logs"
+      manual="guides/logs#forwarding-to-syslog"
       action="Save"
       busyText="Saving…"
       disabled={draft.host.trim() === ""}

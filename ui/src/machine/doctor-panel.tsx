@@ -10,6 +10,7 @@ import {
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { HelpLink } from "../components/help-link.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
@@ -39,6 +40,7 @@ export function DoctorPanel({ node: { id } }: { readonly node: NodeView }) {
     <section class="panel" aria-label="Doctor">
       <div class="panel-title">
         <h2>Doctor</h2>
+        <HelpLink manual="guides/doctor" />
         <Button
           text={submission.busy ? "Checking…" : "Run checks"}
           disabled={lost.value || submission.busy}
@@ -85,7 +87,7 @@ function CheckTable({ checks }: { readonly checks: readonly Check[] }) {
         },
         {
           label: "Details",
-          cell: ({ detail, fix }) => (
+          cell: ({ detail, fix, manual }) => (
             <div>
               {detail}
               {fix !== undefined && (
@@ -93,6 +95,7 @@ function CheckTable({ checks }: { readonly checks: readonly Check[] }) {
                   <b>Fix:</b> {fix}
                 </div>
               )}
+              <HelpLink manual={manual} />
             </div>
           ),
         },
@@ -115,6 +118,7 @@ function JumperDialog({ id, onDone, onClose }: JumperProperties) {
   return (
     <FormDialog
       title="Test two pins"
+      manual="guides/doctor#jumper-test"
       action="Start test"
       busyText="Testing…"
       onSubmit={async () => (await client.call(testPins, { id, from: from.trim(), to: to.trim() })).checks}

@@ -46,7 +46,7 @@ export function InterfacesPanel({ node }: { readonly node: NodeView }) {
     />
   );
   return (
-    <Panel title="Interfaces">
+    <Panel title="Interfaces" manual="guides/interfaces">
       {value.simulated && <p class="muted">Simulated: these switches do not change the board’s buses.</p>}
       <ListTable
         label="GPIO header interfaces"

@@ -6,6 +6,7 @@ import {
 } from "@pi-controller/mesh-address/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { HelpLink } from "../components/help-link.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
@@ -37,6 +38,7 @@ export function AddressPanel() {
     <section class="panel" aria-label="Virtual address">
       <div class="panel-title">
         <h2>Virtual address</h2>
+        <HelpLink manual="guides/names#a-virtual-address" />
         {mayChange && (
           <Button
             text={address === null ? "Set address" : "Change"}
@@ -94,6 +96,7 @@ function AddressDialog({ present, onSet, onClose }: DialogProperties) {
   return (
     <FormDialog
       title="Virtual address"
+      manual="guides/names#a-virtual-address"
       action="Save"
       busyText="Checking that it is free…"
       disabled={address.trim() === ""}

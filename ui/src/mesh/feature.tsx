@@ -4,6 +4,7 @@ import { MeshPage } from "./mesh-page.tsx";
 export const feature: UiFeature = {
   page: {
     title: "Mesh",
+    manual: "concepts/mesh",
     group: "nodes",
     order: 50,
     needs: { verb: "get", resource: "mesh" },

@@ -18,7 +18,7 @@ export function LeavePanel() {
   const mayLeave = useMayWithAuthority()("revoke", "nodes");
   if (!mayLeave || id === undefined) return null;
   return (
-    <Panel title="Leave mesh">
+    <Panel title="Leave mesh" manual="guides/mesh#leaving-a-mesh">
       <p>
         Removes {name} from the mesh and erases its keys and data, so that you can move it to another mesh or
         give it away. If a node is lost or stolen, open its page and revoke it instead.

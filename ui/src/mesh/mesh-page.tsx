@@ -1,3 +1,4 @@
+import { PageHelp } from "../components/page-help.tsx";
 import "./mesh.css";
 import { type MeshView, membershipStateLabels, membershipStateSchema } from "@pi-controller/schema";
 import { Icon } from "../components/icon.tsx";
@@ -24,6 +25,7 @@ export function MeshPage() {
         <h1>
           Mesh, seen from <NodeName id={view.node} name={view.name} />
         </h1>
+        <PageHelp />
       </div>
       <div class="columns">
         <Panel title="This node">

@@ -10,7 +10,7 @@ export function DiskWearPanel({ node: { id } }: NodeProperties) {
   if (value === null) return null;
   const isAlarming = value.state === "near-end" || value.state === "wears-fast";
   return (
-    <Panel title="Disk wear">
+    <Panel title="Disk wear" manual="guides/disks#wear">
       <p class={isAlarming ? "warning" : undefined}>{value.summary}</p>
       <Facts facts={wearFacts(value)} />
     </Panel>

@@ -62,6 +62,7 @@ export function ConnectionDialog({ connection, ...callbacks }: Properties) {
     <FormDialog
       {...callbacks}
       title={connection === null ? "Connect to a broker" : "Edit the connection"}
+      manual="guides/home-assistant#connect"
       action={skipTest ? "Save" : "Test and save"}
       busyText={skipTest ? "Saving…" : "Testing…"}
       disabled={url.trim() === ""}

@@ -7,6 +7,7 @@ const MqttAttention = lazyPage(async () => (await import("./mqtt-attention.tsx")
 export const feature: UiFeature = {
   page: {
     title: "Home Assistant",
+    manual: "guides/home-assistant",
     group: "automation",
     order: 50,
     needs: { verb: "get", resource: "mqtt" },

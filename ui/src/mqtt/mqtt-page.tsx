@@ -2,6 +2,7 @@ import { deleteMqtt, getMqtt, type MqttConnection } from "@pi-controller/mqtt/co
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { Facts, Section } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
@@ -24,6 +25,7 @@ export function MqttPage() {
     <>
       <div class="title">
         <h1>Home Assistant</h1>
+        <PageHelp />
         <div class="title-actions">
           {loaded.value !== null && may("update", "mqtt") && (
             <Button

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Labels, SimulatedTag, StateBadge, stateMeanings } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { BackLink } from "../components/pages.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMay, useMayWithAuthority } from "../context.ts";
@@ -74,6 +75,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
         {node.board?.simulated && <SimulatedTag />}
         {node.self && <span class="tag">this node</span>}
         <Labels labels={{ ...node.labels, ...node.labelTexts }} />
+        <PageHelp />
         <div class="title-actions">
           {may("update", "nodes", node.id) && (
             <Button text="Edit" icon="pencil" disabled={lost.value} onClick={() => setOpen("edit")} />

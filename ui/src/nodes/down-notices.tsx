@@ -47,7 +47,7 @@ export function NodesDownAttention() {
   return (
     <>
       {failed.length > 0 && (
-        <AttentionItem severity="critical" {...about(failed)}>
+        <AttentionItem severity="critical" manual="concepts/failures" {...about(failed)}>
           {silentMs !== null && `No response for ${formatDuration(silentMs)}. `}
           Check the power supply and the network.
         </AttentionItem>

@@ -9,6 +9,7 @@ import { PendingAttention } from "./pending-nodes.tsx";
 export const feature: UiFeature = {
   page: {
     title: "Nodes",
+    manual: "guides/mesh",
     group: "nodes",
     order: 10,
     needs: { verb: "list", resource: "nodes" },

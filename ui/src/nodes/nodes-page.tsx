@@ -1,3 +1,4 @@
+import { PageHelp } from "../components/page-help.tsx";
 import "./nodes.css";
 import { useState } from "preact/hooks";
 import { AddNodeButton } from "../add-node/add-node-dialog.tsx";
@@ -31,6 +32,7 @@ export function NodesPage() {
     <>
       <div class="title">
         <h1>Nodes</h1>
+        <PageHelp />
         <div class="title-actions">
           <Parts select={(feature) => feature.nodeListActions} properties={{}} />
           <AddNodeButton look="primary" />

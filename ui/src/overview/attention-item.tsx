@@ -1,6 +1,8 @@
+import type { ManualPlace } from "@pi-controller/schema";
 import { type Signal, signal } from "@preact/signals";
 import { type ComponentChildren, createContext } from "preact";
 import { useContext, useLayoutEffect } from "preact/hooks";
+import { HelpLink } from "../components/help-link.tsx";
 import { Icon } from "../components/icon.tsx";
 
 /** Counts the items on the page, because only each feature's own component knows whether it has any. */
@@ -18,6 +20,8 @@ interface Properties {
   readonly title: string;
   /** The page where the user can deal with it. */
   readonly link?: { readonly href: string; readonly text: string } | undefined;
+  /** The place in the manual that explains it. */
+  readonly manual?: ManualPlace | undefined;
   /** A button that deals with it at once. */
   readonly action?: ComponentChildren;
   /** A sentence of detail. */
@@ -25,7 +29,7 @@ interface Properties {
 }
 
 /** One entry of the overview's "Needs attention" list. */
-export function AttentionItem({ severity, title, link, action, children }: Properties) {
+export function AttentionItem({ severity, title, manual, link, action, children }: Properties) {
   const count = useContext(AttentionCount);
   useLayoutEffect(() => {
     count.value++;
@@ -36,6 +40,7 @@ export function AttentionItem({ severity, title, link, action, children }: Prope
       <Icon {...looks[severity]} />
       <p>
         <strong>{title}</strong> <span class="muted">{children}</span>
+        <HelpLink manual={manual} />
       </p>
       {action}
       {link !== undefined && (

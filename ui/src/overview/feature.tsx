@@ -5,6 +5,7 @@ export const feature: UiFeature = {
   // It needs no right: each of its parts checks its own.
   page: {
     title: "Overview",
+    manual: "guides/web-ui",
     group: "home",
     order: 0,
     routes: [{ path: "", render: () => <OverviewPage /> }],

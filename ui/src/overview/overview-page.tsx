@@ -1,3 +1,4 @@
+import { PageHelp } from "../components/page-help.tsx";
 import "./overview.css";
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -12,6 +13,7 @@ export function OverviewPage() {
     <>
       <div class="title">
         <h1>Overview</h1>
+        <PageHelp />
       </div>
       <Attention />
       <Parts select={(feature) => feature.overviewSections} properties={{}} fallback={<NothingToShow />} />

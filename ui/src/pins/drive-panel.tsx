@@ -65,7 +65,11 @@ export function DrivePanel({ view, signal, isStopped }: Properties) {
       ) : (
         <PwmControl view={view} mode={mode} signal={signal} disabled={disabled} writer={writer} />
       )}
-      <Problem what="Could not set the pin" text={writer.error?.message} />
+      <Problem
+        what="Could not set the pin"
+        text={writer.error?.message}
+        manual={writer.error?.details.manual}
+      />
     </div>
   );
 }

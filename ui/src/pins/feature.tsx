@@ -15,6 +15,7 @@ const tab = (section: PinsSection) => ({
 export const feature: UiFeature = {
   page: {
     title: "Pins",
+    manual: "guides/pins",
     group: "nodes",
     order: 20,
     needs: { verb: "list", resource: "gpio", namespace: { any: true } },

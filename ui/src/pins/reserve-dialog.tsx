@@ -45,6 +45,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
   return (
     <FormDialog
       title={isTaken ? `Wait for ${resource} on ${node.nodeName}` : `Reserve ${resource} on ${node.nodeName}`}
+      manual="guides/pins#reservations"
       action={isTaken ? "Join queue" : "Reserve"}
       busyText="Reserving…"
       submission={submission}

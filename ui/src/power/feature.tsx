@@ -7,6 +7,7 @@ const PowerPage = lazyPage(async () => (await import("./power-page.tsx")).PowerP
 export const feature: UiFeature = {
   page: {
     title: "Power",
+    manual: "guides/power",
     group: "nodes",
     order: 55,
     needs: { verb: "list", resource: "power" },

@@ -2,6 +2,7 @@ import { listPower, type NodePower, POWER_SUBJECT, type PowerAction } from "@pi-
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
 import { useMay } from "../context.ts";
 import { LatestOperation } from "../operations/operation-panel.tsx";
@@ -29,6 +30,7 @@ export function PowerPage() {
     <>
       <div class="title">
         <h1>Power</h1>
+        <PageHelp />
         {mayStart && (
           <div class="title-actions">
             <Button

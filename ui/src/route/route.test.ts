@@ -12,6 +12,7 @@ describe("isPage", () => {
 describe("mayOpen", () => {
   const page: Page = {
     title: "Example",
+    manual: "guides/web-ui",
     group: "home",
     order: 0,
     routes: [{ path: "example", render: () => null }],

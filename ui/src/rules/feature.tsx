@@ -7,6 +7,7 @@ const RuleAttention = lazyPage(async () => (await import("./rule-attention.tsx")
 export const feature: UiFeature = {
   page: {
     title: "Rules",
+    manual: "guides/rules",
     group: "automation",
     order: 10,
     needs: { verb: "list", resource: "rules" },

@@ -39,6 +39,7 @@ export function RuleDialog({ devices, initial, names, ...callbacks }: Properties
     <FormDialog
       {...callbacks}
       title={draft.isNew ? `Add a ${isThermostat ? "thermostat" : "rule"}` : `Edit ${draft.name}`}
+      manual={isThermostat ? "guides/rules#thermostats" : "guides/rules"}
       action="Save"
       busyText="Saving…"
       wide

@@ -1,6 +1,7 @@
 import { listDevices } from "@pi-controller/devices/contract";
 import type { Rule } from "@pi-controller/rules/contract";
 import { describeRule, type Names } from "@pi-controller/rules/describe";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Field } from "../forms/fields.tsx";
@@ -20,7 +21,7 @@ interface Properties {
   /** The rule in the editor, if that is open. */
   readonly draft: RuleDraft | null;
   readonly onDraft: (draft: RuleDraft | null) => void;
-  readonly empty: string;
+  readonly empty: ComponentChildren;
 }
 
 /** Rules as sentences, and their editor. */

@@ -1,5 +1,7 @@
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { ManualLink } from "../components/help-link.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { useMay } from "../context.ts";
 import { newDraft, type RuleDraft } from "./draft.ts";
 import { RuleList } from "./rule-list.tsx";
@@ -11,6 +13,7 @@ export function RulesPage() {
     <>
       <div class="title">
         <h1>Rules</h1>
+        <PageHelp />
         {may("create", "rules") && (
           <div class="title-actions">
             <Button text="Add rule" icon="plus" look="primary" onClick={() => setDraft(newDraft("change"))} />
@@ -22,7 +25,13 @@ export function RulesPage() {
         <RuleList
           draft={draft}
           onDraft={setDraft}
-          empty="No rules yet. A rule switches a device, runs a job or sends an alert when something happens, and keeps working when the network is down."
+          empty={
+            <>
+              No rules yet. A rule switches a device, runs a job or sends an alert when something happens, and
+              keeps working when the network is down.{" "}
+              <ManualLink manual="recipes/timer">Follow a recipe</ManualLink>
+            </>
+          }
         />
       </section>
     </>

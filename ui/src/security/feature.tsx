@@ -12,6 +12,7 @@ export const feature: UiFeature = {
   // It needs no right: every user can see their own sessions there.
   page: {
     title: "Security",
+    manual: "guides/users",
     group: "admin",
     order: 70,
     routes: [

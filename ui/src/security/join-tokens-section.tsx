@@ -33,6 +33,7 @@ export function JoinTokensSection() {
   return (
     <Section
       title="Join tokens"
+      manual="second-pi"
       lead="A Raspberry Pi with a join token on its card joins the mesh automatically: flash, plug in, done. Anyone who has the token can add nodes, so keep its lifetime short."
       actions={create}
     >

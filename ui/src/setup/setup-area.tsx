@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
+import { HelpLink } from "../components/help-link.tsx";
 import { ClockNotice, ReloadAdvice } from "../components/notices.tsx";
 import { StartPage } from "../components/pages.tsx";
 import { Facts } from "../components/panel.tsx";
@@ -28,7 +29,10 @@ function SetupPage() {
   return (
     <StartPage title={`Set up ${status.nodeName}`}>
       {formerMesh === null ? (
-        <p>This Raspberry Pi runs Pi-Controller, but is not part of a mesh yet.</p>
+        <p>
+          This Raspberry Pi runs Pi-Controller, but is not part of a mesh yet.
+          <HelpLink manual="first-pi" />
+        </p>
       ) : (
         <p class="notice" role="status">
           This node is no longer part of the mesh {formerMesh}: it has left or was revoked. Continue on

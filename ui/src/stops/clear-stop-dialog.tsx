@@ -30,6 +30,7 @@ export function ClearStopDialog({ stop, onClose }: Properties) {
   return (
     <FormDialog
       title={`Clear emergency stop of ${outputsOf(stop.nodeName)}?`}
+      manual="guides/pins#emergency-stop"
       action="Clear stop"
       busyText="Clearing…"
       danger

@@ -44,6 +44,7 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
   return (
     <FormDialog
       title={`Stop ${outputs}?`}
+      manual="guides/pins#emergency-stop"
       action={`Stop ${outputs}`}
       busyText="Stopping…"
       danger

@@ -1,6 +1,7 @@
 import { openTerminal, type TerminalSession } from "@pi-controller/jobs/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { HelpLink } from "../components/help-link.tsx";
 import { lazyPage } from "../components/pages.tsx";
 import { useClient } from "../context.ts";
 import type { NodeProperties } from "../features/define-feature.ts";
@@ -24,6 +25,7 @@ export function TerminalPanel({ node }: NodeProperties) {
     <section class="panel" aria-label="Terminal">
       <div class="panel-title">
         <h2>Terminal</h2>
+        <HelpLink manual="guides/terminal" />
         {session === null ? (
           <Button text="Open terminal" onClick={() => setAsking(true)} />
         ) : (

@@ -29,7 +29,7 @@ export function TimeZoneAttention() {
     <Button text={`Use ${timeZone}`} disabled={submission.busy} onClick={() => void submission.run(accept)} />
   );
   return (
-    <AttentionItem severity="info" title="No time zone" action={button}>
+    <AttentionItem severity="info" title="No time zone" manual="guides/time" action={button}>
       {submission.error?.message ?? "Alerts and CSV files have their times in UTC."}
     </AttentionItem>
   );

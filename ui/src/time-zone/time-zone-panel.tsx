@@ -41,6 +41,7 @@ export function TimeZonePanel() {
       {chosen !== null && (
         <FormDialog
           title="Change the time zone"
+          manual="guides/time"
           action="Save"
           busyText="Saving…"
           onSubmit={() => client.call(setTimeZone, { timeZone: chosen })}

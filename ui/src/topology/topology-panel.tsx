@@ -22,7 +22,11 @@ export function TopologyPanel() {
   const changes = useChanges(() => false, everyRefreshes);
   const loaded = useLoaded((client, call) => client.call(getLinks, {}, call), [changes]);
   return (
-    <Section title="Topology" lead="Which nodes reach each other, as each node reports it.">
+    <Section
+      title="Topology"
+      manual="guides/topology"
+      lead="Which nodes reach each other, as each node reports it."
+    >
       <LoadedContent loaded={loaded}>
         {(map) =>
           map.nodes.length > 1 ? (

@@ -6,6 +6,7 @@ const UpgradesPage = lazyPage(async () => (await import("./upgrades-page.tsx")).
 export const feature: UiFeature = {
   page: {
     title: "Upgrades",
+    manual: "guides/upgrades",
     group: "nodes",
     order: 57,
     needs: { verb: "list", resource: "upgrades" },

@@ -2,6 +2,7 @@ import { listUpgrades, UPGRADE_SUBJECT, type UpgradeList } from "@pi-controller/
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { Panel } from "../components/panel.tsx";
 import { useMay } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
@@ -27,6 +28,7 @@ export function UpgradesPage() {
     <>
       <div class="title">
         <h1>Upgrades</h1>
+        <PageHelp />
       </div>
       <LatestOperation latest={latest} onChange={loaded.reload} />
       <Panel title="Pi-Controller versions" label="Versions">

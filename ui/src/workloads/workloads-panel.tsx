@@ -28,7 +28,7 @@ export function WorkloadsPanel({ cluster }: { readonly cluster: string }) {
   const [logOf, setLogOf] = useState<LocatedPod | null>(null);
   const open = loaded.value?.items.find((workload) => keyOf(workload) === openKey);
   return (
-    <Panel title="Workloads">
+    <Panel title="Workloads" manual="guides/workloads">
       <LoadedContent loaded={loaded}>
         {({ isTruncated, items }) => (
           <>

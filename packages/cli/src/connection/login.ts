@@ -2,7 +2,7 @@ import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
 import { PASSWORD_VARIABLE, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { type ClientFetch, createClient } from "@pi-controller/client";
-import { type ApiTokenRequest, isSelfSignedError, MeshError } from "@pi-controller/schema";
+import { type ApiTokenRequest, isSelfSignedError, MeshError, manualUrl } from "@pi-controller/schema";
 import { type Login, logInByBrowser } from "./browser-login.ts";
 import { type Context, readSettings, settingsFile, writeSettings } from "./contexts.ts";
 import { chooseAddress } from "./discover.ts";
@@ -72,11 +72,12 @@ export async function login(
 }
 
 /** The error for a member that serves the mesh's root, but no certificate under it. Only an admin's password can sign one. */
-function notCertified({ host }: URL, cause: unknown): MeshError {
+function notCertified({ host, origin }: URL, cause: unknown): MeshError {
   return new MeshError(
     "UNAVAILABLE",
     `${host} has no certificate from its mesh yet, which is normal if an earlier release made its join token.\n` +
-      "It gets one when an admin logs in on another node, or on its own web page. Then try again.",
+      "It gets one when an admin logs in on another node, or on its own web page. Then try again.\n" +
+      `Help: ${manualUrl(origin, "guides/names#a-browser-without-warnings")}`,
     { cause },
   );
 }

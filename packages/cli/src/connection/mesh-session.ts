@@ -1,7 +1,7 @@
 import { allPages, type Mesh, type MeshOptions } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { getTimeZone, listNodes } from "@pi-controller/nodes/contract";
-import { joinRules, MeshError, type NodeView, type Rule } from "@pi-controller/schema";
+import { joinRules, MeshError, manualUrl, type NodeView, type Rule } from "@pi-controller/schema";
 import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
@@ -55,17 +55,35 @@ export class MeshSession implements Mesh {
     return userName === "" ? (await (await this.client()).session.status()).principal?.userName : userName;
   }
 
+  async peerUrl(): Promise<string> {
+    const { socketPath, urls } = await this.#connection();
+    if (socketPath === undefined) return urls[0] ?? "";
+    // A link is not worth a second error.
+    const status = await (await this.client()).session.status().catch(() => undefined);
+    return status?.nodes?.find(({ id }) => id === status.node)?.apiUrls[0] ?? "";
+  }
+
   async rights(): Promise<readonly Rule[] | undefined> {
     const { principal } = await (await this.client()).session.status();
     return principal === null ? undefined : joinRules(principal).rules;
   }
 
-  /** Runs `work`. @throws its error, with advice on what to type next if the mesh is unreachable or refuses the login */
+  /**
+   * Runs `work`.
+   *
+   * @throws its error, with advice on what to type next if the mesh is unreachable or refuses the login, and with a link if the
+   *   manual explains it
+   */
   async withAdvice<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      throw isConnectionError(error) ? addAdvice(error, await this.#connection()) : error;
+      const advised = isConnectionError(error) ? addAdvice(error, await this.#connection()) : error;
+      if (!(advised instanceof MeshError)) throw advised;
+      const { manual, ...details } = advised.details;
+      if (manual === undefined) throw advised;
+      const link = `Help: ${manualUrl(await this.peerUrl(), manual)}`;
+      throw new MeshError(advised.code, `${advised.message}\n${link}`, { ...details, cause: advised });
     }
   }
 }

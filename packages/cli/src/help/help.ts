@@ -1,4 +1,5 @@
 import type { CommonCommand, CustomCommand } from "@pi-controller/cli-kit";
+import { manualUrl } from "@pi-controller/schema";
 import { builtIn, builtInNames } from "../built-in.ts";
 import type { commonOptions } from "../command-line.ts";
 import { type Command, nounOf, nouns, proceduresOf, verbOf, verbsOf } from "../commands.ts";
@@ -59,6 +60,7 @@ export function generalHelp(): string {
       ],
       width,
     )}`,
+    `Every node serves the manual: ${manualUrl("https://ADDRESS")}`,
   ]);
 }
 

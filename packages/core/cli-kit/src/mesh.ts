@@ -15,6 +15,8 @@ export interface Mesh extends Caller {
   selectNodes(selector: readonly string[]): Promise<readonly string[]>;
   /** Undefined if the mesh has none, or if its node does not tell. */
   timeZone(): Promise<string | undefined>;
+  /** The base URL at which a browser reaches the node that pictl talks to; empty if it is not known. Never throws. */
+  peerUrl(): Promise<string>;
   userName(): Promise<string | undefined>;
   /** The user's rights, for a dry run to check. @returns undefined if the node does not say */
   rights(): Promise<readonly Rule[] | undefined>;

@@ -297,7 +297,9 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     const needed = rights.map(
       ({ name, resource, verb }) => `${verb} ${name === undefined ? `all ${resource}` : name}`,
     );
-    throw new MeshError("PERMISSION_DENIED", `You need the right to ${needed.join(" and ")}`);
+    throw new MeshError("PERMISSION_DENIED", `You need the right to ${needed.join(" and ")}`, {
+      manual: "concepts/signatures",
+    });
   }
 
   async #announce(): Promise<void> {

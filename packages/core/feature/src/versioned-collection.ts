@@ -151,7 +151,9 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     const signature = await signRecord(signer, this.#options.digestOf(unsigned));
     const record = { ...unsigned, signature } as Stored;
     if ((await this.problemOf(record)) === undefined) return record;
-    throw new MeshError("PERMISSION_DENIED", "You do not have the rights to sign this setting");
+    throw new MeshError("PERMISSION_DENIED", "You do not have the rights to sign this setting", {
+      manual: "concepts/signatures",
+    });
   }
 
   /** Stores a trusted record in the own copy, unless that has the same or a newer one. */

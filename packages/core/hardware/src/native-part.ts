@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { errorCode } from "@pi-controller/runtime";
-import { type ErrorCode, MeshError } from "@pi-controller/schema";
+import { type ErrorCode, type ManualPlace, MeshError } from "@pi-controller/schema";
 
 const load = createRequire(import.meta.url);
 /** Exists only in a source checkout, not in a bundle. */
@@ -43,8 +43,9 @@ export function whatBuildsIt(inCheckout: boolean): string {
  */
 export function deviceError(
   error: unknown,
-  meaningOf: (code: string) => readonly [ErrorCode, string],
+  meaningOf: (code: string) => readonly [code: ErrorCode, message: string, manual?: ManualPlace],
 ): MeshError {
   if (error instanceof MeshError) return error;
-  return new MeshError(...meaningOf(errorCode(error) ?? ""), { cause: error });
+  const [code, message, manual] = meaningOf(errorCode(error) ?? "");
+  return new MeshError(code, message, { cause: error, ...(manual !== undefined && { manual }) });
 }

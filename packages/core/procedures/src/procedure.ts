@@ -251,6 +251,7 @@ export const channelAnswerSchema = z.discriminatedUnion("kind", [
     code: errorCodeSchema.catch("INTERNAL"),
     detail: z.string(),
     retryAfterMs: z.number().optional(),
+    manual: z.string().optional(),
   }),
 ]);
 export type ChannelAnswer = z.infer<typeof channelAnswerSchema>;
@@ -264,5 +265,5 @@ export type ChannelDefinition = ProcedureDefinition<
 >;
 
 export function errorAnswer({ code, details, message }: MeshError): ChannelAnswer {
-  return { kind: "error", code, detail: message, retryAfterMs: details.retryAfterMs };
+  return { kind: "error", code, detail: message, retryAfterMs: details.retryAfterMs, manual: details.manual };
 }

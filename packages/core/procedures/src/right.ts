@@ -16,7 +16,7 @@ export function targetOfCall({ right }: Guarded, input: unknown): string {
 /** @throws MeshError PERMISSION_DENIED */
 export function demand(requester: Pick<Requester, "refusal">, access: Access): void {
   const refusal = requester.refusal(access);
-  if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+  if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal, { manual: "concepts/rights" });
 }
 
 /**

@@ -56,6 +56,8 @@ export const problemSchema = z.object({
   /** Identifies the request in the logs and events of every peer that handled it. */
   correlationId: z.string(),
   fields: z.array(fieldProblemSchema).optional(),
+  /** The `ManualPlace` that explains the error. */
+  manual: z.string().optional(),
 });
 export type Problem = z.infer<typeof problemSchema>;
 

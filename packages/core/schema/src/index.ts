@@ -14,6 +14,7 @@ export * from "./identity-api.ts";
 export * from "./inventory-api.ts";
 export { issueMessage } from "./issue-messages.ts";
 export * from "./manifest/index.ts";
+export * from "./manual.ts";
 export * from "./membership.ts";
 export * from "./mesh-error.ts";
 export * from "./metrics.ts";

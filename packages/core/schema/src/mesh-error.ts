@@ -1,4 +1,5 @@
 // This file does not import zod, so that small programs can throw errors without loading it.
+import type { ManualPlace } from "./manual.ts";
 
 /** A validation error for one input field. */
 export type FieldProblem = {
@@ -34,6 +35,8 @@ export interface ErrorDetails {
   readonly fields?: readonly FieldProblem[];
   /** How long to wait before retrying. */
   readonly retryAfterMs?: number;
+  /** Where the manual explains the error, if the user needs more than a corrected field. */
+  readonly manual?: ManualPlace;
   /** Set on an error from a remote call. Identifies the request in the remote peer's logs. */
   readonly correlationId?: string;
 }

@@ -82,6 +82,7 @@ export class BackupMaker {
         throw new MeshError(
           "FAILED_PRECONDITION",
           "This mesh has no emergency kit yet. Create one first: its key is needed to decrypt backups",
+          { manual: "guides/backups#set-up" },
         );
       }
       /**

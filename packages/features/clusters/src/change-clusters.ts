@@ -345,6 +345,7 @@ async function surveyMachines(
     throw new MeshError(
       "FAILED_PRECONDITION",
       "No node has the correct time, which certificates need: connect a node to a time server, or set its clock",
+      { manual: "concepts/clocks" },
     );
   }
   const timeFrom = candidates

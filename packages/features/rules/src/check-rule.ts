@@ -52,7 +52,9 @@ export function checkRule(
     ({ enabled, name, thermostat }) => enabled && name !== spec.name && thermostat?.output === output,
   );
   if (rival !== undefined)
-    throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`);
+    throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`, {
+      manual: "guides/rules#thermostats",
+    });
 }
 
 function* formProblems(components: Components, { actions, node, thermostat, when }: RuleSpec): Problems {

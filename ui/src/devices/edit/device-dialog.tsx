@@ -54,6 +54,7 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
   return (
     <FormDialog
       title={device === undefined ? "Add device" : `Edit ${device.displayName}`}
+      manual={kind === "sensor" ? "guides/sensors" : "guides/devices#add-a-device"}
       action={device === undefined ? "Add" : "Save"}
       busyText="Saving…"
       wide

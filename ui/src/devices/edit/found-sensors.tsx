@@ -40,7 +40,7 @@ export function FoundSensors({ node, oneWireGpio, values, onChange }: Properties
           />
         ))}
       </div>
-      <Problem what="The scan failed" text={scan.error?.message} />
+      <Problem what="The scan failed" text={scan.error?.message} manual={scan.error?.details.manual} />
       <p class="hint">
         <span role="status">
           {busy

@@ -38,6 +38,7 @@ export function CalibrationDialog({
   return (
     <FormDialog
       title={`Calibrate ${displayName}`}
+      manual="guides/devices#calibrate-a-sensor"
       action="Save"
       busyText="Saving…"
       onSubmit={save}

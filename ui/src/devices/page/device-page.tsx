@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
+import { PageHelp } from "../../components/page-help.tsx";
 import { BackLink } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
 import { HistoryChart } from "../../history/history-chart.tsx";
@@ -54,6 +55,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       <div class="title">
         <h1>{displayName}</h1>
         {room !== undefined && <span class="muted device-room-name">{room}</span>}
+        <PageHelp />
         <div class="title-actions">
           <Button
             text="Favourite"

@@ -38,6 +38,7 @@ function Certificates({ loaded }: { readonly loaded: Loaded<CertificateList> }) 
   return (
     <Section
       title="Certificates"
+      manual="guides/names#a-browser-without-warnings"
       lead="The root certificate signs one authority per node, limited to that node’s names. Each node uses it to renew its own certificate."
       actions={
         mayRenew && (

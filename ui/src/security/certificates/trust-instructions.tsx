@@ -11,6 +11,7 @@ export function TrustInstructions({ root }: { readonly root: CertificateView | n
   return (
     <Section
       title="Make your browser trust the mesh"
+      manual="guides/names#a-browser-without-warnings"
       lead="Install the root certificate of the mesh once, and your browser opens every node without a warning."
     >
       <p class="others">

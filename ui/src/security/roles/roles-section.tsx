@@ -36,6 +36,7 @@ export function RolesSection() {
   return (
     <Section
       title="Roles"
+      manual="concepts/rights"
       lead="Users have the rights of all their roles combined."
       actions={
         may("update", "roles") && (

@@ -18,6 +18,7 @@ export function SignaturesAttention() {
     <AttentionItem
       severity="warning"
       title={`${countRecords(value.items.length)} lapsed`}
+      manual="concepts/signatures"
       link={{ href: securityPath("signatures"), text: "Review" }}
     >
       Nodes may ignore a job, rule or setting whose signature has lapsed, until you renew it.

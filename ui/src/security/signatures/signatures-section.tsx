@@ -37,6 +37,7 @@ export function SignaturesSection() {
   return (
     <Section
       title="Signed records"
+      manual="concepts/signatures"
       lead="Jobs, rules and many settings count only with a user's signature. It lapses when that user is disabled or removed, or when the token or node that they used is revoked. You see the records that you have the rights to sign."
       actions={
         <Button

@@ -110,7 +110,9 @@ export function principalOfUnixUser(name: string, node: NodeId, accessModel: Acc
 
 /** The error for a Unix user whose request needs another node, a signature or a password. */
 export function needsLogin(): MeshError {
-  return new MeshError("PERMISSION_DENIED", "You must log in to the mesh for this: run pictl login");
+  return new MeshError("PERMISSION_DENIED", "You must log in to the mesh for this: run pictl login", {
+    manual: "guides/cli#log-in",
+  });
 }
 
 function rulesAt(node: NodeId, { builtInRoles }: AccessModel): readonly Rule[] {

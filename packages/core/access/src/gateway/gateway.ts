@@ -149,7 +149,9 @@ export class Gateway implements Service {
     if (principal.rulesOnly === true && right === "authenticated") {
       if (principal.via === "unix-group") throw needsLogin();
       if (principal.via === "job")
-        throw new MeshError("PERMISSION_DENIED", "Only users can do this, not jobs");
+        throw new MeshError("PERMISSION_DENIED", "Only users can do this, not jobs", {
+          manual: "guides/job-roles",
+        });
       throw new MeshError("PERMISSION_DENIED", "This token can only be used for emergency stops");
     }
     const refusal = (access: Access) => this.#components.security.authorize(principal, access);
@@ -178,7 +180,9 @@ export class Gateway implements Service {
     const { authenticator, authorize } = this.#components.security;
     if (!authenticator.stillValid(principal)) return sessionExpired();
     const reason = access && authorize(principal, access);
-    return reason === undefined ? undefined : new MeshError("PERMISSION_DENIED", reason);
+    return reason === undefined
+      ? undefined
+      : new MeshError("PERMISSION_DENIED", reason, { manual: "concepts/rights" });
   }
 
   /**

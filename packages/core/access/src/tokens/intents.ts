@@ -205,6 +205,7 @@ async function signerOf(text: string, digest: string, view: TrustView, nowMs: nu
   throw new MeshError(
     "UNAUTHENTICATED",
     "The signature is not valid: its user or credential is no longer active",
+    { manual: "concepts/signatures" },
   );
 }
 

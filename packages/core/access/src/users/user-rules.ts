@@ -54,6 +54,7 @@ export function requireAdmin(view: TrustView, changed: User): void {
   throw new MeshError(
     "FAILED_PRECONDITION",
     `${changed.name} is the last admin: make another user an admin first`,
+    { manual: "guides/users" },
   );
 }
 

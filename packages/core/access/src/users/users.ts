@@ -216,6 +216,7 @@ export class Users {
         ? `${before.name} is disabled and no longer an admin, but is not removed yet. Removing an admin needs more than half ` +
             "of the nodes: try again when more of them are reachable, or revoke those that are gone for good"
         : `${before.name} is not removed, because another admin changed the admins at the same time. Check who is an admin now`,
+      { manual: "guides/users#removing-an-admin" },
     );
   }
 

@@ -309,7 +309,10 @@ function toMeshError(error: unknown, directory: string): MeshError {
     );
   }
   if (has("No space left on device", "ENOSPC", "Disk quota exceeded", "EDQUOT", "File too large")) {
-    return new MeshError("RESOURCE_EXHAUSTED", `The disk that holds ${directory} is full`, options);
+    return new MeshError("RESOURCE_EXHAUSTED", `The disk that holds ${directory} is full`, {
+      ...options,
+      manual: "guides/disks#full-or-read-only",
+    });
   }
   const isCorrupt = has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch");
   const isFileMissing = has("CURRENT", "No such file or directory");

@@ -200,6 +200,7 @@ function i2cError(
         return [
           "NOT_FOUND",
           `I2C bus ${bus} not found: /dev/i2c-${bus} is missing. To turn on bus 1, ${interfaceSwitch("i2c")}, or set dtparam=i2c_arm=on in config.txt and load the module i2c-dev`,
+          "guides/interfaces#turn-an-interface-on",
         ];
       case "EACCES":
       case "EPERM":

@@ -100,6 +100,7 @@ function pwmOff(): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
     `PWM is turned off for the header: ${interfaceSwitch("pwm")}, or add dtoverlay=pwm-2chan to config.txt. Then restart`,
+    { manual: "guides/interfaces" },
   );
 }
 

@@ -105,6 +105,7 @@ function spiError(error: unknown, device: string, settings: SpiSettings): MeshEr
         return [
           "NOT_FOUND",
           `SPI device ${device} not found: /dev/spidev${device} is missing. To turn on SPI, ${interfaceSwitch("spi")}, or set dtparam=spi=on in config.txt. If it is on, a sensor's driver may have this device`,
+          "guides/interfaces#turn-an-interface-on",
         ];
       case "EACCES":
       case "EPERM":

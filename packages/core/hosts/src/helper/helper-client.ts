@@ -91,7 +91,7 @@ async function open(path: string): Promise<Socket> {
   socket.on("error", () => undefined);
   await once(socket, "connect").catch((error: unknown) => {
     const reason = errorCode(error) === "EACCES" ? NO_ACCESS : `This needs ${NO_HELPER}`;
-    throw new MeshError("UNAVAILABLE", reason, { cause: error });
+    throw new MeshError("UNAVAILABLE", reason, { cause: error, manual: "guides/install" });
   });
   socket.setTimeout(SILENT_MS, () => socket.destroy());
   return socket;

@@ -48,6 +48,7 @@ const errorBodySchema = z.object({
     .object({
       fields: z.array(fieldProblemSchema).exactOptional(),
       retryAfterMs: z.number().nonnegative().exactOptional(),
+      manual: z.string().exactOptional(),
     })
     .default({}),
 });

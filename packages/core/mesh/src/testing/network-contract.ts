@@ -244,6 +244,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
           throw new MeshError("FAILED_PRECONDITION", "The pin is taken", {
             fields: [{ field: "pin", message: "taken" }],
             retryAfterMs: 250,
+            manual: "guides/pins",
           });
         });
         const error = await errorOf(mesh, ask(one, other, "test.fail"));
@@ -251,7 +252,7 @@ export function describeNetworkContract(name: string, make: () => Promise<Contra
         expect(error).toMatchObject({
           code: "FAILED_PRECONDITION",
           message: "The pin is taken",
-          details: { fields: [{ field: "pin", message: "taken" }], retryAfterMs: 250 },
+          details: { fields: [{ field: "pin", message: "taken" }], retryAfterMs: 250, manual: "guides/pins" },
         });
       });
 

@@ -89,6 +89,7 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       throw new MeshError(
         "UNAVAILABLE",
         `${nodes.nameOf(node)} ${nodes.stateOf(node) === "left" ? "was shut down" : "is down"}`,
+        { manual: "concepts/failures" },
       );
     }
     const isTimed = definition.isUntimed !== true;

@@ -71,6 +71,7 @@ export function forwardedError(error: unknown, node: NodeId): unknown {
     return new MeshError(
       "PERMISSION_DENIED",
       `${node} is too old to accept this kind of login from another node: ${advice}`,
+      { manual: "reference/mixed-versions" },
     );
   }
   if (code === "UNAUTHENTICATED") {

@@ -52,7 +52,7 @@ export function statusOf(error: MeshError): number {
 export function problemOf(error: unknown, correlationId: string): ProblemAnswer {
   const shown = error instanceof MeshError ? error : new MeshError("INTERNAL", HIDDEN);
   const status = statusOf(shown);
-  const { fields, retryAfterMs } = shown.details;
+  const { fields, manual, retryAfterMs } = shown.details;
   const problem: Problem = {
     type: "about:blank",
     title: STATUS_CODES[status] ?? shown.code,
@@ -61,6 +61,7 @@ export function problemOf(error: unknown, correlationId: string): ProblemAnswer 
     detail: shown.message,
     correlationId,
     ...(fields === undefined ? {} : { fields: [...fields] }),
+    ...(manual === undefined ? {} : { manual }),
   };
   const headers = {
     "content-type": "application/problem+json",

@@ -157,5 +157,6 @@ function cannotHave(version: string, architecture: string, reason: string): Mesh
   return new MeshError(
     "FAILED_PRECONDITION",
     `This mesh has no confirmed files of K3s ${version} for ${architecture} (${lapsed}), and cannot download them: ${reason}`,
+    { manual: "guides/clusters#without-internet" },
   );
 }

@@ -124,6 +124,7 @@ export class DevicesApi implements Service {
         throw new MeshError(
           "UNAVAILABLE",
           `${record.name} is on ${membership.nameOf(node)}, which is down. ${advice}`,
+          { manual: "concepts/failures" },
         );
       }
       await requestDeletion(this.#components, entry, call);

@@ -87,7 +87,9 @@ export class RunningDevice {
       this.#components.shutdown.throwIfAborted();
       const problem = `${name} did not switch off, so it cannot be deleted or rewired: ${problemOf(error)}`;
       const advice = `Disconnect its load, and first take it out of the interlock ${settings.interlock}`;
-      throw new MeshError("FAILED_PRECONDITION", `${problem}. ${advice}`);
+      throw new MeshError("FAILED_PRECONDITION", `${problem}. ${advice}`, {
+        manual: "guides/devices#interlocks",
+      });
     }
   }
 

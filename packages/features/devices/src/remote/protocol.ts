@@ -46,7 +46,8 @@ export async function requestStates(
   node: NodeId,
   { cursor, signal }: { readonly cursor?: string | undefined; readonly signal?: AbortSignal } = {},
 ): Promise<StatesAnswer> {
-  if (isGone(membership, node)) throw new MeshError("UNAVAILABLE", `${membership.nameOf(node)} is down`);
+  if (isGone(membership, node))
+    throw new MeshError("UNAVAILABLE", `${membership.nameOf(node)} is down`, { manual: "concepts/failures" });
   const timeoutMs = ANSWER_WITHIN_MS + (cursor === undefined ? 0 : WAIT_MS);
   const ask = (aborted: AbortSignal) =>
     askPeer(network, node, statesMethod, { cursor }, { timeoutMs, signal: aborted });

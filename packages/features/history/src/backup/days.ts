@@ -50,7 +50,10 @@ export async function saveDays(history: LocalHistory, nowMs: number): Promise<Sa
  */
 export async function fillDays(history: LocalHistory, { device, channels }: SavedSeries): Promise<void> {
   const nowMs = history.knownTime();
-  if (nowMs === undefined) throw new MeshError("FAILED_PRECONDITION", "The node's clock is not set yet");
+  if (nowMs === undefined)
+    throw new MeshError("FAILED_PRECONDITION", "The node's clock is not set yet", {
+      manual: "concepts/clocks",
+    });
   const span = keptDays(nowMs);
   const saved = new Map<Column, Buckets>(
     channels.map((channel) => {

@@ -64,6 +64,7 @@ async function requireSupport(access: RootAccess, { asRoot, program }: RunSpec):
     throw new MeshError(
       "PERMISSION_DENIED",
       `This node does not run jobs as root. To allow that, put "allow-root: true" in ${SETTINGS_FILE} there, and make the file writable only by root`,
+      { manual: "reference/job-sandbox#root" },
     );
   }
   if (program.kind === "image" && !(await hasPodman(access))) {

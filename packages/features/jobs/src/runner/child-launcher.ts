@@ -41,7 +41,10 @@ export class ChildLauncher implements Launcher {
   async launch(currentSpec: () => RunSpec, inputs: readonly InputFile[]): Promise<void> {
     const spec = currentSpec();
     const need = "needs a node with systemd and the Debian package of Pi-Controller";
-    if (spec.asRoot) throw new MeshError("PERMISSION_DENIED", `Running as root ${need}`);
+    if (spec.asRoot)
+      throw new MeshError("PERMISSION_DENIED", `Running as root ${need}`, {
+        manual: "reference/job-sandbox#root",
+      });
     if (spec.program.kind === "image") throw new MeshError("FAILED_PRECONDITION", `A container ${need}`);
     const directory = join(this.stateDirectory, spec.id);
     try {

@@ -43,6 +43,8 @@ export function verifyTicket(
     throw new MeshError("PERMISSION_DENIED", "A terminal can only be opened with its user's password");
   }
   if (ticket.expiresAtMs <= nowMs) {
-    throw new MeshError("FAILED_PRECONDITION", "The request has expired: check the clocks of the nodes");
+    throw new MeshError("FAILED_PRECONDITION", "The request has expired: check the clocks of the nodes", {
+      manual: "concepts/clocks",
+    });
   }
 }

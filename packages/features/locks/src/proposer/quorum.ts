@@ -93,5 +93,6 @@ function undecided({ majority, replies, set }: Round<unknown>): MeshError {
     replies.size < majority ? `Only ${answered}` : `${answered}, but a majority has not agreed yet`;
   return new MeshError("UNAVAILABLE", `${problem}. See: pictl locks voters`, {
     retryAfterMs: RETRY_AFTER_MS,
+    manual: "guides/locks#voters",
   });
 }

@@ -50,13 +50,14 @@ function doctor(args: readonly string[], { terminal, withMesh }: CommandEnvironm
     const id = await mesh.names.id("node", name);
     const diagnosis = await mesh.call(diagnoseNode, { id });
     const checks = [...diagnosis.checks, ...(jumper === undefined ? [] : await testJumper(mesh, id, jumper))];
-    const text = diagnosisText({ ...diagnosis, checks })
-      .split("\n")
-      .map(plainText)
-      .join("\n");
-    terminal.print(text);
+    const text = (peerUrl?: string) =>
+      diagnosisText({ ...diagnosis, checks }, peerUrl)
+        .split("\n")
+        .map(plainText)
+        .join("\n");
+    terminal.print(text(await mesh.peerUrl()));
     if (reportFile !== undefined) {
-      await writeFile(reportFile, text).catch((error: unknown) => {
+      await writeFile(reportFile, text()).catch((error: unknown) => {
         throw new UsageError(`Cannot write the report: ${errorMessage(error)}`, { cause: error });
       });
       terminal.note(`Wrote the report to ${reportFile}\n`);
@@ -71,6 +72,6 @@ async function testJumper(client: Caller, id: string, jumper: Jumper): Promise<r
     return (await client.call(testPins, { id, ...jumper })).checks;
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    return [{ name: "Jumper", status: "failed", detail: error.message }];
+    return [{ name: "Jumper", status: "failed", detail: error.message, manual: "guides/doctor#jumper-test" }];
   }
 }

@@ -1,7 +1,7 @@
 // Code shared by `pi-controller doctor`, `pictl doctor` and the node's page.
 
 import { pinTextSchema } from "@pi-controller/hardware/schemas";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, manualUrl } from "@pi-controller/schema";
 import type { Check, Diagnosis } from "./doctor.ts";
 
 export const REPORT_FILE = "pi-controller-report.txt";
@@ -63,24 +63,25 @@ export function checksSummary(checks: readonly Check[]): string {
   return parts.length === 0 ? "No problems found." : `${parts.join(", ")}.`;
 }
 
-/** The results as plain text, for a terminal or a bug report. */
-export function diagnosisText({
-  checks,
-  kernel,
-  model,
-  operatingSystem,
-  simulated,
-  version,
-}: Diagnosis): string {
+/**
+ * The results as plain text, for a terminal or a bug report.
+ *
+ * @param peerUrl the base of links to the manual. Omit it for a bug report, which must not contain addresses
+ */
+export function diagnosisText(
+  { checks, kernel, model, operatingSystem, simulated, version }: Diagnosis,
+  peerUrl = "",
+): string {
   const width = Math.max(...checks.map(({ name }) => name.length)) + 2;
   const line = (status: string, name: string, text: string) => status.padEnd(9) + name.padEnd(width) + text;
   return [
     `Pi-Controller ${version} on ${model}${simulated ? " (simulated)" : ""}`,
     `${operatingSystem}, kernel ${kernel}`,
     "",
-    ...checks.flatMap(({ detail, fix, name, status }) => [
+    ...checks.flatMap(({ detail, fix, manual, name, status }) => [
       line(status === "failed" ? "FAILED" : status, name, detail),
       ...(fix === undefined ? [] : [line("", "", `Fix: ${fix}`)]),
+      ...(manual === undefined ? [] : [line("", "", `Help: ${manualUrl(peerUrl, manual)}`)]),
     ]),
     "",
     checksSummary(checks),

@@ -1,7 +1,8 @@
-import type { Check, Diagnosis } from "../contract/index.ts";
+import type { ManualPlace } from "@pi-controller/schema";
+import type { Diagnosis } from "../contract/index.ts";
 import { checkDevices, checkGroups, checkInterfaces, checkModules } from "./device-checks.ts";
 import type { ExaminedMachine } from "./examined-machine.ts";
-import { type Finding, skipped } from "./finding.ts";
+import { checkOf, type Finding, skipped } from "./finding.ts";
 import { checkMulticast, checkPorts, checkWifiPowerSaving } from "./network-checks.ts";
 import {
   checkBoot,
@@ -38,6 +39,15 @@ const examinations: Readonly<Record<string, Examination>> = {
   Identity: checkIdentity,
 };
 
+/** The checks that the manual explains outside of the doctor's own guide. */
+const places = new Map<Examination, ManualPlace>([
+  [checkInterfaces, "guides/interfaces"],
+  [checkClock, "concepts/clocks"],
+  [checkDisk, "guides/disks"],
+  [checkMemory, "guides/small-machines"],
+  [checkIdentity, "guides/cards#copied-cards"],
+]);
+
 /** The other checks would examine the computer that runs the simulation. */
 const FOR_SIMULATED_BOARDS: readonly Examination[] = [
   checkInterfaces,
@@ -50,8 +60,8 @@ const FOR_SIMULATED_BOARDS: readonly Examination[] = [
 export async function diagnose(machine: ExaminedMachine): Promise<Diagnosis> {
   const { kernel, model, operatingSystem, simulated } = machine.board;
   const checks = await Promise.all(
-    Object.entries(examinations).map(
-      async ([name, examination]): Promise<Check> => ({ name, ...(await run(examination, machine)) }),
+    Object.entries(examinations).map(async ([name, examination]) =>
+      checkOf(name, await run(examination, machine), places.get(examination) ?? "reference/doctor"),
     ),
   );
   return { version: machine.peer.version, model, operatingSystem, kernel, simulated, checks };

@@ -1,3 +1,4 @@
+import type { ManualPlace } from "@pi-controller/schema";
 import type { Check } from "../contract/index.ts";
 
 /** The result of a check, without its name. */
@@ -7,3 +8,9 @@ export const ok = (detail: string): Finding => ({ status: "ok", detail });
 export const skipped = (detail: string): Finding => ({ status: "skipped", detail });
 export const warning = (detail: string, fix: string): Finding => ({ status: "warning", detail, fix });
 export const failed = (detail: string, fix: string): Finding => ({ status: "failed", detail, fix });
+
+/** Names a finding, and links a warning or failure to the manual. */
+export function checkOf(name: string, finding: Finding, manual: ManualPlace): Check {
+  const isProblem = finding.status === "warning" || finding.status === "failed";
+  return { name, ...finding, ...(isProblem && { manual }) };
+}

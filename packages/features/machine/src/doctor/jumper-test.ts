@@ -1,7 +1,7 @@
 import type { GpioMode, Level, Pull } from "@pi-controller/hardware/schemas";
 import { fieldError } from "@pi-controller/schema";
 import type { Check, Jumper } from "../contract/index.ts";
-import { type Finding, failed, ok, skipped } from "./finding.ts";
+import { checkOf, type Finding, failed, ok, skipped } from "./finding.ts";
 
 export interface TimedEdge {
   readonly level: Level;
@@ -55,7 +55,9 @@ export async function jumperTest(pins: TestPins, jumper: Jumper): Promise<readon
   const findings = pins.isPwmOnly(to)
     ? await testPwmPin(pins, { from: to, to: from })
     : await (pins.isPwmOnly(from) ? testPwmPin : testPlainPins)(pins, { from, to });
-  return NAMES.map((name, index) => ({ name, ...(findings[index] ?? skipped("An earlier check failed.")) }));
+  return NAMES.map((name, index) =>
+    checkOf(name, findings[index] ?? skipped("An earlier check failed."), "guides/doctor#jumper-test"),
+  );
 }
 
 /** @returns findings in the order of `NAMES`, up to a failure that makes it unsafe to go on */

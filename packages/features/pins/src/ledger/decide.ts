@@ -103,7 +103,10 @@ function takenError(
     ...preemption(asked, holders),
     "To join the queue, set waitMs",
   ];
-  return new MeshError("ALREADY_EXISTS", sentences.join(". "), retryAfter(holder, at));
+  return new MeshError("ALREADY_EXISTS", sentences.join(". "), {
+    ...retryAfter(holder, at),
+    manual: "guides/pins#reservations",
+  });
 }
 
 function taken(asked: Asked, holder: Entry, at: Instant | undefined): string {

@@ -93,7 +93,9 @@ export class DesiredValues {
     }
     if (settings.stops().length > 0 || stopsIn(documents.node(node)).length > 0) {
       // Otherwise the pin would be driven after the stop is cleared.
-      throw new MeshError("FAILED_PRECONDITION", "Outputs are stopped. Clear the emergency stop first");
+      throw new MeshError("FAILED_PRECONDITION", "Outputs are stopped. Clear the emergency stop first", {
+        manual: "guides/pins#emergency-stop",
+      });
     }
     const retryAfterMs = this.#rate.take(id, clock.monotonic());
     if (retryAfterMs > 0) {

@@ -147,6 +147,7 @@ function clockError(answer: S3Answer, { address, nowMs }: FailedRequest): MeshEr
     return new MeshError(
       "FAILED_PRECONDITION",
       `This node's clock is ${offset} the clock of ${host}. Correct the one that is wrong`,
+      { manual: "concepts/clocks" },
     );
   }
   if (code !== "RequestTimeTooSkewed") return undefined;

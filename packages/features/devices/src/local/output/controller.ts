@@ -165,7 +165,7 @@ export class OutputController {
     const stuck = this.#facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
       const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
-      throw new MeshError("FAILED_PRECONDITION", message);
+      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/devices#interlocks" });
     }
     const state = this.#state;
     await Promise.all([this.#saver.saved, released]);

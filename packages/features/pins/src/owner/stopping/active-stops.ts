@@ -278,6 +278,7 @@ export class ActiveStops {
     return new MeshError(
       "FAILED_PRECONDITION",
       `Outputs were stopped at ${stop.since} by ${stop.by}${reason}. Clear the emergency stop first`,
+      { manual: "guides/pins#emergency-stop" },
     );
   }
 }

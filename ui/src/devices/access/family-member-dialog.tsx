@@ -50,7 +50,7 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
   };
   if (createdRole !== null) {
     return (
-      <DoneDialog title={`${name} can log in now`} manual="recipes/family" onClose={onClose}>
+      <DoneDialog title={`${name} can log in now`} onClose={onClose}>
         Give them the password and the address <code>{ownUrl}</code>. To change their devices later, edit the
         role <b>{createdRole}</b> on the Security page.
       </DoneDialog>
@@ -59,6 +59,7 @@ export function FamilyMemberDialog({ onDone, onClose }: DialogCallbacks) {
   return (
     <PasswordDialog
       title="Add family member"
+      manual="recipes/family"
       action="Create user"
       busyText="Creating…"
       disabled={name === "" || isIncomplete(access) || newPasswordProblem(entry) !== null}

@@ -99,6 +99,21 @@ describe("the API request", () => {
   });
 });
 
+it("links an error to the manual on the node that it talks to", async () => {
+  const { url } = await node(503, {
+    type: "about:blank",
+    title: "x",
+    status: 503,
+    code: "UNAVAILABLE",
+    detail: "Too few voters",
+    correlationId: "1",
+    manual: "guides/locks#voters",
+  });
+  const { notes, terminal } = testTerminal();
+  expect(await run(["locks", "list"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(1);
+  expect(notes).toEqual(["Too few voters\n", `Help: ${url}/manual/guides/locks.html#voters\n`]);
+});
+
 async function listening(server: Server) {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const stop = () => new Promise((resolve) => server.close(resolve));

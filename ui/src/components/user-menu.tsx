@@ -9,6 +9,7 @@ import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { securityPath } from "../security/paths.ts";
 import { Button } from "./button.tsx";
 import { DoneDialog } from "./dialog.tsx";
+import { ManualLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
 import { usePopup } from "./use-popup.ts";
 
@@ -35,6 +36,7 @@ export function UserMenu() {
           {principal.userId !== null && <Button text="Change password" onClick={() => setChanging(true)} />}
           <a href={securityPath("sessions")}>My sessions</a>
           <a href={securityPath("api-tokens")}>My API tokens</a>
+          <ManualLink>Manual</ManualLink>
           <Button
             text={submission.busy ? "Logging out…" : "Log out"}
             disabled={submission.busy}

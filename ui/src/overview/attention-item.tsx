@@ -39,8 +39,11 @@ export function AttentionItem({ severity, title, manual, link, action, children 
     <li class="attention-item">
       <Icon {...looks[severity]} />
       <p>
-        <strong>{title}</strong> <span class="muted">{children}</span>
-        <HelpLink manual={manual} />
+        <strong>{title}</strong>{" "}
+        <span class="muted">
+          {children}
+          <HelpLink manual={manual} />
+        </span>
       </p>
       {action}
       {link !== undefined && (

@@ -27,6 +27,12 @@ const MAX_RETRY_AFTER_MS = 3_600_000;
 
 /** Where Gotify, Telegram, Pushover and ntfy put their reasons. Any other body is shown whole. */
 const reasonSchema = z.union([
+  // A Telegram group gets a new id when it becomes a supergroup, which a change of its settings can cause.
+  z
+    .object({ parameters: z.object({ migrate_to_chat_id: z.int() }) })
+    .transform(
+      (body) => `the group has a new id, so set the chat id to ${body.parameters.migrate_to_chat_id}`,
+    ),
   z.object({ errorDescription: z.string() }).transform((body) => body.errorDescription),
   z.object({ ok: z.literal(false), description: z.string() }).transform((body) => body.description),
   z.object({ errors: z.array(z.string()).min(1) }).transform((body) => body.errors.join("; ")),
@@ -71,7 +77,7 @@ export function failureOf(answer: HttpAnswer, nowMs: number, service?: Service):
       ? "redirects are not followed, so enter the final URL"
       : (reasonSchema.safeParse(json).data ?? (isWebPage ? "" : answer.body));
   return new DeliveryError(
-    status === 400 && service?.denial?.test(reason) ? "denied" : (KINDS[status] ?? "temporary"),
+    [400, 404].includes(status) && service?.denial?.test(reason) ? "denied" : (KINDS[status] ?? "temporary"),
     reason === "" ? answered : `${answered}: ${reason}`,
     pauseMsOf(answer.retryAfter ?? "", json, nowMs),
   );

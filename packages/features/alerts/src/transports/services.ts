@@ -8,7 +8,7 @@ export interface Service {
   readonly limit: TextLimit;
   /** @param url a copy of the channel's URL, with the credentials. The request goes to what is left of it */
   readonly request: (url: URL, message: Message) => { body: object; headers?: Record<string, string> };
-  /** Matches the reasons for a 400 that are about the credentials, not about the message. */
+  /** Matches the reasons for a 400 or 404 that are about the credentials or the destination, not about the message. */
   readonly denial?: RegExp;
 }
 
@@ -41,6 +41,8 @@ const discord: Service = {
     const flags = SUPPRESS_EMBEDS | (loudnessOf(message) === "info" ? SUPPRESS_NOTIFICATIONS : 0);
     return { body: { content: escapeDiscord(message.text), allowed_mentions: { parse: [] }, flags } };
   },
+  // Discord restricts addresses that keep calling a deleted webhook. A forum's webhook needs a thread.
+  denial: /Unknown (Webhook|Channel)|thread_id/,
 };
 
 /** Slack's mentions and links are in angle brackets. It decodes only these three entities. */
@@ -77,7 +79,7 @@ const telegram: Service = {
     url.search = "";
     return { body };
   },
-  denial: /\bchat\b/,
+  denial: /\b(chat|thread|rights)\b/,
 };
 
 /** The Android app makes a sound from 4 on, and pops up from 8 on. */
@@ -95,6 +97,8 @@ const gotify: Service = {
       extras: { "client::display": { contentType: "text/plain" } },
     },
   }),
+  // Newer servers accept a client's token in place of an application's, and then ask for this field.
+  denial: /\bappid\b/,
 };
 
 /** 1 bypasses quiet hours. 2 would repeat until somebody acknowledges it. */

@@ -109,8 +109,8 @@ function List({ list, onChange }: BackupsProperties) {
   return (
     <Panel title="Backups">
       <p class="muted">
-        A backup contains users, quotas, nodes, reservations and clusters. Three nodes keep a copy of each
-        one. Download one regularly and store it somewhere else.
+        A backup contains users, nodes, devices, rules, jobs, settings and clusters. Three nodes keep a copy
+        of each one. Download one regularly and store it somewhere else.
       </p>
       <ListTable
         label="Backups"
@@ -124,7 +124,11 @@ function List({ list, onChange }: BackupsProperties) {
           { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
           {
             label: "Copies",
-            cell: ({ holders }) => holders.map(({ name }) => name).join(", ") || "none reachable",
+            cell: ({ holders }) =>
+              holders
+                .map(({ name }) => name)
+                .sort()
+                .join(", ") || "none reachable",
           },
           {
             label: "Emergency kit",

@@ -32,6 +32,7 @@ export const slowTests: readonly string[] = [
   "test/integration/k3s-stand-in.test.ts",
   "test/integration/manual.test.ts",
   "test/integration/power.test.ts",
+  "test/integration/recipes.test.ts",
   "test/integration/revocation.test.ts",
   "test/integration/tolerated-stall.test.ts",
   "test/integration/secrets.test.ts",

@@ -124,11 +124,11 @@ export interface NtfyMessage {
   readonly priority: number;
 }
 
-/** Anyone can read its topics, but publishing takes the token. */
+/** Anyone can read its topics, but publishing takes the token if there is one. */
 export async function startNtfy(
   cleanup: Cleanup,
   topic: string,
-  token: string,
+  token?: string,
 ): Promise<Receiver<NtfyMessage>> {
   const directory = cleanup.temporaryDirectory();
   const config = join(directory, "server.yml");
@@ -137,13 +137,15 @@ export async function startNtfy(
     cleanup,
     (address) => ["ntfy", "serve", "--config", config, "--listen-http", address],
     {
-      NTFY_AUTH_FILE: join(directory, "users.db"),
-      NTFY_AUTH_DEFAULT_ACCESS: "read-only",
       // Polling would use up the 60 requests that it allows a visitor.
       NTFY_VISITOR_REQUEST_LIMIT_EXEMPT_HOSTS: "127.0.0.1",
-      // A well-formed bcrypt hash that matches no password.
-      NTFY_AUTH_USERS: `pis:$2a$10$${"a".repeat(53)}:admin`,
-      NTFY_AUTH_TOKENS: `pis:${token}`,
+      ...(token !== undefined && {
+        NTFY_AUTH_FILE: join(directory, "users.db"),
+        NTFY_AUTH_DEFAULT_ACCESS: "read-only",
+        // A well-formed bcrypt hash that matches no password.
+        NTFY_AUTH_USERS: `pis:$2a$10$${"a".repeat(53)}:admin`,
+        NTFY_AUTH_TOKENS: `pis:${token}`,
+      }),
     },
   );
   const poll = async () => (await fetch(`http://${host}/${topic}/json?poll=1`)).text();

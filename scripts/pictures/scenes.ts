@@ -1,0 +1,215 @@
+// How to get to each picture of the manual.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Locator } from "playwright-core";
+import type { History } from "../../packages/features/history/src/contract/index.ts";
+import { onPhone } from "../../test/support/browser.ts";
+import { PATIENCE_MS } from "../../test/support/wait.ts";
+import { randomPassword } from "../mesh-setup.ts";
+import type { Camera } from "./camera.ts";
+import type { Demo } from "./demo.ts";
+
+/** @returns a PNG */
+type Scene = (camera: Camera, demo: Demo) => Promise<Buffer>;
+
+/** Values by the label of their field. A select takes the value or the text of an option. */
+type Fields = Readonly<Record<string, string>>;
+
+async function fillIn(form: Locator, fields: Fields): Promise<void> {
+  for (const [label, value] of Object.entries(fields)) {
+    const field = form.getByLabel(label, { exact: true }).last();
+    const isSelect = (await field.evaluate((element: { tagName: string }) => element.tagName)) === "SELECT";
+    await (isSelect ? field.selectOption(value) : field.fill(value));
+  }
+}
+
+function panel(parent: Locator, name: string): Locator {
+  return parent.getByRole("region", { name, exact: true });
+}
+
+function form(path: string, button: string, fields: Fields): Scene {
+  return async (camera) => {
+    const dialog = await camera.dialog(path, button);
+    await fillIn(dialog, fields);
+    return camera.take(dialog);
+  };
+}
+
+/** The drawing in the Add device dialog, for pi-c, whose pins are all free. */
+function wiring(kind: string, fields: Fields): Scene {
+  return async (camera) => {
+    const dialog = await camera.dialog("devices", "Add device");
+    await dialog.locator("label", { hasText: new RegExp(`^${kind}$`) }).click();
+    await fillIn(dialog, { Node: "pi-c", ...fields });
+    return camera.take(dialog.locator("figure.wiring svg"));
+  };
+}
+
+/** The demo is only a minute old, so its charts get a made-up day. */
+function withSampleDay(history: History): History {
+  const channels = history.channels.map((channel) => {
+    if (channel.type !== "gauge") return channel;
+    const level = channel.mean.findLast((value) => value !== null) ?? 20;
+    // Air gets drier as it warms up.
+    const swing = channel.name === "humidity" ? -7 : 2;
+    const mean = channel.mean.map(
+      (_, index, { length }) =>
+        level + swing * Math.sin((2 * Math.PI * index) / length) + 0.15 * Math.sin(index / 5),
+    );
+    return {
+      ...channel,
+      mean,
+      min: mean.map((value) => value - 0.15),
+      max: mean.map((value) => value + 0.15),
+    };
+  });
+  return { ...history, channels };
+}
+
+/** By file name, in the order in which they are taken. Those that change the demo come last. */
+export const scenes: Readonly<Record<string, Scene>> = {
+  "add-device": form("devices", "Add device", {
+    "Display name": "Fan",
+    "Room (optional)": "Office",
+    Node: "pi-b",
+    Pin: "22",
+  }),
+  "wiring-relay": wiring("Switch", { Pin: "17" }),
+  "wiring-contact": wiring("Contact", { Pin: "27" }),
+  "wiring-ds18b20": wiring("Sensor", { Chip: "ds18b20", Pin: "4" }),
+  "wiring-bme280": wiring("Sensor", { Chip: "bme280" }),
+  "wiring-dht22": wiring("Sensor", { Chip: "dht22", Pin: "17" }),
+  "add-node": form("nodes", "Add node", {}),
+  "alert-channel": form("alerts", "Add channel", {
+    Name: "phone",
+    "Topic URL": "https://ntfy.sh/YOUR-TOPIC",
+  }),
+  "rule-editor": form("rules", "Add rule", {
+    Name: "hall-light",
+    "Device to watch": "front-door",
+    Change: "off",
+    "Device to set": "hall-light",
+  }),
+  "time-rule": form("rules", "Add rule", {
+    Name: "lamp-on",
+    Trigger: "time",
+    Time: "18:30",
+    "Device to set": "floor-lamp",
+  }),
+
+  async "family-member"(camera) {
+    const dialog = await camera.dialog("devices", "Add family member");
+    await fillIn(dialog, { "User name": "ann" });
+    for (const name of ["Hall light", "Floor lamp"]) await dialog.getByRole("checkbox", { name }).check();
+    return camera.take(dialog);
+  },
+
+  async nodes(camera) {
+    const main = await camera.visit("nodes");
+    await main.getByRole("row", { name: /^pi-c .*°C/ }).waitFor();
+    return camera.take(main, main.getByRole("table"));
+  },
+
+  async pins(camera) {
+    const main = await camera.visit("pins");
+    await main.getByRole("button", { name: /^GPIO17\b/ }).click();
+    await main.getByRole("button", { name: "Reserve GPIO17" }).waitFor();
+    return camera.take(main, main.getByRole("button", { name: /^GPIO21\b/ }));
+  },
+
+  async "device-chart"(camera) {
+    await camera.page.route(/\/api\/v1\/.*history/, async (route) =>
+      route.fulfill({ json: withSampleDay((await (await route.fetch()).json()) as History) }),
+    );
+    const history = panel(await camera.visit("devices/room-climate"), "History");
+    return camera
+      .take(history, history.locator(".charts > *").first())
+      .finally(() => camera.page.unrouteAll({ behavior: "wait" }));
+  },
+
+  async backups(camera, demo) {
+    await demo.api("POST", "backup-kit", { password: demo.access.password });
+    await demo.api("POST", "backups", {});
+    const main = await camera.visit("backups");
+    await main.getByText("The last successful trial").waitFor({ timeout: PATIENCE_MS });
+    return camera.take(main, panel(main, "Backups"));
+  },
+
+  async overview(camera) {
+    const main = await camera.visit("");
+    await main.getByText("Sprinkler").waitFor();
+    await main.getByText("pi-c").first().waitFor();
+    return camera.take(camera.page.locator("body"), main.locator("section").last());
+  },
+
+  async phone(camera, demo) {
+    const { password } = demo.access;
+    const names = ["hall-light", "floor-lamp", "room-climate"];
+    const rules = [
+      { verbs: ["get", "list", "watch"], resources: ["devices"], names },
+      { verbs: ["update"], resources: ["device-controls"], names },
+    ];
+    const access = { userName: "ann", password: randomPassword() };
+    await demo.api("PUT", "roles/family", { rules, password });
+    await demo.api("POST", "users", {
+      name: "ann",
+      roles: ["family"],
+      newPassword: access.password,
+      password,
+    });
+    const phone = await camera.as(access, onPhone);
+    await phone.page.getByText("Floor lamp").waitFor();
+    const last = phone.page.getByRole("main").locator("section").last();
+    return phone.take(phone.page.locator("body"), last).finally(() => phone.page.close());
+  },
+
+  async thermostat(camera, demo) {
+    const { node } = await demo.api<{ node: string }>("GET", "session");
+    await demo.api("POST", "devices", {
+      name: "heater",
+      displayName: "Heater",
+      room: "Living room",
+      node,
+      kind: "switch",
+      gpio: 23,
+    });
+    const fields = {
+      Name: "keep-warm",
+      Sensor: "room-climate",
+      "Heater or cooler": "heater",
+      "Target (°C)": "20",
+    };
+    return form("rules", "Add thermostat", fields)(camera, demo);
+  },
+
+  async "job-runs"(camera, demo) {
+    const { id } = await demo.api<{ id: string }>("POST", "jobs", {
+      name: "nightly-report",
+      script: 'echo "Report from $PI_CONTROLLER_NODE_NAME"\ndf -h /\n',
+      schedule: { cron: "30 2 * * *" },
+    });
+    const main = await camera.visit(`jobs/${id}`);
+    await main.getByRole("button", { name: "Run now" }).click();
+    await panel(main, "Runs").getByText("succeeded").waitFor();
+    await main.getByText("Report from pi-").waitFor();
+    return camera.take(main, panel(main, "Runs"));
+  },
+
+  async cluster(camera) {
+    const main = await camera.visit("new-cluster");
+    await main.getByRole("button", { name: "Select all 3" }).click();
+    await fillIn(main, { Name: "lab" });
+    await main.getByRole("button", { name: "Create cluster" }).click();
+    await main.getByText("All 3 nodes are ready").waitFor({ timeout: PATIENCE_MS });
+    await main.getByText("Done, started by").waitFor();
+    return camera.take(main, panel(main, "Cluster nodes"));
+  },
+
+  async "node-down"(camera, demo) {
+    const main = await camera.visit("");
+    writeFileSync(join(demo.directory, "pi-b", "power"), "off");
+    await main.getByText("pi-b is down").first().waitFor();
+    await main.getByText("Unknown").first().waitFor();
+    return camera.take(main, panel(main, "Devices"));
+  },
+};

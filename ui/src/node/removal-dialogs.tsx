@@ -3,6 +3,7 @@ import { removeNode } from "@pi-controller/nodes/contract";
 import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
+import { ManualLink } from "../components/help-link.tsx";
 import { departureOf, removeOwnNode } from "../connection/other-peers.ts";
 import { useClient, useIdentity } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
@@ -106,6 +107,11 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           <li>jobs that were submitted through it are suspended;</li>
           <li>the mesh secrets it knew are replaced on all other nodes.</li>
         </ul>
+        <p>
+          <b>Its devices and rules are removed too.</b> To move them to a new card, first save them with{" "}
+          <code>pictl export</code>.{" "}
+          <ManualLink manual="recipes/replace-a-card">Replace a dead card</ManualLink>
+        </p>
         <p>
           What was signed on it lapses, so review it under Security &gt; Signatures, and renew or delete it.
         </p>

@@ -230,7 +230,7 @@ export function jobWithTimeZone<Request extends JobRequest>(
 ): Request & JobSpec {
   const { schedule } = request;
   const timeZone = schedule?.timeZone ?? fallback ?? "UTC";
-  return { ...request, ...(schedule && { schedule: { ...schedule, timeZone } }) } as Request & JobSpec;
+  return { ...request, ...(schedule && { schedule: { ...schedule, timeZone } }) };
 }
 
 /** `once` is a one-off job. The other two are standing jobs, which last until they are deleted. */

@@ -59,6 +59,11 @@ describe("searching the manual", () => {
     expect(first.map(({ id }) => id.split("#")[0])).toContain(page);
   });
 
+  it("shows at most two sections of one page", async () => {
+    const results = (await search)("add a relay");
+    expect(results.filter(({ id }) => id.startsWith("recipes/relay.html"))).toHaveLength(2);
+  });
+
   it("marks the words that matched in the excerpt", async () => {
     const text = `${"Filler. ".repeat(20)}Two relays never switch together.`;
     const entry = { id: "a.html", part: "", page: "A", heading: "A", text, weight: 1 };

@@ -10,6 +10,7 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   Recipes: 2,
   Guides: 1.5,
   Troubleshooting: 1.5,
+  Reference: 0.7,
   Internals: 0.4,
 };
 

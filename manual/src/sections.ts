@@ -31,9 +31,9 @@ export function sectionsOf(tokens: readonly Token[]): readonly Section[] {
   return sections;
 }
 
-/** A token's text without markup. */
+/** A token's visible text, without markup. */
 export function textOf({ children, content, type }: Token): string {
-  if (children !== null) return children.map(textOf).join("");
+  if (type === "image" || type === "html_inline") return "";
   if (type === "softbreak") return " ";
-  return type === "html_inline" ? "" : content;
+  return children === null ? content : children.map(textOf).join("");
 }

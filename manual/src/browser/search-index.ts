@@ -23,6 +23,8 @@ export interface SearchResult extends SearchEntry {
 export type Search = (query: string) => readonly SearchResult[];
 
 const MAX_RESULTS = 12;
+/** Otherwise the sections of a page whose title matches would push out all other pages. */
+const MAX_RESULTS_PER_PAGE = 2;
 const EXCERPT_WORDS = 26;
 /** How much of the excerpt comes before the first match. */
 const CONTEXT_WORDS = 6;
@@ -45,11 +47,23 @@ export async function createSearch(entries: readonly SearchEntry[]): Promise<Sea
         prefix: (_term, position, terms) => position === terms.length - 1,
         fuzzy: (term) => (term.length > 4 ? 1 : false),
       })
+      .filter(limitPerPage())
       .slice(0, MAX_RESULTS)
       .flatMap(({ id, terms }) => {
         const entry = byId.get(id as string);
         return entry === undefined ? [] : [{ ...entry, excerpt: excerptOf(entry.text, terms) }];
       });
+}
+
+/** @returns a filter that accepts only the first few results of each page */
+function limitPerPage(): (result: { readonly id: string }) => boolean {
+  const counts = new Map<string, number>();
+  return ({ id }) => {
+    const page = id.replace(/#.*/, "");
+    const count = (counts.get(page) ?? 0) + 1;
+    counts.set(page, count);
+    return count <= MAX_RESULTS_PER_PAGE;
+  };
 }
 
 function termOf(word: string): string | null {

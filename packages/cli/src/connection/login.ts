@@ -40,11 +40,13 @@ export async function login(
   { env, terminal }: { readonly env: NodeJS.ProcessEnv; readonly terminal: Terminal },
 ): Promise<string> {
   const file = settingsFile(env);
+  const settings = await readSettings(file);
+  const saved = Object.values(settings.contexts);
   // Fail early, before creating a token that cannot be saved.
-  await writeSettings(file, await readSettings(file));
+  await writeSettings(file, settings);
   const url = urlOf(address ?? (await chooseAddress(OWN_PEER, terminal)));
   const rootCertificate =
-    url.protocol === "https:" ? await rootCertificateOf(url, { fingerprint, terminal }) : null;
+    url.protocol === "https:" ? await rootCertificateOf(url, { fingerprint, saved, terminal }) : null;
   const anonymous = createClient({ baseUrl: url, ...transportOf(rootCertificate) });
   const { meshName, state } = await anonymous.session.status().catch((error: unknown) => {
     throw isSelfSignedError(error) ? notCertified(url, error) : error;

@@ -4,12 +4,17 @@ import { buffer } from "node:stream/consumers";
 import { askYesOrNo, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
 import { NOT_SET_UP } from "./advice.ts";
+import type { Context } from "./contexts.ts";
 
 const TIMEOUT_MS = 10_000;
+
+type SavedTrust = Pick<Context, "rootCertificate" | "urls">;
 
 export interface FirstUse {
   /** The expected SHA-256 fingerprint of the root, with or without colons. */
   readonly fingerprint: string | undefined;
+  /** The saved logins. A root that one of them already trusts at this address needs no question. */
+  readonly saved: readonly SavedTrust[];
   readonly terminal: Terminal;
 }
 
@@ -21,7 +26,7 @@ export interface FirstUse {
  */
 export async function rootCertificateOf(
   url: URL,
-  { fingerprint, terminal }: FirstUse,
+  { fingerprint, saved, terminal }: FirstUse,
 ): Promise<string | null> {
   if (fingerprint === undefined && (await isTrusted(url))) return null;
   const root = new X509Certificate(await download(new URL("root.pem", url.href.replace(/\/?$/, "/"))));
@@ -30,12 +35,21 @@ export async function rootCertificateOf(
     if (plain(fingerprint) === plain(found)) return root.toString();
     throw new UsageError(`The root certificate of this mesh has a different fingerprint: ${found}`);
   }
+  if (savedRootsAt(url, saved).some((pem) => new X509Certificate(pem).fingerprint256 === found))
+    return root.toString();
   terminal.note(
     `This computer does not know the mesh at ${url.host} yet. Its root certificate has the SHA-256 fingerprint\n\n  ${found}\n\n` +
       "Compare it with the one that the web page shows under Security, Certificates.\n",
   );
   if (!(await askYesOrNo(terminal, "Do they match?"))) throw new UsageError("Not logged in");
   return root.toString();
+}
+
+/** The roots of the saved logins that use this address. The address matters, so that one mesh cannot pose as another. */
+export function savedRootsAt({ origin }: URL, saved: readonly SavedTrust[]): string[] {
+  return saved
+    .filter(({ urls }) => urls.some((each) => new URL(each).origin === origin))
+    .flatMap(({ rootCertificate }) => rootCertificate ?? []);
 }
 
 function isTrusted(url: URL): Promise<boolean> {

@@ -19,6 +19,7 @@ import { makePlan, type Plan, planText } from "./plan.ts";
 import { Problems } from "./problems.ts";
 import { readHome } from "./read-home.ts";
 import { sections } from "./sections.ts";
+import { suspendedJobsText } from "./suspended-jobs.ts";
 
 export interface ApplyComponents extends Environment {
   readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights" | "timeZone">;
@@ -67,6 +68,7 @@ export async function applyHome(
   const warning =
     deviceWarningsText(plan) +
     (await brokenRulesText(caller, plan)) +
+    (await suspendedJobsText(caller, plan)) +
     (await keptZonesText(caller, file, plan));
   if (warning !== "") terminal.note(warning);
   if (steps.length === 0) return exitCodes.done;

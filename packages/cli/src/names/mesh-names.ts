@@ -8,7 +8,7 @@ import {
   type NameCatalog,
   type NameLookup,
 } from "@pi-controller/cli-kit";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, slugOf } from "@pi-controller/schema";
 import { catalogs } from "../features.ts";
 
 /** Translates between the names that people use and the ids that the API takes. Each list is fetched once. */
@@ -22,6 +22,9 @@ export class MeshNames implements NameLookup {
   }
 
   async id(kind: string, text: string, node?: string): Promise<string> {
+    // A valid name needs no request, and never stands for another device's display name.
+    if (kind === "device" && slugOf(text) !== text)
+      return (await import("./device-name.ts")).deviceNameOf(this.#client, text);
     const { idPattern } = catalogOf(kind);
     if (idPattern === undefined) return text;
     const mayBeId = idPattern.test(text);

@@ -7,7 +7,7 @@ import type { MeshNames } from "../names/mesh-names.ts";
 import { withNames } from "../names/show-names.ts";
 import type { CsvOptions } from "../output/csv.ts";
 import { outputText } from "../output/show.ts";
-import type { TimeZoneSource } from "../output/zoned-times.ts";
+import { meshZone, type TimeZoneSource } from "../output/zoned-times.ts";
 import { awaitWork } from "./background-work.ts";
 import { followOperation } from "./follow-operation.ts";
 
@@ -65,9 +65,16 @@ async function printResult(command: Command, output: unknown, reporting: Reporti
   return problems.length === 0 ? exitCodes.done : exitCodes.failed;
 }
 
-async function notesOf({ name }: Command, output: unknown, { names }: Reporting): Promise<readonly string[]> {
+async function notesOf(
+  { name }: Command,
+  output: unknown,
+  { names, timeZone }: Reporting,
+): Promise<readonly string[]> {
   const options = optionsOf(name);
-  const note = options.note?.(output);
+  const note = options.note?.(
+    output,
+    await meshZone(options.hasTimes?.(output) === true ? timeZone : undefined),
+  );
   const boards = [...(options.boards?.(output) ?? []), ...nodesOf(operationIn(output))];
   return [...(note ? [note] : []), ...(await simulatedNotes(boards, names))];
 }

@@ -116,3 +116,21 @@ describe("command output", () => {
     );
   });
 });
+
+it("gives the mesh's zone to a column that formats its own times", async () => {
+  const run = {
+    id: "r",
+    nodeName: "pi-a",
+    state: "waiting",
+    startedAt: null,
+    endedAt: null,
+    reason: "busy",
+    exitCode: null,
+    signal: null,
+  };
+  const output = { items: [{ ...run, scheduledFor: "2026-01-05T12:34:00.000Z" }] };
+  const options = { format: undefined, columns: undefined, timeZone: () => Promise.resolve("Europe/Berlin") };
+  expect(await outputText({ name: "jobs.runs" }, output, options)).toContain(
+    "2026-01-05 13:34 Europe/Berlin",
+  );
+});

@@ -13,7 +13,7 @@ import { optionsOf } from "../features.ts";
 import { type Labels, namer, withNamedFields } from "../names/show-names.ts";
 import type { CsvOptions } from "./csv.ts";
 import { operationPlanText } from "./operation-plan.ts";
-import { displayZone, inZone, isUtcTime, type TimeZoneSource } from "./zoned-times.ts";
+import { displayZone, inZone, isUtcTime, meshZone, type TimeZoneSource } from "./zoned-times.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -39,7 +39,8 @@ export async function outputText(
   if (format === "json") return `${JSON.stringify(output, null, 2)}\n`;
   if (typeof output === "string") return output.endsWith("\n") ? output : `${output}\n`;
   const options = optionsOf(name);
-  if (format === undefined && options.text !== undefined) return options.text(output, width);
+  const ownZone = () => meshZone(options.hasTimes?.(output) === true ? timeZone : undefined);
+  if (format === undefined && options.text !== undefined) return options.text(output, width, await ownZone());
   const planned = format === undefined ? operationViewSchema.safeParse(output).data : undefined;
   if (planned?.state === "planned") return operationPlanText(planned);
   const rows = options.rows?.(output) ?? itemsOf(output);
@@ -57,13 +58,15 @@ export async function outputText(
     { rows, columns },
     ...moreTables.map((each) => ({ columns: each.columns, rows: each.rows(output) })),
   ];
+  const zone = await ownZone();
   const texts = parts
     .filter((part) => part.rows.length > 0)
     .map(async (part) => {
       const all = part.columns ?? derivedColumns(part.rows);
       const shown = all
         .filter(({ isWide }) => format === "wide" || isWide === undefined)
-        .filter(({ isOptional, of }) => isOptional === undefined || part.rows.some((row) => of(row)));
+        .filter(({ isOptional, of }) => isOptional === undefined || part.rows.some((row) => of(row)))
+        .map((column) => ({ ...column, of: (row: unknown) => column.of(row, zone) }));
       return tableText(
         part.rows,
         await namedColumns(await zonedColumns(shown, part.rows, timeZone), part.rows, names),

@@ -10,14 +10,19 @@ export function isUtcTime(value: unknown): boolean {
   return typeof value === "string" && UTC_TIME.test(value) && !Number.isNaN(Date.parse(value));
 }
 
-/** Falls back to UTC, because a result that has arrived must still be shown. */
-export async function displayZone(source: TimeZoneSource | undefined): Promise<string> {
+/** Undefined also if the request fails, because a result that has arrived must still be shown. */
+export async function meshZone(source: TimeZoneSource | undefined): Promise<string | undefined> {
   try {
-    return timeZoneOrUtc(await source?.());
+    return await source?.();
   } catch (error) {
-    if (error instanceof MeshError) return "UTC";
+    if (error instanceof MeshError) return undefined;
     throw error;
   }
+}
+
+/** The mesh's zone, or else UTC. */
+export async function displayZone(source: TimeZoneSource | undefined): Promise<string> {
+  return timeZoneOrUtc(await meshZone(source));
 }
 
 /** The same instant as a zone's clocks show it, still in RFC 3339, such as `2026-06-01T14:00:00.000+02:00`. */

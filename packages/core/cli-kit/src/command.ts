@@ -37,12 +37,14 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
   /** Implements `--watch`, which by default repeats the call. @returns the exit code */
   watch?(client: Caller, input: Input, display: Display): Promise<number>;
 
+  /** Whether columns, `text` or `note` format times of this output themselves. They then get the mesh's zone, if it has one. */
+  hasTimes?(output: Output): boolean;
   /** Replaces the default output, unless `-o` is given. @param width of the terminal */
-  text?(output: Output, width: number | undefined): Promise<string>;
+  text?(output: Output, width: number | undefined, timeZone?: string): Promise<string>;
   /** Tables that follow the first one; see `table`. */
   readonly moreTables?: readonly Table<Output>[];
   /** A remark to print below the table. */
-  note?(output: Output): string | null;
+  note?(output: Output, timeZone?: string): string | null;
   /** Looks up what else a change has caused. The lines are printed last, with any `-o`, and do not affect the exit code. */
   sideEffects?(client: Caller, output: Output): Promise<readonly string[]>;
   /** The ids of the nodes whose hardware is shown, so that simulated boards can be pointed out. */

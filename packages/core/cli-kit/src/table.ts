@@ -6,7 +6,8 @@ export interface Column<Row> {
   readonly isWide?: true;
   /** Shown only if a row has a value in it. */
   readonly isOptional?: true;
-  of(this: void, row: Row): string | number | null | undefined;
+  /** @param timeZone the mesh's, if it has one and the command's `hasTimes` asks for it */
+  of(this: void, row: Row, timeZone?: string): string | number | null | undefined;
 }
 
 export interface Table<Output, Row = unknown> {

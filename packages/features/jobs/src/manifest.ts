@@ -40,8 +40,9 @@ export const manifest = defineManifest({
       info(`started job ${name}${attempt > 1 ? ` (attempt ${attempt})` : ""}`),
     ),
     "jobs.run.succeeded": meshEvent(run, ({ name }) => good(`finished job ${name}`)),
-    "jobs.run.failed": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>
-      bad(`failed to run job ${name}: ${reason}`),
+    "jobs.run.failed": meshEvent(
+      { ...run, reason: z.string(), suspended: z.boolean().optional() },
+      ({ name, reason }) => bad(`failed to run job ${name}: ${reason}`),
     ),
     "jobs.run.cancelled": meshEvent(run, ({ name }) => info(`stopped job ${name}`)),
     "jobs.run.lost": meshEvent({ ...run, reason: z.string() }, ({ name, reason }) =>

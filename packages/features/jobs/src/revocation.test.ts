@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type JobSpecInput, listJobs, resumeJob, submitJob } from "./contract/index.ts";
-import { REVOKED } from "./revocation.ts";
+import { REVOKED } from "./contract/views.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const id = "task";
@@ -36,6 +36,9 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
     const mesh = await revokedAfterStart({ schedule: { cron: "* * * * *" } });
     expect(await mesh.runs(id)).toMatchObject([{ state: "failed", reason: `could not start: ${REVOKED}` }]);
     expect(mesh.started).toEqual([]);
+    expect(mesh.events.find(({ type }) => type === "jobs.run.failed")).toMatchObject({
+      data: { suspended: true },
+    });
   });
 
   it.each([{ schedule: { cron: "* * * * *" } }, { service: true }])(

@@ -1,6 +1,7 @@
 // A stolen node can sign for the users who have logged in on it, so no job outlives the node on which it was signed.
 import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { REVOKED } from "./contract/views.ts";
 import type { JobStore } from "./history/job-store.ts";
 import type { Journal } from "./history/journal.ts";
 import type { Members } from "./members.ts";
@@ -10,9 +11,6 @@ import type { SchedulerContext } from "./ports.ts";
 type Context = Pick<SchedulerContext, "evidence">;
 
 const CHECK_EVERY_MS = 10_000;
-
-export const REVOKED =
-  "the job was signed on a node that is no longer a member; resume it, or run pictl signatures renew";
 
 export function isRevoked({ evidence }: Context, { signed }: AcceptedJob): boolean {
   return !evidence.recallIntent(signed.signature).isNodeMember;

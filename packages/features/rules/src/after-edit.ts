@@ -37,7 +37,7 @@ export async function ruleProblemsAfterEdit(
 
 function problemOf({ enabled, name, problem, status }: Rule): string[] {
   if (!enabled) return [];
-  if (status === "unknown") return [`The rule ${name} may be suspended: its node is not responding`];
+  if (status === "unknown") return [`The rule ${name} may be suspended: its node could not be asked`];
   if (status !== "suspended" && status !== "failing") return [];
   return [`The rule ${name} is ${status}${problem === null ? "" : `: ${problem}`}`];
 }

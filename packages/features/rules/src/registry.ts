@@ -1,7 +1,7 @@
 import { signRecord } from "@pi-controller/feature/signing";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, sleepUntilWoken } from "@pi-controller/runtime";
-import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { type ErrorCode, fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { checkRule } from "./check-rule.ts";
 import {
   inputOf,
@@ -18,6 +18,8 @@ import type { RulesComponents } from "./ports.ts";
 import { type PlacedRule, publishedRules, rulesCollection, viewOf } from "./published.ts";
 import { rightsOf } from "./rights.ts";
 import { digestOf } from "./signature.ts";
+
+const NO_ANSWER: readonly ErrorCode[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"];
 
 const ANSWER_WITHIN_MS = 3_000;
 const SYNC_WITHIN_MS = 2_000;
@@ -193,7 +195,8 @@ export class Registry {
       });
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      return published.map((rule) => unknown(rule, `${name} is not responding: ${errorMessage(error)}`));
+      const what = NO_ANSWER.includes(error.code) ? `${name} is not responding` : `Could not ask ${name}`;
+      return published.map((rule) => unknown(rule, `${what}: ${errorMessage(error)}`));
     }
   }
 

@@ -31,7 +31,8 @@ export interface AuthenticatorComponents {
 const MAX_KEPT = 1_024;
 /** Maximum age of a cached session principal, whose expiry time goes stale. */
 const KEEP_SESSION_MS = 30_000;
-const TOO_MANY = "Too many invalid credentials from this address";
+const TOO_MANY =
+  "Too many invalid credentials from this address. Wait a while, then log in again or use a valid token";
 
 interface KeptSession {
   readonly principal: Principal;

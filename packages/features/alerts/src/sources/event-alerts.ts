@@ -107,6 +107,8 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
 export function alertOfEvent(event: MeshEvent, nameOf: (node: string) => string): Alert | undefined {
   const describe = DESCRIPTIONS.get(event.type);
   if (describe === undefined) return undefined;
+  // The suspension has had its own alert.
+  if (event.type === "jobs.run.failed" && event.data["suspended"] === true) return undefined;
   const atMs = Date.parse(event.timestamp);
   const { subject = [event.id], ...description } = describe({
     node: nameOf(event.node),

@@ -1,5 +1,6 @@
 import { ageText, type Column, clockText, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
 import type { DeviceState } from "@pi-controller/device-model";
+import { zonedTimeText } from "@pi-controller/runtime";
 import {
   createDevice,
   type Device,
@@ -33,7 +34,7 @@ const columns: readonly Column<Device>[] = [
   { title: "Problem", of: problemOf, isOptional: true },
   {
     title: "Reason",
-    of: ({ state }) => state.reason && describeReason(state.reason, clockText),
+    of: ({ state }, timeZone) => state.reason && describeReason(state.reason, clockIn(timeZone)),
     isOptional: true,
   },
   { title: "Interlock", of: ({ settings }) => settings.interlock, isWide: true },
@@ -41,11 +42,21 @@ const columns: readonly Column<Device>[] = [
 
 export const cli: FeatureCli = {
   commands: [
-    command(listDevices, { rows: ({ items }) => items, columns, example: "--room Garden" }),
-    command([createDevice, updateDevice], { rows: (device) => [device], columns }),
+    command(listDevices, {
+      rows: ({ items }) => items,
+      columns,
+      hasTimes: ({ items }) => items.some(({ state }) => hasTimes(state)),
+      example: "--room Garden",
+    }),
+    command([createDevice, updateDevice], {
+      rows: (device) => [device],
+      columns,
+      hasTimes: ({ state }) => hasTimes(state),
+    }),
     command(getDevice, {
       example: "pump",
-      note: (device) => reasonNote(describeState(device), device.state),
+      hasTimes: ({ state }) => hasTimes(state),
+      note: (device, timeZone) => reasonNote(describeState(device), device.state, timeZone),
     }),
     command(createDevice, { example: "pump kitchen switch --gpio 17 --room Garden --max-on 10m" }),
     command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds" }),
@@ -53,7 +64,8 @@ export const cli: FeatureCli = {
     command(setDevice, {
       example: "pump on --for 5m",
       text: async (state) => `${stateText(state)}\n`,
-      note: (state) => reasonNote(valueText(state), state),
+      hasTimes,
+      note: (state, timeZone) => reasonNote(valueText(state), state, timeZone),
     }),
     command(watchDevices, { example: "--room Garden" }),
   ],
@@ -96,7 +108,16 @@ function valueText(state: DeviceState): string {
 }
 
 /** Such as `Off: set by ann until 14:30:00; thermostat frost-guard wants it on`. */
-function reasonNote(value: string, { reason }: DeviceState): string | null {
+function reasonNote(value: string, { reason }: DeviceState, timeZone: string | undefined): string | null {
   if (reason === undefined) return null;
-  return `${value.charAt(0).toUpperCase()}${value.slice(1)}: ${describeReason(reason, clockText)}`;
+  return `${value.charAt(0).toUpperCase()}${value.slice(1)}: ${describeReason(reason, clockIn(timeZone))}`;
+}
+
+function hasTimes({ reason }: DeviceState): boolean {
+  return reason?.until !== undefined;
+}
+
+/** Formats times in the mesh's zone, or else in this computer's. */
+function clockIn(timeZone: string | undefined): (timestamp: string) => string {
+  return (timestamp) => (timeZone === undefined ? clockText(timestamp) : zonedTimeText(timestamp, timeZone));
 }

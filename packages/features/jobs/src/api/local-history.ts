@@ -2,14 +2,14 @@ import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { READ_JOB_CONTENTS, RUN_JOBS } from "../contract/jobs.ts";
-import { hasRunEnded, type OutputChunk, type OutputPage } from "../contract/views.ts";
+import { hasRunEnded, type OutputChunk, type OutputPage, REVOKED } from "../contract/views.ts";
 import type { JobStore } from "../history/job-store.ts";
 import { Wakeup } from "../job-loops.ts";
 import type { Account, findAtNode, followAtNode, listAtNode, News, readAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
 import { belongsTo, NODE_RESTARTED, newestFirst, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { isRevoked, REVOKED } from "../revocation.ts";
+import { isRevoked } from "../revocation.ts";
 import type { Runner } from "../runner/runner.ts";
 
 /** Pages per response, of about 64 KiB each. */

@@ -65,17 +65,23 @@ export const cli: FeatureCli = {
     command(listJobs, {
       rows: ({ items }) => items,
       columns: jobColumns,
+      hasTimes: ({ items }) => items.some(({ nextRunAt }) => nextRunAt !== null),
       note: unreachableText,
       newestPageOnly: true,
     }),
-    command(getJob, { text: jobText, note: unreachableText }),
+    command(getJob, { text: jobText, hasTimes: () => true, note: unreachableText }),
     command(listRuns, {
       rows: ({ items }) => items,
       columns: runColumns,
+      hasTimes: ({ items }) => items.some(({ scheduledFor }) => scheduledFor !== null),
       note: unreachableText,
       emptyText: "The job has not run yet",
     }),
-    command([submitJob, pauseJob, resumeJob, triggerJob], { rows: (job) => [job], columns: jobColumns }),
+    command([submitJob, pauseJob, resumeJob, triggerJob], {
+      rows: (job) => [job],
+      columns: jobColumns,
+      hasTimes: ({ nextRunAt }) => nextRunAt !== null,
+    }),
     command(triggerJob, {
       note: ({ name }) =>
         `If an earlier run has not finished, the overlap policy applies. See pictl jobs runs ${name}`,

@@ -4,6 +4,7 @@ import { ageText, type Column, plainText, tableText } from "@pi-controller/cli-k
 import { zonedTimeText } from "@pi-controller/runtime";
 import { formatDiskBytes } from "@pi-controller/schema";
 import {
+  isSuspended,
   type Job,
   type JobDetails,
   type JobDirectory,
@@ -16,19 +17,27 @@ import { commandText, exitText, placementText, scheduleText, verdictText } from 
 
 export const jobColumns: readonly Column<Job>[] = [
   { title: "Name", of: ({ name }) => name },
-  { title: "State", of: ({ state }) => state },
+  { title: "State", of: stateText },
   { title: "Where", of: placementText },
   { title: "When", of: scheduleText },
-  { title: "Next run", isWide: true, of: ({ nextRunAt }) => nextRunAt && timeText(nextRunAt) },
+  {
+    title: "Next run",
+    isWide: true,
+    of: ({ nextRunAt }, timeZone) => nextRunAt && timeText(nextRunAt, timeZone),
+  },
   { title: "Age", of: ({ submittedAt }) => ageText(submittedAt) },
   { title: "By", isWide: true, of: ({ submittedBy }) => submittedBy },
   { title: "Id", of: ({ id }) => id },
   { title: "Details", isOptional: true, of: detailsText },
 ];
 
-function detailsText({ kind, nextRunAt, reason }: Job): string | null {
+function stateText(job: Job): string {
+  return isSuspended(job) ? "suspended" : job.state;
+}
+
+function detailsText({ kind, nextRunAt, reason }: Job, timeZone?: string): string | null {
   const isRestarting = kind === "service" && reason !== null && nextRunAt !== null;
-  return isRestarting ? `${reason}; next start at ${timeText(nextRunAt)}` : reason;
+  return isRestarting ? `${reason}; next start at ${timeText(nextRunAt, timeZone)}` : reason;
 }
 
 export const directoryColumns: readonly Column<JobDirectory>[] = [
@@ -44,8 +53,8 @@ export const runColumns: readonly Column<Run>[] = [
   {
     title: "Due",
     isOptional: true,
-    of: ({ scheduledFor, trigger }) =>
-      trigger === undefined ? scheduledFor && timeText(scheduledFor) : "triggered",
+    of: ({ scheduledFor, trigger }, timeZone) =>
+      trigger === undefined ? scheduledFor && timeText(scheduledFor, timeZone) : "triggered",
   },
   { title: "Started", of: ({ startedAt }) => startedAt && `${ageText(startedAt)} ago` },
   {
@@ -58,8 +67,9 @@ export const runColumns: readonly Column<Run>[] = [
   { title: "Details", isOptional: true, of: exitText },
 ];
 
-/** In this computer's time zone, such as `2026-03-29 03:00 CEST`. */
-function timeText(timestamp: string): string {
+/** Without a zone, in this computer's, such as `2026-03-29 03:00 CEST`. */
+function timeText(timestamp: string, timeZone: string | undefined): string {
+  if (timeZone !== undefined) return zonedTimeText(timestamp, timeZone);
   const date = new Date(timestamp);
   const time = date.toLocaleTimeString("en-GB", {
     hour: "2-digit",
@@ -70,22 +80,21 @@ function timeText(timestamp: string): string {
   return `${date.toLocaleDateString("sv")} ${time}`;
 }
 
-/** A schedule's times are shown in its own zone, in which they match its cron line. */
-function scheduledTimeText(timestamp: string, timeZone: string | undefined): string {
-  return timeZone === undefined ? timeText(timestamp) : zonedTimeText(timestamp, timeZone);
-}
-
 export function unreachableText({ unreachable }: { readonly unreachable: Unreachable }): string | null {
   if (unreachable.length === 0) return null;
   return `No response from ${unreachable.map(({ name }) => name).join(", ")}, so this may be incomplete`;
 }
 
-export async function jobText(job: JobDetails, width: number | undefined): Promise<string> {
+export async function jobText(
+  job: JobDetails,
+  width: number | undefined,
+  timeZone?: string,
+): Promise<string> {
   const { latestRuns, nextRunAt, reason, secretNames, spec } = job;
   const facts = Object.entries({
     Name: job.name,
     Id: job.id,
-    State: reason === null ? job.state : `${job.state} (${reason})`,
+    State: reason === null ? job.state : `${stateText(job)} (${reason})`,
     Image: spec?.image,
     Script: spec?.script && "shown with -o yaml",
     Command: spec && commandText(spec.command),
@@ -93,13 +102,17 @@ export async function jobText(job: JobDetails, width: number | undefined): Promi
     Secrets: secretNames.join(", "),
     Where: placementText(job),
     When: scheduleText(job),
-    "Next run": nextRunAt && scheduledTimeText(nextRunAt, job.schedule?.timeZone),
-    Submitted: `${timeText(job.submittedAt)} by ${job.submittedBy}`,
+    // In its own zone, a schedule's time matches its cron line.
+    "Next run": nextRunAt && timeText(nextRunAt, job.schedule?.timeZone ?? timeZone),
+    Submitted: `${timeText(job.submittedAt, timeZone)} by ${job.submittedBy}`,
   }).flatMap(([name, value]) => (value ? [`${`${name}:`.padEnd(11)}${plainText(value)}\n`] : []));
   if (latestRuns.length === 0) return facts.join("");
-  const columns = runColumns.filter(
-    ({ isOptional, isWide, of }) => isWide === undefined && (isOptional === undefined || latestRuns.some(of)),
-  );
+  const columns = runColumns
+    .filter(
+      ({ isOptional, isWide, of }) =>
+        isWide === undefined && (isOptional === undefined || latestRuns.some((run) => of(run))),
+    )
+    .map((column) => ({ ...column, of: (run: Run) => column.of(run, timeZone) }));
   return `${facts.join("")}\n${await tableText(latestRuns, columns, width)}`;
 }
 
@@ -117,7 +130,7 @@ export async function previewText(
     { title: "Runs the job", of: verdictText },
   ];
   const table = await tableText(nodes, columns, width);
-  const times = nextRuns.map((time) => `  ${scheduledTimeText(time, timeZone)}\n`).join("");
+  const times = nextRuns.map((time) => `  ${timeText(time, timeZone)}\n`).join("");
   return [nodes.length === 0 ? "" : table, times && `Next runs:\n${times}`, notesText(notes)]
     .filter(Boolean)
     .join("\n");
@@ -133,7 +146,6 @@ export function previewProblem({ nodes }: PlacementPreview): string | null {
 
 /** The message shown after submitting a job that pictl does not wait for. */
 export function submittedText({ id, nextRunAt, schedule }: Job): string {
-  const next =
-    nextRunAt === null ? "" : `The first run is at ${scheduledTimeText(nextRunAt, schedule?.timeZone)}. `;
+  const next = nextRunAt === null ? "" : `The first run is at ${timeText(nextRunAt, schedule?.timeZone)}. `;
   return `${next}To see its output: pictl jobs logs ${id} --follow\n`;
 }

@@ -192,3 +192,12 @@ export const jobProgressSchema = z.object({
   isDone: z.boolean(),
 });
 export type JobProgress = z.infer<typeof jobProgressSchema>;
+
+/** The `reason` of a job that a revocation has stopped. */
+export const REVOKED =
+  "the job was signed on a node that is no longer a member; resume it, or run pictl signatures renew";
+
+/** Whether a job waits for a user to resume it. The API reports it as `waiting`, which released clients know. */
+export function isSuspended({ reason, state }: Pick<Job, "reason" | "state">): boolean {
+  return state === "waiting" && reason === REVOKED;
+}

@@ -1,4 +1,5 @@
 import { unlessLate } from "@pi-controller/runtime";
+import { REVOKED } from "../contract/views.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Loop } from "../job-loops.ts";
 import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
@@ -15,7 +16,7 @@ import { type Attempt, type Progress, unfinishedAttempt } from "../model/progres
 import { type Ending, endRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { isRevoked, REVOKED } from "../revocation.ts";
+import { isRevoked } from "../revocation.ts";
 import type { JobLock } from "./job-lock.ts";
 import type { StartupCheck } from "./startup-check.ts";
 import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";

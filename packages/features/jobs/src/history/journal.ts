@@ -1,9 +1,9 @@
 import { RateLimiter } from "@pi-controller/runtime";
 import type { EventsOf, NodeId } from "@pi-controller/schema";
-import { hasRunEnded, type RunState } from "../contract/views.ts";
+import { hasRunEnded, REVOKED, type RunState } from "../contract/views.ts";
 import type { manifest } from "../manifest.ts";
 import type { Members } from "../members.ts";
-import { type AcceptedJob, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
+import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
 import { credibleProgress, isFromTheFuture } from "../model/due-work.ts";
 import { type Attempt, type LatestAttempt, mergeProgress, type Progress } from "../model/progress.ts";
 import { type Ending, endRun, isAsRecent, newRun, type RunRecord, runIdOf } from "../model/runs.ts";
@@ -164,6 +164,8 @@ export class Journal {
     const data = { job: job.id, name: job.spec.name, run: id, attempt };
     if (state === "running") this.emit(job, "jobs.run.started", data, node);
     else if (state === "succeeded" || state === "cancelled") this.emit(job, `jobs.run.${state}`, data, node);
+    else if (state === "failed" && isStanding(job) && reason?.endsWith(REVOKED))
+      this.emit(job, "jobs.run.failed", { ...data, reason, suspended: true }, node);
     else this.emit(job, `jobs.run.${state}`, { ...data, reason: (reason ?? "").slice(0, 300) }, node);
   }
 

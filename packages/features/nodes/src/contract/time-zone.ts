@@ -15,6 +15,7 @@ export const getTimeZone = procedure({
   output: z.object({ timeZone: z.string().nullable() }),
   returns: "The time zone, or null if the mesh has none",
   right: "authenticated",
+  effect: "read",
   errors: [],
   http: { method: "GET", path },
 });

@@ -142,7 +142,7 @@ describe("a container's device socket", () => {
   });
 
   it.each([
-    ["PUT", "/", "yes", 400, "value"],
+    ["PUT", "/", "maybe", 400, "value"],
     ["PUT", "/", '{"level":"up"}', 400, ""],
     ["PUT", "/", "{", 400, ""],
     ["PUT", "/", "x".repeat(deviceLimits.maxBodyBytes + 1), 413, ""],

@@ -5,7 +5,7 @@ import { definitionFiles } from "../../packages/features/kubernetes/src/definiti
 
 /** @returns the text of each file, by its path in the repository */
 export function customResourceFiles(): Record<string, string> {
-  // The Helm chart installs the files directly in `crds`. Deployments need a cluster that the mesh created, so theirs is apart.
+  // The Helm chart installs the files directly in `crds`. Deployments need a cluster that the mesh created, so their definition is kept separate.
   const files = { ...definitionFiles, "apps/classruntimes.yaml": [classRuntimeDefinition] };
   return Object.fromEntries(
     Object.entries(files).map(([name, objects]) => {

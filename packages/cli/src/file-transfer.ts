@@ -13,7 +13,7 @@ const NOTE_EVERY_MS = 500;
 interface Download {
   readonly command: Command;
   readonly input: Readonly<Record<string, unknown>>;
-  /** The user's. */
+  /** The user's locale, which is the default for CSV files. */
   readonly locale?: string | undefined;
 }
 

@@ -6,7 +6,7 @@ import * as z from "zod";
 type List = Pick<ProcedureDefinition, "input"> & Partial<Pick<ProcedureDefinition, "effect" | "output">>;
 type Item = Readonly<Record<string, unknown>>;
 
-/** The fields that say when an item came about, the most telling first. */
+/** The fields that can hold an item's time, in order of preference. */
 const TIME_FIELDS = [
   ...["at", "createdAt", "submittedAt", "madeAt", "requestedAt", "uploadedAt"],
   ...["addedAt", "foundAt", "signedAt", "changedAt"],
@@ -24,7 +24,7 @@ type Filters = z.infer<typeof filtersSchema>;
 /** The filters that pictl adds to a procedure's own input; none unless it is a list. */
 export function addedFilters(list: List): z.ZodObject["shape"] {
   const own = list.input.shape;
-  // A log that is read onwards from a position has no end to filter up to.
+  // A log that is read from a position is open-ended, so it cannot be filtered here.
   if (itemShapeOf(list) === undefined || "after" in own) return {};
   const { node, time } = itemFieldsOf(list);
   const suits: Item = { since: time, until: time, node, limit: true };
@@ -39,7 +39,7 @@ export function hasAddedFilter(list: List, input: Item): boolean {
 }
 
 /**
- * Separates the filters that pictl applies from the request. The limit is always among them, because it has to come last.
+ * Separates the filters that pictl applies from the request. The limit is always among them, because it must be applied last.
  *
  * @throws MeshError INVALID_ARGUMENT
  */

@@ -11,7 +11,7 @@ export interface SystemdComponents {
 
 /** Starting a program can take this long on a Pi that swaps. */
 const NOTIFY_WITHIN_MS = 20_000;
-/** Shorter, because systemd gives the whole stop only 20 s. */
+/** Shorter, because systemd allows only 20 s for the whole shutdown. */
 const NOTIFY_STOP_WITHIN_MS = 5_000;
 const RETRY_MS = 3_000;
 

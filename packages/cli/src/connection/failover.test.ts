@@ -64,7 +64,7 @@ it("fails if no node is up", async () => {
   await expect(meshWith("refuses", []).request("GET", "/jobs")).rejects.toThrow("No answer");
 });
 
-it("gives up a request that is unsafe to repeat once another request has replaced its node", async () => {
+it("aborts a request that is unsafe to repeat when another request causes a failover", async () => {
   const { request, sent } = meshWith("hangs", [A]);
   const failed = expect(request("POST", "/gpio")).rejects.toThrow("No answer");
   void request("GET", "/jobs");

@@ -26,7 +26,7 @@ export class Failover {
   }
 
   /**
-   * Calls back once when the current node is replaced. Its connections stay open if its link is down, and have to be given up.
+   * Calls back once when the current node is replaced. Its connections hang if its link is down, so the listener must close them.
    *
    * @returns a function that unsubscribes
    */

@@ -7,7 +7,7 @@ import { reachableUrl } from "./failover.ts";
 import { transportOf } from "./transport.ts";
 
 export const MAX_URLS = 8;
-/** A node that takes longer to say who it is would be no use for the command either. */
+/** A node that takes longer to report its status is too slow for the command too. */
 const STATUS_TIMEOUT_MS = 5_000;
 export const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 

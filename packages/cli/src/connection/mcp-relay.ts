@@ -50,7 +50,7 @@ type Message = z.output<typeof messageSchema>;
 type Id = z.output<typeof idSchema>;
 type NodeResponse = Awaited<ReturnType<ClientFetch>>;
 
-/** Relays messages until the input ends. Requests that are open then get a few seconds, unless they wait for the user. */
+/** Relays messages until the input ends. Pending requests then get a few seconds, unless they wait for the user. */
 export async function relayMcp(connection: Connection, options: RelayOptions): Promise<void> {
   const relay = new Relay(connection, options);
   const pending = new Set<Promise<void>>();

@@ -58,7 +58,7 @@ export class MeshSession implements Mesh {
   async peerUrl(): Promise<string> {
     const { socketPath, urls } = await this.#connection();
     if (socketPath === undefined) return urls[0] ?? "";
-    // A link is not worth a second error.
+    // A failure to build the link must not hide the original error.
     const status = await (await this.client()).session.status().catch(() => undefined);
     return status?.nodes?.find(({ id }) => id === status.node)?.apiUrls[0] ?? "";
   }

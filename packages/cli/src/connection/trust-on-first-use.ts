@@ -13,7 +13,7 @@ type SavedTrust = Pick<Context, "rootCertificate" | "urls">;
 export interface FirstUse {
   /** The expected SHA-256 fingerprint of the root, with or without colons. */
   readonly fingerprint: string | undefined;
-  /** The saved logins. A root that one of them already trusts at this address needs no question. */
+  /** The saved logins. A root that one of them already trusts at this address is accepted without asking. */
   readonly saved: readonly SavedTrust[];
   readonly terminal: Terminal;
 }

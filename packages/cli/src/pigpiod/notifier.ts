@@ -66,7 +66,7 @@ export class Notifier {
 
   /**
    * @param mask the pins to report from now on, as bits
-   * @param setUp has the node watch them. A level that it finds is where a watch starts, and is not reported
+   * @param setUp starts watching them on the node. The initial levels that it finds are not reported
    */
   async begin(handle: number, mask: number, setUp: () => Promise<void>): Promise<void> {
     const subscriber = this.#subscribers.get(handle);
@@ -136,7 +136,7 @@ export class Notifier {
     return true;
   }
 
-  /** @param bit the pin that has changed; 0 if the subscriber is not to hear of it */
+  /** @param bit the pin that has changed; 0 if the subscriber must not be notified */
   #report(subscriber: Subscriber, bit: number, tick?: number): void {
     if (bit === 0) return;
     const flip = () => {

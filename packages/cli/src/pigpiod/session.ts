@@ -21,7 +21,7 @@ export class Session {
   hasUsedHardware = false;
   /** Whether it belongs to a pigpio library, all of which open a notification connection before they use a pin. */
   isLibrary = false;
-  /** Whether a command was given up because the client had left. */
+  /** Whether a command was aborted because the client had disconnected. */
   wasInterrupted = false;
   readonly #components: Components;
   readonly #left = new AbortController();

@@ -37,7 +37,7 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
   /** Implements `--watch`, which by default repeats the call. @returns the exit code */
   watch?(client: Caller, input: Input, display: Display): Promise<number>;
 
-  /** Whether columns, `text` or `note` format times of this output themselves. They then get the mesh's zone, if it has one. */
+  /** Whether the columns, `text` or `note` format this output's times themselves. They then get the mesh's zone, if it has one. */
   hasTimes?(output: Output): boolean;
   /** Replaces the default output, unless `-o` is given. @param width of the terminal */
   text?(output: Output, width: number | undefined, timeZone?: string): Promise<string>;

@@ -31,7 +31,7 @@ export function readDuration(text: string, { flag, unit, unitMs }: DurationField
   const ms = parseDuration(text);
   if (ms === undefined)
     throw new UsageError(`--${flag} must be a duration such as 30s, 10m or 1h30m, not “${text}”`);
-  // Fields in seconds take fractions; their schemas refuse what is too fine.
+  // Fields in seconds take fractions; their schemas reject excess precision.
   if (unit !== "seconds" && ms % unitMs !== 0)
     throw new UsageError(`--${flag} must be a whole number of ${unit}, not ${text}`);
   return ms / unitMs;

@@ -13,7 +13,7 @@ export interface Mesh extends Caller {
   nodes(): Promise<readonly NodeView[]>;
   /** @returns the ids of the nodes that have all these labels. @throws MeshError NOT_FOUND if there are none */
   selectNodes(selector: readonly string[]): Promise<readonly string[]>;
-  /** Undefined if the mesh has none, or if its node does not tell. */
+  /** Undefined if the mesh has no time zone, or if the node does not report it. */
   timeZone(): Promise<string | undefined>;
   /** The base URL at which a browser reaches the node that pictl talks to; empty if it is not known. Never throws. */
   peerUrl(): Promise<string>;

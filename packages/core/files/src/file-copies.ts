@@ -40,7 +40,7 @@ export class FileCopies<File extends StoredFile> implements Service {
   readonly #reconciler: Reconciler;
   readonly #subscriptions = new Subscriptions();
   readonly #stopping = new AbortController();
-  /** Since when this node has seen each file lack a copy that could be made, on the monotonic clock. */
+  /** When this node first saw that each file needs another copy and can be fetched, on the monotonic clock. */
   #waitingSinceMs = new Map<string, number>();
 
   constructor(components: FileCopiesComponents, options: FileCopiesOptions<File>) {

@@ -170,7 +170,7 @@ class Converter {
     return entries;
   }
 
-  /** As https://yaml.org/type/merge.html specifies, a map's own keys win wherever `<<` stands, and then the earlier source. */
+  /** As https://yaml.org/type/merge.html specifies, a map's own keys win regardless of the position of `<<`, and then the earlier source. */
   #merged(entries: readonly TypedEntry[]): readonly TypedEntry[] {
     const [merge, repeated] = entries.filter(({ key }) => key === "<<");
     if (merge === undefined) return entries;

@@ -65,7 +65,7 @@ describe("daily steps", () => {
     expect(rows.filter((each) => !row.test(each))).toEqual([]);
   });
 
-  it("give nothing of the current hour to a day that has not begun", () => {
+  it("assign none of the current hour to a day that has not begun", () => {
     const hours = new Map([[18, { min: 0, value: 6, max: 0, seconds: 900 }]]);
     const days = mergeHours("total", hours, [0, 18.5 * HOUR_MS, 42.5 * HOUR_MS], 18.25 * HOUR_MS);
     expect([...days].map(([day, { value }]) => [day, value])).toEqual([[0, 6]]);

@@ -48,7 +48,7 @@ export const requests = peerMethods(
     "jobs.claim": {
       input: z.object({ schedule: jobIdSchema, claim: claimSchema }),
       output: z.object({
-        /** Those of the node's own runs. */
+        /** The claims of the answering node's own runs. */
         claims: z.array(claimSchema).max(2_048),
         /** Runs that other nodes have reported to it as started, and not as ended. */
         reported: z.array(claimSchema.extend({ node: nodeIdSchema })).max(2_048),

@@ -93,7 +93,7 @@ export interface DirectoryUse {
   readonly name: string;
   readonly signer: Pick<Requester, "refusal"> & { readonly userId: string };
   readonly asRoot: boolean;
-  /** Whether no schedule or service is behind it. */
+  /** Whether the run belongs to a one-off job, rather than to a schedule or service. */
   readonly isOneOff: boolean;
   /** Whether an earlier peer process has started it. */
   readonly hasStarted: boolean;

@@ -101,7 +101,7 @@ describe.each(["nodes", "anywhere"] as const)("a triggered run of a schedule pla
     });
   });
 
-  it("makes a scheduled time be skipped (kubernetes#47538)", async () => {
+  it("causes an overlapping scheduled run to be skipped (kubernetes#47538)", async () => {
     const { mesh, states, trigger } = await start("skip");
     await mesh.clock.advance(9.5 * MINUTE_MS);
     await trigger();

@@ -114,7 +114,7 @@ describe("a counter", () => {
     return home;
   }
 
-  it("gives statistics its consumption and its power, but not its reading", async () => {
+  it("has statistics for its consumption and power, but not for its reading", async () => {
     const home = await withMeter();
     const entities = Object.entries(componentsOf(home, "mains")).map(([key, each]) => [
       key,

@@ -32,7 +32,7 @@ describe("the mesh's time zone", () => {
     expect(await zoneAt("b")).toBe("Europe/Berlin");
   });
 
-  it("names what keeps another zone when it is set", async () => {
+  it("lists the items in other zones when it is set", async () => {
     const { mesh } = await startMesh();
     expect((await mesh.call(setTimeZone, { timeZone: "Europe/Berlin" })).inOtherZones).toEqual([items[0]]);
   });

@@ -271,7 +271,7 @@ describe("a time rule that names no zone", () => {
     await expect(home.create(rule)).rejects.toThrow("is required, because the mesh has no time zone");
   });
 
-  it("gets the mesh's, and keeps it when it is edited after that has changed", async () => {
+  it("gets the mesh's zone, and keeps it when edited after the mesh's changes", async () => {
     const home = await TestHome.start();
     home.node(HOUSE).timeZone = "Asia/Tokyo";
     await home.create(rule);

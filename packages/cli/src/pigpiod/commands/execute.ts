@@ -32,7 +32,7 @@ export async function execute(request: Request, session: Session, context: Conte
   } catch (cause) {
     const { code, errorName, message } = toCommandError(cause);
     session.wasInterrupted ||= cause === session.signal.reason;
-    // A program that has left cannot learn that a write has failed, but its closed handles are no news.
+    // After a program has disconnected, only hardware failures are logged: errors about its closed handles are expected.
     if (usesHardware || !session.signal.aborted)
       context.warn(`${commandName(request.command)}: ${message} (PI_${errorName})`);
     return code;

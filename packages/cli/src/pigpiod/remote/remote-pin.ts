@@ -82,7 +82,7 @@ export class RemotePin {
     return this.#isKept || this.#users.size > 0;
   }
 
-  /** For a pin that is not reserved, whose level a library's first bank read nevertheless asks for. */
+  /** Guesses the level of an unreserved pin, which a library's first bank read still asks for. */
   assumePowerUpLevel(): void {
     this.#noteLevel(this.features.powerUpPull === "up" ? "high" : "low");
   }
@@ -149,7 +149,7 @@ export class RemotePin {
   /** Takes a change from the node's stream. Those of other reservations are ignored. */
   onChange({ cause, level, reservation }: GpioChange, tick: number): void {
     if (level === null || reservation !== this.#lease.id || !this.#isWatched) return;
-    // The news of an input's earlier modes may arrive after its watch has begun.
+    // Reports from an input's earlier modes may arrive after its watch has begun.
     if (cause !== "edge" && this.#state.signal.kind === "input") return;
     this.#edges++;
     this.#components.notifier.edge(this.gpio, level, tick);

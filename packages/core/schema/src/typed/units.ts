@@ -17,7 +17,7 @@ function plainUnit(text: string): string {
       .replace(/^(?:[°º]|deg)\s?(?=[cf]$)/i, "")
       .normalize("NFKC")
       .replace("^", "")
-      // Only its case tells milli from mega.
+      // Only the case of the M distinguishes milli from mega.
       .replaceAll(/[^mM]|(?<!^)M/g, (letter) => letter.toLowerCase())
   );
 }

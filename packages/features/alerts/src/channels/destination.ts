@@ -17,7 +17,7 @@ import { DEFAULT_URLS, webhookUrl } from "./webhook-url.ts";
 const fields = destinationFieldsSchema.shape;
 const serviceFormatSchema = webhookFormatSchema.exclude(["json"]);
 export type ServiceFormat = z.infer<typeof serviceFormatSchema>;
-/** The hosts that all releases can store. */
+/** The host names and addresses that all releases can store. */
 const smtpHostSchema = z.string().regex(/^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i);
 
 export const destinationSchema = z.discriminatedUnion("kind", [

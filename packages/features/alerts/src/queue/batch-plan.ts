@@ -14,7 +14,7 @@ const UNCLEAR_BEFORE_SPLIT = 6;
 /**
  * Decides what one channel sends next. A batch that failed is repeated unchanged, because the receiver may have it after all.
  * One that is refused is halved until the bad alert is alone, then shortened to its title, and finally replaced by a notice.
- * If the receiver refuses even that, the alert is not at fault, and nothing is given up.
+ * If the receiver refuses even that, the alert is not at fault, and nothing is dropped.
  */
 export class BatchPlan {
   /** The first is the one being sent. */

@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { Destination } from "../channels/destination.ts";
 import type { Message } from "./message.ts";
 
-/** Port: the way to a channel's receiver. The texts of its errors and receipts are for users, and contain no secrets. */
+/** Port: delivers messages to a channel's receiver. The texts of its errors and receipts are for users, and contain no secrets. */
 export interface Transport {
   /** @throws DeliveryError if nobody got the message */
   readonly deliver: (destination: Destination, message: Message) => Promise<Receipt>;

@@ -6,7 +6,7 @@ import { DEFAULT_LIMIT, type Message, type TextLimit } from "../queue/message.ts
 
 export interface Service {
   readonly limit: TextLimit;
-  /** @param url a copy of the channel's URL, with the credentials. The request goes to what is left of it */
+  /** @param url a copy of the channel's URL, with the credentials. It is modified in place to become the request's URL */
   readonly request: (url: URL, message: Message) => { body: object; headers?: Record<string, string> };
   /** Matches the reasons for a 400 or 404 that are about the credentials or the destination, not about the message. */
   readonly denial?: RegExp;

@@ -56,7 +56,7 @@ const NO_NETWORK = "The nodes are not ready, and pods do not start, until you in
 
 /** `record` describes the cluster after the restore. */
 export interface RestorePlanOptions extends Founding {
-  /** The mesh's. */
+  /** The mesh's time zone, for the times in the plan's text. */
   readonly timeZone?: string | undefined;
   /** The cluster's current record; undefined if it was deleted. */
   readonly former: ClusterRecord | undefined;

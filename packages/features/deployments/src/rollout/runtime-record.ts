@@ -81,7 +81,7 @@ export function healthOf(runtime: ClassRuntime, { revisions }: StoredDeployment)
 }
 
 /**
- * The state by which the health gate judges a revision. A store that the revision leaves as it was is not its fault, and a
+ * The state by which the health gate judges a revision. A revision is not blamed for a store that it did not change, and a
  * rollback would not bring back a replica whose node is down.
  */
 export function gateHealthOf(runtime: ClassRuntime, deployment: StoredDeployment, { unit }: RunStep): Health {

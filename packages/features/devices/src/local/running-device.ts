@@ -29,7 +29,7 @@ export class RunningDevice {
   #record: DeviceRecord;
   #state: DeviceState = UNKNOWN;
   #driver: Driver | undefined;
-  /** The next driver has yet to learn that the card is old. */
+  /** Set if the card turned out to be old while no driver was running. The next driver is told. */
   #isCardDistrusted = false;
   /** Outlives the drivers, so that commands and limits survive a change of settings or a fault. */
   #output: OutputController | undefined;

@@ -1,4 +1,4 @@
-// `jobs stop` and `jobs restart`: the words of systemctl and docker, in terms of pausing and cancelling.
+// `jobs stop` and `jobs restart`: the verbs known from systemctl and docker, implemented by pausing and cancelling.
 import {
   type Caller,
   type CustomCommand,

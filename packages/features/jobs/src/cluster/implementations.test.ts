@@ -177,7 +177,7 @@ describe("a named schedule", () => {
     await expect(mesh.call(triggerJob, { id })).rejects.toThrow("its previous run has not finished");
   });
 
-  it("takes its triggered Jobs along when it is deleted from a cluster", async () => {
+  it("is deleted from a cluster together with its triggered Jobs", async () => {
     const { mesh, objects, submit } = await setUp();
     await submit(inCluster);
     await mesh.call(triggerJob, { id });

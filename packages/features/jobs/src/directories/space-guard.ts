@@ -22,7 +22,7 @@ export interface SpaceGuardComponents {
 export class SpaceGuard {
   readonly #components: SpaceGuardComponents;
   readonly #checks = new SerialQueue();
-  /** Of each directory, since the disk has been low on space: its size, and the free space at that time. */
+  /** Each directory's last measured size, and the free space at that time. Kept only while the disk is low on space. */
   readonly #measured = new Map<string, { readonly bytes: number; readonly freeBytes: number }>();
   readonly #reportedAtMs = new Map<string, number>();
   #timer: Timer | undefined;
@@ -31,7 +31,7 @@ export class SpaceGuard {
     this.#components = components;
   }
 
-  /** Call it when a run has begun or ceased to use a directory. It checks that one now, since a run may be shorter than the interval. */
+  /** Call it when a run starts or stops using a directory. It checks that directory now, since a run may be shorter than the interval. */
   update(key: string): void {
     const { clock, keysInUse, logger } = this.#components;
     const warn = (error: unknown): void =>

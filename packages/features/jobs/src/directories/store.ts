@@ -17,15 +17,15 @@ export interface DiskSpace {
 
 /** Port: this node's job directories, by key. */
 export interface DirectoryStore {
-  /** The same on the node and in a run. */
+  /** The path is the same on the node and inside a run. */
   pathOf(key: string): string;
   keys(): Promise<readonly string[]>;
-  /** Makes sure that it exists, and that a run can write to it. It writes nothing if that is so already. */
+  /** Ensures that the directory exists and that a run can write to it. Writes nothing if both are already true. */
   prepare(key: string, asRoot: boolean): Promise<void>;
   /** The disk space that it takes, in bytes. Slow if it has many files. */
   measure(key: string): Promise<number>;
   remove(key: string, options: { readonly ifEmpty: boolean }): Promise<void>;
-  /** Of the disk that has the directories. Cheap. */
+  /** The free and total space of the disk that holds the directories. Cheap to call. */
   space(): Promise<DiskSpace>;
 }
 
@@ -54,7 +54,7 @@ export function plainDirectories(directory: string): DirectoryStore {
     },
     measure: (key) =>
       new Promise((done) => {
-        // It still prints the total if it fails, as when a run deletes a file meanwhile.
+        // du still prints the total if it fails, as when a run deletes a file meanwhile.
         execFile("du", ["-skx", parent.pathOf(key)], (_error, stdout) =>
           done((Number.parseInt(stdout, 10) || 0) * 1_024),
         );

@@ -19,7 +19,7 @@ export interface OverlapGuardComponents extends Pick<SchedulerContext, "nodes"> 
   readonly store: Pick<JobStore, "job" | "jobsWithDuty" | "openRuns">;
 }
 
-/** A task, as the guard sees it. */
+/** The parts of a task that the guard needs. */
 export interface Contender {
   readonly job: AcceptedJob;
   readonly wakeup: Wakeup;

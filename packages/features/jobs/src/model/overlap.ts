@@ -9,7 +9,7 @@ import type { Ending } from "./runs.ts";
 export const MAX_QUEUED_RUNS = 10;
 
 export const OVERLAPPED = { state: "skipped", reason: "the previous run had not finished" } as const;
-export const QUEUE_FULL = {
+const QUEUE_FULL = {
   state: "skipped",
   reason: `${MAX_QUEUED_RUNS} runs were already waiting`,
 } as const;

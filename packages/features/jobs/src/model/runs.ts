@@ -86,7 +86,7 @@ export function dueMsOf({ slot, trigger }: RunRecord): number {
   return trigger === undefined ? slot : Date.parse(trigger.at);
 }
 
-/** Notes on a service's next run why and when it restarts, so that one record tells the whole story. */
+/** Notes on a service's next run why and when it restarts, so that views need not look up the previous run. */
 export function asRestart(spec: JobSpec, next: RunRecord, { exitCode, reason }: RunRecord): RunRecord {
   if (!spec.service) return next;
   const at = timestampOf(Date.parse(next.createdAt) + retryDelayOf(spec, next));

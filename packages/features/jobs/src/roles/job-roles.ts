@@ -20,7 +20,7 @@ import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { runEvidence, runOfEvidence, runOfToken, runToken } from "./credentials.ts";
 import type { ReplacedJobs } from "./replaced-jobs.ts";
 
-/** Other nodes cannot see a one-off job end, so they stop believing its node this long after it should have. */
+/** Other nodes cannot see a one-off job end, so they reject its calls from this long after its latest possible end. */
 const ONE_OFF_GRACE_MS = 86_400_000;
 const MAX_CALLERS = 1_024;
 
@@ -32,7 +32,7 @@ export interface JobRolesComponents extends DelegationComponents, Pick<Scheduler
 }
 
 /**
- * Finds the signed job behind a call that a run makes. No node's word gives a run any right: the caller of these methods verifies
+ * Finds the signed job behind a call that a run makes. Rights never rest on a node's claim: the caller of these methods verifies
  * the signatures in the result. Every method throws MeshError UNAUTHENTICATED.
  */
 export class JobRoles {
@@ -82,7 +82,7 @@ export class JobRoles {
     return this.#describe(runOfEvidence(evidence) ?? "", job, isCurrent);
   }
 
-  /** The revisions that a run on this node can have a token of; none once it has ended. */
+  /** The revisions for which a run on this node may hold a token; none once it has ended. */
   #revisionsOf(id: string): AcceptedJob[] {
     const { nodes, store } = this.#components;
     const run = store.run(id);

@@ -5,7 +5,7 @@ import { hasPodman } from "./capabilities.ts";
 import { NAME_PREFIX, placesOf } from "./places.ts";
 import { PODMAN } from "./podman.ts";
 
-/** Never fails for podman's sake, because a run must get its result. @param names a regular expression */
+/** Ignores podman's failures, because a run must get its result. @param names a regular expression */
 export async function removeContainers(access: RootAccess, names: string): Promise<void> {
   if (!(await hasPodman(access))) return;
   const remove = () => podman(access, ["rm", "--force", "--time=0", `--filter=name=${names}`]);

@@ -25,7 +25,7 @@ export async function prepareDirectory(
   await runChecked(access, "mkdir", ["--parents", path]);
   // A root job's container may run as any user. The parent keeps everybody else out.
   await runChecked(access, "chmod", [asRoot ? "0777" : "0700", path]);
-  // It follows no link, and changes the top last, so a change that was interrupted is made again.
+  // chown follows no links, and changes the top directory last, so an interrupted change is repeated.
   await runChecked(access, "chown", ["--recursive", "--no-dereference", `${owner}:${owner}`, path], SLOW);
 }
 
@@ -38,7 +38,7 @@ export async function userOfDirectory(access: RootAccess, key: string): Promise<
 
 /** The disk space that a directory takes, in bytes. */
 export async function measureDirectory(access: RootAccess, key: string): Promise<number> {
-  // It still prints the total if it fails, as when a run deletes a file meanwhile.
+  // du still prints the total if it fails, as when a run deletes a file meanwhile.
   const args = ["--summarize", "--block-size=1", "--one-file-system", jobDirectoryOf(key)];
   return Number.parseInt((await access.run("du", args, SLOW)).stdout, 10) || 0;
 }

@@ -3,7 +3,7 @@ import { pinsDirectoryName } from "../runner/run-spec.ts";
 /** In RAM. */
 export const LIVE_DIRECTORY = "/run/pi-controller-jobs";
 export const STATE_DIRECTORY = "/var/lib/pi-controller-jobs";
-/** Has the directories that outlast runs. Only root and the peer can look into it. */
+/** The parent of the directories that outlast runs. Only root and the peer can list it. */
 export const JOB_DIRECTORIES = "/var/lib/pi-controller-job-directories";
 /** The only one of these that the peer's sandbox lets it write to. */
 export const PINS_DIRECTORY = "/run/pi-controller-pins";

@@ -49,7 +49,7 @@ interface Confinement {
 }
 
 interface ScratchSpace {
-  /** Has systemd mount it. */
+  /** The unit property that makes systemd mount the file system. */
   readonly property: string;
   readonly workDirectory: string;
   readonly temporaryDirectories: readonly { readonly path: string; readonly mountAt: string }[];

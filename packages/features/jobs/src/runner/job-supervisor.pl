@@ -21,7 +21,7 @@ my $MAX_PENDING_INPUT_BYTES = 1024 * 1024;
 my $WATCHDOG_LAG_SECONDS = 0.25;
 # Without systemd, how long a run outlives its peer.
 my $ORPHAN_SECONDS = 60;
-# The journal is on the card, and each line that comes alone costs a write.
+# The journal is on the card, and each separate line costs a write.
 my ($JOURNAL_LINES_PER_DAY, $MAX_JOURNAL_LINE_BYTES) = (200, 4096);
 my ($STDOUT, $STDERR) = (1, 2);
 # From the kernel's asm-generic/ioctls.h.

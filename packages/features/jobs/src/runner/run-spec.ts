@@ -99,7 +99,7 @@ export interface Execution {
   readonly user?: number;
   /** The user and group id of the files in the working directory; the supervisor's own if left out. */
   readonly owner?: number;
-  /** To create before the program starts, writable by everybody like `/tmp`. */
+  /** Created before the program starts, and world-writable like `/tmp`. */
   readonly temporaryDirectories?: readonly { readonly path: string; readonly mountAt?: string }[];
   /** Ends the run once the process in this file has been gone for a minute. */
   readonly peerPidFile?: string;

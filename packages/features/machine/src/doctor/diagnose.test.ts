@@ -91,7 +91,7 @@ describe("diagnose", () => {
     expect(await notOk()).toEqual([]);
   });
 
-  it("does not miss spidev where an MCP3008's driver has the SPI device", async () => {
+  it("accepts a missing spidev if an MCP3008's driver owns the SPI device", async () => {
     for (const path of ["/dev/spidev0.0", "/sys/class/spidev"]) files.delete(path);
     files.set("/sys/bus/spi/devices/spi0.0/driver", "");
     expect(await notOk()).toEqual([]);

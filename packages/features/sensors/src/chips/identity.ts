@@ -7,7 +7,7 @@ export type ReadRegister = (register: number, bytes: number) => Promise<number>;
 export interface Identity {
   /** What the chip really is, such as `a BMP280`. */
   readonly title: string;
-  /** The supported chips as which it gives right values, the best first. */
+  /** The supported chips whose drivers read it correctly, best match first. */
   readonly chips: readonly string[];
 }
 
@@ -21,7 +21,7 @@ const BMP280: Identity = { title: "a BMP280", chips: ["bmp280"] };
 const BOSCH_CHIP_ID = 0xd0;
 const BOSCH_CHIPS: Readonly<Record<number, Identity>> = {
   0x55: { title: "a BMP180", chips: [] },
-  // The first two are ids of samples.
+  // The first two are the ids of engineering samples.
   0x56: BMP280,
   0x57: BMP280,
   0x58: BMP280,

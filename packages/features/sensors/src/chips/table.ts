@@ -29,7 +29,7 @@ export interface ChipRow {
   readonly driver: string;
   readonly addresses?: readonly number[];
   readonly identity?: IdentityCheck;
-  /** Advice for a chip that does not respond, about a similar one that it may really be. */
+  /** Advice to show if the chip does not respond, naming a similar chip that it may be confused with. */
   readonly lookalike?: string;
   /** Settings beyond those of its connection, with their defaults. */
   readonly options?: Pick<SensorSource, "referenceVolts" | "shuntOhms">;

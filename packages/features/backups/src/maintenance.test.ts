@@ -300,6 +300,16 @@ it("reports a problem for the targets of a node that is down", async () => {
   expect(other.targets.all()).toMatchObject([{ problem: expect.stringContaining("is down") }]);
 });
 
+it("reports a target that was lost with its revoked node", async () => {
+  const [owner, other] = nodes as [Started, Started];
+  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await expect.poll(() => other.targets.all(), SOON).toHaveLength(1);
+  await other.maintenance.check();
+  members.splice(members.indexOf(owner.self), 1);
+  await other.maintenance.check();
+  expect(other.targets.removalProblem()).toContain("usb gets no more backups");
+});
+
 it("rejects a duplicate folder target, however its path is written", async () => {
   const [{ targets }] = nodes as [Started];
   const usb = join(folder, "usb");

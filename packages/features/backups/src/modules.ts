@@ -97,8 +97,8 @@ export function createModules(
   const targets = new Targets({
     ...shared,
     secrets,
-    onCopyFailed: (target, problem) =>
-      context.events.emit("backup.copy.failed", { node: nodes.self, data: { target, problem } }),
+    onCopyFailed: (target, problem, node) =>
+      context.events.emit("backup.copy.failed", { node, data: { target, problem } }),
   });
   const clusters = createClusterBackups(
     {

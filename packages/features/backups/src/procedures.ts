@@ -62,7 +62,9 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
     clusters: clusters.map((record) => clusterDirectory.viewOf(record, kit)),
     kit: kit ?? null,
     schedule,
-    problem: problemOf(backups, schedule, { hasKit: kit !== undefined, nowMs: now(), clusters, targets }),
+    problem:
+      problemOf(backups, schedule, { hasKit: kit !== undefined, nowMs: now(), clusters, targets }) ??
+      components.targets.removalProblem(),
     targets,
     lostNodes: [...lostNodes.all()],
     restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,

@@ -6,7 +6,6 @@ import type { CallOrigin } from "@pi-controller/procedures";
 import { abortable, errorMessage, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
-import type { BackupNodes } from "../ports.ts";
 import { type TargetRecord, targetsCollection } from "../records.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
 import type { TargetSettings } from "./copy-target.ts";
@@ -14,25 +13,23 @@ import { openTarget } from "./open-target.ts";
 import { sshPlace, sshSettingsToStore } from "./ssh-target.ts";
 import { hasSameLogin, locationOf } from "./target-identity.ts";
 import { TargetSync, type TargetSyncComponents } from "./target-sync.ts";
+import type { TargetWatch, TargetWatchComponents } from "./target-watch.ts";
 import { testTarget } from "./verify.ts";
 
 const FORGOTTEN = "this node has lost the target's credentials: remove the target, and add it again";
-const OFFLINE = "The node is down, and cannot copy backups until it is back";
+const OFFLINE = "The node is down. Start it, or add the target on another node";
 /** How often a server is asked whether it still has its copies. Folders cost nothing, and are checked on every pass. */
 const CHECK_SERVER_EVERY_MS = 3_600_000;
 /** The same interval, while somebody is looking at the list of targets. */
 const CHECK_WATCHED_SERVER_EVERY_MS = 50_000;
 const MAX_PROBLEM_CHARACTERS = 500;
 
-export interface TargetsComponents extends TargetSyncComponents {
+export interface TargetsComponents extends TargetSyncComponents, TargetWatchComponents {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
-  readonly nodes: Pick<BackupNodes, "all" | "isAlive" | "nameOf">;
   readonly secrets: TargetSecrets;
   readonly newId: () => string;
   readonly logger: Logger;
-  /** Called when a target that worked begins to fail. */
-  readonly onCopyFailed?: (target: string, problem: string) => void;
 }
 
 /** The storage outside the mesh that this node copies backups to. */
@@ -44,6 +41,8 @@ export class Targets {
   /** When each target was last checked, by id. */
   readonly #checkedMs = new Map<string, number>();
   #isWatched = false;
+  /** Loaded once the mesh has a target. */
+  #watch: TargetWatch | undefined;
 
   constructor(components: TargetsComponents) {
     this.#components = components;
@@ -51,18 +50,28 @@ export class Targets {
 
   /** The targets of all nodes. */
   all(): readonly TargetView[] {
+    const { nodes } = this.#components;
+    return this.#records().map(({ copiedAt, copies, id, kind, node, place, problem }) => ({
+      ...{ id, kind, place, copiedAt },
+      problem: nodes.isAlive(node) ? problem : OFFLINE,
+      node,
+      nodeName: nodes.nameOf(node),
+      copies: copies.length,
+    }));
+  }
+
+  /** See `TargetWatch.problem`. */
+  removalProblem(): string | null {
+    return this.#watch?.problem ?? null;
+  }
+
+  #records(): readonly (TargetRecord & { readonly node: NodeId })[] {
     const { documentOf, nodes } = this.#components;
     return nodes.all().flatMap((node) =>
       documentOf(node)
         .collection(targetsCollection)
         .all()
-        .map(({ copiedAt, copies, id, kind, place, problem }) => ({
-          ...{ id, kind, place, copiedAt },
-          problem: nodes.isAlive(node) ? problem : OFFLINE,
-          node,
-          nodeName: nodes.nameOf(node),
-          copies: copies.length,
-        })),
+        .map((record) => ({ ...record, node })),
     );
   }
 
@@ -168,6 +177,7 @@ export class Targets {
   async copy(wanted: CopiedBackups, signal: AbortSignal): Promise<void> {
     const checkEveryMs = this.#isWatched ? CHECK_WATCHED_SERVER_EVERY_MS : CHECK_SERVER_EVERY_MS;
     this.#isWatched = false;
+    await this.#checkOtherNodes(wanted);
     await this.#tellForgotten();
     for (const [id] of this.#components.secrets.all()) {
       await this.#queue.run(async () => {
@@ -180,6 +190,13 @@ export class Targets {
         await this.#update(sync, settings, signal);
       });
     }
+  }
+
+  async #checkOtherNodes({ backups: [newest] }: CopiedBackups): Promise<void> {
+    const records = this.#records();
+    if (records.length > 0)
+      this.#watch ??= new (await import("./target-watch.ts")).TargetWatch(this.#components);
+    this.#watch?.check(records, newest?.id);
   }
 
   async #tellForgotten(): Promise<void> {
@@ -200,7 +217,7 @@ export class Targets {
   }
 
   async #update(sync: TargetSync, settings: TargetSettings, signal: AbortSignal): Promise<void> {
-    const { logger, now, own } = this.#components;
+    const { logger, nodes, now, own } = this.#components;
     const before = sync.record;
     const { id } = before;
     let problem: string | null = null;
@@ -214,7 +231,7 @@ export class Targets {
       problem = errorMessage(error).slice(0, MAX_PROBLEM_CHARACTERS);
       if (problem !== before.problem)
         logger.warn({ target: id, problem }, "Could not copy backups to a target");
-      if (before.problem === null) this.#components.onCopyFailed?.(id, problem);
+      if (before.problem === null) this.#components.onCopyFailed?.(id, problem, nodes.self);
     }
     const after = { ...sync.record, problem };
     if (!isDeepStrictEqual(after, before)) await own.collection(targetsCollection).put(id, after);

@@ -199,7 +199,7 @@ function MoreFields({ draft, onChange }: Properties) {
         <MultilineField
           label="Secrets"
           {...field("secrets")}
-          hint="Like the environment, but never shown again"
+          hint="Like the environment, but never shown again. With fewer than three nodes, they stay on those: submit the job again once you have three"
         />
       </div>
     </details>

@@ -174,6 +174,19 @@ describe("the secrets of a job whose node is not known yet", () => {
     await expect(mesh.obtain(runner, "backup", binding)).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
+  it("stay on the node of a mesh of one, and later nodes say what to do while it is down", async () => {
+    const mesh = await startMesh(1);
+    const binding = await mesh.distribute(anywhere);
+    await mesh.add({ id: sampleNodeId(1), name: "b" }, { id: sampleNodeId(2), name: "c" });
+    mesh.holders.set("jobs/backup", sampleNodeId(1));
+    expect(await mesh.obtain(1, "backup", binding)).toEqual(values);
+    const { name } = mesh.node(sampleNodeId(0));
+    mesh.crash(name);
+    await expect(mesh.obtain(1, "backup", binding)).rejects.toThrow(
+      `Start ${name}, or submit the job again with its secrets`,
+    );
+  });
+
   it("are released to the holder of another lock only after a user allows it", async () => {
     const mesh = await startMesh(3);
     const binding = await mesh.distribute(anywhere);

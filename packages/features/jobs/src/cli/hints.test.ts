@@ -1,7 +1,8 @@
+import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { type JobSpecInput, jobSpecSchema } from "../contract/index.ts";
 import { sampleJob, sampleRun } from "../testing/sample-views.ts";
-import { noTargetsText, shellHint } from "./hints.ts";
+import { fewKeepersHint, noTargetsText, shellHint } from "./hints.ts";
 
 it.each<[JobSpecInput, number, boolean]>([
   [{ command: ["df -h | tail"] }, 127, true],
@@ -23,3 +24,17 @@ it("suggests --label when no node matches the selector", () => {
   expect(noTargetsText(jobSpecSchema.parse({ placement, needs: { cpuCores: 8 } }))).toContain("--dry-run");
   expect(noTargetsText(jobSpecSchema.parse({}))).toBeNull();
 });
+
+it.each<[Partial<JobSpecInput>, number, string | undefined]>([
+  [{ service: true }, 1, "only one node"],
+  [{ schedule: { cron: "@daily", timeZone: "UTC" }, placement: { kind: "all" } }, 2, "only two nodes"],
+  [{ service: true }, 3, undefined],
+  [{ service: true, placement: { kind: "nodes", nodes: [sampleNodeId(0)] } }, 1, undefined],
+  [{}, 1, undefined],
+])(
+  "warns only if a standing job's secrets have too few keepers: %j with %i nodes",
+  (input, nodes, warning) => {
+    const spec = jobSpecSchema.parse({ name: "report", command: ["date"], ...input });
+    expect(fewKeepersHint(spec, nodes)?.match(/only \w+ nodes?/)?.[0]).toBe(warning);
+  },
+);

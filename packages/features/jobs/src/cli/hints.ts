@@ -1,5 +1,6 @@
 // Hints for when `pictl run` does not do what its user probably meant.
-import type { Job, JobSpec } from "../contract/index.ts";
+import { MAX_KEEPERS } from "../contract/attachments.ts";
+import { type Job, type JobSpec, jobKindOf } from "../contract/index.ts";
 
 const COMMAND_NOT_FOUND = 127;
 const SHELL_SYNTAX = /[\s|&;<>$`*=]/;
@@ -23,4 +24,12 @@ export function noTargetsText({ needs, placement }: JobSpec): string | null {
   const hasNeeds = Object.values(needs).some((need) => need !== undefined);
   const needsText = hasNeeds ? " and meets the job's requirements; --dry-run shows why" : "";
   return `No node matches -l ${placement.selector}${needsText}. With --label instead, the job waits for one that does`;
+}
+
+/** For a schedule or service with secrets, whose keepers are chosen only once. @param aliveNodes at its submission */
+export function fewKeepersHint(spec: JobSpec, aliveNodes: number): string | null {
+  const hasKeepers = !["nodes", "cluster"].includes(spec.placement.kind);
+  if (!hasKeepers || jobKindOf(spec) === "once" || aliveNodes >= MAX_KEEPERS) return null;
+  const [keepers, which] = aliveNodes === 2 ? ["two nodes", "either"] : ["one node", "that node"];
+  return `The job's secrets are stored on only ${keepers}, so other nodes cannot get them while ${which} is down. Submit the job again once three nodes are running`;
 }

@@ -25,7 +25,7 @@ import {
   uploadInputFiles,
 } from "./attachments.ts";
 import { type JobOptions, runFlags } from "./flags.ts";
-import { noTargetsText, shellHint, WAITING_HINT } from "./hints.ts";
+import { fewKeepersHint, noTargetsText, shellHint, WAITING_HINT } from "./hints.ts";
 import { InterruptHandler } from "./interrupt-handler.ts";
 import { listOf, mergeOptions, specOf } from "./job-spec.ts";
 import { exitCodeOfJob } from "./outcome.ts";
@@ -139,12 +139,21 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
   if (replaces) terminal.note(`Replaced the existing job ${job.id}.\n`);
   if (options.output === undefined) terminal.note(submittedText(job));
+  if (Object.keys(secrets).length > 0) await warnOfFewKeepers(session, spec);
   if (spec.placement.kind === "cluster" && spec.schedule !== undefined) {
     // The job exists by now, so a failure here must not look like its own.
     const plan = await mesh.call(planJob, spec).catch(() => undefined);
     terminal.note(notesText(plan?.notes ?? []));
   }
   return exitCodes.done;
+}
+
+async function warnOfFewKeepers({ mesh, terminal }: Session, spec: JobSpec): Promise<void> {
+  // The job exists by now, and its user may lack the right to list nodes.
+  const nodes = await mesh.nodes().catch(() => undefined);
+  if (nodes === undefined) return;
+  const hint = fewKeepersHint(spec, nodes.filter(({ membership }) => membership.state === "alive").length);
+  if (hint !== null) terminal.note(`${hint}.\n`);
 }
 
 /** Follows a one-off job to its end, and passes signals on to it. */

@@ -231,9 +231,12 @@ export class JobSecrets {
     if (secret !== undefined) return secret;
     const reasons =
       problems.length > 0 ? problems.toSorted().join("; ") : "their shares are missing or damaged";
+    const down = keepers.filter((keeper) => !nodes.isAlive(keeper)).map((keeper) => nodes.nameOf(keeper));
+    const advice =
+      down.length === 0 ? "" : `. Start ${down.join(" or ")}, or submit the job again with its secrets`;
     throw new MeshError(
       "UNAVAILABLE",
-      `Could not fetch the job's secrets from the nodes that store them (${reasons})`,
+      `Could not fetch the job's secrets from the nodes that store them (${reasons})${advice}`,
     );
   }
 }

@@ -325,6 +325,7 @@ export class Home {
   }
 
   #sensors(): Sensors {
+    const open: string[] = [];
     return {
       describe: async (source) => ({
         source,
@@ -335,10 +336,16 @@ export class Home {
             : { type: "1-wire", serial: source.serial },
         minIntervalSeconds: 2,
       }),
-      open: async ({ serial = "" }) => ({
-        read: async () => this.readers.get(serial)?.() ?? { temperature: 20 },
-        close: async () => void this.unbound.push(serial),
-      }),
+      open: async ({ serial = "" }) => {
+        open.push(serial);
+        return {
+          read: async () => this.readers.get(serial)?.() ?? { temperature: 20 },
+          close: async () => {
+            open.splice(open.indexOf(serial), 1);
+            if (!open.includes(serial)) this.unbound.push(serial);
+          },
+        };
+      },
     };
   }
 

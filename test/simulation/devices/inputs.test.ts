@@ -242,6 +242,17 @@ describe("a sensor", () => {
     expect(home.unbound).toEqual(["a"]);
   });
 
+  it("stays bound during an edit, unless it becomes another sensor", async () => {
+    const home = await Home.start();
+    await home.add("soil", probe("a"));
+    await home.call(updateDevice, { name: "soil", intervalSeconds: 5 });
+    await home.call(updateDevice, { name: "soil", calibration: { temperature: { offset: 1 } } });
+    expect(home.unbound).toEqual([]);
+    await home.call(updateDevice, { name: "soil", serial: "b" });
+    await home.call(deleteDevice, { name: "soil" });
+    expect(home.unbound).toEqual(["a", "b"]);
+  });
+
   it("reserves its bus address, and shares neither its id nor its data pin with other kinds", async () => {
     const home = await Home.start();
     await home.add("air", { kind: "sensor", chip: "bme280" });

@@ -36,7 +36,7 @@ export interface OpenSensor {
    * @throws MeshError UNAVAILABLE with a message that says what to check. The next call tries again.
    */
   read(signal: AbortSignal): Promise<Readonly<Record<string, number>>>;
-  /** Unbinds the driver. Never rejects. */
+  /** Unbinds the driver, unless the same sensor is still open elsewhere. Never rejects. */
   close(): Promise<void>;
 }
 

@@ -23,7 +23,7 @@ import { type Edit, editOf, setsCount, withStoredUnits } from "./edit.ts";
 import { deviceMetrics } from "./metrics.ts";
 import { isOutdated, missingDevices } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
-import { checkWiring, planDevice } from "./plan.ts";
+import { checkWiring, planDevice, sourceOf } from "./plan.ts";
 import { Publisher } from "./publisher.ts";
 import { Reservations } from "./reservations.ts";
 import { RunningDevice } from "./running-device.ts";
@@ -185,7 +185,7 @@ export class LocalDevices implements Service {
       const record = { id: before.id, name: before.name, revision: before.revision + 1, ...plan };
       const edit = editOf(before, record, update);
       if (edit.changesOnlyLabels) await this.#replace(record);
-      else await this.#reconfigure(device, before, record, edit);
+      else await this.#keepingDriver(before, record, () => this.#reconfigure(device, before, record, edit));
       await this.#announce("updated", record, by);
       return this.#owned(record);
     });
@@ -263,6 +263,21 @@ export class LocalDevices implements Service {
 
   #notRunning(name: string): MeshError {
     return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
+  }
+
+  /** Keeps an unchanged sensor open during `work`, because removing its overlay would interrupt other sensors. */
+  async #keepingDriver(before: DeviceRecord, after: DeviceRecord, work: () => Promise<void>): Promise<void> {
+    const [old, source] = [before, after].map(({ settings }) =>
+      settings.kind === "sensor" ? sourceOf(settings) : undefined,
+    );
+    if (source === undefined || !isDeepStrictEqual(source, old)) return work();
+    const sensor = await this.#components.sensors.open(source);
+    try {
+      await work();
+    } finally {
+      // A shutdown must not wait for the root helper.
+      if (!this.#stopping.signal.aborted) await sensor.close();
+    }
   }
 
   async #reconfigure(

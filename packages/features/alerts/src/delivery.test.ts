@@ -84,6 +84,18 @@ describe("failover between senders", () => {
     expect(mesh.receiver.titles).toEqual([["Delivered"], ["Pending"]]);
   });
 
+  it("sends from nodes that joined after the channel was created, while the first node is off", async () => {
+    const mesh = await meshWithChannel("a");
+    for (const name of "bc") await mesh.add(name);
+    await mesh.minutes(1);
+    mesh.powerOff("a");
+    for (const name of "bc") await mesh.restart(name);
+    await mesh.minutes(10);
+    await send(mesh.pi("c"), "Frost");
+    await mesh.minutes(2);
+    expect(mesh.receiver.titles).toEqual([["a is down"], ["Frost"]]);
+  });
+
   it("sends from the next node if the first one has no internet", async () => {
     const mesh = await meshWithChannel("abc");
     const [first, second] = [await mesh.holder(0), await mesh.holder(1)];

@@ -2,12 +2,13 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MemoryDocuments } from "@pi-controller/document/simulated";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { TestMesh, TestSignatures } from "@pi-controller/feature/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type LogsContext, logsFeature } from "../feature.ts";
 import { SimulatedJournal } from "../journal/simulated-journal.ts";
+import { manifest } from "../manifest.ts";
 import { SimulatedSyslog } from "../testing/simulated-syslog.ts";
 import type { Checkpoint } from "./checkpoint-file.ts";
 import { Forwarding } from "./forwarding.ts";
@@ -74,6 +75,36 @@ describe("log forwarding", () => {
     await log("three");
     expect(server.received).toEqual(["a: one", "b: two", "a: three"]);
     expect(records.all()).toHaveLength(1);
+  });
+
+  it("works on nodes that joined later, while the node where it was set up is off", async () => {
+    const server = new SimulatedSyslog();
+    const mesh = new TestMesh({
+      manifests: [manifest],
+      features(context, { node }) {
+        const journal = new SimulatedJournal(context.clock);
+        journal.write({ message: "history" });
+        const forwarding = new Forwarding({
+          ...context,
+          journal,
+          connect: server.connect,
+          hostName: () => node.name,
+          checkpoints: { load: async () => undefined, save: async () => {} },
+        });
+        const service = { name: "logs", start: () => forwarding.start(), stop: () => forwarding.stop() };
+        return { logs: { forwarding, journal, services: [service] } };
+      },
+    });
+    await mesh.add("a");
+    await mesh.run(mesh.peer("a").features.logs.forwarding.change(to("nas"), mesh.caller()));
+    await mesh.add("b", "c");
+    await mesh.clock.advance(5_000);
+    mesh.powerOff("a");
+    await mesh.restart("c");
+    await mesh.clock.advance(5_000);
+    for (const name of "bc") mesh.peer(name).features.logs.journal.write({ message: `from ${name}` });
+    await mesh.clock.advance(5_000);
+    expect(server.received.toSorted()).toEqual(["nas: from b", "nas: from c"]);
   });
 
   it("resumes after a restart, and saves its position only every five minutes", async () => {

@@ -59,6 +59,16 @@ describe("the MQTT connection", () => {
     expect(JSON.stringify(record())).not.toContain(access.password);
   });
 
+  it("is kept and passed on by later nodes while the first node is off", async () => {
+    const { join, mesh, store } = await meshWithConnection();
+    await join("b");
+    mesh.powerOff("a");
+    await mesh.restart("b");
+    await join("c");
+    await mesh.clock.advance(10_000);
+    expect([store("b").current(), store("c").current()]).toMatchObject([access, access]);
+  });
+
   it("retries fetching the password after receiving a wrong one", async () => {
     const { join, liars, mesh } = await meshWithConnection();
     liars.add("a");

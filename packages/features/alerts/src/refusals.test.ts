@@ -135,6 +135,19 @@ describe("an email recipient", () => {
     expect(await mesh.view("a")).toMatchObject({ state: "ok", waiting: 0 });
   });
 
+  it("who is deferred is retried only rarely once the password is refused", async () => {
+    const { mesh } = await mailMesh("defer");
+    await send(mesh, ["Frost"]);
+    await mesh.minutes(1);
+    let logins = 0;
+    mesh.receiver.answer = () => {
+      logins++;
+      throw new DeliveryError("denied", "Wrong password");
+    };
+    await mesh.minutes(10);
+    expect(logins).toBe(1);
+  });
+
   it.each(["defer", "reject"] as const)("who never gets an alert is shown: %s", async (answer) => {
     const { mesh } = await mailMesh(answer);
     await send(mesh, ["Frost"]);

@@ -18,11 +18,9 @@ import {
   testMessage,
 } from "./message.ts";
 import { OutageReview } from "./outage-review.ts";
-import { DeliveryError, type Transport } from "./transport.ts";
+import { DENIED_RETRY, DeliveryError, type Transport } from "./transport.ts";
 
 const RETRY: BackoffOptions = { initialMs: 5_000, maximumMs: 300_000, jitterFraction: 0.2 };
-/** For wrong credentials. fail2ban, for one, bans an address after five failed logins in ten minutes. */
-const DENIED_RETRY: BackoffOptions = { initialMs: 300_000, maximumMs: 1_800_000, jitterFraction: 0.2 };
 /** Alerts that arrive within this time of the first share its message. */
 const GATHER_MS = 5_000;
 /** The least time between two messages, unless the channel's delay is shorter. */

@@ -18,7 +18,7 @@ import {
   withRefusal,
 } from "./journal.ts";
 import { composeMessage, DEFAULT_LIMIT, nextBatch } from "./message.ts";
-import type { Receipt, Transport } from "./transport.ts";
+import { DENIED_RETRY, DeliveryError, type Receipt, type Transport } from "./transport.ts";
 
 const RETRY: BackoffOptions = { initialMs: 10_000, maximumMs: 900_000, jitterFraction: 0.2 };
 const GIVE_UP_MS = 24 * 3_600_000;
@@ -91,13 +91,15 @@ export class Deferrals {
     } catch (error) {
       const problem = errorMessage(error);
       const expired = waiting.filter(({ deferred }) => now() - (deferred?.sinceMs ?? 0) >= GIVE_UP_MS);
-      this.#retries.set(address, this.#retryAfter((this.#retries.get(address)?.attempts ?? 0) + 1));
+      const attempts = (this.#retries.get(address)?.attempts ?? 0) + 1;
+      const isDenied = error instanceof DeliveryError && error.kind === "denied";
+      this.#retries.set(address, this.#retryAfter(attempts, isDenied ? DENIED_RETRY : RETRY));
       update((journal) => withFailure(withRefusal(journal, expired, problem), problem, now()));
     }
   }
 
-  #retryAfter(attempts: number): { attempts: number; atMs: number } {
+  #retryAfter(attempts: number, backoff: BackoffOptions = RETRY): { attempts: number; atMs: number } {
     const { clock, random } = this.#components;
-    return { attempts, atMs: clock.monotonic() + backoffMs(attempts, RETRY, random) };
+    return { attempts, atMs: clock.monotonic() + backoffMs(attempts, backoff, random) };
   }
 }

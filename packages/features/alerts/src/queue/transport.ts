@@ -1,3 +1,4 @@
+import type { BackoffOptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Destination } from "../channels/destination.ts";
 import type { Message } from "./message.ts";
@@ -27,6 +28,9 @@ export interface MissedRecipient {
  * - `denied`: the credentials are wrong, and frequent attempts could get this address banned.
  */
 export type FailureKind = "temporary" | "refused" | "unclear" | "denied";
+
+/** For wrong credentials. fail2ban, for one, bans an address after five failed logins in ten minutes. */
+export const DENIED_RETRY: BackoffOptions = { initialMs: 300_000, maximumMs: 1_800_000, jitterFraction: 0.2 };
 
 export class DeliveryError extends MeshError {
   readonly kind: FailureKind;

@@ -121,7 +121,11 @@ export class Registry {
   #meshTimeZone(): string {
     const timeZone = this.#components.timeZone();
     if (timeZone !== undefined) return timeZone;
-    throw fieldError("Invalid rule", "when.timeZone", "is required, because the mesh has no time zone");
+    throw fieldError(
+      "Invalid rule: when.timeZone",
+      "when.timeZone",
+      "is required, because the mesh has no time zone",
+    );
   }
 
   #nodeFor(spec: RuleSpec, fallback: NodeId): NodeId {

@@ -91,7 +91,8 @@ async function deleteAll(
   const { items, unreachable } = await find(context, where, call);
   const chosen = items.filter((item) => (owner ?? item.owner) === item.owner);
   const owners = [...new Set(chosen.map((item) => item.owner))];
-  if (owners.length > 1) throw fieldError("Invalid request", "owner", `must be one of ${owners.join(", ")}`);
+  if (owners.length > 1)
+    throw fieldError("Invalid request: owner", "owner", `must be one of ${owners.join(", ")}`);
   if (chosen.length === 0 && unreachable.length === 0)
     throw new MeshError("NOT_FOUND", `No directory of the job ${where.name} was found`);
   const deleted: JobDirectory[] = [];

@@ -1,5 +1,6 @@
 // The page of numeric limits. Each value is imported from the code that enforces it.
 
+import * as homeCommands from "../../packages/cli/src/built-in/home.ts";
 import * as knownNodes from "../../packages/cli/src/connection/known-nodes.ts";
 import * as pigpioI2c from "../../packages/cli/src/pigpiod/commands/i2c.ts";
 import * as auditLog from "../../packages/core/access/src/audit/audit-log.ts";
@@ -90,7 +91,8 @@ const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, value: 
     ["Keys of an OpenID provider that the mesh remembers", count(statements.MAX_PROVIDER_KEYS)],
     ["A node's audit log", bytes(auditLog.MAX_BYTES)],
     ["Nodes that `pictl` remembers for a login", count(knownNodes.MAX_URLS)],
-    ["A home file, job file or configuration file", bytes(limitedRead.MAX_TYPED_FILE_BYTES)],
+    ["A home file", bytes(homeCommands.MAX_HOME_FILE_BYTES)],
+    ["A job file or configuration file", bytes(limitedRead.MAX_TYPED_FILE_BYTES)],
   ],
   "API, for each node": [
     ["A request's body, except for uploads, restores and calls to apps", bytes(http.maxBodyBytes)],

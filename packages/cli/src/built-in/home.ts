@@ -1,7 +1,7 @@
 import { type CustomCommand, contextFlag, readArguments, readText, UsageError } from "@pi-controller/cli-kit";
 
 /** More than other files, because it holds the scripts of all jobs. */
-const MAX_HOME_FILE_BYTES = 4 * 1024 ** 2;
+export const MAX_HOME_FILE_BYTES = 4 * 1024 ** 2;
 
 const applyFlags = {
   file: { value: "FILE", short: "f", help: "The YAML or JSON file; - for standard input" },

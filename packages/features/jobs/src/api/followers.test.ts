@@ -53,6 +53,19 @@ describe("following a job", () => {
     expect(mesh.clock.monotonic()).toBeLessThan(1_500);
   });
 
+  it("by its id can be retried while the only node that knows it is down", async () => {
+    const mesh = await JobMesh.start(["pi-a", "pi-b"]);
+    const nodes = [mesh.node("pi-a").id];
+    const { id } = await mesh.submit({ command: ["echo", "hi"], placement: { kind: "nodes", nodes } });
+    await mesh.clock.advance(1_000);
+    await mesh.kill("pi-a");
+    const follow = (job: string) => mesh.call(followJob, { id: job, waitMs: 0 }, { at: "pi-b" });
+    await expect(follow(id)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    await expect(follow("misspelled")).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await mesh.boot("pi-a");
+    expect(await transcript(mesh, id, "pi-b")).toMatchObject({ job: ["succeeded"] });
+  });
+
   it("checks with the other custodians before reporting a job as failed", async () => {
     const mesh = await JobMesh.start(ABC);
     const spec = {

@@ -14,7 +14,7 @@ const IDLE_MS = 60_000;
 const DONE_MS = 2_000;
 
 export interface FollowersComponents extends JobFollowerComponents, Pick<SchedulerContext, "newId"> {
-  readonly queries: Pick<Queries, "find">;
+  readonly queries: Pick<Queries, "findToFollow">;
   readonly store: Pick<JobStore, "job">;
 }
 
@@ -41,7 +41,7 @@ export class Followers {
     for (const reader of this.#readers.values()) this.#close(reader);
   }
 
-  /** @throws MeshError NOT_FOUND, RESOURCE_EXHAUSTED; OUT_OF_RANGE for an unknown cursor */
+  /** @throws MeshError NOT_FOUND, RESOURCE_EXHAUSTED, UNAVAILABLE; OUT_OF_RANGE for an unknown cursor */
   async follow(
     input: { id: string; cursor?: string | undefined; waitMs: number },
     call: CallContext,
@@ -70,7 +70,7 @@ export class Followers {
       stored !== undefined && stored.state !== "deleted" && stored.custodians.includes(nodes.self);
     const { runs, summary } = isKnown
       ? { summary: summaryOf(stored), runs: [] }
-      : await queries.find(jobId, call);
+      : await queries.findToFollow(jobId, call);
     if ([...this.#readers.values()].filter(({ last }) => last?.isDone !== true).length >= MAX_READERS) {
       throw new MeshError(
         "RESOURCE_EXHAUSTED",

@@ -1,5 +1,5 @@
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId, ulidSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type listJobs, type listRuns, READ_JOB_CONTENTS, type readRunOutput } from "../contract/jobs.ts";
 import type { JobSpec } from "../contract/spec.ts";
@@ -19,6 +19,7 @@ const PREVIEWED_RUNS = 5;
 /** Enough to find any run that a node keeps. */
 const ALL_RUNS = { limit: 1_000 };
 
+type History = Input<typeof findAtNode>["history"];
 type Input<Definition extends { input: z.ZodType }> = z.output<Definition["input"]>;
 type Output<Definition extends { output: z.ZodType }> = z.input<Definition["output"]>;
 
@@ -65,8 +66,31 @@ export class Queries {
   async find(
     id: string,
     call: CallContext,
-    history?: Input<typeof findAtNode>["history"],
+    history?: History,
   ): Promise<KnownJob & { readonly unreachable: Unreachable }> {
+    const { job, unreachable } = await this.#search(id, call, history);
+    if (job === undefined) throw new MeshError("NOT_FOUND", notFoundText(id, unreachable));
+    return { ...job, unreachable };
+  }
+
+  /**
+   * Like `find`, for a client that follows a job. One that has an id has seen the job, so it should wait for the nodes that
+   * do not answer: the only one that knows the job may be restarting.
+   *
+   * @throws MeshError NOT_FOUND; UNAVAILABLE if such a node may have the job
+   */
+  async findToFollow(id: string, call: CallContext): Promise<KnownJob> {
+    const { job, unreachable } = await this.#search(id, call);
+    if (job !== undefined) return job;
+    const mayExist = unreachable.length > 0 && ulidSchema.safeParse(id).success;
+    throw new MeshError(mayExist ? "UNAVAILABLE" : "NOT_FOUND", notFoundText(id, unreachable));
+  }
+
+  async #search(
+    id: string,
+    call: CallContext,
+    history?: History,
+  ): Promise<{ readonly job: KnownJob | undefined; readonly unreachable: Unreachable }> {
     const { calls, nodes } = this.#components;
     const ask = (node: NodeId, context: CallContext) =>
       calls.call(findAtNode, { node, id, history }, context);
@@ -76,10 +100,7 @@ export class Queries {
     );
     const job =
       jobs.find(({ summary }) => summary.id === id) ?? jobs.find(({ summary }) => summary.name === id);
-    if (job !== undefined) return { ...job, unreachable };
-    const silent =
-      unreachable.length === 0 ? "" : `; no response from ${unreachable.map(({ name }) => name).join(", ")}`;
-    throw new MeshError("NOT_FOUND", `Job ${id} not found${silent}`);
+    return { job, unreachable };
   }
 
   async get(id: string, call: CallContext): Promise<JobDetails> {
@@ -146,4 +167,9 @@ export class Queries {
         : [],
     };
   }
+}
+
+function notFoundText(id: string, unreachable: Unreachable): string {
+  const silent = unreachable.map(({ name }) => name).join(", ");
+  return `Job ${id} not found${silent === "" ? "" : `; no response from ${silent}`}`;
 }

@@ -141,7 +141,7 @@ export const followJob = procedure({
   }),
   output: jobProgressSchema,
   right: READ_JOB_CONTENTS,
-  errors: ["NOT_FOUND", "OUT_OF_RANGE", "RESOURCE_EXHAUSTED"],
+  errors: ["NOT_FOUND", "OUT_OF_RANGE", "RESOURCE_EXHAUSTED", "UNAVAILABLE"],
   meanings: { OUT_OF_RANGE: "The cursor has expired, or is from another node" },
   http: { method: "GET", path: `${path}/{id}/follow` },
 });

@@ -7,12 +7,13 @@ import {
   type Topic,
   updateChannel,
 } from "@pi-controller/alerts/contract";
-import { parseInput, withDecimalPoint } from "@pi-controller/schema";
+import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
 import { Checkbox, choicesOf, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
+import { typedSeconds } from "../forms/typed-duration.ts";
 import { destinationOf, newDestinationDraft } from "./destination-draft.ts";
 import { DestinationForm } from "./destination-form.tsx";
 import { kindOf, serviceLabels, serviceOf, topicLabels } from "./labels.ts";
@@ -46,7 +47,7 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
   );
   const save = async () => {
     const delaySeconds =
-      draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : Number(withDecimalPoint(draft.delaySeconds));
+      draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : typedSeconds(draft.delaySeconds);
     const input = {
       name,
       topics,

@@ -22,6 +22,13 @@ it("converts units, and ignores fields that are hidden", () => {
   expect(spec({ script: "reboot", cron: "@daily", maxParallel: "2" })).toEqual(spec({}));
 });
 
+it("reads sizes, durations and pins as pictl does", () => {
+  expect(spec({ memoryMib: "1G", timeLimitMinutes: "2h", pins: "17, gpio 22 BCM27" })).toMatchObject({
+    needs: { memoryBytes: 1024 ** 3, pins: ["GPIO17", "GPIO22", "GPIO27"] },
+    timeLimitMs: 7_200_000,
+  });
+});
+
 it("parses variables pasted from a .env file, and space-separated labels", () => {
   expect(spec({ env: `# Logging\nexport A = b  \nB="c #d "\nC='e'\nD=f#g`, labels: "a=b, c" })).toMatchObject(
     {

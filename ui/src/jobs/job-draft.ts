@@ -1,5 +1,12 @@
 import { type JobSpec, jobSpecSchema, type Placement, type Schedule } from "@pi-controller/jobs/contract";
-import { fieldError, parseInput, withDecimalPoint } from "@pi-controller/schema";
+import {
+  fieldError,
+  parseDuration,
+  parseInput,
+  readSize,
+  standardResource,
+  withDecimalPoint,
+} from "@pi-controller/schema";
 
 /** The form for a new job, as typed. */
 export interface JobDraft {
@@ -72,13 +79,14 @@ export function specOf(draft: JobDraft): JobSpec {
     placement: placementOf(draft),
     needs: {
       cpuCores: numberOf("needs.cpuCores", draft.cpuCores),
-      memoryBytes: numberOf("needs.memoryBytes", draft.memoryMib, 1024 ** 2),
+      memoryBytes: readSize(draft.memoryMib) ?? numberOf("needs.memoryBytes", draft.memoryMib, 1024 ** 2),
       labels: selectorOf(draft.labels) || undefined,
-      pins: draft.pins.toUpperCase().match(/[^\s,]+/g) ?? undefined,
+      pins: draft.pins.match(/(?:gpio|bcm) \d+|[^\s,]+/gi)?.map(standardResource),
     },
     schedule: when === "schedule" ? { cron, timeZone: draft.timeZone.trim(), missed, overlap } : undefined,
     service: when === "service",
-    timeLimitMs: numberOf("timeLimitMs", draft.timeLimitMinutes, 60_000),
+    timeLimitMs:
+      parseDuration(draft.timeLimitMinutes) ?? numberOf("timeLimitMs", draft.timeLimitMinutes, 60_000),
     retries: when === "service" ? undefined : numberOf("retries", draft.retries),
     maxParallel: mayLimitParallel(draft) ? numberOf("maxParallel", draft.maxParallel) : undefined,
     role: draft.role.trim() || undefined,

@@ -7,6 +7,7 @@ import {
 } from "@pi-controller/pins/contract";
 import { fieldError, parseInput } from "@pi-controller/schema";
 import { amountIn, filledIn, numberIn } from "../forms/filled-in.ts";
+import { typedMilliseconds, typedSeconds } from "../forms/typed-duration.ts";
 import { parseHexBytes } from "./buses/exchanges.ts";
 import { kindOf } from "./resource.ts";
 
@@ -69,17 +70,17 @@ export function requestOf(
   const isDriven = isPin && draft.kind !== "input";
   const safeTransaction = safeTransactionIn(draft, place.resource);
   const hasSafeState = isDriven || safeTransaction !== undefined;
-  const waitSeconds = numberIn(draft.waitSeconds);
+  const waitSeconds = typedSeconds(draft.waitSeconds);
   const body = {
     ...place,
     mode: isPin ? modeOf(draft) : { kind: kindOf(place.resource) },
     namespace: draft.namespace.trim(),
     ...filledIn({ name: draft.name.trim() }),
     purpose: draft.purpose.trim(),
-    ttlMs: draft.isLease ? numberIn(draft.ttlMs) : null,
+    ttlMs: draft.isLease ? typedMilliseconds(draft.ttlMs) : null,
     onExpire: isDriven ? draft.onExpire : "input",
     ...(safeTransaction && { safeTransaction }),
-    watchdogMs: hasSafeState && draft.watchdogMs.trim() !== "" ? numberIn(draft.watchdogMs) : null,
+    watchdogMs: hasSafeState && draft.watchdogMs.trim() !== "" ? typedMilliseconds(draft.watchdogMs) : null,
     priority: numberIn(draft.priority),
     preemptible: draft.preemptible,
     preempt: draft.preempt,
@@ -111,7 +112,7 @@ function safeTransactionIn(draft: ReservationDraft, resource: string): object | 
 function modeOf(draft: ReservationDraft): object {
   if (draft.kind === "input") {
     const { pull, edges, activeLow } = draft;
-    return { kind: "input", pull, edges, activeLow, debounceMs: numberIn(draft.debounceMs) };
+    return { kind: "input", pull, edges, activeLow, debounceMs: typedMilliseconds(draft.debounceMs) };
   }
   if (draft.kind === "output") {
     const { drive, initial, activeLow } = draft;

@@ -12,6 +12,7 @@ import {
 } from "@pi-controller/rules/contract";
 import { channelOf } from "@pi-controller/rules/describe";
 import { amountIn, filledIn, numberIn } from "../forms/filled-in.ts";
+import { typedSeconds } from "../forms/typed-duration.ts";
 
 export interface ActionDraft {
   /** A stable key for rendering. */
@@ -188,7 +189,7 @@ export function requestOf(typed: RuleDraft, devices: readonly DeviceInfo[] = [])
       name: name.trim(),
       displayName: displayName.trim(),
       node: hasOutputs(draft) ? "" : node,
-      staleAfterSeconds: numberIn(draft.staleAfterSeconds),
+      staleAfterSeconds: typedSeconds(draft.staleAfterSeconds),
     }),
     enabled,
     onStale,
@@ -215,7 +216,7 @@ function withoutUnits(draft: RuleDraft, devices: readonly DeviceInfo[]): RuleDra
 
 function triggerOf(draft: RuleDraft, type: Trigger["type"]): object {
   const { at, channel, days, device, event, to } = draft;
-  const forSeconds = numberIn(draft.forSeconds);
+  const forSeconds = typedSeconds(draft.forSeconds);
   switch (type) {
     case "change":
       return filledIn({ device, to, forSeconds: to === "" ? "" : forSeconds });
@@ -244,7 +245,12 @@ function actionOf({ command, device, type, ...action }: ActionDraft): object {
   if (type === "alert")
     return filledIn({ type, title: action.title, text: action.text, severity: action.severity });
   const value = command === "number" ? numberIn(action.number) : command;
-  return filledIn({ type, device, value, forSeconds: command === "off" ? "" : numberIn(action.forSeconds) });
+  return filledIn({
+    type,
+    device,
+    value,
+    forSeconds: command === "off" ? "" : typedSeconds(action.forSeconds),
+  });
 }
 
 function thermostatOf(draft: RuleDraft): object {
@@ -255,8 +261,8 @@ function thermostatOf(draft: RuleDraft): object {
     mode: draft.mode,
     target: numberIn(draft.threshold),
     hysteresis: numberIn(draft.hysteresis),
-    minOnSeconds: numberIn(draft.minOnSeconds),
-    minOffSeconds: numberIn(draft.minOffSeconds),
-    overrideSeconds: numberIn(draft.overrideSeconds),
+    minOnSeconds: typedSeconds(draft.minOnSeconds),
+    minOffSeconds: typedSeconds(draft.minOffSeconds),
+    overrideSeconds: typedSeconds(draft.overrideSeconds),
   });
 }

@@ -2,7 +2,7 @@ import { type DeviceKind, type SensorSource, sensorSourceSchema } from "@pi-cont
 import { type DeviceSettings, type SettingName, settingsOfKind } from "@pi-controller/devices/contract";
 import { readGpio, slugOf, standardUnit } from "@pi-controller/schema";
 import { numberIn } from "../../forms/filled-in.ts";
-import { typedMilliseconds, typedSeconds } from "./typed-duration.ts";
+import { typedMilliseconds, typedSeconds } from "../../forms/typed-duration.ts";
 
 /** Settings as they are typed. A missing or empty one is left to its default. */
 export type Values = { readonly [Name in SettingName]?: string | undefined };

@@ -1,9 +1,10 @@
 import { parseDuration, readNumber, separatorAdvice } from "@pi-controller/schema";
+import { numberIn } from "./filled-in.ts";
 
 /** Seconds, typed as a number or with a unit, such as `10m` or `2 h`. Anything else stays text. */
 export function typedSeconds(text: string): number | string {
   const ms = parseDuration(text);
-  return ms === undefined ? (readNumber(text) ?? text) : ms / 1_000;
+  return ms === undefined ? numberIn(text) : ms / 1_000;
 }
 
 /** Milliseconds, typed as a number or with a unit, such as `500ms` or `1,5 s`. Anything else stays text. */

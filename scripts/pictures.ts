@@ -44,7 +44,12 @@ if (capabilities.browser.missing !== undefined) {
   process.exit(1);
 }
 const cleanup = new Cleanup();
-const problems = await takePictures(cleanup).finally(() => cleanup.run());
+let problems: string[];
+try {
+  problems = await takePictures(cleanup);
+} finally {
+  await cleanup.run();
+}
 deleteUnused();
 const bytes = readdirSync(DIRECTORY).reduce((sum, file) => sum + statSync(join(DIRECTORY, file)).size, 0);
 console.log(`The pictures take ${bytes} of at most ${MAX_TOTAL_BYTES} bytes.`);

@@ -122,9 +122,11 @@ export const scenes: Readonly<Record<string, Scene>> = {
       route.fulfill({ json: withSampleDay((await (await route.fetch()).json()) as History) }),
     );
     const history = panel(await camera.visit("devices/room-climate"), "History");
-    return camera
-      .take(history, history.locator(".charts > *").first())
-      .finally(() => camera.page.unrouteAll({ behavior: "wait" }));
+    try {
+      return await camera.take(history, history.locator(".charts > *").first());
+    } finally {
+      await camera.page.unrouteAll({ behavior: "wait" });
+    }
   },
 
   async backups(camera, demo) {
@@ -160,7 +162,11 @@ export const scenes: Readonly<Record<string, Scene>> = {
     const phone = await camera.as(access, onPhone);
     await phone.page.getByText("Floor lamp").waitFor();
     const last = phone.page.getByRole("main").locator("section").last();
-    return phone.take(phone.page.locator("body"), last).finally(() => phone.page.close());
+    try {
+      return await phone.take(phone.page.locator("body"), last);
+    } finally {
+      await phone.page.close();
+    }
   },
 
   async thermostat(camera, demo) {

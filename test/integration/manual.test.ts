@@ -49,7 +49,9 @@ describe("the manual", () => {
 it("mentions only pictl commands that exist", () => {
   const named = pagesOfManual().flatMap((file) => {
     const text = readFileSync(join(repositoryRoot, file), "utf8");
-    return [...text.matchAll(/`pictl ([a-z][a-z-]+) ([a-z][a-z-]+)[^`]*`/g)].map(([, ...words]) => words);
+    return [...text.matchAll(/`pictl ([a-z][a-z0-9-]+) ([a-z][a-z0-9-]+)[^`]*`/g)].map(
+      ([, ...words]) => words,
+    );
   });
   const others = named.filter(([first, second]) => first !== "help" && builtIn(first, second) === undefined);
   expect(others.length).toBeGreaterThan(2);

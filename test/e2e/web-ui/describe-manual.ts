@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { expectAccessible } from "../../support/accessibility.ts";
-import { onPhone, openPage } from "../../support/browser.ts";
+import { onPhone, openAsAdmin, openPage } from "../../support/browser.ts";
 import { Cleanup } from "../../support/peer-process.ts";
 import type { OneNodeUi } from "./shared.ts";
 
@@ -32,6 +32,17 @@ export function describeManual(ui: () => OneNodeUi): void {
       await page.waitForURL("**/manual/recipes/relay.html*");
       expect([...origins]).toEqual([peer.url]);
       expect(complaints).toEqual([]);
+    });
+
+    it("opens in a new tab from the Help link of a nested page", async () => {
+      const { browser, peer } = ui();
+      const { page } = await openAsAdmin(cleanup, browser, peer, { path: "/security/audit" });
+      const [tab] = await Promise.all([
+        page.context().waitForEvent("page"),
+        page.getByRole("link", { name: "Help", exact: true }).first().click(),
+      ]);
+      await tab.getByRole("navigation", { name: "Contents" }).waitFor();
+      expect(tab.url()).toContain(`${peer.url}/manual/`);
     });
 
     it.each([

@@ -1,6 +1,8 @@
 import { type ManualPlace, manualUrl } from "@pi-controller/schema";
-import { ownUrl } from "../route/location.ts";
 import { Icon } from "./icon.tsx";
+
+/** Relative to the page's `<base>`. Importing the absolute URL would make every form need a browser, also in unit tests. */
+const BASE = ".";
 
 interface Properties {
   /** Defaults to the manual's first page. */
@@ -11,7 +13,7 @@ interface Properties {
 /** A link into the manual. It opens a new tab, so that a half-filled form survives. */
 export function ManualLink({ manual, children }: Properties) {
   return (
-    <a href={manualUrl(ownUrl, manual)} target="_blank" rel="noopener">
+    <a href={manualUrl(BASE, manual)} target="_blank" rel="noopener">
       {children}
     </a>
   );
@@ -21,7 +23,7 @@ export function ManualLink({ manual, children }: Properties) {
 export function HelpLink({ manual }: { readonly manual: ManualPlace | undefined }) {
   if (manual === undefined) return null;
   return (
-    <a class="help-link" href={manualUrl(ownUrl, manual)} target="_blank" rel="noopener">
+    <a class="help-link" href={manualUrl(BASE, manual)} target="_blank" rel="noopener">
       <Icon name="unknown" />
       Help
     </a>

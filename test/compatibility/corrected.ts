@@ -1,3 +1,8 @@
+const BACKUP_PARTS =
+  "settings time-zone log-forwarding power jobs deployments devices history alerts rules mqtt flags nodes users".split(
+    " ",
+  );
+
 /** Intentional differences from the released version, each with what was wrong or why nobody notices. */
 const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   {
@@ -33,6 +38,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   {
     at: /^GET \/api\/v1\/backups: body\.items: was \[\]/,
     why: "A restored mesh lists the backup that it came from. Without it, rules, jobs and other signed parts could not be restored.",
+  },
+  {
+    at: new RegExp(`^GET /api/v1/backups: body\\.parts: was .*, is .*"${BACKUP_PARTS.join('".*"')}"`),
+    why: "Backups have one more part, the mesh's time zone. All released parts are still listed, in the same order.",
   },
   {
     at: /POST \S+\/transfer: body\.token: was "1\.5", is "\d+\.\d+"$/,

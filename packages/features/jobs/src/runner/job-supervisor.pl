@@ -258,8 +258,8 @@ sub read_commands {
     if    ($command eq 'stop')                       { stop('stopped') }
     elsif ($command =~ /\Asignal SIG([A-Z12]+)\z/)   { signal_child($1) }
     elsif ($command =~ /\Adeadline (\d+\.\d+)\z/)    { set_deadline($1) if defined $deadline }
-    elsif ($command =~ /\Aresize (\d+) (\d+)\z/)     { resize($1, $2) if $terminal }
-    elsif ($command =~ /\Ainput ([0-9a-f]+)\z/)      { type(pack 'H*', $1) if $terminal }
+    elsif ($command =~ /\Aresize (\d+) (\d+)\z/)     { resize($1, $2) if $spec{terminal} }
+    elsif ($command =~ /\Ainput ([0-9a-f]+)\z/)      { type(pack 'H*', $1) if $spec{terminal} }
   }
 }
 
@@ -295,6 +295,9 @@ sub set_deadline {
 
 sub resize {
   my ($columns, $rows) = @_;
+  # A command can arrive before the terminal is open, which then starts with this size.
+  $spec{terminal} = "$columns $rows";
+  return unless $terminal;
   ioctl $terminal, $TIOCSWINSZ, my $size = pack 'S4', $rows, $columns, 0, 0;
 }
 

@@ -18,7 +18,7 @@ export function describeManual(ui: () => OneNodeUi): void {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
-    it("is searched without a login, and without a request to another host", async () => {
+    it("can be searched offline, without a login", async () => {
       const { browser, peer } = ui();
       const { page, complaints } = await openPage(cleanup, browser, "about:blank");
       const origins = new Set<string>();

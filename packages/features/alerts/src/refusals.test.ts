@@ -119,7 +119,7 @@ describe("an email recipient", () => {
     return { ada, bea, mesh };
   }
 
-  it("who is deferred holds up nobody, and gets the alerts later, even after a restart", async () => {
+  it("who is deferred gets the alerts later, without delaying the other recipients", async () => {
     const { ada, bea, mesh } = await mailMesh("defer");
     for (const title of ["1", "2"]) {
       await send(mesh, [title]);

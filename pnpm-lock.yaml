@@ -378,6 +378,9 @@ importers:
 
   packages/core/device-model:
     dependencies:
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema

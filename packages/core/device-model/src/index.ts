@@ -1,4 +1,5 @@
 export type * from "./demand.ts";
 export * from "./device.ts";
 export type * from "./directory.ts";
+export * from "./quantities.ts";
 export * from "./sensor.ts";

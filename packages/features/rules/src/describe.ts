@@ -1,5 +1,11 @@
 // Rules in words, for the web UI, pictl and alerts. Safe to import in a browser.
-import type { Channel, DeviceInfo, DeviceKind } from "@pi-controller/device-model";
+import {
+  channelOf,
+  type DeviceInfo,
+  type DeviceKind,
+  describeQuantity,
+  describeSeconds,
+} from "@pi-controller/device-model";
 import {
   type Action,
   inputOf,
@@ -11,6 +17,8 @@ import {
   weekdays,
 } from "./contract/schemas.ts";
 
+export { channelOf, describeQuantity, describeSeconds };
+
 /** Looks up what a rule refers to. Without an answer, a sentence uses the name or id. */
 export interface Names {
   device?(name: string): DeviceInfo | undefined;
@@ -21,23 +29,7 @@ const STATE_WORDS: Partial<Record<DeviceKind, Record<"on" | "off", string>>> = {
   button: { on: "is pressed", off: "is released" },
   contact: { on: "closes", off: "opens" },
 };
-const UNITS = [
-  ["day", 86_400],
-  ["hour", 3_600],
-  ["minute", 60],
-] as const;
 const list = (items: readonly string[]): string => new Intl.ListFormat("en-GB").format(items);
-
-/** The channel with this name or, without a name, the default one of a thermostat or trigger. */
-export function channelOf(
-  device: DeviceInfo | undefined,
-  name: string | undefined,
-  use: "thermostat" | "trigger",
-): Channel | undefined {
-  const named = (wanted: string) => device?.channels.find((channel) => channel.name === wanted);
-  if (name !== undefined) return named(name);
-  return (use === "thermostat" ? named("temperature") : undefined) ?? device?.channels[0];
-}
 
 /** For example "When Door opens, switch Light on for 5 minutes." */
 export function describeRule({ actions = [], thermostat, when }: RuleSpec, names: Names = {}): string {
@@ -59,16 +51,6 @@ export function describeFallback(spec: RuleSpec, names: Names = {}): string | un
 /** For example "opens". */
 export function describeChange(kind: DeviceKind | undefined, to: "on" | "off" | undefined): string {
   return to === undefined ? "changes" : ((kind && STATE_WORDS[kind]?.[to]) ?? `turns ${to}`);
-}
-
-/** In the largest unit that gives a whole number, such as "90 minutes". */
-export function describeSeconds(seconds: number): string {
-  const [unit, size] = UNITS.find(([, each]) => seconds >= each && seconds % each === 0) ?? ["second", 1];
-  return `${seconds / size} ${unit}${seconds === size ? "" : "s"}`;
-}
-
-export function describeQuantity(value: number, channel: Channel | undefined): string {
-  return `${Number(value.toFixed(6))} ${channel?.unit ?? ""}`.trim();
 }
 
 export function describeTrigger(when: Trigger, names: Names): string {

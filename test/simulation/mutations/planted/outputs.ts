@@ -72,7 +72,7 @@ export const outputMutations: readonly Mutation[] = [
   },
   {
     name: "outputs-failed-read-loses-input",
-    file: `${rules}/engine/input.ts`,
+    file: "packages/core/device-model/src/input.ts",
     find: '(status === "failed" && !isSensor)',
     replace: 'status === "failed"',
     why: "A single failed read does not switch a thermostat off.",
@@ -101,7 +101,7 @@ export const outputMutations: readonly Mutation[] = [
   },
   {
     name: "outputs-calibration-stops-compressor",
-    file: `${rules}/engine/input.ts`,
+    file: "packages/core/device-model/src/input.ts",
     find: "    const before = this.#channel?.name;\n    this.#lookUp();\n",
     replace:
       "    const before = this.#channel?.name;\n    const old = JSON.stringify(this.#info);\n    this.#lookUp();\n" +

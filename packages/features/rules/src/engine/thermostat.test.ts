@@ -1,8 +1,9 @@
 // Tests a thermostat's demands. test/simulation/devices/thermostats.test.ts tests how its output responds.
+
+import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { describe, expect, it } from "vitest";
 import type { RuleInput } from "../contract/index.ts";
 import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";
-import { FIRST_VALUE_WITHIN_MS } from "./input.ts";
 
 const basic = { sensor: "air", output: "heater", target: 20, hysteresis: 2 };
 

@@ -1,8 +1,8 @@
 import type { DeviceState, ThermostatDemand } from "@pi-controller/device-model";
+import { Input } from "@pi-controller/device-model/input";
 import { Subscriptions } from "@pi-controller/runtime";
 import type { RuleSpec, ThermostatSpec } from "../contract/index.ts";
 import { describeSeconds } from "../describe.ts";
-import { Input } from "./input.ts";
 import { type EngineComponents, outputProblem, type RunningRule } from "./running-rule.ts";
 
 interface Components extends EngineComponents {

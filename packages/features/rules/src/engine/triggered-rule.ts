@@ -1,11 +1,11 @@
 import type { Actor, Demand } from "@pi-controller/device-model";
+import { Input } from "@pi-controller/device-model/input";
 import { errorMessage, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent } from "@pi-controller/schema";
 import { type Action, type ActionOf, outputsOf, type TriggerOf } from "../contract/index.ts";
 import { describeRule } from "../describe.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import { Condition } from "./condition.ts";
-import { Input } from "./input.ts";
 import { LoopGuard } from "./loop-guard.ts";
 import { type EngineComponents, outputProblem, type RunningRule } from "./running-rule.ts";
 

@@ -1,7 +1,7 @@
-import type { Actor, Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
-import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
-import { channelOf, describeQuantity, describeSeconds } from "../describe.ts";
-import type { RulesComponents } from "../ports.ts";
+import { type Clock, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import type { Actor, Channel, DeviceInfo, DeviceState } from "./device.ts";
+import type { DeviceDirectory } from "./directory.ts";
+import { channelOf, describeQuantity, describeSeconds } from "./quantities.ts";
 
 /** Time for a sensor's first reading, or for another node to connect, before an unknown input counts as failed. */
 export const FIRST_VALUE_WITHIN_MS = 30_000;
@@ -27,7 +27,11 @@ export interface InputListener {
   onLost(): void;
 }
 
-type Components = Pick<RulesComponents, "clock" | "devices" | "now">;
+interface Components {
+  readonly clock: Clock;
+  readonly devices: Pick<DeviceDirectory, "get" | "observe" | "stateOf" | "watch">;
+  readonly now: () => number;
+}
 
 /** Follows one channel of a device on any node, and decides when it can no longer be trusted. Its last value bridges a short gap. */
 export class Input {

@@ -30,4 +30,14 @@ export interface SuspendedDemand {
   readonly type: "suspended";
 }
 
-export type Demand = ThermostatDemand | HoldingDemand | FallbackDemand | SuspendedDemand;
+/**
+ * The condition of a standing rule holds. When the demand begins, it ends an earlier command for the opposite state; otherwise
+ * commands win. Among several demands off wins, and otherwise the highest value.
+ */
+export interface StandingDemand {
+  readonly type: "standing";
+  /** A number is in the unit of the device's first channel. Only covers take `open` and `close`. */
+  readonly value: number | "on" | "off" | "open" | "close";
+}
+
+export type Demand = ThermostatDemand | StandingDemand | HoldingDemand | FallbackDemand | SuspendedDemand;

@@ -76,6 +76,7 @@ export const reasonSources = [
   "command",
   "fallback",
   "thermostat",
+  "standing",
   "restart",
   "default",
 ] as const;

@@ -160,7 +160,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   /** The demand of a thermostat or a fallback on an output. */
   wanted(name: string): string | undefined {
     const demand = this.demands.get(name);
-    return demand !== undefined && "value" in demand ? demand.value : undefined;
+    return demand !== undefined && "value" in demand ? String(demand.value) : undefined;
   }
 
   isOn(name: string): boolean {

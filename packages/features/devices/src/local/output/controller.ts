@@ -291,10 +291,14 @@ export class OutputController {
     const { clock } = this.#components;
     const { commands, thermostat } = this.#intent;
     commands.endOverrides((command) => overrideEndOf(command, thermostat) <= clock.monotonic());
-    const decision = decide(this.#facts());
+    this.#intent.handOverToStanding(clock.monotonic());
+    const facts = this.#facts();
+    const decision = decide(facts);
     const { by, command, source, text, value } = decision;
     if (decision.endsCommands === true)
       commands.end(source === "old-card" ? this.#restAfterCopy() : { by, source, text, value }, isOn);
+    if (source === "time-limit" && facts.position.onSinceMs + facts.maxOnMs <= facts.nowMs)
+      this.#intent.expireStanding({ by, source, text, value });
 
     const isDue = !this.#pin.isInSync || value !== this.#pin.position.value;
     const result = isDue ? await this.#pin.write(held, decision) : "written";
@@ -358,7 +362,7 @@ export class OutputController {
 
   #facts(): Facts {
     const { block, position, switchedMs } = this.#pin;
-    const { commands, thermostat } = this.#intent;
+    const { commands, standing, thermostat } = this.#intent;
     return {
       nowMs: this.#components.clock.monotonic(),
       position,
@@ -369,6 +373,7 @@ export class OutputController {
       safety: this.#hold() ?? (block && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
       interlock: this.#interlock?.group.factsFor(this.#interlock.member),
       command: commands.current,
+      standing,
       thermostat,
       rest: commands.rest,
     };

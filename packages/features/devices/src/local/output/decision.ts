@@ -44,6 +44,12 @@ export interface Thermostat extends ThermostatDemand {
   readonly rule: string;
 }
 
+/** The demand of a standing rule, as a value of the output. */
+export interface Standing {
+  readonly rule: string;
+  readonly value: number;
+}
+
 /** The state of the other outputs of an interlock. */
 export interface InterlockFacts {
   /** One that has a command to be on. */
@@ -68,14 +74,15 @@ export interface Facts {
   readonly safety: Decision | undefined;
   readonly interlock: InterlockFacts | undefined;
   readonly command: Command | undefined;
+  readonly standing: Standing | undefined;
   readonly thermostat: Thermostat | undefined;
   /** The output's resting value while nothing controls it. */
   readonly rest: Decision;
 }
 
-/** The first source that applies wins: safety, the device's limits, a command, a thermostat, the resting value. */
+/** The first source that applies wins: safety, the device's limits, a command, a standing rule, a thermostat, the resting value. */
 export function decide(facts: Facts): Decision {
-  const wish = byCommand(facts) ?? byThermostat(facts) ?? facts.rest;
+  const wish = byCommand(facts) ?? byStanding(facts) ?? byThermostat(facts) ?? facts.rest;
   return bySafety(facts, wish) ?? byTimeLimit(facts) ?? byInterlock(facts, wish) ?? wish;
 }
 
@@ -88,7 +95,7 @@ export function deadlineOf({ command, maxOnMs, position }: Facts): number {
 }
 
 /** A timed command runs from when it takes effect, so a dead time does not shorten it. */
-function timedEndOf(command: Command | undefined): number {
+export function timedEndOf(command: Command | undefined): number {
   return command?.isApplied === true ? command.sinceMs + command.forMs : Infinity;
 }
 
@@ -133,10 +140,12 @@ function byInterlock({ command, interlock, nowMs, position }: Facts, wish: Decis
     : undefined;
 }
 
-function byCommand({ command, maxValue, position, thermostat }: Facts): Decision | undefined {
+function byCommand(facts: Facts): Decision | undefined {
+  const { command, maxValue, position, thermostat } = facts;
   if (command === undefined) return undefined;
   const { by, problem, value } = command;
   const regulated = thermostat?.value === "keep" ? undefined : thermostat && wishOf(thermostat, position);
+  const demanded = standingWishOf(facts) ?? regulated;
   return {
     value: Math.min(value, maxValue),
     by,
@@ -145,13 +154,38 @@ function byCommand({ command, maxValue, position, thermostat }: Facts): Decision
       ? describeCommand(by)
       : { source: "fallback", text: `${describeActor(by)} has lost its input (${problem})` }),
     untilMs: Math.min(overrideEndOf(command, thermostat), timedEndOf(command)),
-    overruled: regulated?.value === value ? undefined : regulated,
+    overruled: demanded?.value === value ? undefined : demanded,
   };
 }
 
-function byThermostat({ nowMs, position, switchedMs, thermostat }: Facts): Decision | undefined {
-  if (thermostat === undefined) return undefined;
-  const wish = wishOf(thermostat, position);
+/** A standing rule switches off at once, but does not restart a thermostat's compressor early. */
+function byStanding(facts: Facts): Decision | undefined {
+  const wish = standingWishOf(facts);
+  const { thermostat } = facts;
+  return wish !== undefined && isOn(wish) && thermostat !== undefined
+    ? afterShortestTime(facts, thermostat, wish)
+    : wish;
+}
+
+function standingWishOf({ maxValue, standing, thermostat }: Facts): Decision | undefined {
+  if (standing === undefined) return undefined;
+  // A thermostat that is off for lack of a sensor is a safety measure.
+  if (isOn(standing) && thermostat?.problem !== undefined && thermostat.value === "off") return undefined;
+  const by = { type: "rule", name: standing.rule } as const;
+  const text = `${describeActor(by)} keeps it ${isOn(standing) ? "on" : "off"}`;
+  return { value: Math.min(standing.value, maxValue), by, source: "standing", text };
+}
+
+function byThermostat(facts: Facts): Decision | undefined {
+  const { position, thermostat } = facts;
+  return thermostat && afterShortestTime(facts, thermostat, wishOf(thermostat, position));
+}
+
+function afterShortestTime(
+  { nowMs, position, switchedMs }: Facts,
+  thermostat: Thermostat,
+  wish: Decision,
+): Decision {
   const wasOn = isOn(position);
   // Without a sensor it switches off at once, but still protects a compressor from restarting too early.
   if (isOn(wish) === wasOn || (wasOn && thermostat.problem !== undefined)) return wish;

@@ -1,11 +1,25 @@
-import type { Actor, Demand, FallbackDemand, ThermostatDemand } from "@pi-controller/device-model";
+import type {
+  Actor,
+  Demand,
+  FallbackDemand,
+  StandingDemand,
+  ThermostatDemand,
+} from "@pi-controller/device-model";
 import { describeActor } from "../../contract/index.ts";
 import type { DevicesContext } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { isOn, restingValue } from "../signals.ts";
 import { Commands } from "./commands.ts";
-import { type Command, type Decision, describeCommand, type Thermostat } from "./decision.ts";
+import {
+  type Command,
+  type Decision,
+  describeCommand,
+  type Standing,
+  type Thermostat,
+  timedEndOf,
+} from "./decision.ts";
 import type { Position } from "./position.ts";
+import { StandingDemands } from "./standing.ts";
 
 interface Components extends Pick<DevicesContext, "clock" | "now"> {
   readonly record: () => DeviceRecord;
@@ -20,6 +34,7 @@ export class Intent {
   readonly commands: Commands;
   readonly #components: Components;
   readonly #suspended = new Set<string>();
+  readonly #standing = new StandingDemands();
   #thermostat: Thermostat | undefined;
   /** A restart does not return to a value that was set before this time, in ms since 1970. */
   #supersededAtMs = Number.NEGATIVE_INFINITY;
@@ -39,6 +54,22 @@ export class Intent {
   get thermostat(): Thermostat | undefined {
     const { kind, pulseMs } = this.#components.record().settings;
     return kind === "switch" && pulseMs === undefined ? this.#thermostat : undefined;
+  }
+
+  get standing(): Standing | undefined {
+    return this.#standing.current;
+  }
+
+  /** Ends a timed command that has run out while a standing rule wants the output on, so that it does not go off in between. */
+  handOverToStanding(nowMs: number): void {
+    const { commands, standing } = this;
+    if (standing !== undefined && isOn(standing))
+      commands.end(commands.rest, (each) => timedEndOf(each) <= nowMs);
+  }
+
+  /** The output has reached its maximum on-time. @param rest why it stays off */
+  expireStanding(rest: Decision): void {
+    if (this.#standing.expire()) this.commands.rest = rest;
   }
 
   /** @param options.isRepeatable giving it a second time would change nothing */
@@ -80,6 +111,8 @@ export class Intent {
     if (demand?.type === "suspended") this.#suspend(rule);
     else this.#suspended.delete(rule);
     if (demand?.type === "fallback") this.#beginFallback(rule, demand);
+    if (demand?.type === "standing") this.#keep(rule, demand);
+    else this.#release(rule);
     if (demand?.type === "thermostat") this.#regulate(rule, demand);
     else if (this.#thermostat?.rule === rule) this.#endThermostat(rule);
   }
@@ -95,6 +128,7 @@ export class Intent {
     } else if (
       givenAtMs >= this.#supersededAtMs &&
       this.thermostat === undefined &&
+      this.standing?.value !== 0 &&
       !this.#isSuspended(changedBy)
     ) {
       const forMs = timedUntilMs - clock.monotonic();
@@ -102,6 +136,31 @@ export class Intent {
       this.#components.claim(changedBy);
       this.commands.give({ ...command, givenAtMs, restores: position });
     }
+  }
+
+  #keep(rule: string, { value }: StandingDemand): void {
+    if (value === "open" || value === "close") {
+      this.#release(rule);
+      return;
+    }
+    const { commands } = this;
+    const level =
+      typeof value === "number" ? Math.max(value, 0) : value === "on" ? this.#components.onValue() : 0;
+    if (!this.#standing.set({ rule, value: level })) return;
+    if (level === 0) {
+      commands.end(commands.rest, isOn);
+    } else if (this.standing?.value !== 0) {
+      // The fallback of a rule that has lost its input stays off.
+      commands.end(commands.rest, (command) => !isOn(command) && command.problem === undefined);
+      this.#components.claim({ type: "rule", name: rule });
+    }
+  }
+
+  #release(rule: string): void {
+    if (!this.#standing.delete(rule)) return;
+    const by = { type: "rule", name: rule } as const;
+    const value = restingValue(this.#components.record().settings);
+    this.commands.rest = { value, by, source: "standing", text: `${describeActor(by)} no longer applies` };
   }
 
   #suspend(rule: string): void {

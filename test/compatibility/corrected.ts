@@ -1,5 +1,5 @@
 const BACKUP_PARTS =
-  "settings time-zone log-forwarding power jobs deployments devices history alerts rules mqtt flags nodes users".split(
+  "settings time-zone location log-forwarding power jobs deployments devices history alerts rules mqtt flags nodes users".split(
     " ",
   );
 
@@ -41,7 +41,7 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   },
   {
     at: new RegExp(`^GET /api/v1/backups: body\\.parts: was .*, is .*"${BACKUP_PARTS.join('".*"')}"`),
-    why: "Backups have one more part, the mesh's time zone. All released parts are still listed, in the same order.",
+    why: "Backups have two more parts, the mesh's time zone and location. All released parts are still listed, in the same order.",
   },
   {
     at: /POST \S+\/transfer: body\.token: was "1\.5", is "\d+\.\d+"$/,

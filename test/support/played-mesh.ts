@@ -174,6 +174,8 @@ export class PlayedMesh {
       boardOf: () => board,
       hostNames: () => [`${name}.local`],
       timeZone: () => undefined,
+      location: () => undefined,
+      observePlace: () => () => {},
       documents: {
         mesh: this.mesh,
         own,

@@ -93,6 +93,11 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     make: ({ send }) => send("PUT", "mesh/time-zone", { timeZone: "Europe/Berlin" }),
     whenLapsed: persists,
   },
+  location: {
+    make: ({ send }) => send("PUT", "mesh/location", { location: "52.52, 13.41" }),
+    whenLapsed: persists,
+    backupPart: "location",
+  },
   "power-protection": {
     make: ({ homeId, send }) => send("PUT", `power/protections/${homeId}`, {}),
     whenLapsed: staysEverywhere,

@@ -18,7 +18,7 @@ import type { Board } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import { type Card, CardGuard, type CardGuardComponents } from "./card-guard.ts";
 import { forgetRevoked } from "./forget-revoked.ts";
-import { type MeshContextFactory, meshContextFactory } from "./mesh-context.ts";
+import { type MeshContextFactory, meshContextFactory, placeFrom } from "./mesh-context.ts";
 import {
   createMeshState,
   type MeshState,
@@ -154,13 +154,13 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     action: (name) => actions.get(name),
   });
   const shared = { ...components, ...parts, operations: operations.useCases, procedures, security };
-  const timeZone = (): string | undefined => features.find((feature) => feature.timeZone)?.timeZone?.();
-  const features = components.features({
+  const place = placeFrom(() => features);
+  const features: readonly Each[] = components.features({
     ...shared,
     connector,
     keptCopy: guard,
     meshContext: meshContextFactory(
-      { ...shared, caughtUp, isCardChanged, meshNodes, evidence, timeZone },
+      { ...shared, caughtUp, isCardChanged, meshNodes, evidence, place },
       options.bootEpoch,
     ),
   });

@@ -1,10 +1,12 @@
-import type { MeshContext } from "@pi-controller/feature";
+import type { Feature, MeshContext } from "@pi-controller/feature";
 import type { Operations } from "@pi-controller/operations";
 import type { MeshNodes, Procedures, UserEvidence } from "@pi-controller/procedures";
 import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
 import { ulidFactory } from "@pi-controller/runtime";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
 import type { MeshState, MeshStateComponents } from "./mesh-state.ts";
+
+type Place = Pick<MeshContext, "location" | "observePlace" | "timeZone">;
 
 export interface MeshContextComponents
   extends Pick<MeshStateComponents, "component" | "gossip" | "network" | "signer" | "trust">,
@@ -15,7 +17,7 @@ export interface MeshContextComponents
   readonly meshNodes: MeshNodes;
   readonly operations: Operations;
   readonly procedures: Procedures;
-  readonly timeZone: MeshContext["timeZone"];
+  readonly place: Place;
 }
 
 /** Creates the context of the feature that has this manifest. */
@@ -30,7 +32,7 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     ...component(manifest.name),
     newId: ulidFactory(component(manifest.name)),
     now: () => trust.now(),
-    timeZone: components.timeZone,
+    ...components.place,
     bootEpoch,
     isCardChanged: components.isCardChanged,
     nodes: { ...meshNodes, self: network.self, isAlive: (id) => meshNodes.stateOf(id) === "alive" },
@@ -51,4 +53,24 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     signer,
     evidence,
   });
+}
+
+/** The time zone and location, from the features that supply them. @param features not called while they are being created */
+export function placeFrom(features: () => readonly Feature[]): Place {
+  return {
+    timeZone: () =>
+      features()
+        .find((feature) => feature.timeZone)
+        ?.timeZone?.(),
+    location: () =>
+      features()
+        .find((feature) => feature.location)
+        ?.location?.(),
+    observePlace(listener) {
+      const subscriptions = features().map((feature) => feature.observePlace?.(listener));
+      return () => {
+        for (const unsubscribe of subscriptions) unsubscribe?.();
+      };
+    },
+  };
 }

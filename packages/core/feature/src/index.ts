@@ -20,12 +20,13 @@ import type { DownloadImplementation } from "@pi-controller/procedures/download"
 import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { NodeUseCases } from "@pi-controller/roster";
-import type { Clock, Logger, Random, Service } from "@pi-controller/runtime";
+import type { Clock, Logger, Random, Service, Unsubscribe } from "@pi-controller/runtime";
 import type {
   Board,
   EventsOf,
   Health,
   Manifest,
+  MeshLocation,
   MetricsSample,
   NodeId,
   PathsOf,
@@ -87,6 +88,10 @@ export interface Feature {
   readonly sharedAddresses?: () => readonly string[];
   /** Supplies `MeshContext.timeZone`. Only one feature has it. */
   readonly timeZone?: () => string | undefined;
+  /** Supplies `MeshContext.location`. Only one feature has it. */
+  readonly location?: () => MeshLocation | undefined;
+  /** Reports changes of the `timeZone` or `location` that it supplies. */
+  readonly observePlace?: (listener: () => void) => Unsubscribe;
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
   readonly healthChecks?: () => Health["checks"];
   /** Its Prometheus metrics, served at `/metrics`. */
@@ -108,6 +113,10 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   readonly now: () => number;
   /** The mesh's IANA time zone, or undefined if it has none. Admins can change it, so do not keep the result. */
   readonly timeZone: () => string | undefined;
+  /** The mesh's location, or undefined if it has none. Admins can change it, so do not keep the result. */
+  readonly location: () => MeshLocation | undefined;
+  /** Calls back when the location or time zone may have changed, or has been loaded. Call it no earlier than in a `start`. */
+  readonly observePlace: (listener: () => void) => Unsubscribe;
   /** Increases with each start of this peer. */
   readonly bootEpoch: number;
   /**

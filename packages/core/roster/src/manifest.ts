@@ -42,6 +42,9 @@ export const manifest = defineManifest({
     "mesh.time-zone.changed": meshEvent({ timeZone: z.string(), by: z.string() }, ({ by, timeZone }) =>
       info(`set the mesh's time zone to ${timeZone} for ${by}`),
     ),
+    "mesh.location.changed": meshEvent({ by: z.string() }, ({ by }) =>
+      info(`changed the mesh's location for ${by}`),
+    ),
     "mesh.partition.suspected": localEvent(
       { reachable: z.int(), unreachable: z.array(z.string()) },
       ({ reachable, unreachable }, format) => {

@@ -1,19 +1,15 @@
-import { hash } from "node:crypto";
-import { canonicalJson, defineCollection } from "@pi-controller/document";
+import { defineCollection } from "@pi-controller/document";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { SignedCollection } from "@pi-controller/feature/signed-collection";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
-import { isTimeZone, Subscriptions } from "@pi-controller/runtime";
+import { isTimeZone } from "@pi-controller/runtime";
 import { fieldError, standardTimeZone, TIME_ZONE_FORM, timeZoneSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { getTimeZone, setTimeZone, type ZonedItem } from "./contract/index.ts";
-
-const KEY = "mesh";
+import { meshSetting } from "./mesh-setting.ts";
 
 const signedTimeZoneSchema = z.object({ timeZone: timeZoneSchema, signature: z.string().max(8_192) });
-type SignedTimeZone = z.infer<typeof signedTimeZoneSchema>;
 
 export const timeZoneCollection = defineCollection({ name: "time-zone", schema: signedTimeZoneSchema });
 
@@ -28,30 +24,18 @@ export function timeZoneFeature(
   { zonedItems }: TimeZonePorts,
 ): Feature {
   const { events, nodes, trust } = context;
-  const records: SignedCollection<SignedTimeZone> = new SignedCollection(context, {
-    kind: "time-zone",
+  const setting = meshSetting(context, {
     collection: timeZoneCollection,
-    whenLapsed: "persists",
-    digestOf: ({ timeZone }) => hash("sha256", canonicalJson({ kind: "time zone", timeZone })),
-    parse: (record) => record,
-    keyOf: () => KEY,
-    rightsOf: () => [{ verb: "update", resource: "mesh" }],
+    noun: "time zone",
     describe: ({ timeZone }) => `Time zone ${timeZone}`,
-    removerOf: (record) => (call) => records.discard(record, call),
   });
-  const subscriptions = new Subscriptions();
-  let signed: string | undefined;
-  const current = () => signed ?? trust.view.foundingTimeZone;
-  const load = async () => {
-    signed = (await records.get(KEY))?.timeZone;
-  };
+  const current = () => setting.current()?.timeZone ?? trust.view.foundingTimeZone;
 
   async function set(typed: string, call: CallContext): Promise<string> {
     const timeZone = standardTimeZone(typed);
     if (!isTimeZone(timeZone)) throw fieldError("Invalid time zone: timeZone", "timeZone", TIME_ZONE_FORM);
     const isChanged = timeZone !== current();
-    await records.put({ timeZone }, call);
-    await load();
+    await setting.set({ timeZone }, call);
     const data = { timeZone, by: call.requester.userName };
     if (isChanged)
       events.emit("mesh.time-zone.changed", { node: nodes.self, data, correlationId: call.correlationId });
@@ -60,6 +44,7 @@ export function timeZoneFeature(
 
   return {
     timeZone: current,
+    observePlace: setting.observe,
     procedures: [
       implement(getTimeZone, () => ({ timeZone: current() ?? null })),
       implement(setTimeZone, async (input, call) => {
@@ -68,22 +53,8 @@ export function timeZoneFeature(
         return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
       }),
     ],
-    services: [
-      {
-        name: "current time zone",
-        async start() {
-          await load();
-          subscriptions.add(
-            records.observe(({ inEffect }) => {
-              signed = inEffect[0]?.timeZone;
-            }),
-          );
-        },
-        stop: async () => subscriptions.end(),
-      },
-      records,
-    ],
-    signedRecords: [records],
+    services: setting.services,
+    signedRecords: [setting.records],
     backupParts: [timeZoneBackupPart(current)],
   };
 }

@@ -1,9 +1,9 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { MemoryDocuments, type RecordVersion } from "@pi-controller/document/simulated";
 import type { AuditedCall } from "@pi-controller/procedures";
-import type { Clock, Logger, TimeBasis } from "@pi-controller/runtime";
+import { type Clock, Emitter, type Logger, type TimeBasis } from "@pi-controller/runtime";
 import { MachineClock } from "@pi-controller/runtime/testing";
-import type { MetricsSample, NodeId } from "@pi-controller/schema";
+import type { MeshLocation, MetricsSample, NodeId } from "@pi-controller/schema";
 import type { MeshContext } from "../index.ts";
 import type { UserSignatures } from "../signatures.ts";
 
@@ -33,6 +33,11 @@ export class TestNode {
   timeBasis: TimeBasis = "mesh";
   /** The time zone of the mesh, as this node knows it. */
   timeZone: string | undefined;
+  /** The location of the mesh, as this node knows it. */
+  location: MeshLocation | undefined;
+  readonly placeChanges = new Emitter<void>((error) =>
+    this.logger.error({ error }, "A place listener failed"),
+  );
   /** Its latest sample, as the roster shows it on all nodes. */
   metrics: MetricsSample | undefined;
 
@@ -49,6 +54,12 @@ export class TestNode {
     const onListenerError = (error: unknown) => logger.error({ error }, "A document listener failed");
     this.replica = new MemoryDocuments({ onWrite, onListenerError }, id);
     this.documents = this.replica.open();
+  }
+
+  /** Changes the location or time zone that this node knows, and tells the observers. */
+  setPlace(place: Partial<Pick<TestNode, "location" | "timeZone">>): void {
+    Object.assign(this, place);
+    this.placeChanges.emit();
   }
 
   /** Copies its documents and its data directory. @returns a function that restores the copy; call it while the node is down */

@@ -197,6 +197,11 @@ export class TestPeer<Each extends Features> {
       newId: ulidFactory(base),
       now: () => trust.now(),
       timeZone: () => node.timeZone,
+      location: () => node.location,
+      observePlace: (listener) =>
+        node.placeChanges.on(() => {
+          if (!this.signal.aborted) listener();
+        }),
       bootEpoch: node.bootEpoch,
       isCardChanged,
       nodes: { ...membership, self: node.id, isAlive: (id) => membership.stateOf(id) === "alive" },

@@ -2,6 +2,7 @@
 export * from "./durations.ts";
 export * from "./file-kinds.ts";
 export * from "./host-port.ts";
+export * from "./location.ts";
 export * from "./numbers.ts";
 export * from "./pins.ts";
 export * from "./times.ts";

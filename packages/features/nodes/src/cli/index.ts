@@ -11,6 +11,8 @@ import {
 import { formerNodeNames, type NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
+  clearLocation,
+  getLocation,
   getNodeMetrics,
   getNodeWear,
   getTimeZone,
@@ -19,10 +21,12 @@ import {
   otherZonesText,
   registerNode,
   removeNode,
+  setLocation,
   setTimeZone,
   updateNode,
 } from "../contract/index.ts";
 import { nodeColumns } from "./columns.ts";
+import { locationReport } from "./location.ts";
 import { topCommand } from "./top.ts";
 
 export const cli: FeatureCli = {
@@ -78,6 +82,9 @@ export const cli: FeatureCli = {
       text: async ({ timeZone }) => `The time zone is now ${plainText(timeZone)}.\n`,
       note: ({ inOtherZones }) => otherZonesText(inOtherZones),
     }),
+    command(getLocation, { text: locationReport }),
+    command(setLocation, { example: "52.52,13.41", text: locationReport }),
+    command(clearLocation, { text: async () => "The mesh now has no location.\n" }),
     command(listEvents, {
       example: "--node kitchen --since 10m",
       newestPageOnly: true,

@@ -1,0 +1,76 @@
+import { TestMesh } from "@pi-controller/feature/testing";
+import { manifest } from "@pi-controller/roster/manifest";
+import { expect, it } from "vitest";
+import { clearLocation, getLocation, setLocation } from "./contract/index.ts";
+import { locationCollection, locationFeature } from "./location.ts";
+import { checkLocation } from "./location-check.ts";
+import { cityIn } from "./principal-city.ts";
+
+const berlin = { latitude: 52.52, longitude: 13.41 };
+
+async function startMesh() {
+  const observed: unknown[] = [];
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features(context, { node }) {
+      const place = locationFeature(context);
+      if (node.name === "b") place.observePlace?.(() => observed.push(place.location?.()));
+      return { place };
+    },
+  });
+  await mesh.add("a", "b");
+  const locationAt = async (at: string) => {
+    await mesh.clock.advance(1_000);
+    return (await mesh.call(getLocation, {}, { at })).location;
+  };
+  return { mesh, locationAt, observed };
+}
+
+it("keeps a rounded location on other nodes, across their restart", async () => {
+  const { mesh, locationAt } = await startMesh();
+  await mesh.call(setLocation, { location: "52.5213, 13.4094" }, { at: "a" });
+  expect(await locationAt("b")).toEqual(berlin);
+  await mesh.restart("b");
+  expect(await locationAt("b")).toEqual(berlin);
+});
+
+it("tells observers on other nodes when the location is set and cleared", async () => {
+  const { mesh, locationAt, observed } = await startMesh();
+  await mesh.call(setLocation, { location: "52.52, 13.41" }, { at: "a" });
+  await locationAt("b");
+  await mesh.call(clearLocation, {}, { at: "a" });
+  expect(await locationAt("b")).toBeNull();
+  expect(observed).toEqual([berlin, undefined]);
+});
+
+it("refuses text that is not a location", async () => {
+  const { mesh } = await startMesh();
+  await expect(mesh.call(setLocation, { location: "Berlin" })).rejects.toThrow("must be a latitude");
+});
+
+it("ignores a location that no admin has signed", async () => {
+  const { mesh, locationAt } = await startMesh();
+  const records = mesh.node("b").documents.mesh.collection(locationCollection);
+  await mesh.run(records.put("mesh", { location: berlin, signature: "none" }));
+  expect(await locationAt("a")).toBeNull();
+});
+
+it("suggests the principal city of a time zone", () => {
+  const table = "# Comment\nUS\t+404251-0740023\tAmerica/New_York\tEastern\n";
+  expect(cityIn(table, "America/New_York")).toEqual({
+    city: "New York",
+    location: { latitude: 40.7, longitude: -74 },
+  });
+  expect(cityIn(table, "UTC")).toBeNull();
+});
+
+it.each([
+  ["America/New_York", 74, true],
+  ["America/New_York", -74, false],
+  ["Pacific/Kiritimati", -157, false],
+  ["Asia/Shanghai", 76, false],
+])("in %s, warns about longitude %d: %s", (timeZone, longitude, warns) => {
+  expect(checkLocation({ latitude: 40, longitude }, timeZone, Date.UTC(2026, 6, 1)).warning !== null).toBe(
+    warns,
+  );
+});

@@ -72,7 +72,15 @@ export function homeFormat(): FileFormat {
     return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${key}`);
   });
   const timeZone = optional("timeZone", text, "Sets the mesh's time zone, such as `Europe/Berlin`");
-  return { title: "Pi-Controller home file", root: object("Fields of a home file", [timeZone, ...fields]) };
+  const location = optional(
+    "location",
+    text,
+    "Sets the mesh's latitude and longitude, such as `52.52, 13.41`",
+  );
+  return {
+    title: "Pi-Controller home file",
+    root: object("Fields of a home file", [timeZone, location, ...fields]),
+  };
 }
 
 /** @param readers how pictl reads the fields */

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { deviceSettingsSchema } from "@pi-controller/devices/contract";
-import { MeshError, type NodeView, type Rule } from "@pi-controller/schema";
+import { MeshError, type NodeView, type Rule, readLocation } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { type ApplyOptions, applyHome } from "./apply.ts";
@@ -32,6 +32,7 @@ function createMesh(rights?: readonly Rule[]) {
   };
   const writes: string[] = [];
   let timeZone: unknown;
+  let location: unknown = null;
   const views = {
     devices: ({ name, node, ...fields }: Stored) => ({
       name,
@@ -45,6 +46,8 @@ function createMesh(rights?: readonly Rule[]) {
     }),
   };
   async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
+    if (procedure === "location.set") location = readLocation(String(input["location"]));
+    if (procedure.startsWith("location.")) return { location };
     if (procedure === "time-zone.set") {
       timeZone = input["timeZone"];
       return {};
@@ -436,4 +439,12 @@ rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{
       "line 1: timeZone must be an IANA time zone",
     );
   });
+});
+
+it("applies and exports the mesh's location", async () => {
+  const { apply, mesh } = createMesh();
+  expect(await apply("location: 52°31'N 13°24'E")).toBe("set the location\n");
+  expect(await exportHome(mesh)).toContain('location: "52.52, 13.40"');
+  expect(await apply("Location: 52,52 13,4")).toBe("Nothing to change.\n");
+  await expect(apply("location: Berlin")).rejects.toThrow("location must be a latitude");
 });

@@ -6,7 +6,7 @@ import {
   type Mesh,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { setTimeZone } from "@pi-controller/nodes/contract";
+import { setLocation, setTimeZone } from "@pi-controller/nodes/contract";
 import { MeshError } from "@pi-controller/schema";
 import { channelsInMesh } from "../input/device-values.ts";
 import { brokenRulesText, suspendedRulesText } from "./broken-rules.ts";
@@ -104,10 +104,12 @@ function stepsOf(plan: Plan, mesh: Caller, env: NodeJS.ProcessEnv): Step[] {
     })),
   );
   const timeZone = plan.timeZone?.after;
-  const settings =
-    timeZone === undefined
-      ? []
-      : [{ description: "set the time zone", run: () => mesh.call(setTimeZone, { timeZone }) }];
+  const { location } = plan;
+  const settings: Step[] = [];
+  if (timeZone !== undefined)
+    settings.push({ description: "set the time zone", run: () => mesh.call(setTimeZone, { timeZone }) });
+  if (location !== undefined)
+    settings.push({ description: "set the location", run: () => mesh.call(setLocation, { location }) });
   return [...settings, ...deletions, ...saves];
 }
 

@@ -20,6 +20,7 @@ export function checkRights(plan: Plan, granted: readonly Rule[]): void {
     if (!rulesAllow(granted, access) && !missing.has(right)) missing.set(right, change);
   };
   if (plan.timeZone !== undefined) demand("set the time zone", { verb: "update", resource: "mesh" });
+  if (plan.location !== undefined) demand("set the location", { verb: "update", resource: "mesh" });
   for (const section of sections) {
     const { deletions, saves } = plan.of(section);
     for (const { name } of deletions)

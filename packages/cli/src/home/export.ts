@@ -3,6 +3,7 @@ import type { Mesh } from "@pi-controller/cli-kit";
 import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yaml";
 import yaml from "yaml";
 import type * as z from "zod";
+import { locationInMesh } from "./location.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { devices, type Item, jobs, rules, type Section } from "./sections.ts";
 
@@ -14,7 +15,8 @@ const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
-  const home: Record<string, unknown> = timeZone === undefined ? {} : { timeZone };
+  const location = await locationInMesh(patientCaller(mesh));
+  const home: Record<string, unknown> = { ...(timeZone && { timeZone }), ...(location && { location }) };
   for (const section of [devices, rules, jobs] as readonly Section[]) {
     const items = await section.load(patientCaller(mesh));
     home[section.key] = items

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Caller, plainText } from "@pi-controller/cli-kit";
 import { localTimeZone } from "@pi-controller/runtime";
+import { locationInMesh } from "./location.ts";
 import type { Place } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
 import { type Item, rules, type Section, sections } from "./sections.ts";
@@ -22,6 +23,8 @@ export interface SectionPlan<Spec extends Item = Item> {
 export interface Plan {
   /** Set if the file changes the mesh's time zone. */
   readonly timeZone?: { readonly before: string | undefined; readonly after: string } | undefined;
+  /** Set if the file changes the mesh's location. */
+  readonly location?: string | undefined;
   of<Spec extends Item>(section: Section<Spec>): SectionPlan<Spec>;
 }
 
@@ -36,7 +39,7 @@ export interface PlanOptions {
 /** Compares a file with the mesh. */
 export async function makePlan(
   mesh: Caller,
-  { sections: file, timeZone }: HomeFile,
+  { location, sections: file, timeZone }: HomeFile,
   { meshTimeZone, prune }: PlanOptions,
 ): Promise<Plan> {
   const defaultTimeZone = timeZone ?? meshTimeZone ?? localTimeZone();
@@ -51,6 +54,7 @@ export async function makePlan(
   const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
   return {
     timeZone: changesTimeZone ? { before: meshTimeZone, after: timeZone } : undefined,
+    location: location === undefined || location === (await locationInMesh(mesh)) ? undefined : location,
     of: <Spec extends Item>(section: Section<Spec>) => (plans.get(section) ?? NOTHING) as SectionPlan<Spec>,
   };
 }
@@ -116,7 +120,9 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
       ),
     ];
   });
-  const { timeZone } = plan;
+  const { location, timeZone } = plan;
+  // Plans end up in the logs of CI systems, so the coordinates are left out.
+  if (location !== undefined) lines.unshift("set the location");
   if (timeZone !== undefined)
     lines.unshift(`set the time zone: ${show(timeZone.before)} -> ${timeZone.after}`);
   return lines.map((line) => `${plainText(line)}\n`).join("");

@@ -39,11 +39,11 @@ export const uiHeaders: Readonly<Record<string, string>> = {
     "form-action 'none'",
     "frame-ancestors 'none'",
   ].join("; "),
-  // The UI needs only the camera, to scan set-up codes. Chromium warns about names that it does not know, such as `bluetooth`.
+  // The UI needs the camera to scan set-up codes, and the position for the mesh's location.
+  // Chromium warns about names that it does not know, such as `bluetooth`.
   "permissions-policy": [
     "camera=(self)",
-    ...["geolocation", "microphone", "payment", "usb", "serial", "display-capture"].map(
-      (feature) => `${feature}=()`,
-    ),
+    "geolocation=(self)",
+    ...["microphone", "payment", "usb", "serial", "display-capture"].map((feature) => `${feature}=()`),
   ].join(", "),
 };

@@ -16,11 +16,11 @@ export function AlertsAttention() {
     <>
       {channels
         .filter(({ state }) => state === "failing")
-        .map(({ name, problem }) => (
+        .map(({ displayName, name, problem }) => (
           <AttentionItem
             key={name}
             severity="warning"
-            title={`The alert channel ${name} is failing`}
+            title={`The alert channel ${displayName ?? name} is failing`}
             link={{ href: "alerts", text: "Details" }}
           >
             {problem}

@@ -50,7 +50,9 @@ export function AlertsPage() {
         </LoadedContent>
       </Section>
       <Section title="Recent alerts" lead="The latest 100, newest first.">
-        <LoadedContent loaded={alerts}>{({ items }) => <AlertTable alerts={items} />}</LoadedContent>
+        <LoadedContent loaded={alerts}>
+          {({ items }) => <AlertTable alerts={items} channels={channels.value?.items ?? []} />}
+        </LoadedContent>
       </Section>
       {editing !== null && (
         <ChannelDialog
@@ -67,7 +69,14 @@ export function AlertsPage() {
   );
 }
 
-function AlertTable({ alerts }: { readonly alerts: readonly AlertView[] }) {
+function AlertTable({
+  alerts,
+  channels,
+}: {
+  readonly alerts: readonly AlertView[];
+  readonly channels: readonly ChannelView[];
+}) {
+  const labelOf = (name: string) => channels.find((channel) => channel.name === name)?.displayName ?? name;
   return (
     <ListTable
       label="Recent alerts"
@@ -93,11 +102,11 @@ function AlertTable({ alerts }: { readonly alerts: readonly AlertView[] }) {
           label: "Delivery",
           cell: ({ delivered, refused, waiting }) => (
             <div class="alert-cell">
-              {delivered.length > 0 && <span>Sent to {delivered.join(", ")}</span>}
-              {waiting.length > 0 && <b>Waiting for {waiting.join(", ")}</b>}
+              {delivered.length > 0 && <span>Sent to {delivered.map(labelOf).join(", ")}</span>}
+              {waiting.length > 0 && <b>Waiting for {waiting.map(labelOf).join(", ")}</b>}
               {refused.map(({ channel, problem }) => (
                 <span key={channel} class="problem">
-                  Refused by {channel}: {problem}
+                  Refused by {labelOf(channel)}: {problem}
                 </span>
               ))}
             </div>

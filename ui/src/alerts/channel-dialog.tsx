@@ -10,13 +10,13 @@ import {
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
+import { derivedName } from "../forms/derived-name.ts";
 import { Checkbox, choicesOf, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
-import { NameField } from "../forms/name-field.tsx";
 import { typedSeconds } from "../forms/typed-duration.ts";
 import { destinationOf, newDestinationDraft } from "./destination-draft.ts";
 import { DestinationForm } from "./destination-form.tsx";
-import { kindOf, serviceLabels, serviceOf, topicLabels } from "./labels.ts";
+import { channelLabel, kindOf, serviceLabels, serviceOf, topicLabels } from "./labels.ts";
 
 /** The call waits until other nodes have the secret. */
 const SAVING = { timeoutMs: 45_000 };
@@ -31,7 +31,7 @@ interface Properties extends DialogCallbacks {
 export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
   const client = useClient();
   const [draft, field] = useDraft({
-    name: channel?.name ?? "",
+    displayName: channel === undefined ? "" : channelLabel(channel),
     service: channel === undefined ? "ntfy" : serviceOf(channel),
     topics: channel?.topics ?? [...TOPICS],
     delaySeconds: String(channel?.delaySeconds ?? DEFAULT_DELAY_SECONDS),
@@ -39,8 +39,10 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
     hasNewDestination: channel === undefined || channel.senders.length === 0,
   });
   const [destination, setDestination] = useState(() => newDestinationDraft(channel?.to ?? []));
-  const { hasNewDestination, name, paused, service, topics } = draft;
+  const { hasNewDestination, paused, service, topics } = draft;
   const kind = kindOf(service);
+  const displayName = draft.displayName.trim();
+  const name = channel?.name ?? derivedName(kind, { displayName }, taken);
   // An existing channel keeps its kind.
   const services = choicesOf(serviceLabels).filter(
     ([each]) => channel === undefined || kindOf(each) === kind,
@@ -50,6 +52,7 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
       draft.delaySeconds.trim() === "" ? DEFAULT_DELAY_SECONDS : typedSeconds(draft.delaySeconds);
     const input = {
       name,
+      displayName: displayName === name ? null : displayName,
       topics,
       delaySeconds,
       paused,
@@ -61,17 +64,21 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
   };
   return (
     <FormDialog
-      title={channel === undefined ? "Add an alert channel" : `Edit ${channel.name}`}
+      title={channel === undefined ? "Add an alert channel" : `Edit ${channelLabel(channel)}`}
       manual="guides/alerts#add-a-channel"
       action={channel === undefined ? "Add" : "Save"}
       busyText="Saving…"
-      disabled={name === "" || topics.length === 0}
+      disabled={displayName === "" || topics.length === 0}
       onSubmit={save}
       {...callbacks}
     >
-      {channel === undefined ? (
-        <NameField label="Name" {...field("name")} taken={taken} hint="Such as phone" autoFocus />
-      ) : (
+      <Field
+        label="Name"
+        {...field("displayName")}
+        hint={name === "" ? "Such as My phone" : `In commands, it is called ${name}.`}
+        autoFocus={channel === undefined}
+      />
+      {channel !== undefined && (
         <>
           <Checkbox {...field("paused")}>Pause this channel</Checkbox>
           <Checkbox {...field("hasNewDestination")}>Replace its destination, which is kept secret</Checkbox>
@@ -124,7 +131,7 @@ export function DeleteChannelDialog({
   const { name, waiting } = channel;
   return (
     <FormDialog
-      title={`Delete ${name}?`}
+      title={`Delete ${channelLabel(channel)}?`}
       action="Delete"
       busyText="Deleting…"
       danger

@@ -7,7 +7,7 @@ import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { serviceLabels, serviceOf, topicLabels } from "./labels.ts";
+import { channelLabel, serviceLabels, serviceOf, topicLabels } from "./labels.ts";
 
 /** Longer than a node waits for the receiver. */
 const TEST_TIMEOUT_MS = 45_000;
@@ -31,15 +31,17 @@ export function ChannelTable({ channels, onEdit, onDelete, onChange }: Propertie
   const may = useMay();
   const testing = useSubmission(onChange);
   const [status, setStatus] = useState("");
-  const test = async ({ name }: ChannelView) => {
-    setStatus(`Sending a test message to ${name}…`);
+  const test = async (channel: ChannelView) => {
+    const { name } = channel;
+    const label = channelLabel(channel);
+    setStatus(`Sending a test message to ${label}…`);
     const { problem, sender } = await client
       .call(testChannel, { name }, { timeoutMs: TEST_TIMEOUT_MS })
       .finally(() => setStatus(""));
     setStatus(
       problem === null
-        ? `${sender} delivered a test message to ${name}.`
-        : `${sender} could not deliver a test message to ${name}. ${problem}`,
+        ? `${sender} delivered a test message to ${label}.`
+        : `${sender} could not deliver a test message to ${label}. ${problem}`,
     );
   };
   const actions = (channel: ChannelView) => (
@@ -48,15 +50,15 @@ export function ChannelTable({ channels, onEdit, onDelete, onChange }: Propertie
         <>
           <Button
             text="Test"
-            of={channel.name}
+            of={channelLabel(channel)}
             disabled={testing.busy}
             onClick={() => void testing.run(() => test(channel))}
           />
-          <Button text="Edit" of={channel.name} onClick={() => onEdit(channel)} />
+          <Button text="Edit" of={channelLabel(channel)} onClick={() => onEdit(channel)} />
         </>
       )}
       {may("delete", "alerts") && (
-        <Button text="Delete" of={channel.name} look="danger" onClick={() => onDelete(channel)} />
+        <Button text="Delete" of={channelLabel(channel)} look="danger" onClick={() => onDelete(channel)} />
       )}
     </>
   );
@@ -90,10 +92,10 @@ export function ChannelTable({ channels, onEdit, onDelete, onChange }: Propertie
 }
 
 function Identity(channel: ChannelView) {
-  const { name, to } = channel;
+  const { to } = channel;
   return (
     <div class="alert-cell">
-      <b>{name}</b>
+      <b>{channelLabel(channel)}</b>
       <span class="muted">
         {to.length === 0 ? serviceLabels[serviceOf(channel)] : `Email to ${to.join(", ")}`}
       </span>

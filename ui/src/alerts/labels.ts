@@ -33,3 +33,7 @@ export const topicLabels: Readonly<Record<Topic, string>> = {
   sensors: "Failed sensor or device",
   rules: "Alerts from rules",
 };
+
+export function channelLabel({ displayName, name }: Pick<ChannelView, "displayName" | "name">): string {
+  return displayName ?? name;
+}

@@ -5,7 +5,7 @@ import { type ChannelEntry, channelFile } from "./channels/channel-file.ts";
 import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
 import { holderProof } from "./channels/destination.ts";
 import { channelHolders } from "./channels/holders.ts";
-import type { Alert, CustomAlert, TestResult } from "./contract/index.ts";
+import type { Alert, CustomAlert, LastingAlarm, TestResult } from "./contract/index.ts";
 import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
 import { AlertSender } from "./queue/alert-sender.ts";
 import { AlertState, type SavedState } from "./queue/alert-state.ts";
@@ -17,6 +17,7 @@ import { ConditionWatch } from "./sources/condition-watch.ts";
 import { ownConditions } from "./sources/conditions.ts";
 import { DepartureTracker } from "./sources/departures.ts";
 import { alertOfEvent } from "./sources/event-alerts.ts";
+import { LastingAlarms } from "./sources/lasting-alarms.ts";
 import { alertId, newAlert } from "./sources/new-alert.ts";
 import { OccurrenceTracker } from "./sources/occurrences.ts";
 import { Outages } from "./sources/outages.ts";
@@ -50,6 +51,7 @@ export class Alerting implements Service {
   readonly views: AlertViews;
   readonly #parts;
   readonly #occurrences: OccurrenceTracker;
+  readonly #lasting: LastingAlarms;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
   readonly #upkeep: Reconciler;
@@ -65,6 +67,7 @@ export class Alerting implements Service {
     const holders = channelHolders({ ...base, store });
     this.#parts = { ...base, store, state, holders, departures: new DepartureTracker({ ...base, state }) };
     this.#occurrences = new OccurrenceTracker(components.newId);
+    this.#lasting = new LastingAlarms(this.#parts);
     this.#upkeep = new Reconciler(components, {
       pass: () => this.#keepUp(),
       failureMessage: "Could not update the alert channels",
@@ -122,6 +125,23 @@ export class Alerting implements Service {
     return { channels, isSaved: await state.saved() };
   }
 
+  /** See `AlertSender.raise` in `ports.ts`. Resolves once it is on this node's disk, unless that is full. */
+  async raise(alarm: LastingAlarm): Promise<void> {
+    this.#lasting.raise(alarm);
+    this.#watchConditions();
+    await this.#parts.state.saved();
+  }
+
+  async clear(key: string, reason?: string): Promise<void> {
+    this.#lasting.clear(key, reason);
+    this.#watchConditions();
+    await this.#parts.state.saved();
+  }
+
+  raisedKeys(): readonly string[] {
+    return this.#lasting.raisedKeys();
+  }
+
   /** @returns the node that sends for this channel now, if any is alive. @throws MeshError NOT_FOUND */
   senderOf(name: string): NodeId | undefined {
     const { holders, nodes, store } = this.#parts;
@@ -141,7 +161,11 @@ export class Alerting implements Service {
     }
     return {
       sender,
-      problem: await this.#workerOf(channel).alertSender.test(channel, channel.secret.destination),
+      problem: await this.#workerOf(channel).alertSender.test(
+        channel,
+        channel.secret.destination,
+        store.displayNameOf(channel.record),
+      ),
     };
   }
 
@@ -212,16 +236,25 @@ export class Alerting implements Service {
     const channels = store.all();
     if (channels.length === 0) return;
     departures.tick();
-    const conditions = this.#occurrences.identify(ownConditions(this.#parts));
+    this.#watchConditions();
     for (const channel of channels) {
       const worker = this.#workerOf(channel);
       if (worker.secretDigest !== channel.record.secretDigest) worker.alertSender.retryNow();
       worker.secretDigest = channel.record.secretDigest;
-      worker.conditions.tick(channel.record, conditions);
       worker.outages.tick(channel);
       // The channel may have been paused, changed or deleted while this node was off.
       if (this.#isCaughtUp) worker.alertSender.tick(channel);
     }
+  }
+
+  #watchConditions(): void {
+    const conditions = [
+      ...this.#occurrences.identify(ownConditions(this.#parts)),
+      ...this.#lasting.occurrences(),
+    ];
+    for (const channel of this.store.all())
+      this.#workerOf(channel).conditions.tick(channel.record, conditions);
+    this.#lasting.prune();
   }
 
   #workerOf({ record }: StoredChannel): Worker {

@@ -4,6 +4,7 @@ import {
   describeChanges,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
+import { displayNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { StoredChannel } from "./channels/channel-store.ts";
 import {
@@ -19,7 +20,7 @@ import type { LazyAlerting } from "./procedures.ts";
 const savedChannelSchema = z.object({
   name: channelNameSchema,
   kind: channelKindSchema,
-  options: channelOptionsSchema,
+  options: channelOptionsSchema.extend({ displayName: displayNameSchema.optional() }),
   /** Left out if the node that made the backup was not a holder. */
   destination: destinationFieldsSchema.optional(),
 });
@@ -27,7 +28,10 @@ type SavedChannel = z.infer<typeof savedChannelSchema>;
 
 /** There is no `restore`: a channel needs the signature of a user who is logged in, and a trial restore must send nothing. */
 export function alertsBackupPart(alerting: LazyAlerting): BackupPart<{ channels: SavedChannel[] }> {
-  const current = async () => (await alerting.loadIfUsed())?.store.all().map(toSaved) ?? [];
+  const current = async () => {
+    const store = (await alerting.loadIfUsed())?.store;
+    return store?.all().map((channel) => toSaved(channel, store.displayNameOf(channel.record))) ?? [];
+  };
   return {
     name: "alerts",
     description: "Alert channels",
@@ -50,9 +54,13 @@ export function alertsBackupPart(alerting: LazyAlerting): BackupPart<{ channels:
   };
 }
 
-function toSaved({ record, secret }: StoredChannel): SavedChannel {
+function toSaved({ record, secret }: StoredChannel, displayName: string | undefined): SavedChannel {
   const { delaySeconds, kind, name, paused, topics } = record;
-  const saved = { name, kind, options: { topics, delaySeconds, paused } };
+  const saved = {
+    name,
+    kind,
+    options: { topics, delaySeconds, paused, ...(displayName && { displayName }) },
+  };
   if (secret === undefined) return saved;
   const { kind: _, ...destination } = secret.destination;
   return { ...saved, destination };

@@ -67,5 +67,8 @@ export function alertsFeature(context: AlertsContext & AlertStorage, ports: Aler
     async send(alert) {
       await (await alerting.loadIfUsed())?.send(alert);
     },
+    raise: async (alarm) => (await alerting.loadIfUsed())?.raise(alarm),
+    clear: async (key, reason) => (await alerting.loadIfUsed())?.clear(key, reason),
+    raisedKeys: async () => (await alerting.loadIfUsed())?.raisedKeys() ?? [],
   };
 }

@@ -3,12 +3,25 @@ import type { KnownNodes, MeshContext, UserSignatures } from "@pi-controller/fea
 import type { SealedMap } from "@pi-controller/feature/sealed-map";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { MeshEvent, MetricsSample, NodeId } from "@pi-controller/schema";
-import type { CustomAlert } from "./contract/index.ts";
+import type { CustomAlert, LastingAlarm } from "./contract/index.ts";
 
 /** The port through which rules send alerts. */
 export interface AlertSender {
   /** Queues an alert for every channel with the topic `rules`. Does nothing if there is none, and does not wait for delivery. */
   readonly send: (alert: CustomAlert) => Promise<void>;
+  /**
+   * Reports an alarm at once to every channel with the topic `rules`, unless its key is already raised on this node, even from
+   * before a restart. Does nothing in a mesh without channels.
+   */
+  readonly raise: (alarm: LastingAlarm) => Promise<void>;
+  /**
+   * Sends an all-clear to the channels that got the alarm. Does nothing unless the key is raised.
+   *
+   * @param reason why it ended, if the problem itself may not have, such as "The rule was deleted."
+   */
+  readonly clear: (key: string, reason?: string) => Promise<void>;
+  /** The keys that are raised on this node, so that a caller can clear those whose cause is gone. */
+  readonly raisedKeys: () => Promise<readonly string[]>;
 }
 
 export interface AlertsPorts {

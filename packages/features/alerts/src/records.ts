@@ -1,5 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
-import { sha256Schema, ulidSchema } from "@pi-controller/schema";
+import { displayNameSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { channelKindSchema, channelNameSchema, channelOptionsSchema } from "./contract/index.ts";
 
@@ -25,6 +25,15 @@ export const CHANNEL_KIND = "alert-channel";
 
 /** In the mesh document, by name. */
 export const channelsCollection = defineCollection({ name: "alert-channels", schema: channelRecordSchema });
+
+/**
+ * In the mesh document, by channel id. Release ca314f6b would strip a new field from the signed record, and then refuse its
+ * signature, so display names are kept apart.
+ */
+export const displayNamesCollection = defineCollection({
+  name: "alert-channel-names",
+  schema: z.object({ displayName: displayNameSchema }),
+});
 
 /** In a node's own document, by digest: the secrets that it holds. */
 export const holdingsCollection = defineCollection({

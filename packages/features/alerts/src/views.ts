@@ -9,7 +9,7 @@ import { byTime, MAX_RECENT, type Report, reportOf } from "./queue/journal.ts";
 import type { Ask } from "./requests.ts";
 
 export interface AlertViewsComponents extends Pick<AlertsContext, "nodes"> {
-  readonly store: Pick<ChannelStore, "all" | "get">;
+  readonly store: Pick<ChannelStore, "all" | "displayNameOf" | "get">;
   readonly holders: Pick<ChannelHolders, "of">;
   readonly state: Pick<AlertState, "journal">;
   readonly ask: Ask;
@@ -70,7 +70,8 @@ export class AlertViews {
   }
 
   async #view(channel: StoredChannel): Promise<ChannelView> {
-    const { holders, nodes } = this.#components;
+    const { holders, nodes, store } = this.#components;
+    const displayName = store.displayNameOf(channel.record);
     const { delaySeconds, kind, name, paused, to, topics } = channel.record;
     const unreachable = this.whyUnreachable(name);
     const report = await this.#report(channel, false);
@@ -82,6 +83,7 @@ export class AlertViews {
     const sender = (node: NodeId) => ({ node, name: nodes.nameOf(node), isAlive: nodes.isAlive(node) });
     return {
       ...{ name, kind, topics, delaySeconds, paused, to, problem },
+      ...(displayName && { displayName }),
       // Holders of release ca314f6b report no format, and have only JSON webhooks.
       format: kind === "webhook" && report !== undefined ? (report.format ?? "json") : null,
       state: paused ? "paused" : health,

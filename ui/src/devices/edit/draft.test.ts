@@ -1,6 +1,7 @@
 import type { DeviceSettings } from "@pi-controller/devices/contract";
 import { describe, expect, it } from "vitest";
-import { derivedName, onChip, settingsOf, valuesOf } from "./draft.ts";
+import { derivedName } from "../../forms/derived-name.ts";
+import { onChip, settingsOf, valuesOf } from "./draft.ts";
 
 describe("a device's draft", () => {
   it.each<DeviceSettings>([

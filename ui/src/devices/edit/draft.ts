@@ -1,6 +1,6 @@
 import { type DeviceKind, type SensorSource, sensorSourceSchema } from "@pi-controller/device-model";
 import { type DeviceSettings, type SettingName, settingsOfKind } from "@pi-controller/devices/contract";
-import { readGpio, slugOf, standardUnit } from "@pi-controller/schema";
+import { readGpio, standardUnit } from "@pi-controller/schema";
 import { numberIn } from "../../forms/filled-in.ts";
 import { typedMilliseconds, typedSeconds } from "../../forms/typed-duration.ts";
 
@@ -19,7 +19,6 @@ const TEXT_SETTINGS: readonly SettingName[] = [
   "pull",
   "ratePer",
 ];
-const MAX_NAME_LENGTH = 63;
 
 export function valuesOf({ kind: _kind, calibration: _calibration, ...settings }: DeviceSettings): Values {
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]));
@@ -50,21 +49,4 @@ function parsed(name: SettingName, text: string): unknown {
   if (name === "maxOnSeconds" || name === "intervalSeconds") return typedSeconds(text);
   if (name.endsWith("Ms")) return typedMilliseconds(text);
   return TEXT_SETTINGS.includes(name) ? text : numberIn(text);
-}
-
-/** A name that is not taken, such as `garden-pump` for "Garden pump". A second "Lamp" gets its room or a number. */
-export function derivedName(
-  kind: DeviceKind,
-  { displayName = "", room = "" }: Values,
-  taken: readonly string[],
-): string {
-  if (displayName.trim() === "") return "";
-  // Names in other scripts leave nothing to derive from.
-  const base = slugOf(displayName) || kind;
-  const shorten = (text: string, suffix = ""): string =>
-    slugOf(slugOf(text).slice(0, MAX_NAME_LENGTH - suffix.length)) + suffix;
-  let name = [shorten(base), shorten(`${room} ${base}`)].find((each) => !taken.includes(each));
-  for (let number = 2; name === undefined || taken.includes(name); number++)
-    name = shorten(base, `-${number}`);
-  return name;
 }

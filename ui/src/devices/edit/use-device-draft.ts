@@ -3,10 +3,11 @@ import type { NodeId } from "@pi-controller/schema";
 import type { Chip } from "@pi-controller/sensors/contract";
 import { useState } from "preact/hooks";
 import { useIdentity } from "../../context.ts";
+import { derivedName } from "../../forms/derived-name.ts";
 import type { ListedDevice } from "../live/device-store.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
 import { type Hardware, useHardware } from "../wiring/use-hardware.ts";
-import { derivedName, type Values, valuesOf } from "./draft.ts";
+import { type Values, valuesOf } from "./draft.ts";
 import { type PinChoice, pinChoiceOf } from "./pin-choice.ts";
 
 /** The state of the dialog, with suggestions filled in where the user has not chosen. */

@@ -37,7 +37,7 @@ export class ChannelEditor {
 
   /** @throws MeshError INVALID_ARGUMENT, ALREADY_EXISTS, RESOURCE_EXHAUSTED */
   create(input: ChannelCreation, call: Caller): Promise<void> {
-    const { name, kind, topics, delaySeconds, paused, ...fields } = input;
+    const { name, displayName, kind, topics, delaySeconds, paused, ...fields } = input;
     const { newId, store } = this.#components;
     return this.#change(async () => {
       const secret = newSecret(toDestination(kind, fields));
@@ -48,17 +48,15 @@ export class ChannelEditor {
         throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_CHANNELS} alert channels`);
       }
       const options = withOptions(DEFAULTS, { topics, delaySeconds, paused });
-      await this.#save(
-        { name, id: newId(), verb: "create", kind, ...options, ...describe(secret) },
-        call,
-        secret,
-      );
+      const id = newId();
+      await this.#save({ name, id, verb: "create", kind, ...options, ...describe(secret) }, call, secret);
+      await store.setDisplayName(id, displayName ?? null);
     });
   }
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND */
   update(input: ChannelUpdate, call: Caller): Promise<void> {
-    const { name, topics, delaySeconds, paused, ...fields } = input;
+    const { name, displayName, topics, delaySeconds, paused, ...fields } = input;
     return this.#change(async () => {
       const { record } = this.#components.store.get(name);
       const hasDestination = Object.values(fields).some((value) => value !== undefined);
@@ -73,14 +71,18 @@ export class ChannelEditor {
         ...(secret && describe(secret)),
       };
       await this.#save({ ...record, ...changes, verb: "update" }, call, secret);
+      if (displayName !== undefined) await this.#components.store.setDisplayName(record.id, displayName);
     });
   }
 
   /** @throws MeshError NOT_FOUND */
   delete(name: string, call: Caller): Promise<void> {
-    return this.#change(() =>
-      this.#save({ ...this.#components.store.get(name).record, verb: "delete", to: [] }, call),
-    );
+    return this.#change(async () => {
+      const { store } = this.#components;
+      const { record } = store.get(name);
+      await this.#save({ ...record, verb: "delete", to: [] }, call);
+      await store.setDisplayName(record.id, null);
+    });
   }
 
   /** Catches up first, so that a change builds on one that was just made at another node. */

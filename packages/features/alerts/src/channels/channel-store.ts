@@ -6,7 +6,13 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { deleteChannel } from "../contract/index.ts";
 import type { AlertsContext, SealedFile } from "../ports.ts";
-import { CHANNEL_KIND, type ChannelRecord, channelRecordSchema, channelsCollection } from "../records.ts";
+import {
+  CHANNEL_KIND,
+  type ChannelRecord,
+  channelRecordSchema,
+  channelsCollection,
+  displayNamesCollection,
+} from "../records.ts";
 import type { Ask } from "../requests.ts";
 import { type Secret, secretDigest, secretSchema } from "./destination.ts";
 
@@ -32,8 +38,10 @@ export function recordDigest(record: Omit<ChannelRecord, "signature">): string {
 export class ChannelStore {
   /** Includes deleted channels. */
   readonly settings: SecretSettings<ChannelRecord, Secret>;
+  readonly #documents: AlertsContext["documents"];
 
   constructor(components: ChannelStoreComponents) {
+    this.#documents = components.documents;
     const { calls, file } = components;
     this.settings = new SecretSettings(components, {
       kind: CHANNEL_KIND,
@@ -60,6 +68,17 @@ export class ChannelStore {
       .all()
       .filter(({ record }) => record.verb !== "delete")
       .sort((a, b) => (a.record.name < b.record.name ? -1 : 1));
+  }
+
+  displayNameOf({ id }: ChannelRecord): string | undefined {
+    return this.#documents.mesh.collection(displayNamesCollection).get(id)?.displayName;
+  }
+
+  /** Null removes it. */
+  async setDisplayName(id: string, displayName: string | null): Promise<void> {
+    const names = this.#documents.mesh.collection(displayNamesCollection);
+    if (displayName === (names.get(id)?.displayName ?? null)) return;
+    await (displayName === null ? names.delete(id) : names.put(id, { displayName }));
   }
 
   /** @throws MeshError NOT_FOUND */

@@ -201,3 +201,12 @@ describe("a destination", () => {
     expect(toDestination("email", { ...email, security: "tls" })).toMatchObject({ port: 465 });
   });
 });
+
+it("shows a display name on every node, and keeps it out of the signed record", async () => {
+  const mesh = await meshWithChannel("ab", { displayName: "My phone" });
+  await mesh.update("b", { paused: true });
+  expect((await mesh.view("b")).displayName).toBe("My phone");
+  expect(JSON.stringify(mesh.pi("b").channelsFile.all())).not.toContain("My phone");
+  await mesh.update("b", { displayName: null });
+  expect((await mesh.view("b")).displayName).toBeUndefined();
+});

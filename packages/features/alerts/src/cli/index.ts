@@ -13,6 +13,7 @@ import {
 
 const columns = [
   { title: "Name", of: ({ name }: ChannelView) => name },
+  { title: "Display name", of: ({ displayName }: ChannelView) => displayName ?? null, isOptional: true },
   {
     title: "Kind",
     of: ({ format, kind }: ChannelView) => (format && format !== "json" ? `${kind} (${format})` : kind),

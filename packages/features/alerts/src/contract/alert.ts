@@ -56,3 +56,9 @@ export interface CustomAlert {
   /** Cut to 1000 characters. */
   readonly text: string;
 }
+
+/** A problem that lasts until it is cleared. */
+export interface LastingAlarm extends Omit<CustomAlert, "id"> {
+  /** Identifies it on this node, such as `rule garage-open`. */
+  readonly key: string;
+}

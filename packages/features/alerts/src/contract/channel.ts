@@ -1,4 +1,5 @@
 import {
+  displayNameSchema,
   dnsLabelSchema,
   HOST_PORT_FORMS,
   nodeIdSchema,
@@ -101,6 +102,7 @@ export type ChannelOptions = z.infer<typeof channelOptionsSchema>;
 
 export const channelViewSchema = z.object({
   name: channelNameSchema,
+  displayName: displayNameSchema.optional(),
   kind: channelKindSchema,
   /** Null unless the kind is `webhook` and a node that has its secret is responding. */
   format: webhookFormatSchema.nullable().default(null),

@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { displayNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { alertViewSchema, MAX_TEXT_CHARACTERS, MAX_TITLE_CHARACTERS, severitySchema } from "./alert.ts";
 import {
@@ -12,7 +13,11 @@ import {
 
 const channelsPath = "/api/v1/alert-channels";
 const name = channelNameSchema.describe("The channel's name");
-const settings = { ...destinationFieldsSchema.shape, ...channelOptionsSchema.partial().shape };
+const settings = {
+  displayName: displayNameSchema.nullable().optional().describe("The name that people see, such as My phone"),
+  ...destinationFieldsSchema.shape,
+  ...channelOptionsSchema.partial().shape,
+};
 
 export const listAlerts = procedure({
   name: "alerts.list",

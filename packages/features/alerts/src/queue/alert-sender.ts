@@ -92,9 +92,13 @@ export class AlertSender {
   }
 
   /** @returns why the test message was not delivered, or null */
-  async test({ record }: StoredChannel, destination: Destination): Promise<string | null> {
+  async test(
+    { record }: StoredChannel,
+    destination: Destination,
+    displayName = record.name,
+  ): Promise<string | null> {
     const { newId, nodes, now, state, transport } = this.#components;
-    const message = testMessage(newId(), record.name, nodes.nameOf(nodes.self));
+    const message = testMessage(newId(), displayName, nodes.nameOf(nodes.self));
     const problem = await transport
       .deliver(destination, message)
       .then(([missed]) => missed?.problem ?? null, errorMessage);

@@ -2,8 +2,21 @@ import { isDeepStrictEqual } from "node:util";
 import { Reconciler } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { severitySchema } from "../contract/index.ts";
 import type { AlertsContext, SealedFile } from "../ports.ts";
 import { emptyJournal, type Journal, journalSchema } from "./journal.ts";
+
+const savedAlarmSchema = z.object({
+  key: z.string(),
+  /** The id of the alert that reports it. */
+  id: z.string(),
+  severity: severitySchema,
+  title: z.string(),
+  text: z.string(),
+  raisedMs: z.number(),
+  cleared: z.object({ atMs: z.number(), reason: z.string().optional() }).optional(),
+});
+export type SavedAlarm = z.infer<typeof savedAlarmSchema>;
 
 export const savedStateSchema = z.object({
   /** By channel id. A node that is not a holder has only its own alerts here. */
@@ -12,6 +25,8 @@ export const savedStateSchema = z.object({
   reported: z.record(ulidSchema, z.array(z.string())),
   /** Nodes whose peer announced its shutdown, and whether it meant to come back. */
   departures: z.record(nodeIdSchema, z.enum(["restart", "shutdown"])),
+  /** Lasting alarms that are raised, or whose all-clear a channel still needs. Release ca314f6b leaves this out. */
+  alarms: z.array(savedAlarmSchema).optional(),
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
 export type Departure = SavedState["departures"][NodeId];
@@ -74,6 +89,14 @@ export class AlertState {
 
   setReported(channel: string, problems: string[]): void {
     this.#change({ reported: { ...this.#state.reported, [channel]: problems } });
+  }
+
+  get alarms(): readonly SavedAlarm[] {
+    return this.#state.alarms ?? [];
+  }
+
+  setAlarms(alarms: SavedAlarm[]): void {
+    if (!isDeepStrictEqual(alarms, this.alarms)) this.#change({ alarms });
   }
 
   get departures(): Readonly<SavedState["departures"]> {

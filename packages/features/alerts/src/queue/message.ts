@@ -1,6 +1,6 @@
 import { zonedTimeText } from "@pi-controller/runtime";
 import { type Alert, MAX_TITLE_CHARACTERS, type Severity } from "../contract/index.ts";
-import { alertId, oneLine } from "../sources/new-alert.ts";
+import { alertId, allClearId, oneLine } from "../sources/new-alert.ts";
 import { idsOf, urgency } from "./journal.ts";
 
 /** The message that a receiver gets. */
@@ -61,18 +61,24 @@ export function composeMessage(
   dropped: number,
   timeZone?: string,
 ): Message {
-  const lead = alerts.reduce((best, alert) => (urgency(alert) > urgency(best) ? alert : best));
+  const ids = idsOf(alerts);
+  // The title must not announce an alarm that the same message ends.
+  const lead = mostUrgent(alerts.filter(({ id }) => !ids.includes(allClearId(id))));
   const more = alerts.length === 1 ? "" : ` (and ${alerts.length - 1} more)`;
   const loss = dropped === 0 ? [] : [`The queue was full, so at least ${dropped} other alerts were dropped.`];
   return {
-    id: alertId(...idsOf(alerts).sort()),
-    severity: lead.severity,
+    id: alertId(...ids.toSorted()),
+    severity: mostUrgent(alerts).severity,
     title: oneLine(lead.title, MAX_TITLE_CHARACTERS - more.length) + more,
     text: [...alerts.map((alert) => paragraphOf(alert, timeZone)), ...loss].join("\n\n"),
     alerts,
     sender,
     isTest: false,
   };
+}
+
+function mostUrgent(alerts: readonly Alert[]): Alert {
+  return alerts.reduce((best, alert) => (urgency(alert) > urgency(best) ? alert : best));
 }
 
 /** Shortens a message to a form, and to the receiver's limit. */

@@ -32,13 +32,19 @@ export class ConditionWatch {
     const keyOf = ({ isBad, key }: Occurrence) => `${key} ${isBad}`;
     const ages = this.#debouncer.observe(changed.map(keyOf));
     const due = changed.filter(
-      (each) => (ages.get(keyOf(each)) ?? 0) >= delaySeconds * 1_000 * (each.isBad ? 1 : RECOVERY_DELAYS),
+      (each) =>
+        each.confirmedMs !== undefined ||
+        (ages.get(keyOf(each)) ?? 0) >= delaySeconds * 1_000 * (each.isBad ? 1 : RECOVERY_DELAYS),
     );
     if (due.length === 0) return;
     const alerts = due.map((condition) => {
-      const recovery = { severity: "info", title: condition.recoveryTitle, text: "" } as const;
+      const recovery = {
+        severity: "info",
+        title: condition.recoveryTitle,
+        text: condition.recoveryText ?? "",
+      } as const;
       const fields = { ...condition, ...(condition.isBad ? {} : recovery) };
-      return newAlert({ ...fields, node: nodes.self }, now());
+      return newAlert({ ...fields, node: nodes.self }, condition.confirmedMs ?? now());
     });
     state.updateJournal(id, (journal) => enqueue(journal, alerts));
     // Devices that were deleted drop out here.

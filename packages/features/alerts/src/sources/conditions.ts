@@ -13,6 +13,9 @@ export interface Condition {
   readonly title: string;
   readonly text: string;
   readonly recoveryTitle: string;
+  readonly recoveryText?: string;
+  /** When it began or ended, if its source has already confirmed that. The channel's delay then does not apply. */
+  readonly confirmedMs?: number;
 }
 
 export interface ConditionSources

@@ -9,6 +9,11 @@ export function alertId(...parts: readonly (string | number)[]): string {
   return hash("sha256", JSON.stringify(parts)).slice(0, 20);
 }
 
+/** The id of the all-clear for a lasting alarm. It is derived, so that any holder can pair the two. */
+export function allClearId(alarmId: string): string {
+  return alertId("all-clear", alarmId);
+}
+
 export function oneLine(text: string, maxCharacters: number): string {
   return shorten(text.replace(UNPRINTABLE, " ").trim(), maxCharacters);
 }

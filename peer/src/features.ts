@@ -20,7 +20,7 @@ import { locationFeature, nodesFeature, timeZoneFeature } from "@pi-controller/n
 import { operationProcedures } from "@pi-controller/operations";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
-import { powerFeature } from "@pi-controller/power";
+import { type PowerPorts, powerFeature } from "@pi-controller/power";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { signaturesFeature } from "@pi-controller/signatures";
 import { linksFeature, topologyFeature } from "@pi-controller/topology";
@@ -63,7 +63,11 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     parts: () => features.flatMap(({ backupParts = [] }) => backupParts),
   });
   const address = meshAddressFeature(context(manifests.meshAddress));
-  const power = powerFeature(context(manifests.power), { pins, clusters: clusters.maintenance });
+  const power = powerFeature(context(manifests.power), {
+    pins,
+    clusters: clusters.maintenance,
+    deviceRemarks: lazyDeviceRemarks(member),
+  });
   const flags = flagsFeature(context(manifests.flags));
   const locksContext = context(manifests.locks);
   const clusterLocks = clusterLocksFeature(locksContext, clusters.access);
@@ -100,11 +104,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       apiUrls: member.apiUrls,
       certificate: () => security.certificates.served().leaf,
     }),
-    upgradesFeature({
-      ...context(manifests.upgrades),
-      runningVersion: productVersion(),
-      watchPackages: watchDpkg,
-    }),
+    createUpgrades(member, context),
     power,
     clusterLocks,
     locks,
@@ -143,6 +143,19 @@ function createTimeZone({ procedures }: Member, context: Context): MemberFeature
   return timeZoneFeature(context(manifests.roster), {
     zonedItems: async (call) => (await import("./member/zoned-items.ts")).zonedItems(procedures, call),
   });
+}
+
+function createUpgrades(member: Member, context: Context): MemberFeature {
+  return upgradesFeature({
+    ...context(manifests.upgrades),
+    runningVersion: productVersion(),
+    watchPackages: watchDpkg,
+    deviceRemarks: lazyDeviceRemarks(member),
+  });
+}
+
+function lazyDeviceRemarks({ procedures }: Member): PowerPorts["deviceRemarks"] {
+  return async (...args) => (await import("./member/device-remarks.ts")).deviceRemarks(procedures, ...args);
 }
 
 function createSecurity(member: Member): MemberFeature {

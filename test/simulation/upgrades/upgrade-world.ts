@@ -44,6 +44,7 @@ export class UpgradeWorld {
       machine.moreFeatures = (parts, clock) => {
         const { documents, membership, operations, procedures } = parts;
         const upgrades = upgradesFeature({
+          deviceRemarks: async () => [],
           clock,
           logger: silentLogger,
           host: hostOf(root) as Host,

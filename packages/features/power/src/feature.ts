@@ -65,7 +65,13 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
 
   async function plan(action: PowerAction, selection: NodeSelection, call: CallContext): Promise<Plan> {
     const survey = await surveyNodes({ ...context, protections }, selection, call);
-    return createPlan({ ...survey, action, clusters, self: nodes.self });
+    const planned = createPlan({ ...survey, action, clusters, self: nodes.self });
+    const devices = await ports.deviceRemarks(
+      survey.ready.map(({ id }) => id),
+      action,
+      call,
+    );
+    return { ...planned, remarks: [...devices, ...planned.remarks] };
   }
 
   const start =

@@ -1,10 +1,18 @@
 // This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
 import type { PlannedStep } from "@pi-controller/operations";
+import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
+import type { PowerAction } from "./contract/index.ts";
 
 export interface PowerPorts {
   readonly pins: PinsPort;
   readonly clusters: ClustersPort;
+  /** Sentences that say which of these nodes' devices go off and which come back, as far as the caller may see them. */
+  readonly deviceRemarks: (
+    nodes: readonly NodeId[],
+    action: PowerAction,
+    call: CallContext,
+  ) => Promise<readonly string[]>;
 }
 
 /** This node's pins. */

@@ -9,6 +9,7 @@ import { protectionsCollection } from "./protections.ts";
 
 const ports: PowerPorts = {
   pins: { countReserved: () => 0, pause: async () => undefined, resume: () => undefined },
+  deviceRemarks: async () => [],
   clusters: {
     clusterOf: () => undefined,
     countOwnPods: async () => 0,

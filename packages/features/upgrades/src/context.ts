@@ -1,10 +1,12 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import type { DeviceRemarksPort } from "./device-remarks.ts";
 import type { HoldWatchComponents } from "./hold-watch.ts";
 import type { OwnPackages } from "./ports.ts";
 
 export interface UpgradesContext
-  extends Pick<
+  extends DeviceRemarksPort,
+    Pick<
       FeatureContext,
       | "apiUrl"
       | "boardOf"

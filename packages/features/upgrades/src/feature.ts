@@ -12,6 +12,7 @@ import {
   startUpgrade,
   uploadPackage,
 } from "./contract/index.ts";
+import { withDeviceRemarks } from "./device-remarks.ts";
 import { holdWatch } from "./hold-watch.ts";
 import { NewVersionWatch } from "./new-version-watch.ts";
 import { NodeVersions } from "./node-versions.ts";
@@ -67,7 +68,9 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
         packages: await catalogue.views(),
         sharing: add.sharing,
       })),
-      implement(planUpgrade, async (wanted, context) => operations.preview(await planOf(wanted), context)),
+      implement(planUpgrade, async (wanted, context) =>
+        operations.preview(await withDeviceRemarks(peer, await planOf(wanted), context), context),
+      ),
       implement(startUpgrade, async ({ password, ...wanted }, context) => {
         await confirm(password, context);
         return operations.start(await planOf(wanted), context);

@@ -3,6 +3,7 @@ import { type Implementation, implement } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import type { UpgradesContext } from "../context.ts";
 import { listSystems, planSystemUpgrade, startSystemUpgrade } from "../contract/index.ts";
+import { withDeviceRemarks } from "../device-remarks.ts";
 import { NewVersionWatch } from "../new-version-watch.ts";
 import type { PeerHealthPort } from "../ports.ts";
 import type { UpgradeClient } from "../root/index.ts";
@@ -41,7 +42,9 @@ export function createSystemUpgrades(
   };
   const procedures: readonly Implementation[] = [
     implement(listSystems, async () => ({ items: [...systems.all()] })),
-    implement(planSystemUpgrade, (wanted, context) => operations.preview(planOf(wanted), context)),
+    implement(planSystemUpgrade, async (wanted, context) =>
+      operations.preview(await withDeviceRemarks(components, planOf(wanted), context), context),
+    ),
     implement(startSystemUpgrade, async ({ password, ...wanted }, context) => {
       await confirm(password, context);
       return operations.start(planOf(wanted), context);

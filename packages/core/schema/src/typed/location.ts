@@ -24,11 +24,12 @@ const HEMISPHERE_FIRST = new RegExp(`^([NSEW] ?${ANGLE})${GAP}(?<second>[NSEW] ?
  * @returns undefined for anything else
  */
 export function readLocation(typed: string): MeshLocation | undefined {
+  // Typographic marks are escaped, since one character outside Latin-1 doubles the memory of its bundle.
   const text = typed
-    .replace(/[º˚]/g, "°")
-    .replace(/[′’‘´]/g, "'")
-    .replace(/[″”“]|''/g, '"')
-    .replace(/[−–]/g, "-")
+    .replace(/[º\u02da]/g, "°")
+    .replace(/[\u2032\u2019\u2018´]/g, "'")
+    .replace(/[\u2033\u201d\u201c]|''/g, '"')
+    .replace(/[\u2212\u2013]/g, "-")
     .normalize("NFKC")
     .replace(/\s+/g, " ")
     .trim()
@@ -60,7 +61,9 @@ export function locationText({ latitude, longitude }: MeshLocation): string {
 /** @returns NaN if it has both a sign and a hemisphere, or 60 or more minutes or seconds */
 function degreesOf(text: string): number {
   const [, sign, ...parts] = new RegExp(ANGLE).exec(text) ?? [];
-  const [degrees = 0, minutes = 0, seconds = 0] = parts.map((part = "0") => Number(part.replace(",", ".")));
+  const [degrees = 0, minutes = 0, seconds = 0] = parts.map((part: string | undefined) =>
+    Number(part?.replace(",", ".") ?? 0),
+  );
   if ((sign === "-" && /[NSEW]/.test(text)) || minutes >= 60 || seconds >= 60) return Number.NaN;
   return (/[-SW]/.test(text) ? -1 : 1) * (degrees + minutes / 60 + seconds / 3_600);
 }

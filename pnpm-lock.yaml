@@ -199,6 +199,9 @@ importers:
       '@pi-controller/clusters':
         specifier: workspace:*
         version: link:../features/clusters
+      '@pi-controller/device-model':
+        specifier: workspace:*
+        version: link:../core/device-model
       '@pi-controller/devices':
         specifier: workspace:*
         version: link:../features/devices
@@ -888,6 +891,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/rules':
+        specifier: workspace:*
+        version: link:../../features/rules
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime

@@ -62,7 +62,7 @@ import * as mqttHeartbeat from "../../packages/features/mqtt/src/broker/heartbea
 import * as mqtt from "../../packages/features/mqtt/src/commands.ts";
 import * as pinChannel from "../../packages/features/pins/src/contract/schemas/channel.ts";
 import * as ledger from "../../packages/features/pins/src/ledger/decide.ts";
-import * as rules from "../../packages/features/rules/src/contract/schemas.ts";
+import * as rules from "../../packages/features/rules/src/contract/index.ts";
 import * as upgrades from "../../packages/features/upgrades/src/contract/index.ts";
 import * as upgradePlan from "../../packages/features/upgrades/src/plan-upgrade.ts";
 import * as podLogs from "../../packages/features/workloads/src/contract/logs.ts";
@@ -125,6 +125,8 @@ const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, value: 
     ["Age of an MQTT command", duration(mqttHeartbeat.MAX_COMMAND_AGE_MS)],
     ["Rules on a node", count(rules.MAX_RULES_PER_NODE)],
     ["Actions of a rule", count(rules.MAX_ACTIONS)],
+    ["Parts of a rule's condition", count(rules.MAX_CONDITION_PARTS)],
+    ["Outcomes that a rule keeps", count(rules.MAX_OUTCOMES)],
     ["A duration in a rule", duration(rules.WEEK_SECONDS * 1_000)],
   ],
   History: [

@@ -2,6 +2,7 @@
 import { sections } from "../../../packages/cli/src/home/sections.ts";
 import { type Field, fieldsOfObject, type ValueType } from "../../../packages/cli/src/input/fields.ts";
 import { settingDefaults, settingsOfKind } from "../../../packages/features/devices/src/contract/settings.ts";
+import { conditionSchema } from "../../../packages/features/rules/src/contract/conditions.ts";
 import { capitalized } from "../markdown.ts";
 import {
   boolean,
@@ -17,6 +18,7 @@ import {
 
 /** The part of JSON Schema that zod generates for these sections. */
 interface Generated {
+  readonly $ref?: string;
   readonly type?: string;
   readonly description?: string;
   readonly default?: unknown;
@@ -104,7 +106,24 @@ function objectOf({ properties = {}, required = [] }: Generated, readers: readon
   return object(title, fields);
 }
 
+let condition: Shape | undefined;
+
+/** One table for all levels of a condition. A list is short for `all`. */
+function conditionShape(): Shape {
+  if (condition !== undefined) return condition;
+  const fields: FileField[] = [];
+  const single: Shape = { ...object("Condition", fields), takesText: true };
+  condition = either(single, { kind: "list", of: single, takesOne: false });
+  const schema = (conditionSchema as Parameters<typeof fieldsOfObject>[0]).extend({});
+  fields.push(
+    ...objectOf(schema.toJSONSchema({ io: "input" }) as Generated, fieldsOfObject(schema), "Condition")
+      .fields,
+  );
+  return condition;
+}
+
 function shapeOf(generated: Generated, type: ValueType | undefined, title: string): Shape {
+  if (generated.$ref?.startsWith("#/$defs/Condition") === true) return conditionShape();
   const options = generated.oneOf ?? generated.anyOf;
   if (options !== undefined) {
     const shapes = options.map((option) => shapeOf(option, type, variantTitle(option, title)));

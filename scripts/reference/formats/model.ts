@@ -89,11 +89,18 @@ export function required(keys: string, shape: Shape, meaning: string): FileField
 }
 
 /** All objects in a shape, each once, parents first. */
-export function objectsIn(shape: Shape): ObjectShape[] {
-  if (shape.kind === "list" || shape.kind === "map") return objectsIn(shape.of);
-  if (shape.kind === "either") return [...new Set(shape.options.flatMap(objectsIn))];
-  if (shape.kind !== "object") return [];
-  return [...new Set([shape, ...shape.fields.flatMap((field) => objectsIn(field.shape))])];
+export function objectsIn(root: Shape): ObjectShape[] {
+  const found = new Set<ObjectShape>();
+  const visit = (shape: Shape): void => {
+    if (shape.kind === "list" || shape.kind === "map") visit(shape.of);
+    if (shape.kind === "either") for (const option of shape.options) visit(option);
+    // An object may contain itself, as a condition does.
+    if (shape.kind !== "object" || found.has(shape)) return;
+    found.add(shape);
+    for (const field of shape.fields) visit(field.shape);
+  };
+  visit(root);
+  return [...found];
 }
 
 /** The anchor of an object's heading, and its name among the definitions of a schema. */

@@ -302,7 +302,14 @@ export class Home {
       isAlive: (node: string) => !isGone(nodes, node),
     };
     const rules: RulesFeature = rulesFeature(
-      { ...context, nodes: knownNodes, evidence: { ...evidence, recallIntent }, timeZone: () => undefined },
+      {
+        ...context,
+        nodes: knownNodes,
+        evidence: { ...evidence, recallIntent },
+        timeZone: () => undefined,
+        location: () => undefined,
+        observePlace: () => () => {},
+      },
       { ...this.#rulesPorts(), devices: devices.directory },
       storeIn(machine.rulesFile),
     );

@@ -17,9 +17,9 @@ import { typedSeconds } from "../forms/typed-duration.ts";
 export interface ActionDraft {
   /** A stable key for rendering. */
   readonly key: number;
-  readonly type: Action["type"];
+  readonly type: Exclude<Action["type"], "wait">;
   readonly device: string;
-  readonly command: "on" | "off" | "toggle" | "number";
+  readonly command: string;
   readonly number: string;
   readonly forSeconds: string;
   readonly job: string;
@@ -37,7 +37,7 @@ export interface RuleDraft {
   /** The input, which for a thermostat is its sensor. */
   readonly device: string;
   readonly channel: string;
-  readonly to: "" | "on" | "off";
+  readonly to: string;
   readonly side: "above" | "below";
   /** For a thermostat, its target. */
   readonly threshold: string;
@@ -116,6 +116,7 @@ export function draftFor({ kind, name }: DeviceInfo): RuleDraft {
   return { ...newDraft(kind === "sensor" || kind === "counter" ? "reading" : "change"), device: name };
 }
 
+/** @param rule one that `isBasicRule` accepts; the editor has no fields for anything else */
 export function draftOf(rule: RuleSpec): RuleDraft {
   const { actions, displayName = "", enabled, name, node = "", onStale, thermostat, when } = rule;
   return {
@@ -128,7 +129,7 @@ export function draftOf(rule: RuleSpec): RuleDraft {
     onStale,
     staleAfterSeconds: textOf(rule.staleAfterSeconds),
     ...(when && triggerDraft(when)),
-    ...(actions && { actions: actions.map(actionDraft) }),
+    ...(actions && { actions: actions.filter((action) => action.type !== "wait").map(actionDraft) }),
     ...(thermostat && thermostatDraft(thermostat)),
   };
 }
@@ -153,7 +154,7 @@ function triggerDraft(when: Trigger): Partial<RuleDraft> {
   }
 }
 
-function actionDraft(action: Action, key: number): ActionDraft {
+function actionDraft(action: ActionOf<ActionDraft["type"]>, key: number): ActionDraft {
   if (action.type === "job") return { ...newAction(key), ...action };
   if (action.type === "alert") return { ...newAction(key), ...action, text: action.text ?? "" };
   const { device, forSeconds, value } = action;

@@ -1,4 +1,4 @@
-import { deleteRule, disableRule, enableRule, type Rule } from "@pi-controller/rules/contract";
+import { deleteRule, disableRule, enableRule, isBasicRule, type Rule } from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -14,6 +14,14 @@ const badges: Readonly<Record<Rule["status"], string>> = {
   suspended: "dead",
   unknown: "unknown",
 };
+
+function afterDeletion({ actions = [], keep, thermostat }: Rule): string {
+  if (thermostat !== undefined) return "Its output is switched off.";
+  if (keep !== undefined) return "What it keeps on is switched off.";
+  return actions.some(({ type }) => type === "wait")
+    ? "What it is waiting to switch off goes off at once."
+    : "Its devices stay as they are.";
+}
 
 interface Properties {
   readonly rule: Rule;
@@ -56,7 +64,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
         {may("update", "rules", name) && (
           <>
             <Button text={isRunning ? "Disable" : "Enable"} of={title} onClick={toggle} />
-            <Button text="Edit" of={title} onClick={onEdit} />
+            {isBasicRule(rule) && <Button text="Edit" of={title} onClick={onEdit} />}
           </>
         )}
         {may("delete", "rules", name) && (
@@ -74,9 +82,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
           onClose={() => setDeleting(false)}
         >
           <p>{describeRule(rule, names)}</p>
-          <p>
-            {rule.thermostat === undefined ? "Its devices stay as they are." : "Its output is switched off."}
-          </p>
+          <p>{afterDeletion(rule)}</p>
         </FormDialog>
       )}
     </li>

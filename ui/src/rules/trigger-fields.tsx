@@ -52,7 +52,7 @@ export function TriggerFields(properties: EditorProperties) {
 
 function ChangeFields({ devices, draft, onChange }: EditorProperties) {
   const field = fieldsOf(draft, onChange);
-  const kind = devices.find(({ name }) => name === draft.device)?.kind;
+  const device = devices.find(({ name }) => name === draft.device);
   return (
     <div class="field-grid">
       <DeviceField
@@ -63,8 +63,8 @@ function ChangeFields({ devices, draft, onChange }: EditorProperties) {
       <SelectField
         label="Change"
         choices={[
-          ["on", describeChange(kind, "on")],
-          ["off", describeChange(kind, "off")],
+          ["on", describeChange(device, "on")],
+          ["off", describeChange(device, "off")],
           ["", "any change"],
         ]}
         {...field("to", "when.to")}

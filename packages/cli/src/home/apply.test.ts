@@ -343,12 +343,39 @@ describe("values as people type them", () => {
       { at: "19:30", days: ["sat", "sun", "mon"], timeZone: "Europe/Berlin" },
       50,
     ],
+    ["type: time, at: Sunset - 30 min, timeZone: UTC", "on", { at: "sunset-30m" }, "on"],
+    ["type: time, at: 1 h after sunrise, timeZone: UTC", "on", { at: "sunrise+60m" }, "on"],
     ["type: change, device: door, to: Open", "true", { to: "off" }, "on"],
     ["type: reading, device: air, above: 21,5 °C", "Off", { above: 21.5 }, "off"],
   ])("stores a rule with %s in the API's form", async (typed, typedValue, when, value) => {
     const { apply, stored } = createMesh();
     await apply(rule(typed, "lamp", typedValue));
     expect(stored.rules.get("r")).toMatchObject({ when, actions: [{ value }] });
+  });
+
+  it("stores a standing rule in the API's form", async () => {
+    const { apply, stored } = createMesh();
+    const standing = `rules:
+  - name: standing
+    while:
+      - { device: door, is: Open, for: 10m }
+      - { after: 7:30 pm, before: sunrise + 1h, days: Sat-Sun }
+      - not: [{ device: air, above: 21.5 °C, below: 30 }]
+    keep: [{ device: lamp, value: 50% }]
+    offDelay: 2 min
+`;
+    await apply(standing + DEVICES);
+    expect(stored.rules.get("standing")).toMatchObject({
+      while: {
+        all: [
+          { device: "door", is: "open", forSeconds: 600 },
+          { after: "19:30", before: "sunrise+60m", days: ["sat", "sun"] },
+          { not: { all: [{ device: "air", above: 21.5, below: 30 }] } },
+        ],
+      },
+      keep: [{ device: "lamp", value: 50 }],
+      offDelaySeconds: 120,
+    });
   });
 
   it.each([

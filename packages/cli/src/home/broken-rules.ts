@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Caller, plainText } from "@pi-controller/cli-kit";
 import { ruleProblemsAfterEdit } from "@pi-controller/rules/after-edit";
-import { inputOf, listRules, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
+import { devicesOf, listRules, type RuleSpec } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
 import { devices, type Item, jobs, rules } from "./sections.ts";
@@ -40,9 +40,8 @@ export async function suspendedRulesText(mesh: Caller, plan: Plan): Promise<stri
 }
 
 function itemsUsedBy(rule: RuleSpec): string[] {
-  const deviceNames = [inputOf(rule), ...outputsOf(rule)].filter((name) => name !== undefined);
   return [
-    ...deviceNames.map((name) => `${devices.noun} ${name}`),
+    ...devicesOf(rule).map((name) => `${devices.noun} ${name}`),
     ...(rule.actions ?? []).flatMap((action) =>
       action.type === "job" ? [`${jobs.noun} ${action.job}`] : [],
     ),

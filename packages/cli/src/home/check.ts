@@ -6,7 +6,7 @@ import { checkInterlockAmong, checkWiring } from "@pi-controller/devices/checks"
 import { MAX_DEVICES_PER_NODE } from "@pi-controller/devices/contract";
 import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
 import { checkRule } from "@pi-controller/rules/checks";
-import { inputOf, MAX_RULES_PER_NODE, outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
+import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
 import { checkPins } from "./check-pins.ts";
 import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
@@ -141,8 +141,7 @@ async function checkRules(
       nameOf: (id: string) => nodes.find((node) => node.id === id)?.name ?? id,
     },
   };
-  const nodeOf = (spec: RuleSpec): string =>
-    spec.node ?? deviceOf(outputsOf(spec)[0] ?? inputOf(spec))?.node ?? "";
+  const nodeOf = (spec: RuleSpec): string => spec.node ?? deviceOf(devicesOf(spec)[0])?.node ?? "";
   checkCount({ problems }, plan.of(rules), MAX_RULES_PER_NODE, (spec) =>
     nodeOf(spec) === "" ? undefined : `rules on ${known.nodes.nameOf(nodeOf(spec))}`,
   );

@@ -1,5 +1,6 @@
 import { userIdSchema } from "@pi-controller/access/contract";
 import { type DurationField, durationField } from "@pi-controller/cli-kit";
+import { deviceNameSchema } from "@pi-controller/device-model";
 import { fencingTokenSchema, gpioValueSchema, reservationIdSchema } from "@pi-controller/pins/contract";
 import { type ProcedureDefinition, pathFields, subjectOf } from "@pi-controller/procedures/contract";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
@@ -114,7 +115,8 @@ function fieldsIn(
   return Object.entries(shape).flatMap(([name, given]): readonly Field[] => {
     const { schema, isNullable, isOptional, help } = unwrapped(given as z.ZodType);
     const path = [...above, name];
-    if (schema instanceof z.ZodObject && !isInside) return fieldsIn(schema.shape, path);
+    // Each level of a condition would repeat all of its flags.
+    if (schema instanceof z.ZodObject && !isInside && name !== "not") return fieldsIn(schema.shape, path);
     const flag = path.map(kebab).join(".");
     const duration = schema instanceof z.ZodNumber ? durationField(flag) : undefined;
     return [
@@ -218,7 +220,10 @@ function typeOf(schema: z.ZodType): ValueType {
 /** The words of a field that takes a number or a word, such as `on`, `off` or 40. Undefined for other fields. */
 function wordsBesideNumber(schema: z.ZodType): string[] | undefined {
   if (!(schema instanceof z.ZodUnion)) return undefined;
-  const others = schema.options.filter((option) => !(option instanceof z.ZodEnum));
+  // A device's name may stand for a number, and is passed on as it is.
+  const others = schema.options.filter(
+    (option) => !(option instanceof z.ZodEnum) && option !== deviceNameSchema,
+  );
   if (others.length !== 1 || !(others[0] instanceof z.ZodNumber)) return undefined;
   return schema.options.flatMap((option) => (option instanceof z.ZodEnum ? option.options.map(String) : []));
 }

@@ -1,8 +1,9 @@
 import {
+  readChoice,
+  readDayTime,
   readFraction,
   readGpio,
   readSize,
-  readTimeOfDay,
   readWeekdays,
   standardResource,
   standardTimeZone,
@@ -16,11 +17,15 @@ export type Notation = (text: string) => unknown;
 const BY_NAME: readonly (readonly [name: RegExp, notation: Notation])[] = [
   [/^gpio$|Gpio$/, readGpio],
   [/^resource$/, standardResource],
-  [/^at$/, readTimeOfDay],
+  [/^at$/, readDayTime],
   [/^timeZone$/, standardTimeZone],
   [/^dutyCycle$/, readFraction],
   [/Bytes$/, (text) => readSize(text)],
 ];
+
+function readState(text: string): string {
+  return readChoice(text, ["on", "off"]) ?? text.trim().toLowerCase();
+}
 
 /**
  * The notation of a field, or of the items of a list.
@@ -31,7 +36,10 @@ export function notationOf(name: string, siblings: readonly string[]): Notation 
   // Elsewhere, `unit` is a systemd unit, `days` is a number, and `pins` are Kubernetes device names.
   if (name === "unit")
     return siblings.includes("scale") || siblings.includes("gpio") ? standardUnit : undefined;
-  if (name === "days") return siblings.includes("at") ? readWeekdays : undefined;
+  if (name === "days")
+    return siblings.includes("at") || siblings.includes("after") ? readWeekdays : undefined;
+  if (name === "after" || name === "before") return siblings.includes("days") ? readDayTime : undefined;
+  if (name === "is" || name === "to") return siblings.includes("device") ? readState : undefined;
   if (name === "pins" || name === "devices")
     return siblings.includes("cpuCores") ? standardResource : undefined;
   return BY_NAME.find(([pattern]) => pattern.test(name))?.[1];

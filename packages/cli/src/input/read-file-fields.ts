@@ -75,7 +75,7 @@ class FileReader {
     const values = [...byName].map(([name, given]): [string, unknown] => {
       const below = fields.filter(({ path }) => path[depth] === name);
       const field = below.find(({ path }) => path.length === depth + 1);
-      const maps = given.flatMap(({ value }) => (value.kind === "map" ? [value] : []));
+      const maps = given.map(({ value }) => listAsAll(value, below)).filter((value) => value.kind === "map");
       if (field === undefined && below.length > 0 && maps.length === given.length) {
         const inner = maps.flatMap((map) => map.entries);
         return [name, this.object(inner, below, depth + 1)];
@@ -91,7 +91,8 @@ class FileReader {
     throw this.#problem(second?.line ?? 1, `${name} is set twice`);
   }
 
-  #value(node: TypedNode, type: ValueType, field: Field): unknown {
+  #value(given: TypedNode, type: ValueType, field: Field): unknown {
+    const node = type.kind === "object" ? listAsAll(given, type.fields) : given;
     if (node.kind === "scalar") return this.#scalar(node, type, field);
     if (node.kind === "list") {
       return type.kind === "list"
@@ -139,6 +140,14 @@ class FileReader {
   #problem(line: number, message: string): UsageError {
     return new UsageError(`${this.#file}, line ${line}: ${message}`);
   }
+}
+
+/** A list in place of a condition is short for `all`. @param fields those of the object that is expected */
+function listAsAll(node: TypedNode, fields: readonly Field[]): TypedNode {
+  const isCondition = fields.some(({ path, type }) => path.at(-1) === "all" && type.kind === "list");
+  if (node.kind !== "list" || !isCondition) return node;
+  const { line } = node;
+  return { kind: "map", line, entries: [{ key: "all", line, value: node }] };
 }
 
 /** Turns `network.pod-cidr: x`, as the flag is spelled, into `network: { pod-cidr: x }`. */

@@ -3,3 +3,4 @@ export * from "./device.ts";
 export type * from "./directory.ts";
 export * from "./quantities.ts";
 export * from "./sensor.ts";
+export * from "./words.ts";

@@ -15,6 +15,7 @@ const readTools = [
   "list_events",
   "read_logs",
   "read_devices",
+  "read_rules",
   "read_pins",
   "find_deployments",
   "wait_for",

@@ -1,6 +1,6 @@
 // Messages about rules that the web UI and pictl show when a device is edited.
 import { MeshError } from "@pi-controller/schema";
-import { inputOf, outputsOf, type Rule } from "./contract/index.ts";
+import { devicesOf, type Rule } from "./contract/index.ts";
 
 interface Components {
   readonly listRules: () => Promise<readonly Rule[]>;
@@ -20,14 +20,13 @@ export async function ruleProblemsAfterEdit(
   { listRules, sleep }: Components,
   devices: readonly { readonly name: string; readonly node: string }[],
 ): Promise<string[]> {
-  const devicesOf = (rule: Rule) =>
-    devices.filter(({ name }) => inputOf(rule) === name || outputsOf(rule).includes(name));
+  const editedOf = (rule: Rule) => devices.filter(({ name }) => devicesOf(rule).includes(name));
   const mayLag = (rule: Rule) =>
-    rule.status === "active" && devicesOf(rule).some(({ node }) => node !== rule.runsOn);
+    rule.status === "active" && editedOf(rule).some(({ node }) => node !== rule.runsOn);
   try {
     let rules = await listRules();
     if (rules.some(mayLag)) rules = await sleep(SPREAD_MS).then(listRules);
-    return rules.filter((rule) => devicesOf(rule).length > 0).flatMap(problemOf);
+    return rules.filter((rule) => editedOf(rule).length > 0).flatMap(problemOf);
   } catch (error) {
     // The edit has succeeded, and needs no right to list rules.
     if (!(error instanceof MeshError)) throw error;

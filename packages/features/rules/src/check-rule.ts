@@ -1,10 +1,23 @@
 // The checks of a rule that its schema cannot make.
-import type { DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
+import { commandsOf, type DeviceInfo } from "@pi-controller/device-model";
 import { didYouMean, isTimeZone } from "@pi-controller/runtime";
-import { type FieldProblem, MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import {
+  channelProblems,
+  conditionDeviceProblems,
+  conditionFormProblems,
+  type Devices,
+  numberProblems,
+  offsetProblems,
+  type Problems,
+  withDevice,
+  wordProblems,
+} from "./check-condition.ts";
 import {
   type ActionOf,
-  inputOf,
+  conditionOf,
+  inputsOf,
+  isCommandWord,
   outputsOf,
   type RuleSpec,
   type ThermostatSpec,
@@ -12,12 +25,13 @@ import {
 } from "./contract/index.ts";
 import { findCycle } from "./cycles.ts";
 import { channelOf, describeQuantity } from "./describe.ts";
+import { describeChoices } from "./describe-condition.ts";
 import type { RulesComponents } from "./ports.ts";
 
 export { rightsOf } from "./rights.ts";
 
-type Devices = Pick<DeviceDirectory, "get">;
-type Problems = Generator<FieldProblem, void>;
+/** The commands that name a state, which a standing rule can keep. */
+const STATE_COMMANDS: readonly string[] = ["on", "off", "open", "close"];
 
 /** Narrow, so that a file of rules can be checked without a peer. */
 interface Components {
@@ -57,18 +71,45 @@ export function checkRule(
     });
 }
 
-function* formProblems(components: Components, { actions, node, thermostat, when }: RuleSpec): Problems {
+function* formProblems(components: Components, spec: RuleSpec): Problems {
+  const { actions, node, when } = spec;
+  const given = (fields: readonly (keyof RuleSpec)[]) => fields.filter((field) => spec[field] !== undefined);
+  const [triggered, standing] = [
+    given(["when", "if", "actions"]),
+    given(["while", "keep", "offDelaySeconds"]),
+  ];
   if (node !== undefined && !components.nodes.all().includes(node))
     yield { field: "node", message: "must be a member of the mesh" };
-  if (thermostat !== undefined) {
-    if (when !== undefined || actions !== undefined)
-      yield { field: "thermostat", message: "cannot be combined with when or actions" };
-    return;
+  yield* conditionFormProblems(conditionOf(spec));
+  if (spec.thermostat !== undefined) {
+    if (triggered.length + standing.length > 0)
+      yield {
+        field: "thermostat",
+        message: `cannot be combined with ${describeChoices([...triggered, ...standing])}`,
+      };
+  } else if (standing[0] !== undefined && triggered.length > 0) {
+    const advice = "a rule has either when, if and actions, or while and keep";
+    yield { field: standing[0], message: `cannot be combined with ${describeChoices(triggered)}: ${advice}` };
+  } else if (standing.length > 0) {
+    yield* standingProblems(spec);
+  } else {
+    if (when === undefined)
+      yield { field: "when", message: "is required, unless the rule has while or is a thermostat" };
+    else yield* triggerProblems(components, when);
+    if (actions === undefined)
+      yield { field: "actions", message: "is required, unless the rule has while or is a thermostat" };
+    else if (actions.at(-1)?.type === "wait")
+      yield { field: `actions[${actions.length - 1}]`, message: "a wait must be followed by another action" };
   }
-  if (when === undefined) yield { field: "when", message: "is required, unless the rule is a thermostat" };
-  else yield* triggerProblems(components, when);
-  if (actions === undefined)
-    yield { field: "actions", message: "is required, unless the rule is a thermostat" };
+}
+
+function* standingProblems({ keep, while: condition }: RuleSpec): Problems {
+  if (condition === undefined) yield { field: "while", message: "is required for a standing rule" };
+  if (keep === undefined) yield { field: "keep", message: "is required for a standing rule" };
+  for (const [index, { device }] of (keep ?? []).entries()) {
+    if (keep?.findIndex((each) => each.device === device) !== index)
+      yield { field: `keep[${index}].device`, message: `${device} appears twice` };
+  }
 }
 
 function* triggerProblems({ eventLog }: Components, when: Trigger): Problems {
@@ -78,6 +119,7 @@ function* triggerProblems({ eventLog }: Components, when: Trigger): Problems {
     yield { field: "when.to", message: "is required with forSeconds" };
   if (when.type === "time" && !isTimeZone(when.timeZone))
     yield { field: "when.timeZone", message: "must be an IANA time zone such as Europe/Berlin" };
+  if (when.type === "time") yield* offsetProblems(when.at, "when.at");
   if (when.type !== "event") return;
   if (!eventLog.types().includes(when.event))
     yield {
@@ -94,31 +136,41 @@ export function* deviceProblems(
   spec: RuleSpec,
   node: NodeId,
 ): Problems {
-  const { actions = [], thermostat, when } = spec;
+  const { actions = [], keep = [], thermostat, when } = spec;
   if (thermostat !== undefined) yield* thermostatProblems(devices, thermostat);
-  if (when?.type === "change") yield* withDevice(devices, when.device, "when.device", changeProblem);
+  if (when?.type === "change") {
+    yield* withDevice(devices, when.device, "when.device", changeProblem);
+    yield* wordProblems(devices.get(when.device), undefined, when.to, "when.to");
+  }
   if (when?.type === "reading") {
     yield* withDevice(devices, when.device, "when.device");
     yield* channelProblems(devices.get(when.device), when.channel, "when.channel");
   }
+  yield* conditionDeviceProblems(devices, conditionOf(spec));
   yield* stalenessProblems(devices, spec);
   for (const [index, action] of actions.entries()) {
-    if (action.type === "set") yield* setProblems(devices, action, `actions[${index}]`);
+    if (action.type === "set") yield* settingProblems(devices, action, `actions[${index}]`, "set");
   }
+  for (const [index, entry] of keep.entries())
+    yield* settingProblems(devices, entry, `keep[${index}]`, "keep");
+  const outputsField = thermostat ? "thermostat.output" : keep.length > 0 ? "keep" : "actions";
   for (const output of outputsOf(spec)) {
     const home = devices.get(output)?.node ?? node;
     if (home === node) continue;
     const message = `${output} is on ${nodes.nameOf(home)}, but the rule runs on ${nodes.nameOf(node)} and can only set devices there`;
-    yield { field: spec.node === node ? "node" : thermostat ? "thermostat.output" : "actions", message };
+    yield { field: spec.node === node ? "node" : outputsField, message };
   }
 }
 
 /** A reading that goes stale before the next one is due would switch the outputs back and forth. */
 function* stalenessProblems(devices: Devices, spec: RuleSpec): Problems {
-  const { intervalSeconds = 0, kind, name } = devices.get(inputOf(spec) ?? "") ?? {};
-  if (kind !== "sensor" || (spec.staleAfterSeconds ?? Number.POSITIVE_INFINITY) > intervalSeconds) return;
-  const message = `readings must stay fresh for longer than the ${intervalSeconds} s between two readings of ${name}`;
-  yield { field: "staleAfterSeconds", message };
+  if (spec.staleAfterSeconds === undefined) return;
+  for (const input of inputsOf(spec)) {
+    const { intervalSeconds = 0, kind } = devices.get(input) ?? {};
+    if (kind !== "sensor" || spec.staleAfterSeconds > intervalSeconds) continue;
+    const message = `readings must stay fresh for longer than the ${intervalSeconds} s between two readings of ${input}`;
+    yield { field: "staleAfterSeconds", message };
+  }
 }
 
 function changeProblem({ kind, name }: DeviceInfo): string | undefined {
@@ -153,44 +205,42 @@ function* rangeProblems(sensor: DeviceInfo | undefined, spec: ThermostatSpec): P
     };
 }
 
-function* setProblems(
+/** @param form a standing rule keeps a state, which rules out commands such as `toggle` */
+function* settingProblems(
   devices: Devices,
-  { device, forSeconds, value }: ActionOf<"set">,
+  { device: name, forSeconds, value }: Omit<ActionOf<"set">, "type">,
   field: string,
+  form: "set" | "keep",
 ): Problems {
-  yield* withDevice(devices, device, `${field}.device`, ({ kind }) =>
-    ["switch", "dimmer", "servo"].includes(kind)
-      ? undefined
-      : `must be an output, but ${device} is a ${kind}`,
-  );
+  yield* withDevice(devices, name, `${field}.device`, (info) => {
+    if (commandsOf(info) === undefined) return `must be an output, but ${name} is a ${info.kind}`;
+    return form === "keep" && info.momentary === true
+      ? `${name} is momentary, so it cannot be kept`
+      : undefined;
+  });
   if (forSeconds !== undefined && value === "off")
     yield { field: `${field}.forSeconds`, message: "cannot be combined with off" };
-  const channel = devices.get(device)?.channels[0];
-  if (typeof value !== "number" || channel === undefined) return;
-  const { min = 0, max = 1 } = channel;
-  if (channel.type === "binary" && value !== 0 && value !== 1)
-    yield { field: `${field}.value`, message: "must be on, off or toggle" };
-  else if (value < min || value > max)
-    yield { field: `${field}.value`, message: `must be from ${min} to ${max}` };
-}
-
-function* channelProblems(
-  device: DeviceInfo | undefined,
-  channel: string | undefined,
-  field: string,
-): Problems {
-  const names = device?.channels.map(({ name }) => name);
-  if (channel !== undefined && names?.includes(channel) === false)
-    yield { field, message: `must be one of ${names.join(", ")}` };
-}
-
-function* withDevice(
-  devices: Devices,
-  name: string,
-  field: string,
-  check?: (device: DeviceInfo) => string | undefined,
-): Problems {
   const device = devices.get(name);
-  const message = device === undefined ? `there is no device named ${name}` : check?.(device);
-  if (message !== undefined) yield { field, message };
+  const commands = device && commandsOf(device);
+  const channel = device?.channels[0];
+  if (commands === undefined || channel === undefined) return;
+  if (forSeconds !== undefined && !commands.canBeTimed)
+    yield { field: `${field}.forSeconds`, message: `does not apply to a ${device?.kind}` };
+  const words: readonly string[] = commands.words.filter(
+    (word) => form === "set" || STATE_COMMANDS.includes(word),
+  );
+  const isBinary = channel.type === "binary";
+  const { min = -Infinity, max = Infinity } = channel;
+  const choices = describeChoices(isBinary ? words : [...words, "a number", "the name of a number device"]);
+  const wrong = { field: `${field}.value`, message: `must be ${choices}` };
+  if (typeof value === "number") {
+    if (isBinary && value !== 0 && value !== 1) yield wrong;
+    else if (value < min || value > max) yield { ...wrong, message: `must be from ${min} to ${max}` };
+  } else if (isBinary || isCommandWord(value)) {
+    if (!words.includes(value)) yield wrong;
+  } else if (devices.get(value) === undefined) {
+    yield { ...wrong, message: `must be ${choices}, but there is no device named ${value}` };
+  } else {
+    yield* numberProblems(devices, value, channel.unit, wrong.field);
+  }
 }

@@ -1,4 +1,14 @@
-import type { Action, RuleSpec, Trigger } from "./contract/index.ts";
+import {
+  type Action,
+  conditionOf,
+  isOff,
+  outputsOf,
+  partsOf,
+  type RuleSpec,
+  type Trigger,
+  thresholdDevicesOf,
+  valueDevicesOf,
+} from "./contract/index.ts";
 
 /**
  * Finds the shortest chain of enabled rules by which `rule` can trigger itself.
@@ -21,18 +31,41 @@ export function findCycle(rule: RuleSpec, others: readonly RuleSpec[]): string[]
   return undefined;
 }
 
-/** Nothing triggers a thermostat, because no rule can set a sensor. */
-function canTrigger({ actions = [] }: RuleSpec, { when }: RuleSpec): boolean {
-  return when !== undefined && actions.some((action) => canCause(action, when));
+/** Nothing triggers a thermostat, because no rule can set a sensor. An `if` triggers nothing either. */
+function canTrigger(cause: RuleSpec, rule: RuleSpec): boolean {
+  const { when } = rule;
+  if (rule.while !== undefined) {
+    const inCondition = partsOf(conditionOf(rule)).flatMap(({ condition }) => [
+      watchedOutputOf(condition),
+      ...thresholdDevicesOf(condition),
+    ]);
+    const watched = [...inCondition, ...valueDevicesOf(rule)];
+    return outputsOf(cause).some((output) => watched.includes(output));
+  }
+  if (when === undefined) return false;
+  // An output can change either way when a demand begins or ends.
+  const isKept =
+    "device" in when && cause.keep?.some(({ device }) => device === watchedOutputOf(when)) === true;
+  return isKept || cause.actions?.some((action) => canCause(action, when)) === true;
+}
+
+/** The temperature of a thermostat comes from its sensor, so commands do not change it. */
+function watchedOutputOf({
+  channel,
+  device,
+}: {
+  readonly channel?: string | undefined;
+  readonly device?: string | undefined;
+}): string | undefined {
+  return channel === "temperature" ? undefined : device;
 }
 
 function canCause(action: Action, when: Trigger): boolean {
   if (when.type === "time") return false;
   if (when.type === "event") return canEmit(action, when.event, when.job);
-  if (action.type !== "set" || action.device !== when.device) return false;
+  if (action.type !== "set" || action.device !== watchedOutputOf(when)) return false;
   // Whatever is switched on may go off again by a timer, so only switching off rules anything out.
-  const isOff = action.value === "off" || action.value === 0;
-  return !(isOff && when.type === "change" && when.to === "on");
+  return !(isOff(action.value) && when.type === "change" && when.to === "on");
 }
 
 function canEmit(action: Action, event: string, job: string | undefined): boolean {

@@ -2,44 +2,56 @@
 import {
   channelOf,
   type DeviceInfo,
-  type DeviceKind,
   describeQuantity,
   describeSeconds,
+  meansOn,
+  stateWordsOf,
 } from "@pi-controller/device-model";
+import { parseDayTime, weekdays } from "./contract/conditions.ts";
 import {
   type Action,
-  inputOf,
-  outputsOf,
+  type Keep,
   type RuleSpec,
   type ThermostatSpec,
   type Trigger,
-  type Weekday,
-  weekdays,
+  type Value,
 } from "./contract/schemas.ts";
+import { inputOf, inputsOf, isOff, outputsOf } from "./contract/uses.ts";
+import {
+  describeCondition,
+  describeDays,
+  describeDayTime,
+  labelOf,
+  describeList as list,
+  type Names,
+} from "./describe-condition.ts";
 
-export { channelOf, describeQuantity, describeSeconds };
+export { channelOf, describeCondition, describeQuantity, describeSeconds, type Names };
 
-/** Looks up what a rule refers to. Without an answer, a sentence uses the name or id. */
-export interface Names {
-  device?(name: string): DeviceInfo | undefined;
-  node?(id: string): string;
-}
-
-const STATE_WORDS: Partial<Record<DeviceKind, Record<"on" | "off", string>>> = {
-  button: { on: "is pressed", off: "is released" },
-  contact: { on: "closes", off: "opens" },
+const CHANGES: Readonly<Record<string, string>> = {
+  on: "turns on",
+  off: "turns off",
+  open: "opens",
+  closed: "closes",
 };
-const list = (items: readonly string[]): string => new Intl.ListFormat("en-GB").format(items);
 
 /** For example "When Door opens, switch Light on for 5 minutes." */
-export function describeRule({ actions = [], thermostat, when }: RuleSpec, names: Names = {}): string {
+export function describeRule(spec: RuleSpec, names: Names = {}): string {
+  const { actions = [], keep = [], offDelaySeconds, thermostat, when } = spec;
   if (thermostat !== undefined) return describeThermostat(thermostat, names);
+  if (spec.while !== undefined) {
+    const delay =
+      offDelaySeconds === undefined ? "" : `, and for ${describeSeconds(offDelaySeconds)} afterwards`;
+    return `While ${describeCondition(spec.while, names)}${delay}, keep ${list(keep.map((each) => describeKeep(each, names)))}.`;
+  }
   if (when === undefined) return "";
-  return `${describeTrigger(when, names)}, ${list(actions.map((action) => describeAction(action, names)))}.`;
+  const condition = spec.if === undefined ? "" : `, if ${describeCondition(spec.if, names)}`;
+  return `${describeTrigger(when, names)}${condition}, ${list(actions.map((action) => describeAction(action, names)))}.`;
 }
 
 /** Describes a rule's behaviour without its input. Undefined if it lacks an input or outputs. */
 export function describeFallback(spec: RuleSpec, names: Names = {}): string | undefined {
+  if (spec.while !== undefined) return describeStandingFallback(spec, names);
   const input = inputOf(spec);
   const outputs = outputsOf(spec).map((name) => labelOf(name, names));
   if (input === undefined || outputs.length === 0) return undefined;
@@ -48,15 +60,34 @@ export function describeFallback(spec: RuleSpec, names: Names = {}): string | un
   return `If ${labelOf(input, names)} fails or goes stale, ${outcome}.`;
 }
 
+function describeStandingFallback(spec: RuleSpec, names: Names): string | undefined {
+  const { keep = [], onStale } = spec;
+  if (inputsOf(spec).length === 0) return undefined;
+  const kept = keep
+    .filter(({ value }) => isOff(value) === (onStale === "off"))
+    .map((each) => describeKeep(each, names));
+  const outcome =
+    onStale === "keep"
+      ? "change nothing"
+      : kept.length === 0
+        ? "the rule does not apply"
+        : `keep ${list(kept)}`;
+  return `If the condition is unknown, ${outcome}.`;
+}
+
 /** For example "opens". */
-export function describeChange(kind: DeviceKind | undefined, to: "on" | "off" | undefined): string {
-  return to === undefined ? "changes" : ((kind && STATE_WORDS[kind]?.[to]) ?? `turns ${to}`);
+export function describeChange(device: DeviceInfo | undefined, to: string | undefined): string {
+  if (to === undefined) return "changes";
+  const channel = device?.channels[0];
+  const isOn = meansOn(to, channel);
+  const word = channel === undefined || isOn === undefined ? to : stateWordsOf(channel)[isOn ? 1 : 0];
+  return Object.hasOwn(CHANGES, word) ? `${CHANGES[word]}` : `is ${word}`;
 }
 
 export function describeTrigger(when: Trigger, names: Names): string {
   switch (when.type) {
     case "change": {
-      const change = describeChange(names.device?.(when.device)?.kind, when.to);
+      const change = describeChange(names.device?.(when.device), when.to);
       const stays = when.forSeconds === undefined ? "" : ` and stays that way${during(when.forSeconds)}`;
       return `When ${labelOf(when.device, names)} ${change}${stays}`;
     }
@@ -72,19 +103,39 @@ export function describeTrigger(when: Trigger, names: Names): string {
       const node = when.node === undefined ? "" : ` on ${names.node?.(when.node) ?? when.node}`;
       return `When the event ${when.event} happens${job}${node}`;
     }
-    case "time":
-      return `At ${when.at} (${when.timeZone}) ${describeDays(when.days ?? weekdays)}`;
+    case "time": {
+      const { from, minutes } = parseDayTime(when.at);
+      const days = describeDays(when.days ?? weekdays);
+      if (from === "midnight") return `At ${when.at} (${when.timeZone}) ${days}`;
+      return `${minutes === 0 ? "At " : ""}${describeDayTime(when.at)} ${days}`;
+    }
   }
 }
 
 function describeAction(action: Action, names: Names): string {
   if (action.type === "job") return `run the job ${action.job}`;
   if (action.type === "alert") return `send the alert “${action.title}”`;
+  if (action.type === "wait") return `wait ${describeSeconds(action.forSeconds)}`;
   const { device, forSeconds, value } = action;
   const label = labelOf(device, names);
-  if (value === "toggle") return `toggle ${label}${during(forSeconds)}`;
-  if (typeof value === "string") return `switch ${label} ${value}${during(forSeconds)}`;
-  return `set ${label} to ${describeQuantity(value, names.device?.(device)?.channels[0])}${during(forSeconds)}`;
+  if (value === "toggle" || value === "open" || value === "close" || value === "stop")
+    return `${value} ${label}${during(forSeconds)}`;
+  if (value === "on" || value === "off") return `switch ${label} ${value}${during(forSeconds)}`;
+  return `set ${label} to ${describeValue(device, value, names)}${during(forSeconds)}`;
+}
+
+function describeKeep({ device, value }: Keep, names: Names): string {
+  const label = labelOf(device, names);
+  if (value === "close") return `${label} closed`;
+  return value === "on" || value === "off" || value === "open"
+    ? `${label} ${value}`
+    : `${label} at ${describeValue(device, value, names)}`;
+}
+
+function describeValue(device: string, value: Value, names: Names): string {
+  return typeof value === "number"
+    ? describeQuantity(value, names.device?.(device)?.channels[0])
+    : labelOf(value, names);
 }
 
 function describeThermostat(thermostat: ThermostatSpec, names: Names): string {
@@ -94,18 +145,6 @@ function describeThermostat(thermostat: ThermostatSpec, names: Names): string {
   return `Keep ${labelOf(sensor, names)} at ${band} by ${mode}ing with ${labelOf(output, names)}.`;
 }
 
-function describeDays(days: readonly Weekday[]): string {
-  const chosen = weekdays.filter((day) => days.includes(day));
-  if (chosen.length === weekdays.length) return "every day";
-  if (chosen.join() === "mon,tue,wed,thu,fri") return "on weekdays";
-  if (chosen.join() === "sat,sun") return "at weekends";
-  return `on ${list(chosen.map((day) => day.charAt(0).toUpperCase() + day.slice(1)))}`;
-}
-
 function during(seconds: number | undefined): string {
   return seconds === undefined ? "" : ` for ${describeSeconds(seconds)}`;
-}
-
-function labelOf(device: string, names: Names): string {
-  return names.device?.(device)?.displayName ?? device;
 }

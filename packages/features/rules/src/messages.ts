@@ -2,7 +2,7 @@
 import { procedure, type Right } from "@pi-controller/procedures/contract";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { ruleNameSchema, ruleSchema } from "./contract/index.ts";
+import { explanationSchema, ruleNameSchema, ruleSchema } from "./contract/index.ts";
 import { signedRuleSchema } from "./published.ts";
 
 const at = ({ node }: { node: NodeId }): NodeId => node;
@@ -87,9 +87,28 @@ export const getAtNode = procedure({
   at,
 });
 
+export const explainAtNode = procedure({
+  name: "rule-node.explain",
+  summary: "Explain a rule of this node",
+  input: target,
+  output: explanationSchema,
+  right: may("get"),
+  at,
+});
+
 export const listAtNode = procedure({
-  name: "rule-node.list",
+  name: "rule-node.list-all",
   summary: "List the rules of this node",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: z.array(ruleSchema),
+  right: { verb: "list", resource: "rules" },
+  at,
+});
+
+/** Releases without conditions know only this one, and drop a whole answer that has a rule which they cannot read. */
+export const listBasicAtNode = procedure({
+  name: "rule-node.list",
+  summary: "List the rules of this node that releases without conditions can read",
   input: z.strictObject({ node: nodeIdSchema }),
   output: z.array(ruleSchema),
   right: { verb: "list", resource: "rules" },

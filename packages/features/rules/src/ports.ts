@@ -12,7 +12,17 @@ type Context = MeshContext<typeof manifest>;
 export interface RulesContext
   extends Pick<
     Context,
-    "calls" | "caughtUp" | "clock" | "logger" | "newId" | "nodes" | "now" | "random" | "timeZone"
+    | "calls"
+    | "caughtUp"
+    | "clock"
+    | "location"
+    | "logger"
+    | "newId"
+    | "nodes"
+    | "now"
+    | "observePlace"
+    | "random"
+    | "timeZone"
   > {
   readonly documents: {
     readonly own: Pick<Context["documents"]["own"], "collection">;

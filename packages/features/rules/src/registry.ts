@@ -1,11 +1,13 @@
 import { signRecord } from "@pi-controller/feature/signing";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, sleepUntilWoken } from "@pi-controller/runtime";
-import { type ErrorCode, fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { type ErrorCode, fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { placeProblems } from "./check-condition.ts";
 import { checkRule } from "./check-rule.ts";
 import {
-  inputOf,
-  outputsOf,
+  devicesOf,
+  type Explanation,
+  isBasicRule,
   type Rule,
   type RuleRequest,
   type RuleSpec,
@@ -33,13 +35,11 @@ export class Registry {
   }
 
   async list(device: string | undefined, call: CallContext): Promise<Rule[]> {
-    const { calls } = this.#components;
-    const isWanted = (spec: RuleSpec): boolean =>
-      device === undefined || inputOf(spec) === device || outputsOf(spec).includes(device);
+    const isWanted = (spec: RuleSpec): boolean => device === undefined || devicesOf(spec).includes(device);
     const wanted = publishedRules(this.#components).filter(({ spec }) => isWanted(spec));
     const rules = await Promise.all(
       [...Map.groupBy(wanted, ({ node }) => node)].map(([node, published]) =>
-        this.#withStatus(node, published, () => calls.call(messages.listAtNode, { node }, briefly(call))),
+        this.#withStatus(node, published, () => this.#listAt(node, briefly(call))),
       ),
     );
     return rules.flat().sort((one, other) => one.name.localeCompare(other.name));
@@ -53,6 +53,22 @@ export class Registry {
     ]);
     if (rule === undefined) throw notFound(name);
     return rule;
+  }
+
+  async explain(name: string, call: CallContext): Promise<Explanation> {
+    const { node } = this.#find(name);
+    return this.#components.calls
+      .call(messages.explainAtNode, { node, name }, call)
+      .catch((error: unknown) => {
+        throw hasCode(error, "UNIMPLEMENTED") ? this.#tooOld(node, "explain its rules") : error;
+      });
+  }
+
+  /** @throws MeshError as saving the rule would, except about its name and its jobs */
+  async preview(request: RuleRequest, call: CallContext): Promise<Explanation> {
+    const spec = ruleWithTimeZone(request, () => this.#meshTimeZone());
+    this.#check(spec, this.#nodeFor(spec, this.#components.nodes.self), call);
+    return (await import("./explain.ts")).explain(this.#components, spec);
   }
 
   async create(request: RuleRequest, call: CallContext): Promise<Rule> {
@@ -129,13 +145,41 @@ export class Registry {
   }
 
   #nodeFor(spec: RuleSpec, fallback: NodeId): NodeId {
-    const device = outputsOf(spec)[0] ?? inputOf(spec);
+    const [device] = devicesOf(spec);
     return (
       spec.node ?? (device === undefined ? undefined : this.#components.devices.get(device)?.node) ?? fallback
     );
   }
 
+  #listAt(node: NodeId, call: CallContext): Promise<Rule[]> {
+    const { calls } = this.#components;
+    return calls.call(messages.listAtNode, { node }, call).catch((error: unknown) => {
+      if (!hasCode(error, "UNIMPLEMENTED")) throw error;
+      return calls.call(messages.listBasicAtNode, { node }, call);
+    });
+  }
+
+  #tooOld(node: NodeId, what: string): MeshError {
+    return new MeshError(
+      "FAILED_PRECONDITION",
+      `${this.#components.nodes.nameOf(node)} runs an older version, which cannot ${what}. Update it first`,
+    );
+  }
+
   async #checkAndSign(spec: RuleSpec, node: NodeId, call: CallContext): Promise<messages.Submission> {
+    this.#check(spec, node, call);
+    if (!isBasicRule(spec) && node !== this.#components.nodes.self) {
+      // An older node would only complain about unknown fields. Any other error shows when the rule is sent.
+      await this.#components.calls
+        .call(messages.listAtNode, { node }, briefly(call))
+        .catch((error: unknown) => {
+          if (hasCode(error, "UNIMPLEMENTED")) throw this.#tooOld(node, "run conditions, waits or sun times");
+        });
+    }
+    return this.#sign(spec, node, call);
+  }
+
+  #check(spec: RuleSpec, node: NodeId, call: CallContext): void {
     // Rights come first, so that the other errors tell nothing about devices that the user may not see.
     for (const access of rightsOf(spec, this.#components.rights)) demand(call.requester, access);
     checkRule(
@@ -144,7 +188,12 @@ export class Registry {
       node,
       publishedRules(this.#components).map((rule) => rule.spec),
     );
-    return this.#sign(spec, node, call);
+    const { location, timeZone } = this.#components;
+    const fields = [
+      ...placeProblems(spec, { location: location() !== undefined, timeZone: timeZone() !== undefined }),
+    ];
+    if (fields.length > 0)
+      throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
   }
 
   async #sign(spec: RuleSpec, node: NodeId, call: CallContext): Promise<messages.Submission> {
@@ -219,6 +268,10 @@ export class Registry {
       records.observe(() => void (hasArrived() && wake())),
     );
   }
+}
+
+function hasCode(error: unknown, code: ErrorCode): boolean {
+  return error instanceof MeshError && error.code === code;
 }
 
 function briefly(call: CallContext): CallContext {

@@ -82,10 +82,10 @@ export const outputMutations: readonly Mutation[] = [
   {
     name: "outputs-failed-read-restarts-wait",
     file: `${rules}/engine/triggered-rule.ts`,
-    find: "    this.#condition = condition;\n",
+    find: "    this.#trigger = trigger;\n",
     replace:
-      "    this.#condition = condition;\n" +
-      "    this.#subscriptions.add(this.#components.devices.watch([when.device], (_name, { status }) => status === 'failed' && condition.interrupt()));\n",
+      "    this.#trigger = trigger;\n" +
+      "    this.#subscriptions.add(this.#components.devices.watch([when.device], (_name, { status }) => status === 'failed' && trigger.interrupt()));\n",
     why: "A single failed read does not restart a wait.",
     invariant: "outputs",
     hunt: alone,

@@ -1,3 +1,5 @@
+import { parseDuration } from "./durations.ts";
+
 const DAYS = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 const DAY_GROUPS: ReadonlyMap<string, string> = new Map([
   ["weekdays", "mon-fri"],
@@ -21,6 +23,27 @@ export function readTimeOfDay(typed: string): string | undefined {
   if (half === undefined ? hour > 23 : hour < 1 || hour > 12) return undefined;
   const hourOfDay = half === undefined ? hour : (hour % 12) + (half === "p" ? 12 : 0);
   return `${String(hourOfDay).padStart(2, "0")}:${minute ?? "00"}`;
+}
+
+/**
+ * Like `readTimeOfDay`, but also reads `Sunrise`, `sunset - 30 min` and `1 h after sunset`.
+ *
+ * @returns `HH:MM`, or a text such as `sunset-30m`; undefined for other text, and for an offset that is not in whole minutes
+ */
+export function readDayTime(typed: string): string | undefined {
+  const text = typed
+    .trim()
+    .replace(/[\u2212\u2013]/, "-")
+    .replace(
+      /^(.{1,50}) (before|after) (sunrise|sunset)$/i,
+      (_, offset: string, side: string, sun: string) =>
+        `${sun}${side.toLowerCase() === "before" ? "-" : "+"}${offset}`,
+    );
+  const [, sun, sign, offset] = /^(sunrise|sunset)(?:\s*([+-])(.+))?$/i.exec(text) ?? [];
+  if (sun === undefined) return readTimeOfDay(typed);
+  const minutes = offset === undefined ? 0 : (parseDuration(offset) ?? Number.NaN) / 60_000;
+  if (!Number.isInteger(minutes)) return undefined;
+  return minutes === 0 ? sun.toLowerCase() : `${sun.toLowerCase()}${sign}${minutes}m`;
 }
 
 /**

@@ -3,7 +3,13 @@ import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controll
 import type * as z from "zod";
 import { accessText } from "../access/route-access.ts";
 import type { AnswerSpec, RouteSpec } from "../routes/route.ts";
-import { type JsonSchema, jsonSchemaOf, namedSchemas, schemaOrReference } from "./schemas.ts";
+import {
+  type JsonSchema,
+  jsonSchemaOf,
+  namedSchemas,
+  schemaOrReference,
+  withSharedDefinitions,
+} from "./schemas.ts";
 
 const COMMON_ERRORS: readonly ErrorCode[] = [
   "PERMISSION_DENIED",
@@ -57,6 +63,7 @@ export function openApiDocument(routes: readonly RouteSpec[], options: DocumentO
   for (const route of routes) {
     paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operationOf(route) };
   }
+  const shared = withSharedDefinitions(paths);
   return {
     openapi: "3.1.1",
     jsonSchemaDialect: "https://json-schema.org/draft/2020-12/schema",
@@ -67,8 +74,11 @@ export function openApiDocument(routes: readonly RouteSpec[], options: DocumentO
       license: { name: "Apache-2.0", identifier: "Apache-2.0" },
     },
     servers: [{ url: "/" }],
-    paths,
-    components: { schemas: namedSchemas(), securitySchemes: securitySchemes(options.sessionCookie) },
+    paths: shared.part,
+    components: {
+      schemas: { ...namedSchemas(), ...shared.definitions },
+      securitySchemes: securitySchemes(options.sessionCookie),
+    },
   };
 }
 

@@ -94,9 +94,31 @@ export function namedSchemas(): Record<string, JsonSchema> {
   return { ...converted(answers, "output"), ...converted(inputs, "input") };
 }
 
+/** A schema with an id of its own stays in `$defs`, until `withSharedDefinitions` moves it. */
 export function schemaOrReference(schema: z.ZodType, io: "input" | "output"): JsonSchema {
   const name = nameOf[io].get(schema);
-  return name === undefined ? jsonSchemaOf(schema, io) : { $ref: uri(name) };
+  if (name !== undefined) return { $ref: uri(name) };
+  const generated = jsonSchemaOf(schema, io);
+  if (generated["$defs"] === undefined) return generated;
+  const suffix = io === "input" ? "Request" : "";
+  const text = JSON.stringify(generated).replaceAll(/"#\/\$defs\/(\w+)"/g, `"${uri("$1")}${suffix}"`);
+  const { $defs, ...rest } = JSON.parse(text) as { $defs: Record<string, JsonSchema> };
+  return {
+    ...rest,
+    $defs: Object.fromEntries(Object.entries($defs).map(([id, each]) => [id + suffix, each])),
+  };
+}
+
+/** Takes all `$defs` out of a part of the document, for `components.schemas`. */
+export function withSharedDefinitions<Part>(part: Part): {
+  part: Part;
+  definitions: Record<string, JsonSchema>;
+} {
+  const definitions: Record<string, JsonSchema> = {};
+  const text = JSON.stringify(part, (key, value: unknown) =>
+    key === "$defs" ? void Object.assign(definitions, value) : value,
+  );
+  return { part: JSON.parse(text) as Part, definitions };
 }
 
 export function jsonSchemaOf(schema: z.ZodType, io: "input" | "output"): JsonSchema {

@@ -6,6 +6,7 @@ import { explainNode, listRecentEvents, readLogs } from "./diagnosis.ts";
 import { runJob, waitFor } from "./jobs.ts";
 import { findNodes, getOverview } from "./overview.ts";
 import { readPins, setPin, stopOutputs } from "./pins.ts";
+import { readRules } from "./rules.ts";
 
 /** All tools, in the order in which clients list them. */
 export const tools: readonly Tool[] = [
@@ -16,6 +17,7 @@ export const tools: readonly Tool[] = [
   readLogs,
   readDevices,
   operateDevice,
+  readRules,
   readPins,
   setPin,
   stopOutputs,

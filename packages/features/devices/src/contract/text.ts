@@ -1,13 +1,15 @@
-import type { Actor, Channel, DeviceInfo, DeviceState, Reason } from "@pi-controller/device-model";
-
-const BINARY_WORDS: Readonly<Record<string, readonly [string, string]>> = {
-  closed: ["open", "closed"],
-  pressed: ["released", "pressed"],
-};
+import {
+  type Actor,
+  type Channel,
+  type DeviceInfo,
+  type DeviceState,
+  type Reason,
+  stateWordsOf,
+} from "@pi-controller/device-model";
 
 /** Such as `on`, `closed` or `21.5 °C`. */
 export function formatValue({ decimals, name, type, unit }: Channel, value: number): string {
-  if (type === "binary") return (BINARY_WORDS[name] ?? ["off", "on"])[value === 0 ? 0 : 1];
+  if (type === "binary") return stateWordsOf({ name })[value === 0 ? 0 : 1];
   const isAttached = unit === "" || unit === "°" || unit.startsWith("/");
   return `${value.toFixed(decimals)}${isAttached ? "" : " "}${unit}`;
 }

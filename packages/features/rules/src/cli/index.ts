@@ -15,12 +15,15 @@ import {
   deleteRule,
   disableRule,
   enableRule,
+  explainRule,
   getRule,
   listRules,
+  previewRule,
   type Rule,
   updateRule,
 } from "../contract/index.ts";
 import { describeRule } from "../describe.ts";
+import { explanationText } from "./explanation-text.ts";
 
 const columns: Column<Rule>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -54,11 +57,17 @@ export const cli: FeatureCli = {
       list: async (client) => (await client.call(listRules, {})).items.map(({ name }) => ({ id: name })),
     },
   },
-  references: { "rules name": "rule", "rules.create name": null },
+  references: { "rules name": "rule", "rules.create name": null, "rules.preview name": null },
   commands: [
     command(listRules, { example: "--device heater", rows: ({ items }) => items, columns }),
     command([createRule, updateRule, enableRule, disableRule], { rows: (rule) => [rule], columns }),
     command(getRule, { example: "greenhouse", note: (rule) => describeRule(rule) }),
+    command([explainRule, previewRule], {
+      hasTimes: () => true,
+      text: (explanation, _width, timeZone) => Promise.resolve(explanationText(explanation, timeZone)),
+    }),
+    command(explainRule, { example: "greenhouse" }),
+    command(previewRule, { example: "fan --while.device air --while.above 28 --keep fan,value=on" }),
     command(createRule, {
       example: "greenhouse --thermostat.sensor air --thermostat.output heater --thermostat.target 18",
     }),

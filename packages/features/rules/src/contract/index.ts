@@ -1,9 +1,13 @@
 import { deviceNameSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
+import { explanationSchema } from "./explanation.ts";
 import { ruleRequestSchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
 
+export * from "./conditions.ts";
+export * from "./explanation.ts";
 export * from "./schemas.ts";
+export * from "./uses.ts";
 
 const path = "/api/v1/rules";
 const byName = z.strictObject({ name: ruleSpecSchema.shape.name });
@@ -28,6 +32,29 @@ export const getRule = procedure({
   right: { verb: "get", resource: "rules", name: "name" },
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${path}/{name}` },
+});
+
+export const explainRule = procedure({
+  name: "rules.explain",
+  summary: "Show which parts of a rule's condition hold, when it fires next, and its latest outcomes",
+  description: "It shows readings, so you must also be allowed to see the devices that the rule reads.",
+  input: byName,
+  output: explanationSchema,
+  right: { verb: "get", resource: "rules", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}/explanation` },
+});
+
+export const previewRule = procedure({
+  name: "rules.preview",
+  summary: "Check and explain a rule without saving it",
+  description: "Durations count from now, so a part with one does not hold yet.",
+  input: ruleRequestSchema,
+  output: explanationSchema,
+  right: { verb: "list", resource: "rules" },
+  effect: "read",
+  errors: ["FAILED_PRECONDITION"],
+  http: { method: "POST", path: "/api/v1/rule-previews" },
 });
 
 export const createRule = procedure({

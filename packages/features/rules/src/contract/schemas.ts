@@ -1,4 +1,4 @@
-import { channelNameSchema, deviceNameSchema } from "@pi-controller/device-model";
+import { channelNameSchema, commandWords, deviceNameSchema } from "@pi-controller/device-model";
 import {
   displayNameSchema,
   dnsLabelSchema,
@@ -7,14 +7,18 @@ import {
   timestampSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import {
+  conditionSchema,
+  daysSchema,
+  dayTimeSchema,
+  durationSchema as duration,
+  stateWordSchema,
+  WEEK_SECONDS,
+} from "./conditions.ts";
 
 export const MAX_ACTIONS = 16;
 export const MAX_RULES_PER_NODE = 500;
-export const weekdays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
-export type Weekday = (typeof weekdays)[number];
 
-export const WEEK_SECONDS = 7 * 86_400;
-const duration = z.number().min(0.01).max(WEEK_SECONDS);
 const durationOrZero = z.number().min(0).max(WEEK_SECONDS);
 
 export const ruleNameSchema = dnsLabelSchema;
@@ -23,7 +27,9 @@ export const triggerSchema = z.discriminatedUnion("type", [
   z.strictObject({
     type: z.literal("change"),
     device: deviceNameSchema,
-    to: z.enum(["on", "off"]).optional().describe("On also means pressed or closed; by default, any change"),
+    to: stateWordSchema
+      .optional()
+      .describe("On, off, or one of the device's own words, such as open; by default, any change"),
     forSeconds: duration.optional().describe("How long it has to stay that way"),
   }),
   z.strictObject({
@@ -43,19 +49,30 @@ export const triggerSchema = z.discriminatedUnion("type", [
   }),
   z.strictObject({
     type: z.literal("time"),
-    at: z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "must be a time of day such as 07:30"),
-    days: z.array(z.enum(weekdays)).min(1).max(7).optional().describe("By default, every day"),
+    at: dayTimeSchema.describe("Such as 07:30, sunrise or sunset-30m"),
+    days: daysSchema.optional().describe("By default, every day"),
     timeZone: z.string().max(64).describe("An IANA time zone such as Europe/Berlin"),
   }),
 ]);
 export type Trigger = z.infer<typeof triggerSchema>;
 export type TriggerOf<Type extends Trigger["type"]> = Extract<Trigger, { type: Type }>;
 
+const valueSchema = z
+  .union(
+    [z.enum(commandWords), z.number(), deviceNameSchema],
+    "must be a command such as on or off, a number, or the name of a number device",
+  )
+  .describe("A command such as on or off, a number, or the name of a number device");
+export type Value = z.infer<typeof valueSchema>;
+
+const keepSchema = z.strictObject({ device: deviceNameSchema, value: valueSchema });
+export type Keep = z.infer<typeof keepSchema>;
+
 export const actionSchema = z.discriminatedUnion("type", [
   z.strictObject({
     type: z.literal("set"),
     device: deviceNameSchema,
-    value: z.union([z.enum(["on", "off", "toggle"]), z.number()], "must be on, off, toggle or a number"),
+    value: valueSchema,
     forSeconds: duration.optional().describe("Switch it off again after this time"),
   }),
   z.strictObject({
@@ -67,6 +84,10 @@ export const actionSchema = z.discriminatedUnion("type", [
     title: z.string().trim().min(1).max(120),
     text: z.string().max(500).optional(),
     severity: z.enum(["info", "warning", "critical"]).default("warning"),
+  }),
+  z.strictObject({
+    type: z.literal("wait"),
+    forSeconds: duration.describe("How long to wait before the next action"),
   }),
 ]);
 export type Action = z.infer<typeof actionSchema>;
@@ -87,13 +108,22 @@ export const thermostatSchema = z.strictObject({
 });
 export type ThermostatSpec = z.infer<typeof thermostatSchema>;
 
-/** A rule as users write it. It has either `when` and `actions`, or `thermostat`. */
+/** A rule as users write it. It has either `when` and `actions`, or `while` and `keep`, or `thermostat`. */
 export const ruleSpecSchema = z.strictObject({
   name: ruleNameSchema.describe("The rule's name"),
   displayName: displayNameSchema.optional().describe("A name for people"),
   enabled: z.boolean().default(true).describe("Whether it runs"),
   when: triggerSchema.optional().describe("The trigger: a change, reading, event or time"),
+  if: conditionSchema.optional().describe("The trigger counts only if this condition holds"),
   actions: z.array(actionSchema).min(1).max(MAX_ACTIONS).optional().describe("What the trigger sets off"),
+  while: conditionSchema.optional().describe("The condition of a standing rule, instead of a trigger"),
+  keep: z
+    .array(keepSchema)
+    .min(1)
+    .max(MAX_ACTIONS)
+    .optional()
+    .describe("The values that outputs keep while the condition holds"),
+  offDelaySeconds: duration.optional().describe("How long they keep them after the condition has ended"),
   thermostat: thermostatSchema.optional().describe("A thermostat, instead of a trigger and actions"),
   onStale: z
     .enum(["off", "on", "keep"])
@@ -165,15 +195,4 @@ export type Rule = z.infer<typeof ruleSchema>;
 /** The part of a rule that `rules.create` and `rules.update` accept. */
 export function specOf(rule: Rule): RuleSpec {
   return z.object(ruleSpecSchema.shape).parse(rule);
-}
-
-/** The name of the device that a rule watches. */
-export function inputOf({ thermostat, when }: RuleSpec): string | undefined {
-  return thermostat?.sensor ?? (when !== undefined && "device" in when ? when.device : undefined);
-}
-
-/** The names of the devices that a rule sets, each once. */
-export function outputsOf({ actions = [], thermostat }: RuleSpec): string[] {
-  if (thermostat !== undefined) return [thermostat.output];
-  return [...new Set(actions.flatMap((action) => (action.type === "set" ? [action.device] : [])))];
 }

@@ -1,6 +1,7 @@
 // Limits rule loops at run time. Saving refuses the cycles that it can see, but not those that pass through a wire, a job's
 // program or the receiver of an alert, or that were closed on both sides of a partition.
-import { RateLimiter } from "@pi-controller/runtime";
+import type { DeviceDirectory, DeviceState } from "@pi-controller/device-model";
+import { RateLimiter, type Unsubscribe } from "@pi-controller/runtime";
 import { outputsOf, type RuleSpec } from "../contract/index.ts";
 
 /** Above the rate at which any person or machine would usefully switch a relay. */
@@ -23,19 +24,27 @@ export class LoopGuard {
   readonly #findCycle: () => readonly string[] | undefined;
   /** A command can cause an event even if it changes nothing. */
   readonly #countsEveryFiring: boolean;
+  readonly #outputs: readonly string[];
   #chainedFirings = 0;
   #hasSwitched = false;
 
   constructor(spec: RuleSpec, findCycle: () => readonly string[] | undefined) {
-    const isMessaging = spec.actions?.some(({ type }) => type !== "set") === true;
+    const isMessaging = spec.actions?.some(({ type }) => type === "job" || type === "alert") === true;
     this.#messaging = isMessaging ? new RateLimiter(MESSAGING) : undefined;
-    this.#countsEveryFiring = spec.when?.type === "event" && outputsOf(spec).length > 0;
+    this.#outputs = outputsOf(spec);
+    this.#countsEveryFiring = spec.when?.type === "event" && this.#outputs.length > 0;
     this.#findCycle = findCycle;
   }
 
-  /** One of the rule's outputs has changed. Without that, the next firing cannot have come back through a wire. */
-  noteSwitching(): void {
-    this.#hasSwitched = true;
+  /** Notes when one of the rule's outputs changes. Without that, the next firing cannot have come back through a wire. */
+  watch(devices: Pick<DeviceDirectory, "watch">, onState?: (state: DeviceState) => void): Unsubscribe {
+    const values = new Map<string, number | undefined>();
+    return devices.watch(this.#outputs, (name, state) => {
+      const [value] = Object.values(state.values);
+      if (value !== values.get(name)) this.#hasSwitched = true;
+      values.set(name, value);
+      onState?.(state);
+    });
   }
 
   /**

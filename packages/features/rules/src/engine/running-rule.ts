@@ -1,8 +1,11 @@
+import type { OutcomeType } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
+import type { ConditionTracker } from "./condition-tracker.ts";
 import type { TimeTriggers } from "./time-triggers.ts";
 
-/** A running thermostat or triggered rule. It cannot be started a second time. */
+/** A running thermostat, triggered rule or standing rule. It cannot be started a second time. */
 export interface RunningRule {
+  readonly condition?: ConditionTracker | undefined;
   start(): void;
   stop(): void;
   /** Forgets the error from its last firing. */
@@ -14,9 +17,17 @@ export interface RunningRule {
 }
 
 export interface EngineComponents extends RulesComponents {
-  readonly times: Pick<TimeTriggers, "add" | "problem">;
+  readonly times: Pick<TimeTriggers, "add" | "follow" | "problem">;
   /** Looks for a chain by which the rule triggers itself, among the rules that are known now. */
   readonly findCycle: () => readonly string[] | undefined;
+}
+
+/** How a triggered or standing rule reports to its record. */
+export interface RuleComponents extends EngineComponents {
+  readonly onFired: () => void;
+  readonly onOutcome: (type: OutcomeType, reason?: string) => void;
+  /** The rule has to be stopped. */
+  readonly onRunaway: (reason: string) => void;
 }
 
 /** Why an output of a rule cannot be switched right now. */

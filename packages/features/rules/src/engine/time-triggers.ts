@@ -1,7 +1,8 @@
 import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { Cron } from "croner";
-import { type TriggerOf, weekdays } from "../contract/index.ts";
+import { followsSun, type TriggerOf, weekdays } from "../contract/index.ts";
 import type { RulesContext } from "../ports.ts";
+import { nextSunTime } from "./calendar.ts";
 
 /** Timers follow the monotonic clock, so the wall clock is looked at again this often. */
 const CHECK_EVERY_MS = 30_000;
@@ -13,12 +14,18 @@ const DAY_MINUTES = 24 * 60;
 const DAY_MS = DAY_MINUTES * 60_000;
 /** Every rule is due at least once in this time. */
 const LOOK_BACK_DAYS = 8;
+/** A corrected location moves today's sunset, which must not make it due a second time. */
+const SUN_REPEATS_AFTER_MS = 12 * 3_600_000;
+
+type Components = Pick<RulesContext, "clock" | "location" | "now" | "trust">;
+/** Called with every look at the wall clock. @returns when it has to be called next, in ms since 1970 */
+type Follower = () => number;
 
 export interface TimedRule {
   readonly name: string;
   readonly when: TriggerOf<"time">;
-  /** When the rule was saved, and when it last fired. Nothing up to those times is due. */
-  doneUntilMs(): readonly number[];
+  /** When the rule was saved, and when it was last triggered. Nothing up to those times is due. */
+  doneUntilMs(): { readonly saved: number; readonly triggered: number };
   fire(): void;
   /** The states that it leaves its outputs in. */
   readonly states: readonly (readonly [output: string, state: "on" | "off"])[];
@@ -27,17 +34,19 @@ export interface TimedRule {
 }
 
 /** The local times at which one rule is due. */
-class Timetable {
-  readonly rule: TimedRule;
-  readonly #cron: Cron;
+class Timetable<Rule extends Pick<TimedRule, "doneUntilMs" | "when"> = TimedRule> {
+  readonly rule: Rule;
+  readonly #location: Components["location"];
+  /** Undefined for a time that follows the sun. */
+  readonly #cron: Cron | undefined;
   /** The midnights after its times, if they are in the last hour of the day. */
   readonly #midnights: Cron | undefined;
   /** The latest time that was fired or missed in this run. */
   #handledMs = 0;
   /** Time zones are slow to compute, and the question is usually the same as last time. */
-  #known: { readonly fromMs: number; readonly nextMs: number } | undefined;
+  #known: { readonly key: string; readonly nextMs: number } | undefined;
 
-  constructor(rule: TimedRule) {
+  constructor(rule: Rule, location: Components["location"]) {
     const { at, days = [...weekdays], timeZone } = rule.when;
     const cronAt = (time: string, daysLater: number) => {
       const numbers = days.map((day) => (weekdays.indexOf(day) + 1 + daysLater) % 7);
@@ -45,15 +54,20 @@ class Timetable {
       return new Cron(pattern, { timezone: timeZone, fixedTimeRule: "no-wildcard" });
     };
     this.rule = rule;
-    this.#cron = cronAt(at, 0);
-    this.#midnights = at >= "23:00" ? cronAt("00:00", 1) : undefined;
+    this.#location = location;
+    this.#cron = followsSun(at) ? undefined : cronAt(at, 0);
+    this.#midnights = at.startsWith("23:") ? cronAt("00:00", 1) : undefined;
   }
 
   /** @returns the latest time that has passed since the last call, if any, and the next one */
   advance(nowMs: number): { readonly dueMs: number | undefined; readonly nextMs: number } {
-    const done = [this.#handledMs, ...this.rule.doneUntilMs()].filter(
-      (timeMs) => timeMs < nowMs + CORRECTION_MS,
-    );
+    const { saved, triggered } = this.rule.doneUntilMs();
+    const isCredible = (timeMs: number) => timeMs < nowMs + CORRECTION_MS;
+    const pauseMs = this.#cron === undefined ? SUN_REPEATS_AFTER_MS : 0;
+    const done = [
+      ...[saved].filter(isCredible),
+      ...[this.#handledMs, triggered].filter(isCredible).map((timeMs) => timeMs + pauseMs),
+    ];
     const earliestMs = (Math.floor(nowMs / DAY_MS) - LOOK_BACK_DAYS) * DAY_MS;
     let dueMs: number | undefined;
     let nextMs = this.#after(Math.max(earliestMs, ...done));
@@ -64,16 +78,23 @@ class Timetable {
 
   /** How much later than the rule's own time `dueMs` is on the local clock. Only a gap of daylight saving delays it. */
   delayMinutes(dueMs: number): number {
+    if (this.#cron === undefined) return 0;
     return (this.#localMinutes(dueMs) - minutesOf(this.rule.when.at) + DAY_MINUTES) % DAY_MINUTES;
   }
 
   #after(fromMs: number): number {
-    if (this.#known?.fromMs !== fromMs) this.#known = { fromMs, nextMs: this.#find(fromMs) };
+    const location = this.#location();
+    const key = `${fromMs} ${location?.latitude} ${location?.longitude}`;
+    if (this.#known?.key !== key) this.#known = { key, nextMs: this.#find(fromMs) };
     return this.#known.nextMs;
   }
 
   /** Croner skips a time in a gap that ends on the next date, as in Greenland, where 23:00 becomes midnight. */
   #find(fromMs: number): number {
+    if (this.#cron === undefined) {
+      const location = this.#location();
+      return location === undefined ? Infinity : nextSunTime(this.rule.when, fromMs, location);
+    }
     const nextMs = this.#cron.nextRun(new Date(fromMs))?.getTime() ?? Infinity;
     const midnights = this.#midnights?.nextRuns(2, new Date(fromMs)).map((date) => date.getTime()) ?? [];
     const skipsTime = (midnightMs: number) =>
@@ -87,16 +108,23 @@ class Timetable {
   }
 }
 
+/** When a time trigger is next due after `nowMs`, in ms since 1970. Infinite if never. */
+export function nextTimeOf(when: TriggerOf<"time">, nowMs: number, location: Components["location"]): number {
+  return new Timetable({ when, doneUntilMs: () => ({ saved: nowMs, triggered: 0 }) }, location).advance(nowMs)
+    .nextMs;
+}
+
 /**
  * Fires a node's rules at their local times. A time that daylight saving skips is due at the end of the gap, and a repeated one
  * once. Rules that are due together fire in one turn of the event loop, in the order of their times and then of their names.
  */
 export class TimeTriggers {
-  readonly #components: Pick<RulesContext, "clock" | "now" | "trust">;
+  readonly #components: Components;
+  readonly #followers = new Set<Follower>();
   readonly #timetables = new Set<Timetable>();
   readonly #timer: SingleTimer;
 
-  constructor(components: Pick<RulesContext, "clock" | "now" | "trust">) {
+  constructor(components: Components) {
     this.#components = components;
     this.#timer = new SingleTimer(components.clock, () => this.check());
   }
@@ -107,22 +135,37 @@ export class TimeTriggers {
   }
 
   add(rule: TimedRule): Unsubscribe {
-    const timetable = new Timetable(rule);
-    this.#timetables.add(timetable);
+    return this.#join(this.#timetables, new Timetable(rule, this.#components.location));
+  }
+
+  /** Wakes a rule at the edges of its time windows, and after a jump of the clock. */
+  follow(follower: Follower): Unsubscribe {
+    return this.#join(this.#followers, follower);
+  }
+
+  get #isIdle(): boolean {
+    return this.#timetables.size + this.#followers.size === 0;
+  }
+
+  #join<Member>(members: Set<Member>, member: Member): Unsubscribe {
+    members.add(member);
     this.#timer.set(0);
     return () => {
-      this.#timetables.delete(timetable);
-      if (this.#timetables.size === 0) this.#timer.cancel();
+      members.delete(member);
+      if (this.#isIdle) this.#timer.cancel();
     };
   }
 
   /** Handles whatever is due now. */
   check(): void {
-    if (this.#timetables.size === 0) return;
+    if (this.#isIdle) return;
+    // Windows go first, so that a trigger at the edge of one finds it up to date.
+    const edges = Array.from(this.#followers, (follower) => follower());
     const nowMs = this.#components.now();
     const timetables = this.problem === undefined ? [...this.#timetables] : [];
     const times = timetables.map((timetable) => ({ timetable, ...timetable.advance(nowMs) }));
-    this.#timer.set(Math.min(CHECK_EVERY_MS, ...times.map(({ nextMs }) => nextMs - nowMs)));
+    const nextMs = Math.min(...edges, ...times.map((each) => each.nextMs));
+    this.#timer.set(Math.max(0, Math.min(CHECK_EVERY_MS, nextMs - nowMs)));
     const due = times
       .flatMap(({ dueMs, timetable }) =>
         dueMs === undefined ? [] : { dueMs, delay: timetable.delayMinutes(dueMs), rule: timetable.rule },

@@ -1,20 +1,39 @@
-import type { Actor, Demand } from "@pi-controller/device-model";
+import type { Actor, Demand, DeviceCommand } from "@pi-controller/device-model";
 import { Input } from "@pi-controller/device-model/input";
 import { errorMessage, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent } from "@pi-controller/schema";
-import { type Action, type ActionOf, outputsOf, type TriggerOf } from "../contract/index.ts";
+import {
+  type ActionOf,
+  conditionOf,
+  followsSun,
+  isCommandWord,
+  isOff,
+  outputsOf,
+  type TriggerOf,
+  valueDevicesOf,
+} from "../contract/index.ts";
 import { describeRule } from "../describe.ts";
 import type { StoredRule } from "../node/rule-file.ts";
-import { Condition } from "./condition.ts";
+import { ConditionTracker } from "./condition-tracker.ts";
+import { DeviceTrigger } from "./device-trigger.ts";
 import { LoopGuard } from "./loop-guard.ts";
-import { type EngineComponents, outputProblem, type RunningRule } from "./running-rule.ts";
+import { outputProblem, type RuleComponents, type RunningRule } from "./running-rule.ts";
+import { firstStepsOf, Sequence, type Step, sets } from "./sequence.ts";
 
-interface Components extends EngineComponents {
-  readonly onFired: () => void;
-  /** The rule has to be stopped. */
-  readonly onRunaway: (reason: string) => void;
+interface Components extends RuleComponents {
+  /** Its trigger has occurred, but its `if` did not hold. */
+  readonly onSkipped: () => void;
+  /** The outputs that the actions after the current wait would switch off. */
+  readonly onPendingOff: (devices: readonly string[]) => void;
   /** A job was submitted, or was refused for a reason that will not go away by itself. */
   readonly onJob: (job: string, refusal: string | undefined) => void;
+}
+
+interface Firing {
+  /** Another rule may have caused it. */
+  readonly isChained: boolean;
+  /** A sentence about its cause, for alerts. */
+  readonly detail?: (() => string | undefined) | undefined;
 }
 
 const PASSING_ERRORS: readonly string[] = [
@@ -28,19 +47,26 @@ const HOLDING: Demand = { type: "holding" };
 
 /** A rule with a trigger and actions. From an input's value to its outputs, nothing waits and nothing does I/O. */
 export class TriggeredRule implements RunningRule {
+  /** Undefined for a rule that needs neither an `if` nor a number device. */
+  readonly condition: ConditionTracker | undefined;
+  readonly #sequence: Sequence;
   readonly #components: Components;
   readonly #record: StoredRule;
   readonly #guard: LoopGuard;
   readonly #subscriptions = new Subscriptions();
-  /** The actions that set a state, unlike toggles and timed commands. */
+  /** The actions that set a state, unlike toggles, timed commands and those that a later action replaces. */
   readonly #stateActions: readonly ActionOf<"set">[];
   readonly #outputs: readonly string[];
   /** The demand last sent to the outputs. */
   #demanded: Demand | undefined;
   #input: Input | undefined;
-  #condition: Condition | undefined;
+  #trigger: DeviceTrigger | undefined;
   /** The error from its last firing. */
   #failure: string | undefined;
+  /** A firing that waits for the first readings of its `if`. */
+  #deferred: Firing | undefined;
+  #wasSkipped = false;
+  #run: Pick<Firing, "detail"> & { readonly isThrottled: boolean } = { isThrottled: false };
   #isStopped = false;
 
   constructor(components: Components, record: StoredRule) {
@@ -48,14 +74,37 @@ export class TriggeredRule implements RunningRule {
     this.#record = record;
     this.#guard = new LoopGuard(record.spec, components.findCycle);
     this.#outputs = outputsOf(record.spec);
-    this.#stateActions = (record.spec.actions ?? [])
+    const { spec } = record;
+    const { actions = [] } = spec;
+    const first = firstStepsOf(actions);
+    this.#stateActions = first
       .filter((action) => action.type === "set")
-      .filter(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined);
+      .filter(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined)
+      .filter(({ device }) => !sets(actions.slice(first.length), device));
+    this.#sequence = new Sequence(
+      {
+        ...components,
+        run: (steps) => this.#runSteps(steps),
+        switchOff: (device) => this.#set({ device, value: "off" }),
+      },
+      actions,
+    );
+    const readsMore = conditionOf(spec) !== undefined || valueDevicesOf(spec).length > 0;
+    this.condition = readsMore
+      ? new ConditionTracker(components, spec, () => this.#onConditionUpdate())
+      : undefined;
   }
 
   start(): void {
     const { when } = this.#record.spec;
-    this.#watchOutputs();
+    this.#finishAfterRestart();
+    this.#subscriptions.add(
+      this.#guard.watch(this.#components.devices, ({ status }) => {
+        if (status === "stopped") this.#abort("A safety stop ended its remaining actions");
+      }),
+    );
+    // Before the trigger, so that a device that is in both reaches the condition first.
+    this.condition?.start();
     if (when?.type === "time") this.#watchTime(when);
     else if (when?.type === "event") this.#watchEvents(when);
     else if (when !== undefined) this.#watchDevice(when);
@@ -68,8 +117,10 @@ export class TriggeredRule implements RunningRule {
   stop(): void {
     this.#isStopped = true;
     this.#subscriptions.end();
+    this.#abort("It was changed or stopped before the last action");
+    this.condition?.stop();
     this.#input?.stop();
-    this.#condition?.interrupt();
+    this.#trigger?.interrupt();
     this.#demand();
   }
 
@@ -78,12 +129,21 @@ export class TriggeredRule implements RunningRule {
     const ofOutput = this.#outputs
       .map((output) => outputProblem(this.#components, output))
       .find((problem) => problem !== undefined);
-    const ofTime = spec.when?.type === "time" ? this.#components.times.problem : undefined;
-    return ofOutput ?? this.#input?.problem ?? ofTime ?? this.#failure;
+    const ofTime = spec.when?.type === "time" ? this.#timeProblem(spec.when) : undefined;
+    return ofOutput ?? this.#input?.problem ?? ofTime ?? this.condition?.problem ?? this.#failure;
+  }
+
+  #timeProblem({ at }: TriggerOf<"time">): string | undefined {
+    const { location, times } = this.#components;
+    return (
+      times.problem ?? (followsSun(at) && location() === undefined ? "The mesh has no location" : undefined)
+    );
   }
 
   activity(): string | undefined {
-    if (this.#condition?.isWaiting === true) return "The condition is met, but not for long enough yet";
+    if (this.#sequence.isWaiting) return "Waiting before its next action";
+    if (this.#deferred !== undefined) return "Waiting for the first reading";
+    if (this.#trigger?.isWaiting === true) return "The condition is met, but not for long enough yet";
     if (this.#demandNow()?.type !== "holding") return undefined;
     for (const { device, value } of this.#stateActions) {
       const { reason, values } = this.#components.devices.stateOf(device);
@@ -93,44 +153,35 @@ export class TriggeredRule implements RunningRule {
     return undefined;
   }
 
-  #watchOutputs(): void {
-    const values = new Map<string, number | undefined>();
-    this.#subscriptions.add(
-      this.#components.devices.watch(this.#outputs, (name, state) => {
-        const [value] = Object.values(state.values);
-        if (value !== values.get(name)) this.#guard.noteSwitching();
-        values.set(name, value);
-      }),
-    );
-  }
-
   #watchDevice(when: TriggerOf<"change" | "reading">): void {
-    const condition = new Condition(
+    const trigger = new DeviceTrigger(
       {
         clock: this.#components.clock,
+        channel: () => this.#input?.info?.channels[0],
         fire: (changedBy) => {
-          this.#fire({ isChained: isByRule(changedBy) }, () => this.#inputText(when));
+          this.#onTrigger({ isChained: isByRule(changedBy), detail: () => this.#inputText(when) });
           this.#demand();
         },
         // A pump must not run on because its float switch turned out to be open all along.
         onCorrected: () => {
+          if (this.condition?.evaluate() === false) return;
           for (const action of this.#stateActions) if (isOff(action.value)) this.#set(action);
         },
       },
       when,
     );
-    this.#condition = condition;
+    this.#trigger = trigger;
     this.#input = new Input(
       this.#components,
       { ...when, use: "trigger", staleAfterSeconds: this.#record.spec.staleAfterSeconds },
       {
         onValue: (value, changedBy) => {
-          condition.update(value, changedBy);
+          trigger.update(value, changedBy);
           this.#demand();
         },
-        onReset: () => condition.reset(),
+        onReset: () => trigger.reset(),
         onLost: () => {
-          condition.interrupt();
+          trigger.interrupt();
           this.#demand();
         },
       },
@@ -143,7 +194,10 @@ export class TriggeredRule implements RunningRule {
     this.#subscriptions.add(
       eventLog.observe((event) => {
         if (matches(when, event))
-          this.#fire({ isChained: true }, () => `The event was about ${nodes.nameOf(event.node)}.`);
+          this.#onTrigger({
+            isChained: true,
+            detail: () => `The event was about ${nodes.nameOf(event.node)}.`,
+          });
       }),
     );
   }
@@ -155,17 +209,47 @@ export class TriggeredRule implements RunningRule {
       times.add({
         name: record.spec.name,
         when,
-        doneUntilMs: () => [Date.parse(record.updatedAt), record.lastFiredAtMs ?? 0],
-        fire: () => this.#fire({ isChained: false }),
-        states: this.#stateActions.map(({ device, value }) => [device, isOff(value) ? "off" : "on"]),
+        doneUntilMs: () => ({
+          saved: Date.parse(record.updatedAt),
+          triggered: Math.max(record.lastFiredAtMs ?? 0, record.lastSkippedAtMs ?? 0),
+        }),
+        fire: () => this.#onTrigger({ isChained: false }),
+        // Nobody knows whether an `if` held at a time that was missed.
+        states: (record.spec.if === undefined ? this.#stateActions : []).map(({ device, value }) => [
+          device,
+          isOff(value) ? "off" : "on",
+        ]),
         catchUpOnOff: (device, dueMs) => devices.catchUpOnOff(device, dueMs, this.#actor),
       }),
     );
   }
 
-  #fire({ isChained }: { readonly isChained: boolean }, detail?: () => string | undefined): void {
+  #onTrigger(firing: Firing): void {
     if (this.#isStopped) return;
-    const { clock, onFired, onRunaway } = this.#components;
+    this.#deferred = undefined;
+    const { condition } = this;
+    const truth = condition === undefined || condition.evaluate();
+    this.#wasSkipped = truth !== true;
+    if (truth === true) {
+      this.#fire(firing);
+    } else if (truth === undefined && condition?.isStarting === true) {
+      this.#deferred = firing;
+    } else {
+      this.#components.onSkipped();
+      this.#components.onOutcome("skipped", condition?.reason());
+    }
+  }
+
+  #onConditionUpdate(): void {
+    // A reading that has gone back meanwhile must not undo the rule for the opposite threshold.
+    if (this.#record.spec.when?.type === "reading" && this.#trigger?.isHolding !== true)
+      this.#deferred = undefined;
+    if (this.#deferred !== undefined) this.#onTrigger(this.#deferred);
+    this.#demand();
+  }
+
+  #fire({ detail, isChained }: Firing): void {
+    const { clock, onFired, onOutcome, onRunaway } = this.#components;
     const verdict = this.#guard.judge(isChained, clock.monotonic());
     if (verdict.kind === "suspend") {
       // A loop could otherwise end with a pump left on.
@@ -173,12 +257,36 @@ export class TriggeredRule implements RunningRule {
       onRunaway(verdict.reason);
       return;
     }
-    this.#failure = verdict.kind === "throttle" ? THROTTLED : undefined;
-    const { actions = [] } = this.#record.spec;
-    for (const action of actions) if (action.type === "set") this.#set(action);
+    const isThrottled = verdict.kind === "throttle";
+    const wasWaiting = this.#sequence.isWaiting;
+    this.#failure = isThrottled ? THROTTLED : undefined;
+    this.#run = { detail, isThrottled };
+    this.#sequence.start();
     onFired();
-    if (verdict.kind === "throttle") return;
-    for (const action of actions) if (action.type !== "set") this.#sendSoon(action, detail?.());
+    onOutcome("fired", this.#failure ?? (wasWaiting ? "It was still waiting, and started again" : undefined));
+  }
+
+  #runSteps(steps: readonly Step[]): void {
+    for (const step of steps) if (step.type === "set") this.#set(step);
+    if (this.#run.isThrottled) return;
+    for (const step of steps) if (step.type !== "set") this.#sendSoon(step, this.#run.detail?.());
+  }
+
+  #abort(reason: string): void {
+    if (!this.#sequence.isWaiting) return;
+    this.#sequence.abort();
+    // A rule that stops with its node may find its outputs gone already, so the next start has to switch them off again.
+    if (!this.#isStopped) this.#components.onPendingOff([]);
+    this.#components.onOutcome("interrupted", reason);
+  }
+
+  /** What was switched on before a crash may come back with `afterRestart: last`, or may be virtual. */
+  #finishAfterRestart(): void {
+    const { pendingOff = [] } = this.#record;
+    if (pendingOff.length === 0) return;
+    for (const device of pendingOff) this.#set({ device, value: "off" });
+    this.#components.onOutcome("interrupted", "Its node restarted before the last action");
+    this.#components.onPendingOff([]);
   }
 
   get #actor(): Actor {
@@ -186,20 +294,30 @@ export class TriggeredRule implements RunningRule {
   }
 
   #set({ device, forSeconds, value }: Omit<ActionOf<"set">, "type">): void {
-    const done = this.#components.devices.operate(device, { value, forSeconds }, this.#actor);
+    const resolved =
+      typeof value === "number" || isCommandWord(value) ? value : this.condition?.valueOf(value);
+    if (resolved === undefined) {
+      this.#fail(`Could not set ${device}: the value of ${value} is unknown`);
+      return;
+    }
+    // The device checks whether it takes this word.
+    const command = { value: resolved, forSeconds } as DeviceCommand;
+    const done = this.#components.devices.operate(device, command, this.#actor);
     // The output's state already shows an emergency stop or a fault for as long as that lasts.
     const unlessShown = (error: unknown): void => {
-      if (outputProblem(this.#components, device) === undefined) throw error;
+      const problem = outputProblem(this.#components, device);
+      if (problem === undefined) throw error;
+      if (!isOff(resolved)) this.#components.onOutcome("failed", problem);
     };
     this.#attempt(`set ${device}`, done.catch(unlessShown));
   }
 
   /** In a later turn of the event loop, so that a job or an alert cannot delay an output. */
-  #sendSoon(action: Exclude<Action, ActionOf<"set">>, detail: string | undefined): void {
+  #sendSoon(action: ActionOf<"alert" | "job">, detail: string | undefined): void {
     this.#components.clock.setTimer(() => this.#send(action, detail), 0);
   }
 
-  #send(action: Exclude<Action, ActionOf<"set">>, detail: string | undefined): void {
+  #send(action: ActionOf<"alert" | "job">, detail: string | undefined): void {
     const { alerts, devices, nodes } = this.#components;
     const { spec } = this.#record;
     if (action.type === "job") {
@@ -222,7 +340,7 @@ export class TriggeredRule implements RunningRule {
       await jobs.run(job, this.#record.jobGrants[job] ?? "");
       onJob(job, undefined);
     } catch (error) {
-      this.#failure = failureText(`run the job ${job}`, error);
+      this.#fail(failureText(`run the job ${job}`, error));
       if (!(error instanceof MeshError && PASSING_ERRORS.includes(error.code))) onJob(job, this.#failure);
     }
   }
@@ -251,7 +369,8 @@ export class TriggeredRule implements RunningRule {
     const problem = this.#input?.problem;
     if (problem !== undefined)
       return onStale === "keep" ? undefined : { type: "fallback", value: onStale, problem };
-    return this.#condition?.isHolding === true ? HOLDING : undefined;
+    const isMet = !this.#wasSkipped && (this.condition === undefined || this.condition.truth === true);
+    return isMet && this.#trigger?.isHolding === true ? HOLDING : undefined;
   }
 
   #inputText({ device, type }: TriggerOf<"change" | "reading">): string | undefined {
@@ -260,9 +379,12 @@ export class TriggeredRule implements RunningRule {
   }
 
   #attempt(what: string, work: Promise<unknown>): void {
-    work.catch((error: unknown) => {
-      this.#failure = failureText(what, error);
-    });
+    work.catch((error: unknown) => this.#fail(failureText(what, error)));
+  }
+
+  #fail(failure: string): void {
+    this.#failure = failure;
+    this.#components.onOutcome("failed", failure);
   }
 }
 
@@ -270,10 +392,6 @@ function failureText(what: string, error: unknown): string {
   const hasLapsed = error instanceof MeshError && error.code === "UNAUTHENTICATED";
   const advice = hasLapsed ? ". Save the rule again, or run pictl signatures renew" : "";
   return `Could not ${what}: ${errorMessage(error)}${advice}`;
-}
-
-function isOff(value: ActionOf<"set">["value"]): boolean {
-  return value === "off" || value === 0;
 }
 
 function isByRule(changedBy: Actor | undefined): boolean {

@@ -1,13 +1,27 @@
 import type { Demand } from "@pi-controller/device-model";
+import { SingleTimer } from "@pi-controller/runtime";
 import { deviceProblems } from "../check-rule.ts";
-import { inputOf, outputsOf, type Rule } from "../contract/index.ts";
-import type { EngineComponents, RunningRule } from "../engine/running-rule.ts";
+import {
+  type Explanation,
+  inputOf,
+  isOff,
+  type OutcomeType,
+  outputsOf,
+  type Rule,
+} from "../contract/index.ts";
+import type { EngineComponents, RuleComponents, RunningRule } from "../engine/running-rule.ts";
+import { StandingRule } from "../engine/standing-rule.ts";
 import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
 import { TriggeredRule } from "../engine/triggered-rule.ts";
+import { explain } from "../explain.ts";
 import { type RuleStatus, viewOf } from "../published.ts";
 import { rightsOf } from "../rights.ts";
 import { changedDevice, meaningsOf } from "./meanings.ts";
+import { addOutcome, viewOfOutcomes } from "./outcomes.ts";
 import type { StoredRule } from "./rule-file.ts";
+
+/** How long a finished sequence stays noted as unfinished, so that a busy rule does not write to the card for each firing. */
+const FORGET_SEQUENCE_AFTER_MS = 10 * 60_000;
 
 interface LocalRuleComponents extends EngineComponents {
   /** Asks for the record to be written: at once, or within hours. */
@@ -24,6 +38,7 @@ interface Suspension {
 export class LocalRule {
   readonly record: StoredRule;
   readonly #components: LocalRuleComponents;
+  readonly #forgetSequence: SingleTimer;
   #running: RunningRule | undefined;
   #suspension: Suspension | undefined;
   #refusal: string | undefined;
@@ -31,6 +46,7 @@ export class LocalRule {
   constructor(components: LocalRuleComponents, record: StoredRule) {
     this.#components = components;
     this.record = record;
+    this.#forgetSequence = new SingleTimer(components.clock, () => this.#clearPendingOff(true));
   }
 
   /** Starts or stops it. Called when rights change, so that firing never has to look them up. */
@@ -68,6 +84,7 @@ export class LocalRule {
   stop(): void {
     this.#running?.stop();
     this.#running = undefined;
+    if (this.#forgetSequence.isSet) this.#clearPendingOff(false);
     if (this.#suspension !== undefined) this.#demand(undefined);
     this.#suspension = undefined;
   }
@@ -92,6 +109,14 @@ export class LocalRule {
     );
   }
 
+  async explain(): Promise<Explanation> {
+    const { outcomes = [], spec } = this.record;
+    return {
+      ...(await explain(this.#components, spec, this.#running?.condition)),
+      outcomes: viewOfOutcomes(outcomes),
+    };
+  }
+
   #status(): Omit<RuleStatus, "lastFiredAt"> {
     if (!this.record.spec.enabled) return { status: "disabled", problem: null, activity: null };
     if (this.#running === undefined)
@@ -113,6 +138,13 @@ export class LocalRule {
     if (spec.thermostat !== undefined) return { problem, demand: SUSPENDED };
     if (this.record.isOutdated === true) return { problem, demand: { type: "suspended" } };
     if (spec.onStale === "keep") return { problem, demand: undefined };
+    // A rule that only keeps outputs off may be what protects them.
+    if (
+      spec.onStale === "off" &&
+      spec.keep?.every(({ value }) => isOff(value)) === true &&
+      this.#refusal === undefined
+    )
+      return { problem, demand: { type: "standing", value: "off" } };
     // The loop guard has set the outputs as `onStale` says.
     if (suspension !== undefined) return { problem, demand: undefined };
     const isInputLost = this.#refusal === undefined && changed?.name === inputOf(spec);
@@ -188,21 +220,54 @@ export class LocalRule {
     const { thermostat } = record.spec;
     if (thermostat !== undefined)
       return new Thermostat({ ...this.#components, onFired }, record.spec, thermostat);
+    const components: RuleComponents = {
+      ...this.#components,
+      onFired,
+      onOutcome: (type, reason) => this.#noteOutcome(type, reason),
+      onRunaway: (reason) => this.#suspend(reason),
+    };
+    if (record.spec.while !== undefined) return new StandingRule(components, record.spec);
     return new TriggeredRule(
       {
-        ...this.#components,
-        onFired,
-        onRunaway: (reason) => this.#suspend(reason),
+        ...components,
         onJob: (job, refusal) => this.#noteFault(`job ${job}`, refusal),
+        onPendingOff: (devices) => this.#notePendingOff(devices),
+        onSkipped: () => {
+          if (record.spec.when?.type !== "time") return;
+          record.lastSkippedAtMs = Math.floor(now());
+          save(true);
+        },
       },
       record,
     );
+  }
+
+  #noteOutcome(type: OutcomeType, reason: string | undefined): void {
+    this.record.outcomes ??= [];
+    addOutcome(this.record.outcomes, Math.floor(this.#components.now()), type, reason);
+    this.#components.save(false);
+  }
+
+  #notePendingOff(devices: readonly string[]): void {
+    const { pendingOff = [] } = this.record;
+    if (devices.length > 0) this.#forgetSequence.cancel();
+    else if (pendingOff.length > 0) this.#forgetSequence.ensure(FORGET_SEQUENCE_AFTER_MS);
+    if (devices.every((device) => pendingOff.includes(device))) return;
+    this.record.pendingOff = [...new Set([...pendingOff, ...devices])];
+    this.#components.save(true);
+  }
+
+  #clearPendingOff(isUrgent: boolean): void {
+    this.#forgetSequence.cancel();
+    delete this.record.pendingOff;
+    this.#components.save(isUrgent);
   }
 
   #suspend(reason: string): void {
     const { events, logger, nodes, save } = this.#components;
     const { name } = this.record.spec;
     this.record.suspension = `Suspended because ${reason}. Enable it to resume`;
+    this.#noteOutcome("failed", `Suspended because ${reason}`);
     this.onDevicesChanged();
     save(true);
     logger.warn({ rule: name, reason }, "Suspended a rule");

@@ -5,6 +5,8 @@ import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } fro
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule } from "../check-rule.ts";
 import {
+  type Explanation,
+  inputsOf,
   MAX_RULES_PER_NODE,
   outputsOf,
   type Rule,
@@ -22,7 +24,7 @@ import { LocalRule } from "./local-rule.ts";
 import { meaningsOf } from "./meanings.ts";
 import type { RuleStorage, StoredRule } from "./rule-file.ts";
 
-/** The times at which rules fired are saved rarely, to spare the SD card. */
+/** The outcomes of rules and the times at which they fired are saved rarely, to spare the SD card. */
 const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
 /** Time to replace a device or to apply a whole file, before the rules that it breaks are reported. */
 const REPORT_FAULTS_AFTER_MS = 30_000;
@@ -72,11 +74,12 @@ export class LocalRules implements Service {
   }
 
   async start(): Promise<void> {
-    const { devices, trust } = this.#components;
+    const { devices, observePlace, trust } = this.#components;
     const stored = await this.#storage.read();
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
       this.#faultTimer,
+      observePlace(() => this.#times.check()),
       this.#records.observe(() => this.#listing.trigger()),
       // Before the rules' own observers, so that none acts on a device that has changed its meaning.
       devices.observe(() => {
@@ -116,6 +119,13 @@ export class LocalRules implements Service {
   /** @throws MeshError NOT_FOUND */
   get(name: string): Rule {
     return this.#existing(name).view();
+  }
+
+  /** @throws MeshError NOT_FOUND; PERMISSION_DENIED unless the caller may see the devices that it reads */
+  explain(name: string, { requester }: CallContext): Promise<Explanation> {
+    const rule = this.#existing(name);
+    for (const input of inputsOf(rule.record.spec)) demand(requester, this.#components.rights.seeing(input));
+    return rule.explain();
   }
 
   /** @throws MeshError ALREADY_EXISTS; as `replace` */
@@ -250,7 +260,12 @@ export class LocalRules implements Service {
   async #commit(record: StoredRule): Promise<Saved> {
     const { name } = record.spec;
     await this.#storage.write([...this.#recordsExcept(name), record]);
-    this.#rules.get(name)?.stop();
+    const earlier = this.#rules.get(name);
+    earlier?.stop();
+    if (earlier?.record.outcomes !== undefined) {
+      record.outcomes = earlier.record.outcomes;
+      this.#saveTimer.ensure(SAVE_FIRINGS_AFTER_MS);
+    }
     const rule = this.#activate(record);
     await this.#publishOrRetry(record);
     return { rule: rule.view(), revision: record.revision };

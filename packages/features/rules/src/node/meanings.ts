@@ -1,8 +1,17 @@
 // The meaning of a rule's devices when it was saved. A target of 68 means something else once its sensor reads °C.
 
-import type { DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
+import type { Channel, DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
 import { standardUnit } from "@pi-controller/schema";
-import { inputOf, outputsOf, type RuleSpec } from "../contract/index.ts";
+import {
+  type Condition,
+  conditionOf,
+  inputOf,
+  outputsOf,
+  partsOf,
+  type RuleSpec,
+  thresholdDevicesOf,
+  valueDevicesOf,
+} from "../contract/index.ts";
 import { channelOf } from "../describe.ts";
 
 /** By device, such as "a sensor of temperature in °F". The texts are stored and compared, so their form must not change. */
@@ -12,11 +21,27 @@ export type Meanings = Readonly<Record<string, string>>;
 export function meaningsOf(devices: Pick<DeviceDirectory, "get">, spec: RuleSpec): Meanings {
   const input = inputOf(spec);
   const known = [...outputsOf(spec), input ?? ""].flatMap((name) => devices.get(name) ?? []);
-  return Object.fromEntries(
-    known.map((device) => [
-      device.name,
-      kindOf(device) + (device.name === input ? quantityOf(device, spec) : ""),
-    ]),
+  const entries = known.map(
+    (device) =>
+      [device.name, kindOf(device) + (device.name === input ? quantityOf(device, spec) : "")] as const,
+  );
+  return Object.fromEntries([...entries, ...conditionMeaningsOf(devices, spec)]);
+}
+
+/** A condition may read several channels of one device, so its keys are `DEVICE/CHANNEL`. */
+function conditionMeaningsOf(
+  devices: Pick<DeviceDirectory, "get">,
+  spec: RuleSpec,
+): (readonly [string, string])[] {
+  const conditions = partsOf(conditionOf(spec)).map(({ condition }) => condition);
+  const numbers = [...conditions.flatMap(thresholdDevicesOf), ...valueDevicesOf(spec)];
+  return [...conditions, ...numbers.map((device): Condition => ({ device }))].flatMap(
+    ({ channel, device: name = "" }) => {
+      const device = devices.get(name);
+      if (device === undefined) return [];
+      const quantity = describeChannel(channelOf(device, channel, "trigger"), channel);
+      return [[`${name}/${channel ?? ""}`, kindOf(device) + quantity] as const];
+    },
   );
 }
 
@@ -25,11 +50,12 @@ export function changedDevice(
   saved: Meanings,
   current: Meanings,
 ): { readonly name: string; readonly problem: string } | undefined {
-  const name = Object.keys(current).find(
+  const key = Object.keys(current).find(
     (each) => Object.hasOwn(saved, each) && saved[each] !== current[each],
   );
-  if (name === undefined) return undefined;
-  return { name, problem: `${name} was ${saved[name]} when the rule was saved, and is now ${current[name]}` };
+  if (key === undefined) return undefined;
+  const [name = key] = key.split("/");
+  return { name, problem: `${name} was ${saved[key]} when the rule was saved, and is now ${current[key]}` };
 }
 
 function kindOf({ kind, momentary }: DeviceInfo): string {
@@ -40,7 +66,10 @@ function kindOf({ kind, momentary }: DeviceInfo): string {
 function quantityOf(device: DeviceInfo, { thermostat, when }: RuleSpec): string {
   if (when?.type === "change") return "";
   const name = when?.type === "reading" ? when.channel : thermostat?.channel;
-  const channel = channelOf(device, name, thermostat === undefined ? "trigger" : "thermostat");
+  return describeChannel(channelOf(device, name, thermostat === undefined ? "trigger" : "thermostat"), name);
+}
+
+function describeChannel(channel: Channel | undefined, name: string | undefined): string {
   if (channel === undefined) return ` without ${name}`;
   return channel.unit === "" ? ` of ${channel.name}` : ` of ${channel.name} in ${standardUnit(channel.unit)}`;
 }

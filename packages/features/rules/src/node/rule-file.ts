@@ -2,7 +2,10 @@ import { readFile, rename, rm } from "node:fs/promises";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
+import { outcomeSchema } from "../contract/index.ts";
 import { ruleRecordSchema } from "../published.ts";
+
+const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
 
 const storedRuleSchema = ruleRecordSchema.extend({
   /** The text that `signature` covers. Earlier releases omit it. */
@@ -17,7 +20,13 @@ const storedRuleSchema = ruleRecordSchema.extend({
   isOutdated: z.literal(true).optional(),
   /** The faults that have been reported and still last, so that a restart does not report them again. */
   reportedFaults: z.array(z.string()).optional(),
-  lastFiredAtMs: z.int().min(0).max(Date.UTC(9999, 0)).optional(),
+  lastFiredAtMs: timeMsSchema.optional(),
+  /** When its time was last due while its `if` did not hold. */
+  lastSkippedAtMs: timeMsSchema.optional(),
+  /** The outputs that an unfinished sequence of actions has yet to switch off. */
+  pendingOff: z.array(z.string()).optional(),
+  /** Oldest first. */
+  outcomes: z.array(outcomeSchema.omit({ at: true }).extend({ atMs: timeMsSchema })).optional(),
 });
 export type StoredRule = z.infer<typeof storedRuleSchema>;
 

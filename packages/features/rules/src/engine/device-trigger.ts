@@ -1,27 +1,29 @@
-import type { Actor } from "@pi-controller/device-model";
+import { type Actor, type Channel, meansOn } from "@pi-controller/device-model";
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import type { TriggerOf } from "../contract/index.ts";
 
-type DeviceTrigger = TriggerOf<"change" | "reading">;
+type When = TriggerOf<"change" | "reading">;
 
-interface ConditionComponents {
+interface Components {
   readonly clock: Clock;
+  /** The channel whose words the trigger may use. */
+  readonly channel: () => Channel | undefined;
   readonly fire: (changedBy: Actor | undefined) => void;
   /** The condition became true because its device was edited, which must not fire the rule. */
   readonly onCorrected: () => void;
 }
 
 /** Turns the values of an input into firings: one each time that the condition begins to hold. */
-export class Condition {
-  readonly #components: ConditionComponents;
-  readonly #when: DeviceTrigger;
+export class DeviceTrigger {
+  readonly #components: Components;
+  readonly #when: When;
   readonly #wait: SingleTimer;
   #last: number | undefined;
   #changedBy: Actor | undefined;
   #wasReset = false;
   #phase: "idle" | "waiting" | "held" | "fired" = "idle";
 
-  constructor(components: ConditionComponents, when: DeviceTrigger) {
+  constructor(components: Components, when: When) {
     this.#components = components;
     this.#when = when;
     this.#wait = new SingleTimer(components.clock, () => this.#fire());
@@ -43,7 +45,7 @@ export class Condition {
     this.#changedBy = changedBy;
     if (when.type === "change" && when.to === undefined) {
       if (last !== undefined && value !== last) this.#fire();
-    } else if (!holds(when, value, this.#phase === "fired")) {
+    } else if (!holds(when, value, this.#components.channel(), this.#phase === "fired")) {
       this.#wait.cancel();
       this.#phase = "idle";
     } else if (this.#phase === "idle") {
@@ -84,8 +86,8 @@ export class Condition {
 }
 
 /** After a firing, a reading has to go back past the threshold by the hysteresis. */
-function holds(when: DeviceTrigger, value: number, hasFired: boolean): boolean {
-  if (when.type === "change") return (value !== 0) === (when.to === "on");
+function holds(when: When, value: number, channel: Channel | undefined, hasFired: boolean): boolean {
+  if (when.type === "change") return (value !== 0) === meansOn(when.to ?? "", channel);
   const margin = hasFired ? when.hysteresis : 0;
   return when.above === undefined ? value < (when.below ?? 0) + margin : value > when.above - margin;
 }

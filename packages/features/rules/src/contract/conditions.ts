@@ -1,0 +1,142 @@
+// The condition language of `if` and `while`.
+import { channelNameSchema, deviceNameSchema } from "@pi-controller/device-model";
+import * as z from "zod";
+
+export const weekdays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
+export type Weekday = (typeof weekdays)[number];
+
+export const WEEK_SECONDS = 7 * 86_400;
+export const MAX_CONDITION_PARTS = 32;
+export const MAX_SUN_OFFSET_MINUTES = 12 * 60;
+
+export const durationSchema = z.number().min(0.01).max(WEEK_SECONDS);
+export const daysSchema = z.array(z.enum(weekdays)).min(1).max(7);
+
+export const stateWordSchema = z
+  .string()
+  .regex(/^[a-z][a-z -]{0,31}$/, "must be a state such as on, off or open");
+
+const DAY_TIME =
+  /^(?:([01]\d|2[0-3]):([0-5]\d)|(sunrise|sunset)(?:([+-])(?=\d)(?:(\d{1,2})h)?(?:(\d{1,3})m)?)?)$/;
+
+export const dayTimeSchema = z
+  .string()
+  .regex(DAY_TIME, "must be a time of day such as 07:30, sunrise or sunset-30m");
+
+export interface DayTime {
+  readonly from: "midnight" | "sunrise" | "sunset";
+  /** Negative for a time before sunrise or sunset. */
+  readonly minutes: number;
+}
+
+/** @param text valid for `dayTimeSchema` */
+export function parseDayTime(text: string): DayTime {
+  const [, hour, minute, sun, sign, hours = 0, minutes = 0] = DAY_TIME.exec(text) ?? [];
+  if (sun !== "sunrise" && sun !== "sunset")
+    return { from: "midnight", minutes: Number(hour) * 60 + Number(minute) };
+  return { from: sun, minutes: (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) };
+}
+
+export function followsSun(time: string | undefined): boolean {
+  return time?.startsWith("sun") === true;
+}
+
+/** It has one of three forms, which `check-condition.ts` enforces: a group, a device, or a time window. */
+export interface Condition {
+  device?: string | undefined;
+  channel?: string | undefined;
+  is?: string | undefined;
+  above?: number | string | undefined;
+  below?: number | string | undefined;
+  hysteresis?: number | undefined;
+  after?: string | undefined;
+  before?: string | undefined;
+  days?: Weekday[] | undefined;
+  forSeconds?: number | undefined;
+  all?: Condition[] | undefined;
+  any?: Condition[] | undefined;
+  not?: Condition | undefined;
+}
+
+const threshold = z.union([z.number(), deviceNameSchema], "must be a number, or the name of a number device");
+
+const simpleFields = {
+  device: deviceNameSchema.optional().describe("The device to look at"),
+  channel: channelNameSchema.optional().describe("By default, the device's first channel"),
+  is: stateWordSchema.optional().describe("Its state: on, off, or one of its own words, such as open"),
+  above: threshold.optional().describe("Its reading is above this number, or this number device"),
+  below: threshold.optional().describe("Its reading is below this number, or this number device"),
+  hysteresis: z
+    .number()
+    .min(0)
+    .optional()
+    .describe("How far the reading has to go back before this stops holding"),
+  after: dayTimeSchema
+    .optional()
+    .describe("From this time, such as 07:30 or sunset-30m; by default midnight"),
+  before: dayTimeSchema
+    .optional()
+    .describe("Until this time, which may be on the next day; by default midnight"),
+  days: daysSchema.optional().describe("The days on which the window starts; by default, every day"),
+  forSeconds: durationSchema.optional().describe("How long it has to have held"),
+};
+
+type ConditionSchema = z.ZodType<Condition, Condition>;
+
+function groupOf(inner: ConditionSchema, id: string): ConditionSchema {
+  const list = z.array(inner).min(1).max(MAX_CONDITION_PARTS);
+  return z
+    .strictObject({
+      ...simpleFields,
+      all: list.optional().describe("Holds if all of these conditions hold"),
+      any: list.optional().describe("Holds if any of these conditions holds"),
+      not: inner.optional().describe("Holds if this condition does not"),
+    })
+    .meta({ id });
+}
+
+const tooDeep = z.never("is nested too deeply: a condition has at most 4 levels").optional();
+const level4 = z
+  .strictObject({ ...simpleFields, all: tooDeep, any: tooDeep, not: tooDeep })
+  .meta({ id: "ConditionLevel4" });
+
+/**
+ * The levels are spelled out instead of recursive, so that no input can exhaust the stack and every tool that walks a schema
+ * comes to an end. Their ids make JSON Schema define each level once.
+ */
+export const conditionSchema = groupOf(
+  groupOf(groupOf(level4, "ConditionLevel3"), "ConditionLevel2"),
+  "Condition",
+);
+
+export interface ConditionPart {
+  readonly condition: Condition;
+  /** Its field in the rule, such as `if.all[0]`. */
+  readonly field: string;
+}
+
+/** The conditions directly inside a group. */
+export function childrenOf({
+  condition: { all = [], any = [], not },
+  field,
+}: ConditionPart): ConditionPart[] {
+  return [
+    ...all.map((condition, index) => ({ condition, field: `${field}.all[${index}]` })),
+    ...any.map((condition, index) => ({ condition, field: `${field}.any[${index}]` })),
+    ...(not === undefined ? [] : [{ condition: not, field: `${field}.not` }]),
+  ];
+}
+
+/** A condition and everything inside it, parents first. */
+export function partsOf(part: ConditionPart | undefined): ConditionPart[] {
+  return part === undefined ? [] : [part, ...childrenOf(part).flatMap(partsOf)];
+}
+
+export function isWindow({ after, before, days }: Condition): boolean {
+  return (after ?? before ?? days) !== undefined;
+}
+
+/** The number devices that stand for its thresholds. */
+export function thresholdDevicesOf({ above, below }: Condition): string[] {
+  return [above, below].filter((limit) => typeof limit === "string");
+}

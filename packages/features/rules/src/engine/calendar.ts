@@ -1,0 +1,122 @@
+// Time windows and sun times as instants. A day is a local date, counted from 1970; times are in ms since 1970.
+import { instantOf, utcOffsetMs } from "@pi-controller/runtime";
+import { sunTimes } from "@pi-controller/runtime/sun";
+import type { MeshLocation } from "@pi-controller/schema";
+import {
+  type Condition,
+  type DayTime,
+  parseDayTime,
+  type TriggerOf,
+  type Weekday,
+  weekdays,
+} from "../contract/index.ts";
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
+const NOON: DayTime = { from: "midnight", minutes: 12 * 60 };
+const MIDNIGHT: DayTime = { from: "midnight", minutes: 0 };
+/** A window from sunrise to a time before this one, such as 01:00, ends in the following night. */
+const END_OF_NIGHT_MINUTES = 3 * 60;
+/** Offsets and late sunsets can move a window this far from its own day. */
+const LOOK_BACK_DAYS = 2;
+const LOOK_AHEAD_DAYS = 8;
+/** At the poles, the sun rises once a year. */
+const SUN_SEARCH_DAYS = 370;
+
+export interface Place {
+  readonly timeZone: string;
+  /** Required for times that follow the sun. */
+  readonly location: MeshLocation | undefined;
+}
+
+export interface WindowState {
+  readonly isOpen: boolean;
+  /** When that changes. Undefined if not within a week. */
+  readonly changesAtMs: number | undefined;
+}
+
+/** A window includes its start but not its end, and belongs to the weekday on which it starts. */
+export function windowAt({ after, before, days }: Condition, nowMs: number, place: Place): WindowState {
+  const start = after === undefined ? MIDNIGHT : parseDayTime(after);
+  const end = before === undefined ? MIDNIGHT : parseDayTime(before);
+  const daysLater =
+    before === undefined || (after !== undefined && endsNextDay(start, end)) || before === "00:00" ? 1 : 0;
+  const today = dayOf(nowMs, place.timeZone);
+  let openUntilMs: number | undefined;
+  for (let day = today - LOOK_BACK_DAYS; day <= today + LOOK_AHEAD_DAYS; day++) {
+    if (!isAmong(day, days)) continue;
+    const [startMs, endMs] = [edgeOn(day, start, place), edgeOn(day + daysLater, end, place)];
+    if (endMs <= startMs || endMs <= nowMs) continue;
+    if (startMs > (openUntilMs ?? nowMs))
+      return { isOpen: openUntilMs !== undefined, changesAtMs: openUntilMs ?? startMs };
+    openUntilMs = endMs;
+  }
+  const isEndless = (openUntilMs ?? 0) > nowMs + (LOOK_AHEAD_DAYS - 1) * DAY_MS;
+  return { isOpen: openUntilMs !== undefined, changesAtMs: isEndless ? undefined : openUntilMs };
+}
+
+/**
+ * Whether a window crosses midnight. That depends only on how it is written: if it followed the day's sun times, "sunset to
+ * 22:00" would last 23 hours when the sun sets at 23:00, instead of being empty.
+ */
+function endsNextDay(start: DayTime, end: DayTime): boolean {
+  if (start.from === "midnight" && end.from === "midnight") return end.minutes <= start.minutes;
+  if (start.from === "sunrise" && end.from === "midnight") return end.minutes < END_OF_NIGHT_MINUTES;
+  return !isMorning(start) && isMorning(end);
+}
+
+function isMorning({ from, minutes }: DayTime): boolean {
+  return from === "midnight" ? minutes < NOON.minutes : from === "sunrise";
+}
+
+/** A polar day lasts from midnight to midnight, and a polar night from noon to noon. Offsets do not apply to them. */
+function edgeOn(day: number, time: DayTime, place: Place): number {
+  if (time.from === "midnight" || place.location === undefined) return clockTimeOn(day, time, place.timeZone);
+  const { atMs, stays } = sunTimeOn(day, time, place.location, place.timeZone);
+  if (atMs !== undefined) return atMs;
+  if (stays === "down") return clockTimeOn(day, NOON, place.timeZone);
+  return clockTimeOn(time.from === "sunrise" ? day : day + 1, MIDNIGHT, place.timeZone);
+}
+
+/** A time that daylight saving skips is reached at the end of the gap, and a repeated one at its first occurrence. */
+function clockTimeOn(day: number, { minutes }: DayTime, timeZone: string): number {
+  const wallMs = day * DAY_MS + minutes * MINUTE_MS;
+  const wallOf = (timeMs: number): number => timeMs + utcOffsetMs(timeMs, timeZone);
+  let timeMs = instantOf(wallMs, timeZone);
+  while (wallOf(timeMs - MINUTE_MS) >= wallMs) timeMs -= MINUTE_MS;
+  return timeMs;
+}
+
+function sunTimeOn(day: number, { from, minutes }: DayTime, location: MeshLocation, timeZone: string) {
+  const { stays, sunriseMs, sunsetMs } = sunTimes(
+    new Date(day * DAY_MS).toISOString().slice(0, 10),
+    location,
+    timeZone,
+  );
+  const eventMs = from === "sunrise" ? sunriseMs : sunsetMs;
+  return { stays, atMs: eventMs === undefined ? undefined : Math.round(eventMs) + minutes * MINUTE_MS };
+}
+
+/** The first time after `fromMs` at which a trigger that follows the sun is due. Days without that event are skipped. */
+export function nextSunTime(
+  { at, days, timeZone }: TriggerOf<"time">,
+  fromMs: number,
+  location: MeshLocation,
+): number {
+  const time = parseDayTime(at);
+  const first = dayOf(fromMs, timeZone) - LOOK_BACK_DAYS;
+  for (let day = first; day < first + SUN_SEARCH_DAYS; day++) {
+    const atMs = isAmong(day, days) ? sunTimeOn(day, time, location, timeZone).atMs : undefined;
+    if (atMs !== undefined && atMs > fromMs) return atMs;
+  }
+  return Infinity;
+}
+
+function dayOf(timeMs: number, timeZone: string): number {
+  return Math.floor((timeMs + utcOffsetMs(timeMs, timeZone)) / DAY_MS);
+}
+
+function isAmong(day: number, days: readonly Weekday[] | undefined): boolean {
+  const weekday = (new Date(day * DAY_MS).getUTCDay() + 6) % 7;
+  return days?.some((each) => weekdays.indexOf(each) === weekday) ?? true;
+}

@@ -1,0 +1,230 @@
+import { describeSeconds } from "@pi-controller/device-model";
+import { Input } from "@pi-controller/device-model/input";
+import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import {
+  type ConditionPart,
+  childrenOf,
+  conditionOf,
+  type ExplainedPart,
+  isWindow,
+  type RuleSpec,
+  timeZoneOfRule,
+  valueDevicesOf,
+} from "../contract/index.ts";
+import { describeCondition } from "../describe-condition.ts";
+import type { RulesComponents } from "../ports.ts";
+import {
+  DevicePredicate,
+  type Predicate,
+  type Truth,
+  type WindowComponents,
+  WindowPredicate,
+} from "./predicates.ts";
+import type { TimeTriggers } from "./time-triggers.ts";
+
+export interface TrackerComponents extends WindowComponents, Pick<RulesComponents, "clock" | "devices"> {
+  /** Without it, windows are only looked at when something else changes. */
+  readonly times?: Pick<TimeTriggers, "follow">;
+}
+
+interface Part extends ConditionPart {
+  readonly children: readonly Part[];
+  readonly predicate: Predicate | undefined;
+  truth: Truth;
+  /** Since when it would hold without its duration, by the monotonic clock. */
+  sinceMs?: number | undefined;
+}
+
+/**
+ * Follows a rule's `if` or `while`, and the number devices that stand for its values. It uses three-valued logic: a part that is
+ * unknown makes the whole unknown only if the other parts do not settle it.
+ */
+export class ConditionTracker {
+  readonly #components: TrackerComponents;
+  readonly #spec: RuleSpec;
+  readonly #onUpdate: () => void;
+  readonly #inputs = new Map<string, Input>();
+  readonly #windows: WindowPredicate[] = [];
+  readonly #subscriptions = new Subscriptions();
+  readonly #timer: SingleTimer;
+  #root: Part | undefined;
+  #isRunning = false;
+  #nextDurationEndMs = Infinity;
+
+  /** @param onUpdate called whenever the result or a value may have changed, but not during `start` */
+  constructor(components: TrackerComponents, spec: RuleSpec, onUpdate: () => void) {
+    this.#components = components;
+    this.#spec = spec;
+    this.#onUpdate = onUpdate;
+    this.#timer = new SingleTimer(components.clock, () => this.#update());
+  }
+
+  /** The last result. True for a rule without a condition; unknown instead of true while a value to set is missing. */
+  get truth(): Truth {
+    const truth = this.#root === undefined || this.#root.truth;
+    const lacksValue = valueDevicesOf(this.#spec).some((name) => this.valueOf(name) === undefined);
+    return truth === true && lacksValue ? undefined : truth;
+  }
+
+  /** Whether a device has yet to deliver its first value or to time out. */
+  get isStarting(): boolean {
+    return [...this.#inputs.values()].some(
+      ({ problem, value }) => value === undefined && problem === undefined,
+    );
+  }
+
+  /** Why a part is unknown, even if the whole is not. */
+  get problem(): string | undefined {
+    return [...this.#inputs.values(), ...this.#windows].find(({ problem }) => problem !== undefined)?.problem;
+  }
+
+  /** In ms since 1970; infinite if there is none within a week. */
+  get nextWindowChangeMs(): number {
+    return Math.min(...this.#windows.map(({ changesAtMs = Infinity }) => changesAtMs));
+  }
+
+  start(): void {
+    const root = conditionOf(this.#spec);
+    this.#root = root && this.#build(root);
+    for (const name of valueDevicesOf(this.#spec)) this.#inputFor(name);
+    for (const input of this.#inputs.values()) input.start();
+    this.#isRunning = true;
+    this.evaluate();
+    const { times } = this.#components;
+    if (times === undefined || this.#windows.length === 0) return;
+    this.#subscriptions.add(
+      times.follow(() => {
+        this.#update();
+        return this.nextWindowChangeMs;
+      }),
+    );
+  }
+
+  stop(): void {
+    this.#isRunning = false;
+    this.#timer.cancel();
+    this.#subscriptions.end();
+    for (const input of this.#inputs.values()) input.stop();
+  }
+
+  /** The value of a number device that the rule sets an output to. */
+  valueOf(device: string): number | undefined {
+    return this.#inputs.get(device)?.value;
+  }
+
+  /** Brings windows and durations up to date. */
+  evaluate(): Truth {
+    const nowMs = this.#components.clock.monotonic();
+    this.#nextDurationEndMs = Infinity;
+    if (this.#root !== undefined) this.#evaluate(this.#root, nowMs);
+    if (this.#nextDurationEndMs === Infinity) this.#timer.cancel();
+    else this.#timer.set(Math.ceil(this.#nextDurationEndMs - nowMs));
+    return this.truth;
+  }
+
+  explain(): ExplainedPart[] {
+    this.evaluate();
+    const explain = (part: Part, depth: number): ExplainedPart[] => [
+      {
+        field: part.field,
+        depth,
+        text: this.#textOf(part),
+        holds: part.truth ?? null,
+        detail: this.#detailOf(part) ?? null,
+      },
+      ...part.children.flatMap((child) => explain(child, depth + 1)),
+    ];
+    return this.#root === undefined ? [] : explain(this.#root, 0);
+  }
+
+  /** Names the part that decides the last result, such as `“Door is open” does not hold (closed)`. */
+  reason(): string {
+    let part = this.#root;
+    if (part === undefined || part.truth !== this.truth) return this.problem ?? "A value to set is unknown";
+    for (let next: Part | undefined = part; next !== undefined; next = decidingChildOf(next)) part = next;
+    const verdict = part.truth === undefined ? "is unknown" : part.truth ? "holds" : "does not hold";
+    const detail = this.#detailOf(part);
+    return `“${this.#textOf(part)}” ${verdict}${detail === undefined ? "" : ` (${detail})`}`;
+  }
+
+  #build(part: ConditionPart): Part {
+    const { condition } = part;
+    const children = childrenOf(part).map((child) => this.#build(child));
+    if (!isWindow(condition)) {
+      const predicate =
+        children.length > 0
+          ? undefined
+          : new DevicePredicate(condition, (device, channel) => this.#inputFor(device, channel));
+      return { ...part, children, predicate, truth: undefined };
+    }
+    const timeZone = () => timeZoneOfRule(this.#spec) ?? this.#components.timeZone();
+    const predicate = new WindowPredicate({ ...this.#components, timeZone }, condition);
+    this.#windows.push(predicate);
+    return { ...part, children, predicate, truth: undefined };
+  }
+
+  #inputFor(device: string, channel?: string): Input {
+    const key = channel === undefined ? device : `${device}/${channel}`;
+    const options = {
+      device,
+      channel,
+      use: "trigger",
+      staleAfterSeconds: this.#spec.staleAfterSeconds,
+    } as const;
+    const update = () => this.#update();
+    const input =
+      this.#inputs.get(key) ?? new Input(this.#components, options, { onValue: update, onLost: update });
+    this.#inputs.set(key, input);
+    return input;
+  }
+
+  #update(): void {
+    if (!this.#isRunning) return;
+    this.evaluate();
+    this.#onUpdate();
+  }
+
+  /** Visits every part, even once the result is settled, because each keeps its own duration and hysteresis. */
+  #evaluate(part: Part, nowMs: number): Truth {
+    const truths = part.children.map((child) => this.#evaluate(child, nowMs));
+    const truth = part.predicate === undefined ? combine(part, truths) : part.predicate.evaluate();
+    part.sinceMs = truth === true ? (part.sinceMs ?? nowMs) : undefined;
+    const endMs = (part.sinceMs ?? -Infinity) + (part.condition.forSeconds ?? 0) * 1_000;
+    if (endMs > nowMs) this.#nextDurationEndMs = Math.min(this.#nextDurationEndMs, endMs);
+    part.truth = endMs > nowMs ? false : truth;
+    return part.truth;
+  }
+
+  #textOf({ condition }: Part): string {
+    return describeCondition(condition, { device: (name) => this.#components.devices.get(name) });
+  }
+
+  #detailOf(part: Part): string | undefined {
+    const detail = part.predicate?.detail();
+    if (!isTooRecent(part)) return detail;
+    const seconds = Math.floor((this.#components.clock.monotonic() - (part.sinceMs ?? 0)) / 1_000);
+    const soFar = `only for ${describeSeconds(seconds < 120 ? seconds : seconds - (seconds % 60))} so far`;
+    return detail === undefined ? soFar : `${detail}, ${soFar}`;
+  }
+}
+
+function combine({ condition }: Part, truths: readonly Truth[]): Truth {
+  if (condition.not !== undefined) return truths[0] === undefined ? undefined : !truths[0];
+  const settling = condition.any !== undefined;
+  if (truths.includes(settling)) return settling;
+  return truths.includes(undefined) ? undefined : !settling;
+}
+
+/** Whether only its duration keeps it from holding. */
+function isTooRecent({ sinceMs, truth }: Part): boolean {
+  return truth === false && sinceMs !== undefined;
+}
+
+/** The one part inside a group that accounts for its result, if there is one. */
+function decidingChildOf(part: Part): Part | undefined {
+  const { children, condition, truth } = part;
+  if (isTooRecent(part)) return undefined;
+  if (children.length === 1) return children[0];
+  const needsEveryChild = truth === (condition.all !== undefined);
+  return needsEveryChild ? undefined : children.find((child) => child.truth === truth);
+}

@@ -1,0 +1,121 @@
+// The simple parts of a condition: a comparison of a device, and a time window.
+import { channelOf, meansOn, stateWordsOf } from "@pi-controller/device-model";
+import type { Input } from "@pi-controller/device-model/input";
+import { wallClockText } from "@pi-controller/runtime";
+import { type Condition, followsSun, thresholdDevicesOf } from "../contract/index.ts";
+import type { RulesContext } from "../ports.ts";
+import { type WindowState, windowAt } from "./calendar.ts";
+
+/** Undefined is unknown. */
+export type Truth = boolean | undefined;
+
+export interface Predicate {
+  evaluate(): Truth;
+  /** The current value, or why it is unknown. */
+  detail(): string | undefined;
+}
+
+const DAY_MS = 86_400_000;
+
+/** Compares a device with a state or with thresholds. */
+export class DevicePredicate implements Predicate {
+  readonly #condition: Condition;
+  readonly #input: Input;
+  readonly #limits: ReadonlyMap<string, Input>;
+  /** Its last known result, for the hysteresis. */
+  #held = false;
+
+  constructor(condition: Condition, inputFor: (device: string, channel?: string) => Input) {
+    this.#condition = condition;
+    this.#input = inputFor(condition.device ?? "", condition.channel);
+    this.#limits = new Map(thresholdDevicesOf(condition).map((name) => [name, inputFor(name)]));
+  }
+
+  evaluate(): Truth {
+    const { above = -Infinity, below = Infinity, channel, hysteresis = 0, is } = this.#condition;
+    const { info, value } = this.#input;
+    if (value === undefined) return undefined;
+    if (is !== undefined) {
+      const wantsOn = meansOn(is, channelOf(info, channel, "trigger"));
+      return wantsOn === undefined ? undefined : wantsOn === (value !== 0);
+    }
+    const [low, high] = [above, below].map((limit) =>
+      typeof limit === "number" ? limit : this.#limits.get(limit)?.value,
+    );
+    if (low === undefined || high === undefined) return undefined;
+    const margin = this.#held ? hysteresis : 0;
+    this.#held = value > low - margin && value < high + margin;
+    return this.#held;
+  }
+
+  detail(): string | undefined {
+    const missing = [this.#input, ...this.#limits.values()].find(({ value }) => value === undefined);
+    if (missing !== undefined) return missing.problem ?? "Waiting for the first reading";
+    const { info, text, value } = this.#input;
+    const channel = channelOf(info, this.#condition.channel, "trigger");
+    if (channel?.type === "binary") return stateWordsOf(channel)[value === 0 ? 0 : 1];
+    return [text, ...[...this.#limits].map(([name, limit]) => `${name} is ${limit.text}`)].join("; ");
+  }
+}
+
+export type WindowComponents = Pick<RulesContext, "location" | "now" | "timeZone" | "trust">;
+
+/** Tells whether the time is within a window. Time zones are slow to compute, so it does that only when its result expires. */
+export class WindowPredicate implements Predicate {
+  readonly #components: WindowComponents;
+  readonly #condition: Condition;
+  #known: (WindowState & { readonly fromMs: number; readonly place: string }) | undefined;
+  #problem: string | undefined;
+
+  constructor(components: WindowComponents, condition: Condition) {
+    this.#components = components;
+    this.#condition = condition;
+  }
+
+  /** Why its last result was unknown. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** In ms since 1970. */
+  get changesAtMs(): number | undefined {
+    return this.#known?.changesAtMs;
+  }
+
+  evaluate(): Truth {
+    const { after, before } = this.#condition;
+    const [nowMs, timeZone, location] = [
+      this.#components.now(),
+      this.#components.timeZone(),
+      this.#components.location(),
+    ];
+    if (this.#components.trust.clock.status().basis === "unknown")
+      return this.#unknown("The node's clock is not set");
+    if (timeZone === undefined) return this.#unknown("The mesh has no time zone");
+    if (location === undefined && (followsSun(after) || followsSun(before)))
+      return this.#unknown("The mesh has no location");
+    const place = `${timeZone} ${location?.latitude} ${location?.longitude}`;
+    let known = this.#known;
+    if (
+      known?.place !== place ||
+      nowMs < known.fromMs ||
+      nowMs >= (known.changesAtMs ?? known.fromMs + DAY_MS)
+    )
+      known = { ...windowAt(this.#condition, nowMs, { location, timeZone }), fromMs: nowMs, place };
+    this.#known = known;
+    this.#problem = undefined;
+    return known.isOpen;
+  }
+
+  detail(): string | undefined {
+    const timeZone = this.#components.timeZone();
+    if (this.#known?.changesAtMs === undefined || timeZone === undefined) return this.#problem;
+    const { changesAtMs, isOpen } = this.#known;
+    return `${isOpen ? "until" : "next from"} ${wallClockText(changesAtMs, timeZone).slice(0, 16)}`;
+  }
+
+  #unknown(problem: string): undefined {
+    this.#known = undefined;
+    this.#problem = problem;
+  }
+}

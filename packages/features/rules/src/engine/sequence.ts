@@ -1,0 +1,81 @@
+import { type Clock, SingleTimer } from "@pi-controller/runtime";
+import { type Action, isOff } from "../contract/index.ts";
+
+/** An action that takes no time. */
+export type Step = Exclude<Action, { type: "wait" }>;
+
+interface Components {
+  readonly clock: Clock;
+  /** Runs the actions between two waits. */
+  readonly run: (steps: readonly Step[]) => void;
+  readonly switchOff: (device: string) => void;
+  /** Reports the outputs that the remaining actions would switch off. Only called for a rule that waits. */
+  readonly onPendingOff: (devices: readonly string[]) => void;
+}
+
+/** The actions up to the first wait. */
+export function firstStepsOf(actions: readonly Action[]): Step[] {
+  const end = actions.findIndex(({ type }) => type === "wait");
+  return (end < 0 ? actions : actions.slice(0, end)).filter((action) => action.type !== "wait");
+}
+
+/** Runs a rule's actions in order, with their waits. At most one run is in progress. */
+export class Sequence {
+  readonly #components: Components;
+  readonly #actions: readonly Action[];
+  readonly #first: readonly Step[];
+  readonly #timer: SingleTimer;
+  /** The index of the action after the current wait. */
+  #next: number | undefined;
+
+  constructor(components: Components, actions: readonly Action[]) {
+    this.#components = components;
+    this.#actions = actions;
+    this.#first = firstStepsOf(actions);
+    this.#timer = new SingleTimer(components.clock, () => this.#runFrom(this.#next ?? actions.length));
+  }
+
+  get isWaiting(): boolean {
+    return this.#next !== undefined;
+  }
+
+  /** Starts from the first action. What an unfinished run has switched on goes off, unless the new one sets it at once. */
+  start(): void {
+    if (this.#next !== undefined) {
+      const done = this.#actions.slice(0, this.#next);
+      for (const device of this.#pendingOff())
+        if (sets(done, device) && !sets(this.#first, device)) this.#components.switchOff(device);
+    }
+    this.#runFrom(0);
+  }
+
+  /** Drops the remaining actions, and switches off what they would have switched off. */
+  abort(): void {
+    const devices = this.#pendingOff();
+    this.#timer.cancel();
+    this.#next = undefined;
+    for (const device of devices) this.#components.switchOff(device);
+  }
+
+  #runFrom(index: number): void {
+    const steps = index === 0 ? this.#first : firstStepsOf(this.#actions.slice(index));
+    const wait = this.#actions[index + steps.length];
+    this.#next = wait === undefined ? undefined : index + steps.length + 1;
+    if (wait?.type === "wait") this.#timer.set(wait.forSeconds * 1_000);
+    this.#components.run(steps);
+    if (steps.length < this.#actions.length) this.#components.onPendingOff(this.#pendingOff());
+  }
+
+  #pendingOff(): string[] {
+    const devices = this.#actions
+      .slice(this.#next ?? this.#actions.length)
+      .filter((action) => action.type === "set")
+      .filter(({ forSeconds, value }) => isOff(value) || value === "toggle" || forSeconds !== undefined)
+      .map(({ device }) => device);
+    return [...new Set(devices)];
+  }
+}
+
+export function sets(actions: readonly Action[], device: string): boolean {
+  return actions.some((action) => action.type === "set" && action.device === device);
+}

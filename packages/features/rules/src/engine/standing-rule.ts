@@ -1,0 +1,123 @@
+import type { StandingDemand } from "@pi-controller/device-model";
+import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
+import { ConditionTracker } from "./condition-tracker.ts";
+import { LoopGuard } from "./loop-guard.ts";
+import { outputProblem, type RuleComponents, type RunningRule } from "./running-rule.ts";
+
+/** `delayed`: the condition has ended, but its off delay has not. `stale`: the condition is unknown, and `onStale` applies. */
+type Phase = "idle" | "holding" | "delayed" | "stale";
+
+/** Keeps outputs at their values while a condition holds. It only states demands, which the outputs' controllers weigh. */
+export class StandingRule implements RunningRule {
+  readonly condition: ConditionTracker;
+  readonly #components: RuleComponents;
+  readonly #spec: RuleSpec;
+  readonly #guard: LoopGuard;
+  readonly #offDelay: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
+  /** By output. */
+  readonly #demanded = new Map<string, StandingDemand["value"] | undefined>();
+  #phase: Phase = "idle";
+
+  constructor(components: RuleComponents, spec: RuleSpec) {
+    this.#components = components;
+    this.#spec = spec;
+    this.#guard = new LoopGuard(spec, components.findCycle);
+    this.#offDelay = new SingleTimer(components.clock, () => this.#enter("idle"));
+    this.condition = new ConditionTracker(components, spec, () => this.#update());
+  }
+
+  start(): void {
+    this.#subscriptions.add(this.#offDelay, this.#guard.watch(this.#components.devices));
+    this.condition.start();
+    this.#update();
+  }
+
+  stop(): void {
+    this.#subscriptions.end();
+    this.condition.stop();
+    this.#phase = "idle";
+    this.#demand();
+  }
+
+  problem(): string | undefined {
+    const ofOutputs = outputsOf(this.#spec).map((output) => outputProblem(this.#components, output));
+    return ofOutputs.find((problem) => problem !== undefined) ?? this.condition.problem;
+  }
+
+  activity(): string | undefined {
+    if (this.#phase === "delayed") return "The condition has ended; waiting for the off delay";
+    if (this.condition.truth === undefined)
+      return this.condition.isStarting ? "Waiting for the first reading" : undefined;
+    if (this.#phase !== "holding") return undefined;
+    for (const device of this.#demanded.keys()) {
+      const { reason } = this.#components.devices.stateOf(device);
+      if (reason?.source === "time-limit" || reason?.overruled !== undefined)
+        return `The condition holds, but ${device} does not follow: ${reason.text}`.slice(0, 300);
+    }
+    return "The condition holds";
+  }
+
+  #update(): void {
+    const { isStarting, truth } = this.condition;
+    const { offDelaySeconds, onStale } = this.#spec;
+    if (truth === true) {
+      this.#enter("holding");
+    } else if (truth === undefined) {
+      if (!isStarting && onStale !== "keep") this.#enter("stale");
+    } else if (this.#phase === "holding" && offDelaySeconds !== undefined) {
+      this.#phase = "delayed";
+      this.#offDelay.set(offDelaySeconds * 1_000);
+    } else if (this.#phase !== "delayed") {
+      this.#enter("idle");
+    }
+  }
+
+  #enter(phase: Exclude<Phase, "delayed">): void {
+    const { clock, onFired, onOutcome, onRunaway } = this.#components;
+    const before = this.#phase;
+    this.#offDelay.cancel();
+    this.#phase = phase;
+    if (!this.#demand() && phase === before) return;
+    if (phase === "stale") {
+      onOutcome("interrupted", this.condition.reason());
+    } else if (phase === "idle") {
+      onOutcome("ended", this.condition.reason());
+    } else if (before === "idle" || before === "stale") {
+      onFired();
+      onOutcome("began", this.condition.reason());
+    }
+    const verdict = this.#guard.judge(true, clock.monotonic());
+    if (verdict.kind === "suspend") onRunaway(verdict.reason);
+  }
+
+  /** @returns whether a demand has changed */
+  #demand(): boolean {
+    const { keep = [], name } = this.#spec;
+    let hasChanged = false;
+    for (const entry of keep) {
+      const value = this.#applies(entry) ? this.#valueOf(entry) : undefined;
+      if (value === this.#demanded.get(entry.device)) continue;
+      hasChanged = true;
+      this.#demanded.set(entry.device, value);
+      this.#components.devices.demand(
+        entry.device,
+        name,
+        value === undefined ? undefined : { type: "standing", value },
+      );
+    }
+    return hasChanged;
+  }
+
+  /** While the condition is unknown, only the entries that agree with `onStale` apply: a pump that is kept off stays off. */
+  #applies({ value }: Keep): boolean {
+    return this.#phase === "stale" ? isOff(value) === (this.#spec.onStale === "off") : this.#phase !== "idle";
+  }
+
+  #valueOf({ device, value }: Keep): StandingDemand["value"] | undefined {
+    if (typeof value === "number") return value;
+    if (!isCommandWord(value)) return this.condition.valueOf(value) ?? this.#demanded.get(device);
+    return value === "on" || value === "off" || value === "open" || value === "close" ? value : undefined;
+  }
+}

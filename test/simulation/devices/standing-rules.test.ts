@@ -1,0 +1,107 @@
+import { type DeviceSettings } from "@pi-controller/devices/contract";
+import { clearStop, stopPins } from "@pi-controller/pins/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import type { RuleInput } from "@pi-controller/rules/contract";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+type Body = Omit<RuleInput, "name">;
+const node = { id: nodeIdOf(0) };
+const hot = { device: "air", above: 28 };
+const keep = (value: "on" | "off"): Body => ({ while: hot, keep: [{ device: "fan", value }] });
+const isOn = (home: Home) => home.pins().level(17) === "high";
+
+async function homeWith(rules: Record<string, Body>, fan: Partial<DeviceSettings> = {}): Promise<Home> {
+  const home = await Home.start();
+  await home.add("fan", { kind: "switch", gpio: 17, ...fan });
+  await home.add("air", { kind: "sensor", chip: "bme280", intervalSeconds: 2 });
+  await isOnAt(home, 20);
+  for (const [name, rule] of Object.entries(rules)) await home.addRule(name, rule);
+  return home;
+}
+
+async function isOnAt(home: Home, ...temperatures: number[]): Promise<boolean[]> {
+  const states: boolean[] = [];
+  for (const temperature of temperatures) {
+    home.setTemperature(temperature);
+    await home.run(4_000);
+    states.push(isOn(home));
+  }
+  return states;
+}
+
+describe("an output that a rule keeps on", () => {
+  it("stays on afterwards if it was switched on by hand", async () => {
+    const home = await homeWith({ hot: keep("on") });
+    await home.set("fan", "on");
+    expect(await isOnAt(home, 30, 20)).toEqual([true, true]);
+  });
+
+  it("stays off until the condition next begins if it is switched off by hand", async () => {
+    const home = await homeWith({ hot: keep("on") });
+    await isOnAt(home, 30);
+    await home.set("fan", "off");
+    expect(await isOnAt(home, 31, 20, 30, 20)).toEqual([false, false, true, false]);
+  });
+
+  it("stays off after its maximum on-time until the condition next begins", async () => {
+    const home = await homeWith({ hot: keep("on") }, { maxOnSeconds: 6 });
+    expect(await isOnAt(home, 30, 30, 30, 20, 30)).toEqual([true, false, false, false, true]);
+  });
+
+  it("does not go off when a timed command ends", async () => {
+    const home = await homeWith({ hot: keep("on") });
+    await isOnAt(home, 30);
+    await home.set("fan", "on", 1);
+    const switching = home.recordSwitching();
+    await home.run(2_000);
+    expect([switching, isOn(home)]).toEqual([[], true]);
+  });
+
+  it("is off while another rule keeps it off", async () => {
+    const home = await homeWith({ on: keep("on"), off: { ...keep("off"), while: { ...hot, above: 40 } } });
+    expect(await isOnAt(home, 30, 45, 30)).toEqual([true, false, true]);
+  });
+
+  it("resumes after a stop is cleared, and after a crash", async () => {
+    const home = await homeWith({ hot: keep("on") });
+    await isOnAt(home, 30);
+    await home.call(stopPins, node);
+    expect(isOn(home)).toBe(false);
+    await home.call(clearStop, node);
+    expect(await isOnAt(home, 30)).toEqual([true]);
+    await home.crash();
+    expect(await isOnAt(home, 30)).toEqual([true]);
+  });
+});
+
+it("keeps a thermostat's output off while the condition holds", async () => {
+  const thermostat = { sensor: "air", output: "fan", target: 50, minOnSeconds: 600, minOffSeconds: 0 };
+  const home = await homeWith({ heating: { thermostat }, hot: keep("off") });
+  expect(await isOnAt(home, 20, 30, 20)).toEqual([true, false, true]);
+});
+
+describe("a sequence of actions", () => {
+  const when = { type: "reading", ...hot } as const;
+  const set = (value: "on" | "off") => ({ type: "set", device: "fan", value }) as const;
+  const wait = { type: "wait", forSeconds: 60 } as const;
+
+  it("leaves an output off after a crash, although it restores its last value", async () => {
+    const home = await homeWith(
+      { once: { when, actions: [set("on"), wait, set("off")] } },
+      { afterRestart: "last" },
+    );
+    expect(await isOnAt(home, 30, 20)).toEqual([true, true]);
+    await home.crash();
+    expect(await isOnAt(home, 20)).toEqual([false]);
+  });
+
+  it("ends with an emergency stop", async () => {
+    const home = await homeWith({ late: { when, actions: [wait, set("on")] } });
+    await isOnAt(home, 30);
+    await home.call(stopPins, node);
+    await home.call(clearStop, node);
+    await home.run(90_000);
+    expect(isOn(home)).toBe(false);
+  });
+});

@@ -1554,6 +1554,9 @@ importers:
       '@pi-controller/hardware':
         specifier: workspace:*
         version: link:../../core/hardware
+      '@pi-controller/hosts':
+        specifier: workspace:*
+        version: link:../../core/hosts
       '@pi-controller/mesh':
         specifier: workspace:*
         version: link:../../core/mesh

@@ -12,6 +12,8 @@ services:
     devices:
       - /dev/gpiochip0
       # - /dev/i2c-1
+      # An I/O expander needs its bus, and the GPIO chip that its overlay in config.txt creates.
+      # - /dev/gpiochip2
       # - /dev/spidev0.0
       # - /dev/spidev0.1
     read_only: true

@@ -5,6 +5,7 @@ import { imageActions } from "@pi-controller/images/root";
 import { jobActions } from "@pi-controller/jobs/root";
 import { machineActions } from "@pi-controller/machine/root";
 import { addressActions } from "@pi-controller/mesh-address/root";
+import { expanderActions } from "@pi-controller/pins/root";
 import { powerActions } from "@pi-controller/power/root";
 import { provisioningActions } from "@pi-controller/provisioning/root";
 import { sensorActions } from "@pi-controller/sensors/root";
@@ -23,4 +24,5 @@ export const allowList: readonly RootActionSet[] = [
   powerActions,
   jobActions,
   sensorActions,
+  expanderActions,
 ];

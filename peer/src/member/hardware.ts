@@ -11,6 +11,7 @@ import {
   wearWatch,
 } from "@pi-controller/hardware";
 import type { PinMachine } from "@pi-controller/pins";
+import { expanderActions } from "@pi-controller/pins/root";
 import { ifThere, type Service, unsyncedPageFile, writePrivateFile } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { publishIntervalMs } from "@pi-controller/telemetry";
@@ -54,7 +55,7 @@ export async function createHardware(config: Config, context: PeerContext): Prom
     board,
     card,
     host,
-    pinMachine: createPinMachine(config, machine, context),
+    pinMachine: createPinMachine(config, { host, machine }, context),
   };
 }
 
@@ -64,8 +65,16 @@ async function openCard(machine: Machine, dataDir: string): Promise<Card> {
   return { serial, note, saveNote: (text) => writePrivateFile(path, text) };
 }
 
-function createPinMachine(config: Config, machine: Machine, { component, env }: PeerContext): PinMachine {
-  const components = { ...component("gpio"), store: systemdStore(env) };
+function createPinMachine(
+  config: Config,
+  { host, machine }: Pick<Hardware, "host" | "machine">,
+  { component, env }: PeerContext,
+): PinMachine {
+  const components = {
+    ...component("gpio"),
+    store: systemdStore(env),
+    binder: host.rootClient(expanderActions),
+  };
   return {
     openHardware: (board) =>
       openPinHardware(components, board, {

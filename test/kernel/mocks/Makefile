@@ -1,2 +1,2 @@
 # Built into the kernel, as drivers/mocks.
-obj-y += pwm-mock.o spi-loopback.o i2c-mock.o sensor-mock.o
+obj-y += pwm-mock.o spi-loopback.o i2c-mock.o sensor-mock.o expander-mock.o

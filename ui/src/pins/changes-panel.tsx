@@ -48,14 +48,15 @@ function Change({
   readonly before: GpioChange | undefined;
 }) {
   const { gpio, name, level, dutyCycle, cause, kernelTimestampNs, timestamp } = change;
-  const value = dutyCycle === null ? (level ?? "released") : formatDutyCycle(dutyCycle);
+  const noLevel = change.fault === undefined ? "released" : "failed";
+  const value = dutyCycle === null ? (level ?? noLevel) : formatDutyCycle(dutyCycle);
   const beforeNs = before?.kernelTimestampNs ?? null;
   const gap =
     kernelTimestampNs === null || beforeNs === null ? null : formatKernelGap(beforeNs, kernelTimestampNs);
   return (
     <li>
-      <b>GPIO{gpio}</b> {name !== null && <span class="muted">{name}</span>} <span>{value}</span>{" "}
-      <span class="tag">{causes[cause]}</span>{" "}
+      <b>{change.resource ?? `GPIO${gpio}`}</b> {name !== null && <span class="muted">{name}</span>}{" "}
+      <span>{value}</span> <span class="tag">{causes[cause]}</span>{" "}
       <small>
         {kernelTimestampNs === null ? (
           <time dateTime={timestamp}>{formatMoment(timestamp)}</time>

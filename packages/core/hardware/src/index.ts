@@ -1,6 +1,7 @@
 export { type HardwareEventType, nextAlarms, noAlarms } from "./alarms.ts";
 export { type WearWatch, wearWatch } from "./disk-wear.ts";
-export { type Edge, idleInput, type LineConfig, type LineLevel } from "./gpio/gpio-driver.ts";
+export type { ExpanderBinder } from "./expanders/expander-driver.ts";
+export { type Edge, idleInput, type LineConfig, type LineFault, type LineLevel } from "./gpio/gpio-driver.ts";
 export { type DescriptorStore, systemdStore } from "./gpio/gpiod/systemd-store.ts";
 export type { PinSimulation } from "./gpio/simulated/simulated-hardware.ts";
 export { type HardwareMonitorComponents, hardwareMonitor } from "./hardware-monitor.ts";

@@ -7,6 +7,8 @@ import {
   systemRandom,
 } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
+import type { ExpanderBinder, ExpanderDriver } from "./expanders/expander-driver.ts";
+import { withExpanders } from "./expanders/with-expanders.ts";
 import { chooseDriver, type DriverChoice } from "./gpio/choose-driver.ts";
 import { type DescriptorStore, dropAll } from "./gpio/gpiod/systemd-store.ts";
 import type { PinSimulation } from "./gpio/simulated/simulated-hardware.ts";
@@ -21,6 +23,8 @@ export interface PinHardwareComponents {
   readonly random?: Random;
   /** Keeps outputs at their levels while the peer restarts. */
   readonly store?: DescriptorStore | undefined;
+  /** Without it, only I/O expanders whose drivers are already bound can be used. */
+  readonly binder?: ExpanderBinder;
 }
 
 const NOT_STARTED = "This machine's pin hardware is not started";
@@ -102,7 +106,11 @@ class LazyPinHardware implements PinHardware {
       // Drops descriptors that an earlier process with another driver left.
       if (opened.kind !== "gpiod" && store !== undefined) dropAll(store);
       await startAll([opened.gpio, opened.pwm, ...opened.services], signal);
-      this.#adapters = opened;
+      const loadDriver = () => this.#expanderDriver(opened);
+      this.#adapters = {
+        ...opened,
+        gpio: withExpanders({ ...this.#components, header: opened.gpio, loadDriver }),
+      };
       this.#problem = null;
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
@@ -150,6 +158,12 @@ class LazyPinHardware implements PinHardware {
         return pigpio ?? this.#openGpiod(choice.chip);
       }
     }
+  }
+
+  async #expanderDriver({ expanders, i2c }: PinAdapters): Promise<ExpanderDriver> {
+    if (expanders !== undefined) return expanders;
+    const { linuxExpanders } = await import("./expanders/linux-expanders.ts");
+    return linuxExpanders({ binder: this.#components.binder }, { buses: i2c.buses() });
   }
 
   async #openGpiod(chip: string): Promise<PinAdapters> {

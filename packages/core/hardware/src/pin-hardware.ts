@@ -1,4 +1,5 @@
 import type { Service } from "@pi-controller/runtime";
+import type { ExpanderDriver } from "./expanders/expander-driver.ts";
 import type { GpioDriver } from "./gpio/gpio-driver.ts";
 import type { Header } from "./header/header.ts";
 import type { I2cDriver } from "./i2c/i2c-driver.ts";
@@ -13,6 +14,7 @@ export interface PinHardware {
   readonly header: Header;
   /** The enabled UARTs on the header, such as `uart-0`. The drivers do not handle their data. */
   readonly uarts: readonly string[];
+  /** The lines of the header, and those of I/O expanders: see `expanderLine`. */
   readonly gpio: GpioDriver;
   readonly pwm: PwmDriver;
   readonly i2c: I2cDriver;
@@ -38,6 +40,8 @@ export interface PinHardwareOptions {
 
 export type PinAdapters = Pick<PinHardware, "kind" | "gpio" | "pwm" | "i2c" | "spi"> & {
   readonly services: readonly Service[];
+  /** Defaults to the kernel's drivers. */
+  readonly expanders?: ExpanderDriver;
   /** Why the started drivers are unusable at the moment, or null. Defaults to always null. */
   readonly problem?: () => string | null;
 };

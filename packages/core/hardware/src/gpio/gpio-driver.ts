@@ -1,5 +1,6 @@
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { lineName } from "../schemas/expander.ts";
 import type { Edges, Level, Pull } from "../schemas/pin.ts";
 
 /**
@@ -48,6 +49,13 @@ export interface Edge extends LineLevel {
   readonly lostBefore: number;
 }
 
+/** A failure of held lines that no call caused, or its end. */
+export interface LineFault {
+  readonly lines: readonly number[];
+  /** Null once the lines are set up again. */
+  readonly problem: MeshError | null;
+}
+
 /** Optional capabilities of an adapter. The contract suite skips the cases for those that it lacks. */
 export interface GpioFeatures {
   readonly pulls: boolean;
@@ -93,6 +101,8 @@ export interface GpioDriver extends Service {
   write(levels: readonly LineLevel[]): Promise<void>;
   /** Subscribes to edges on all inputs with edge detection, in kernel order per line. Listeners must not throw. */
   observe(listener: (edges: readonly Edge[]) => void): Unsubscribe;
+  /** Only lines on I/O expanders fail by themselves. */
+  observeFaults?(listener: (fault: LineFault) => void): Unsubscribe;
 }
 
 export function opposite(level: Level): Level {
@@ -126,11 +136,14 @@ export function takenElsewhere(line: number, consumer: string): MeshError {
 }
 
 export function notTaken(line: number): MeshError {
-  return new MeshError("FAILED_PRECONDITION", `GPIO${line} is not set up by this process`);
+  return new MeshError("FAILED_PRECONDITION", `${lineName(line)} is not set up by this process`);
 }
 
 export function noOutput(line: number): MeshError {
-  return new MeshError("FAILED_PRECONDITION", `GPIO${line} is set up as an input and cannot be written`);
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `${lineName(line)} is set up as an input and cannot be written`,
+  );
 }
 
 export function notStarted(): MeshError {

@@ -1,5 +1,6 @@
 // `@pi-controller/hardware/schemas`: the pin vocabulary that drivers and several features share. Browser-safe.
 export * from "./bus.ts";
+export * from "./expander.ts";
 export * from "./header.ts";
 export * from "./holder.ts";
 export * from "./pin.ts";

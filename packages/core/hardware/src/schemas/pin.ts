@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { expanderPinTextSchema } from "./expander.ts";
 
 /** The name of a pin: `GPIO18`, `18` or `header:12`. The owner knows the board, and converts it to the first form. */
 export const pinTextSchema = z
@@ -15,8 +16,8 @@ export const spiDeviceTextSchema = z
   .regex(/^spi-\d{1,2}\.\d$/i, "must be an SPI device such as spi-0.0");
 
 export const gpioResourceTextSchema = z.union(
-  [pinTextSchema, i2cDeviceTextSchema, spiDeviceTextSchema],
-  "must be a pin such as GPIO18, 18 or header:12, an I2C device such as i2c-1:0x48, or an SPI device such as spi-0.0",
+  [pinTextSchema, i2cDeviceTextSchema, spiDeviceTextSchema, expanderPinTextSchema],
+  "must be a pin such as GPIO18, 18 or header:12, an I2C device such as i2c-1:0x48, an SPI device such as spi-0.0, or an expander's pin such as mcp23017@1-20:3",
 );
 
 /** The BCM number of a GPIO, which identifies a pin internally. */

@@ -102,7 +102,7 @@ export type Holder = z.infer<typeof holderSchema>;
 /** A granted or queued reservation, stored as `gpio-reservations/<id>` in its owner's document. It is deleted when it ends. */
 export const reservationRecordSchema = z.object({
   id: reservationIdSchema,
-  /** Canonical: `GPIO18`, `i2c-1:0x48`, `spi-0.0`. */
+  /** Canonical: `GPIO18`, `i2c-1:0x48`, `spi-0.0`, `mcp23017@1-20:3`. */
   resource: z.string().max(16),
   ...terms,
   keep: z.boolean(),
@@ -159,7 +159,7 @@ export const gpioViewSchema = z.object({
   ...reservationRecordSchema.omit({ requestKey: true }).shape,
   node: nodeIdSchema,
   nodeName: z.string(),
-  /** BCM number of a pin; null for a device on a bus. */
+  /** BCM number of a pin; null for a device on a bus, and for an expander's pin. */
   gpio: z.int().nullable(),
   /** Position in the queue, from 1; null once granted. */
   position: z.int().nullable(),
@@ -179,7 +179,12 @@ export const gpioChangeSchema = z.object({
   reservation: reservationIdSchema.nullable(),
   namespace: z.string().nullable(),
   name: z.string().nullable(),
+  /** The BCM number. An expander's pin has a number above a million, and `resource`. */
   gpio: z.int(),
+  /** Only for an expander's pin, such as `mcp23017@1-20:3`. */
+  resource: z.string().optional(),
+  /** Only when an expander has failed, so that the pin's level is unknown. The cause is then `safe`. */
+  fault: z.string().optional(),
   /**
    * `edge`: the kernel saw an edge; `write`: a holder wrote a value; `safe`: the lease ended, or there was an emergency stop.
    */

@@ -1,5 +1,7 @@
 // Exports for other packages' tests: the contracts, and the adapters that need a real kernel to be tested.
 
+export { linuxExpanders } from "../expanders/linux-expanders.ts";
+export type { ExpanderControl } from "../expanders/simulated-expanders.ts";
 export { gpiodDriver } from "../gpio/gpiod/gpiod-driver.ts";
 export { loadLibc } from "../gpio/gpiod/ioctl.ts";
 export { threadSwitcher } from "../gpio/gpiod/thread-switcher.ts";
@@ -13,6 +15,7 @@ export { simulatedPwm } from "../pwm/simulated-pwm.ts";
 export { softwarePwm } from "../pwm/software-pwm.ts";
 export { sysfsPwm } from "../pwm/sysfs-pwm.ts";
 export { linuxSpi } from "../spi/linux-spi.ts";
+export { describeExpanderContract } from "./expander-contract.ts";
 export { piPulls } from "./gpio/gpio-bench.ts";
 export { describeGpioDriverContract } from "./gpio-driver-contract.ts";
 export { describeI2cDriverContract } from "./i2c-contract.ts";

@@ -57,7 +57,7 @@ export function kindOf<Change, Item>(message: StreamMessage<Change>, itemOf: (ch
 
 function pinChangeOf(change: GpioChange): MessageInitShape<typeof PinChangeSchema> {
   return {
-    pin: `GPIO${change.gpio}`,
+    pin: change.resource ?? `GPIO${change.gpio}`,
     reservation: change.reservation ?? "",
     namespace: change.namespace ?? "",
     name: change.name ?? "",

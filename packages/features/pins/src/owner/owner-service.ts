@@ -1,4 +1,5 @@
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import type { LineFault } from "@pi-controller/hardware";
 import { within } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -83,6 +84,7 @@ export class OwnerService implements Service {
     }
     signal.throwIfAborted();
     this.#subscriptions.add(hardware.gpio.observe((edges) => changes.edges(edges)));
+    this.#subscriptions.add(hardware.gpio.observeFaults?.((fault) => this.#onLineFault(fault)) ?? (() => {}));
     const withinMs =
       snapshot?.bootId === machineTime.bootId ? CATCH_UP_MS.afterRestart : CATCH_UP_MS.afterBoot;
     let checking: Promise<void> | undefined;
@@ -213,6 +215,21 @@ export class OwnerService implements Service {
 
   stoppedFor(): readonly AlarmKind[] {
     return this.#emergency.stoppedFor();
+  }
+
+  #onLineFault({ lines, problem }: LineFault): void {
+    const { changes, onFault, registry } = this.#parts;
+    for (const reservation of lines.flatMap((line) => registry.atLine(line) ?? [])) {
+      const { pin } = reservation;
+      if (problem !== null) {
+        onFault(reservation, problem);
+        changes.failed(reservation, problem.message);
+      } else if (pin.use !== "none") {
+        pin.fault = null;
+        // Tells those who saw the fault that it is over.
+        changes.driven(reservation, pin.use === "output" && !pin.isStopped ? "write" : "safe");
+      }
+    }
   }
 
   async #checkWithMesh(withinMs: number, signal: AbortSignal): Promise<void> {

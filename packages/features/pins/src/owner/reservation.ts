@@ -2,13 +2,14 @@ import type { GrantedSignal, PwmSetting } from "@pi-controller/hardware";
 import {
   type GpioValue,
   isDriven,
+  isExpanderLine,
   type Level,
   type Observed,
   type ReservationRecord,
 } from "@pi-controller/hardware/schemas";
 import type { ClaimedMode } from "../ledger/decide-mode.ts";
 import type { Claim, EndReason, Entry } from "../ledger/ledger.ts";
-import { gpioOf } from "../resources/resource-text.ts";
+import { lineOfResource } from "../resources/resource-text.ts";
 
 /**
  * `waiting`: queued. `setting-up`: granted, but the hardware is not configured yet. `held`: writable. `ended`: no
@@ -20,7 +21,7 @@ export type Phase = "waiting" | "setting-up" | "held" | "ended";
 export class Reservation implements Entry {
   record: ReservationRecord;
   claims: readonly Claim[];
-  /** BCM number; null for a device on a bus. */
+  /** BCM number, or an expander's line; null for a device on a bus. */
   readonly line: number | null;
   readonly pin = new PinState();
   /** False if the record is for another board, or the pin now has another holder. The hardware is then left alone. */
@@ -55,11 +56,15 @@ export class Reservation implements Entry {
     this.phase = phase;
     this.ttlMs = record.ttlMs;
     this.kept = record.desired;
-    this.line = gpioOf(record.resource);
+    this.line = lineOfResource(record.resource);
   }
 
   get id(): string {
     return this.record.id;
+  }
+
+  get isOnExpander(): boolean {
+    return this.line !== null && isExpanderLine(this.line);
   }
 
   /** Whether it has a safe state: it is a driven pin, or a device with a safe transaction. */

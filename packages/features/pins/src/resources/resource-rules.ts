@@ -3,6 +3,7 @@ import type { GpioMode } from "@pi-controller/hardware/schemas";
 import { type Board, fieldError, type MeshError } from "@pi-controller/schema";
 import type { Claim, ResourceRules } from "../ledger/ledger.ts";
 import { busPins, turnOff, turnOn } from "./bus-pins.ts";
+import { checkExpanderMode } from "./expander-modes.ts";
 import { fixedPwmAt, pwmMethodsAt, usedByPwm } from "./pwm-methods.ts";
 import { type ParsedResource, parseResource, resourceText, unusable } from "./resource-text.ts";
 
@@ -45,10 +46,26 @@ export function resourceRules(header: Header, board: RuledBoard): ResourceRules 
   const i2cClaims = (device: ParsedResource & { kind: "i2c" }, mode: GpioMode): readonly Claim[] => {
     const text = resourceText(device);
     if (mode.kind !== "i2c") throw wrongMode(`must be i2c: ${text} is an I2C device`);
+    return addressClaims(device, null);
+  };
+
+  /** The pins of one expander share its address, to the exclusion of other chips and of direct access. */
+  const expanderClaims = (pin: ParsedResource & { kind: "expander" }, mode: GpioMode): readonly Claim[] => {
+    checkExpanderMode(pin.chip, mode);
+    return [{ key: resourceText(pin), share: null }, ...addressClaims({ ...pin, kind: "i2c" }, pin.chip)];
+  };
+
+  const addressClaims = (
+    device: ParsedResource & { kind: "i2c" },
+    share: string | null,
+  ): readonly Claim[] => {
     const bus = `i2c-${device.bus}`;
     const pins = buses.sharedPins(bus);
     if (!board.i2cBuses.includes(device.bus)) throw unusable(`${bus} is off. ${turnOn(header, bus)}`);
-    return [{ key: text, share: null }, ...pins.map((gpio) => ({ key: `gpio:${gpio}`, share: bus }))];
+    return [
+      { key: resourceText(device), share },
+      ...pins.map((gpio) => ({ key: `gpio:${gpio}`, share: bus })),
+    ];
   };
 
   const spiClaims = (device: ParsedResource & { kind: "spi" }, mode: GpioMode): readonly Claim[] => {
@@ -72,6 +89,8 @@ export function resourceRules(header: Header, board: RuledBoard): ResourceRules 
     switch (resource.kind) {
       case "pin":
         return pinClaims(resource.gpio, mode);
+      case "expander":
+        return expanderClaims(resource, mode);
       case "i2c":
         return i2cClaims(resource, mode);
       case "spi":

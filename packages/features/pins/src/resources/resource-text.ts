@@ -1,14 +1,20 @@
 import { type Header, parsePin } from "@pi-controller/hardware";
 import {
+  type ExpanderPin,
+  expanderLine,
+  expanderPinText,
+  expanderProblem,
   FIRST_I2C_ADDRESS,
   gpioResourceTextSchema,
   hexByte,
   LAST_I2C_ADDRESS,
+  parseExpanderPin,
 } from "@pi-controller/hardware/schemas";
 import { type ErrorCode, fieldError, MeshError } from "@pi-controller/schema";
 
 export type ParsedResource =
   | { readonly kind: "pin"; readonly gpio: number }
+  | ({ readonly kind: "expander" } & ExpanderPin)
   | { readonly kind: "i2c"; readonly bus: number; readonly address: number }
   /** `device` is the bus and chip select, such as `0.0`. */
   | { readonly kind: "spi"; readonly bus: number; readonly chipSelect: number; readonly device: string };
@@ -17,6 +23,12 @@ export type ParsedResource =
 export function parseResource(text: string, header: Header): ParsedResource {
   const problem = gpioResourceTextSchema.safeParse(text).error?.issues[0];
   if (problem !== undefined) throw invalidResource(problem.message);
+  const onExpander = parseExpanderPin(text);
+  if (onExpander !== undefined) {
+    const impossible = expanderProblem(onExpander);
+    if (impossible === undefined) return { kind: "expander", ...onExpander };
+    throw invalidResource(`is impossible: the ${impossible.field} ${impossible.message}`);
+  }
   const i2c = /^i2c-(\d{1,2}):0x([0-9a-f]{2})$/i.exec(text);
   if (i2c !== null) {
     const [bus, address] = [Number(i2c[1]), Number.parseInt(i2c[2] ?? "", 16)];
@@ -36,6 +48,8 @@ export function resourceText(resource: ParsedResource): string {
   switch (resource.kind) {
     case "pin":
       return `GPIO${resource.gpio}`;
+    case "expander":
+      return expanderPinText(resource);
     case "i2c":
       return `i2c-${resource.bus}:${hexByte(resource.address)}`;
     case "spi":
@@ -47,10 +61,16 @@ function invalidResource(message: string): MeshError {
   return fieldError("Invalid resource", "resource", message);
 }
 
-/** The BCM number in a resource such as `GPIO18`; null for a bus device. */
+/** The BCM number in a resource such as `GPIO18`; null for anything else. */
 export function gpioOf(resource: string): number | null {
   const digits = /^GPIO(\d+)$/.exec(resource)?.[1];
   return digits === undefined ? null : Number(digits);
+}
+
+/** The driver's number for a pin of the header or of an expander; null for a bus device. */
+export function lineOfResource(resource: string): number | null {
+  const pin = parseExpanderPin(resource);
+  return pin === undefined ? gpioOf(resource) : expanderLine(pin);
 }
 
 /** The error for a resource that exists, but is unavailable in the board's current configuration. */

@@ -1,5 +1,5 @@
 import type { Transaction, WritableDocument } from "@pi-controller/document";
-import type { PinHardware } from "@pi-controller/hardware";
+import type { LineFault, PinHardware } from "@pi-controller/hardware";
 
 /**
  * A proxy between an owner and everything that outlives it. Cutting it simulates a kill: later calls have no effect and
@@ -52,6 +52,10 @@ export class Wire {
         hardware.gpio.observe((edges) => {
           if (!this.#isCut) listener(edges);
         }),
+      observeFaults: (listener: (fault: LineFault) => void) =>
+        hardware.gpio.observeFaults?.((fault) => {
+          if (!this.#isCut) listener(fault);
+        }) ?? (() => {}),
     };
     const pwm = {
       name: "pwm",

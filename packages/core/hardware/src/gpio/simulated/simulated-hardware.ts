@@ -1,5 +1,6 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
+import { type ExpanderControl, simulatedExpanders } from "../../expanders/simulated-expanders.ts";
 import { freeLines, type Header, headerBuses, powerUpPulls } from "../../header/header.ts";
 import { type SimulatedI2cControl, simulatedI2c, simulatedThermometer } from "../../i2c/simulated-i2c.ts";
 import type { PinAdapters } from "../../pin-hardware.ts";
@@ -7,6 +8,7 @@ import { combinedPwm } from "../../pwm/combined-pwm.ts";
 import { type SimulatedPwmControl, simulatedPwm } from "../../pwm/simulated-pwm.ts";
 import { softwarePwm } from "../../pwm/software-pwm.ts";
 import { timerSwitcher } from "../../pwm/timer-switcher.ts";
+import type { Expander } from "../../schemas/expander.ts";
 import { loopbackDevice, type SimulatedSpiControl, simulatedSpi } from "../../spi/simulated-spi.ts";
 import { pinFile } from "./pin-file.ts";
 import { type SimulatedPins, simulatedGpio } from "./simulated-gpio.ts";
@@ -17,6 +19,7 @@ export interface PinSimulation {
   readonly pwm: SimulatedPwmControl;
   readonly i2c: SimulatedI2cControl;
   readonly spi: SimulatedSpiControl;
+  readonly expander: (expander: Expander) => ExpanderControl;
 }
 
 export interface SimulatedHardwareOptions {
@@ -50,6 +53,7 @@ export function simulatedHardware(
     ),
   });
   const spi = simulatedSpi({ devices: new Map(spiDevices.map((device) => [device, loopbackDevice()])) });
+  const expanders = simulatedExpanders();
   return {
     kind: "simulated",
     gpio,
@@ -59,8 +63,15 @@ export function simulatedHardware(
     }),
     i2c,
     spi,
+    expanders,
     services: file === "" ? [] : [pinFile({ ...components, pins: gpio.control }, { file })],
-    simulation: { pins: gpio.control, pwm: hardwarePwm.control, i2c: i2c.control, spi: spi.control },
+    simulation: {
+      pins: gpio.control,
+      pwm: hardwarePwm.control,
+      i2c: i2c.control,
+      spi: spi.control,
+      expander: expanders.control,
+    },
   };
 }
 

@@ -161,7 +161,9 @@ async function takeBack(parts: OwnerParts, reservation: Reservation, cause: unkn
   const unsafe = await safety.makeSafe([reservation], "ended");
   onError(cause, `Could not set up ${reservation.record.resource}`);
   // A driver that refused has changed nothing; after a driver failure, the pin's state is unknown.
-  const mayDrive = unsafe.length > 0 && asHardwareError(cause).code === "UNAVAILABLE";
+  // An expander is the exception, since its driver turns a line that has failed into an input.
+  const mayDrive =
+    unsafe.length > 0 && !reservation.isOnExpander && asHardwareError(cause).code === "UNAVAILABLE";
   if (mayDrive) {
     onUnfinished();
     return;

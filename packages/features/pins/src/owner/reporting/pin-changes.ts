@@ -1,5 +1,5 @@
 import type { Edge } from "@pi-controller/hardware";
-import type { GpioChange } from "@pi-controller/hardware/schemas";
+import { type GpioChange, isExpanderLine, lineName } from "@pi-controller/hardware/schemas";
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Registry } from "../registry.ts";
@@ -44,6 +44,19 @@ export class PinChanges {
     this.#components.ring.add({ ...about, cause, level, dutyCycle, kernelTimestampNs: null });
   }
 
+  /** Reports that a pin has failed by itself. Earlier releases know no other causes, so it counts as `safe`. */
+  failed(reservation: Reservation, fault: string): void {
+    const about = this.#about(reservation, reservation.line ?? -1, this.#timestamp());
+    this.#components.ring.add({
+      ...about,
+      cause: "safe",
+      level: null,
+      dutyCycle: null,
+      kernelTimestampNs: null,
+      fault,
+    });
+  }
+
   #about(
     reservation: Reservation | undefined,
     gpio: number,
@@ -57,6 +70,7 @@ export class PinChanges {
       namespace: record?.namespace ?? null,
       name: record?.name ?? null,
       gpio,
+      ...(isExpanderLine(gpio) && { resource: lineName(gpio) }),
       timestamp,
     };
   }

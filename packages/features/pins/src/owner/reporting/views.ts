@@ -25,7 +25,7 @@ export function viewOf(
   const isGranted = record.state === "granted";
   return {
     record,
-    gpio: line,
+    gpio: reservation.isOnExpander ? null : line,
     position: positionOf(registry, id),
     remainingMs: isGranted && endsAtMs !== null ? Math.max(0, Math.floor(endsAtMs - now.uptimeMs)) : null,
     observed: observedOf(reservation, look),

@@ -73,12 +73,13 @@ export class SafeStateController {
   }
 
   /**
-   * Whether an ended reservation may be dropped although its safe transaction keeps failing. Its device may have been removed,
-   * or may never accept the transaction.
+   * Whether an ended reservation may be dropped although its safe state keeps failing. Its device or expander may have been removed,
+   * or may never accept its safe transaction.
    */
   mayGiveUp(reservation: Reservation): boolean {
     const sinceMs = this.#unsafe.get(reservation);
-    if (sinceMs === undefined || reservation.phase !== "ended" || reservation.line !== null) return false;
+    const isOnBus = reservation.line === null || reservation.isOnExpander;
+    if (sinceMs === undefined || reservation.phase !== "ended" || !isOnBus) return false;
     return this.#parts.clock.monotonic() - sinceMs >= GIVE_UP_AFTER_MS;
   }
 

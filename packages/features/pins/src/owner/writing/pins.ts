@@ -1,9 +1,16 @@
 import { idleInput, type LineConfig, type LineLevel, type PwmSetting } from "@pi-controller/hardware";
-import type { GpioMode, GpioValue, InputMode, Level, PwmMode } from "@pi-controller/hardware/schemas";
+import {
+  firstLineOf,
+  type GpioMode,
+  type GpioValue,
+  type InputMode,
+  type Level,
+  type PwmMode,
+} from "@pi-controller/hardware/schemas";
 import { within } from "@pi-controller/procedures";
 import type { MeshError } from "@pi-controller/schema";
 import type { BaseParts } from "../base-parts.ts";
-import type { LineUse, Reservation } from "../reservation.ts";
+import type { Reservation } from "../reservation.ts";
 import { asHardwareError, isRequestsFault } from "./hardware-calls.ts";
 
 /** If a read takes longer, the last observed state is returned. */
@@ -95,7 +102,10 @@ export class Pins {
   /** Reads the levels of pins that have one. @throws MeshError as the driver, and UNAVAILABLE when it takes too long */
   async look(reservations: readonly Reservation[]): Promise<ReadonlyMap<Reservation, Level>> {
     const { hardware, clock } = this.#parts;
-    const seen = reservations.filter(({ pin }) => pin.use === "input" || pin.use === "output");
+    const seen = reservations
+      .filter(({ pin }) => pin.use === "input" || pin.use === "output")
+      // A failed expander must not fail the reading of other pins.
+      .filter(({ isOnExpander, pin }) => !isOnExpander || pin.fault === null);
     if (seen.length === 0) return new Map();
     const reading = hardware.gpio.read(seen.map(lineOf));
     const levels = await within(clock, LOOK_TIMEOUT_MS, "Reading the pins", reading);
@@ -210,12 +220,13 @@ export class Pins {
 
 /**
  * Groups values by driver call: levels for existing outputs, lines that become outputs, or one PWM signal. A second
- * value for the same pin must go in a later call, or the result would be undefined.
+ * value for the same pin must go in a later call, or the result would be undefined. Each expander gets its own
+ * calls, because it fails on its own.
  */
 function groupsOf(values: readonly PinValue[]): readonly (readonly PinValue[])[] {
   if (values.length === 1) return [values];
   const groups: PinValue[][] = [];
-  let open = new Map<LineUse, PinValue[]>();
+  let open = new Map<string, PinValue[]>();
   let seen = new Set<Reservation>();
   for (const value of values) {
     const { record, pin } = value.reservation;
@@ -225,13 +236,14 @@ function groupsOf(values: readonly PinValue[]): readonly (readonly PinValue[])[]
     }
     seen.add(value.reservation);
     const use = record.mode.kind === "pwm" ? "pwm" : pin.use === "output" ? "output" : "none";
-    const group = use === "pwm" ? undefined : open.get(use);
+    const key = `${use} ${firstLineOf(lineOf(value.reservation))}`;
+    const group = use === "pwm" ? undefined : open.get(key);
     if (group !== undefined) {
       group.push(value);
       continue;
     }
     const next = [value];
-    open.set(use, next);
+    open.set(key, next);
     groups.push(next);
   }
   return groups;

@@ -1,0 +1,45 @@
+import { MeshError } from "@pi-controller/schema";
+import { type Expander, expanderTitle } from "../schemas/expander.ts";
+import type { Level } from "../schemas/pin.ts";
+
+/** What a pin does electrically. */
+export type PinDrive = Level | "input" | "pull-up";
+
+/** An opened expander. It takes one call at a time, and each call fails with a MeshError if the chip does not answer. */
+export interface OpenExpander {
+  /** Changes one pin, which never shows another level on the way. After a failure, the expander has to be reset. */
+  set(pin: number, drive: PinDrive): Promise<void>;
+  /** Reads all pins in one transfer. @returns a bit for each pin that is high */
+  read(): Promise<number>;
+  /** Whether the chip has forgotten what was set. If so, it has to be reset before anything else is set. */
+  hasLostPower(): Promise<boolean>;
+  /** Leaves the pins as they are. */
+  close(): void;
+}
+
+/** Port: I/O expanders, without supervision. `ExpanderBoard` adds that. */
+export interface ExpanderDriver {
+  /**
+   * @param reset start with all pins as inputs; otherwise they stay as an earlier process left them
+   * @throws MeshError with advice for the user
+   */
+  open(expander: Expander, options: { readonly reset: boolean }): Promise<OpenExpander>;
+  /** Frees the address of a closed expander for other uses. */
+  free(expander: Expander): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** Port: binds the kernel's drivers, which takes root. */
+export interface ExpanderBinder {
+  /** Binds the driver afresh, so that it forgets what it has cached. Leaves nothing behind if no chip answers. */
+  bindExpander(expander: Expander): Promise<void>;
+  unbindExpander(expander: Expander): Promise<void>;
+}
+
+export function expanderFailure(expander: Expander, problem: string, cause?: unknown): MeshError {
+  return new MeshError("UNAVAILABLE", `The ${expanderTitle(expander)} ${problem}`, { cause });
+}
+
+export function noAnswer(expander: Expander, cause?: unknown): MeshError {
+  return expanderFailure(expander, "does not answer. Check its power, wiring and address", cause);
+}

@@ -108,12 +108,11 @@ function objectOf({ properties = {}, required = [] }: Generated, readers: readon
 
 let condition: Shape | undefined;
 
-/** One table for all levels of a condition. A list is short for `all`. */
+/** One table for all levels of a condition. */
 function conditionShape(): Shape {
   if (condition !== undefined) return condition;
   const fields: FileField[] = [];
-  const single: Shape = { ...object("Condition", fields), takesText: true };
-  condition = either(single, { kind: "list", of: single, takesOne: false });
+  condition = { ...object("Condition", fields), takesText: true };
   const schema = (conditionSchema as Parameters<typeof fieldsOfObject>[0]).extend({});
   fields.push(
     ...objectOf(schema.toJSONSchema({ io: "input" }) as Generated, fieldsOfObject(schema), "Condition")
@@ -123,7 +122,11 @@ function conditionShape(): Shape {
 }
 
 function shapeOf(generated: Generated, type: ValueType | undefined, title: string): Shape {
-  if (generated.$ref?.startsWith("#/$defs/Condition") === true) return conditionShape();
+  const isCondition = (each: Generated | undefined) => each?.$ref?.startsWith("#/$defs/Condition") === true;
+  if (isCondition(generated.items)) return { kind: "list", of: conditionShape(), takesOne: false };
+  // A list is short for `all`.
+  if (isCondition(generated))
+    return either(conditionShape(), { kind: "list", of: conditionShape(), takesOne: false });
   const options = generated.oneOf ?? generated.anyOf;
   if (options !== undefined) {
     const shapes = options.map((option) => shapeOf(option, type, variantTitle(option, title)));

@@ -349,13 +349,15 @@ describe("values as people type them", () => {
     ["type: reading, device: air, above: 21,5 °C", "Off", { above: 21.5 }, "off"],
   ])("stores a rule with %s in the API's form", async (typed, typedValue, when, value) => {
     const { apply, stored } = createMesh();
-    await apply(rule(typed, "lamp", typedValue));
+    await apply(`location: 52.5, 13.4\n${rule(typed, "lamp", typedValue)}`);
     expect(stored.rules.get("r")).toMatchObject({ when, actions: [{ value }] });
   });
 
   it("stores a standing rule in the API's form", async () => {
     const { apply, stored } = createMesh();
-    const standing = `rules:
+    const standing = `timeZone: UTC
+location: 52.5, 13.4
+rules:
   - name: standing
     while:
       - { device: door, is: Open, for: 10m }
@@ -400,6 +402,11 @@ describe("values as people type them", () => {
       "when.above: 1,000 has two meanings. Write 1000 or 1.",
     ],
     ["a name with a space", DEVICES.replace("name: door", "name: Front door"), "Try front-door."],
+    [
+      "a sun time without a location",
+      rule("type: time, at: sunset", "lamp", "on"),
+      "when.at: needs the mesh's location",
+    ],
     ["a Compose file", "services:\n  web: { image: nginx }", "home.yaml looks like a Compose file"],
   ])("refuses %s", async (_title, text, message) => {
     await expect(createMesh().apply(text)).rejects.toThrow(message);

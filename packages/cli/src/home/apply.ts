@@ -56,8 +56,9 @@ export async function applyHome(
     { channelsOf: channelsInMesh(caller), lookup: mesh.names },
     problems,
   );
-  const plan = await makePlan(caller, file, { prune, meshTimeZone: await mesh.timeZone() });
-  await checkPlan({ env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
+  const meshTimeZone = await mesh.timeZone();
+  const plan = await makePlan(caller, file, { prune, meshTimeZone });
+  await checkPlan({ meshTimeZone, env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
   if (rights !== undefined) checkRights(plan, rights);
 
   const steps = stepsOf(plan, caller, env);

@@ -5,10 +5,11 @@ import type { Caller } from "@pi-controller/cli-kit";
 import { checkInterlockAmong, checkWiring } from "@pi-controller/devices/checks";
 import { MAX_DEVICES_PER_NODE } from "@pi-controller/devices/contract";
 import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
-import { checkRule } from "@pi-controller/rules/checks";
+import { checkRule, placeProblems } from "@pi-controller/rules/checks";
 import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
 import { checkPins } from "./check-pins.ts";
+import { locationInMesh } from "./location.ts";
 import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
@@ -19,6 +20,7 @@ export interface CheckComponents {
   readonly nodes: readonly NodeView[];
   readonly env: NodeJS.ProcessEnv;
   readonly problems: Problems;
+  readonly meshTimeZone: string | undefined;
 }
 
 /** @throws UsageError with the line and field of every problem */
@@ -38,6 +40,7 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   components.problems.throwIfAny();
   await checkPins(components.mesh, plan, components.problems);
   await checkRules(components, plan, planned);
+  await checkPlace(components, plan);
   components.problems.throwIfAny();
 }
 
@@ -115,6 +118,20 @@ async function checkJobs({ env, mesh, problems }: CheckComponents, plan: Plan): 
     }
     await problems.attempt(save, () => mesh.call(planJob, spec).catch(unlessRoomIsMade));
   }
+}
+
+/** Finds the rules that need a time zone or location which neither the mesh nor the file has. */
+async function checkPlace({ mesh, meshTimeZone, problems }: CheckComponents, plan: Plan): Promise<void> {
+  const timeZone = (plan.timeZone ?? meshTimeZone) !== undefined;
+  const find = (location: boolean) =>
+    plan
+      .of(rules)
+      .saves.flatMap((save) =>
+        Array.from(placeProblems(save.spec, { location, timeZone }), (problem) => ({ problem, save })),
+      );
+  if (find(false).length === 0) return;
+  const hasLocation = (plan.location ?? (await locationInMesh(mesh))) !== undefined;
+  for (const { problem, save } of find(hasLocation)) problems.addField(save, problem);
 }
 
 async function checkRules(

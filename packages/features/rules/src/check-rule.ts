@@ -28,6 +28,7 @@ import { channelOf, describeQuantity } from "./describe.ts";
 import { describeChoices } from "./describe-condition.ts";
 import type { RulesComponents } from "./ports.ts";
 
+export { placeProblems } from "./check-condition.ts";
 export { rightsOf } from "./rights.ts";
 
 /** The commands that name a state, which a standing rule can keep. */

@@ -227,17 +227,20 @@ export class TriggeredRule implements RunningRule {
   #onTrigger(firing: Firing): void {
     if (this.#isStopped) return;
     this.#deferred = undefined;
-    const { condition } = this;
-    const truth = condition === undefined || condition.evaluate();
+    const truth = this.condition === undefined ? true : this.condition.evaluate();
     this.#wasSkipped = truth !== true;
     if (truth === true) {
       this.#fire(firing);
-    } else if (truth === undefined && condition?.isStarting === true) {
+    } else if (truth === undefined && this.#awaitsFirstReading) {
       this.#deferred = firing;
     } else {
       this.#components.onSkipped();
-      this.#components.onOutcome("skipped", condition?.reason());
+      this.#components.onOutcome("skipped", this.condition?.reason());
     }
+  }
+
+  get #awaitsFirstReading(): boolean {
+    return this.condition?.isStarting === true;
   }
 
   #onConditionUpdate(): void {

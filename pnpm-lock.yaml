@@ -867,6 +867,9 @@ importers:
       '@pi-controller/hardware':
         specifier: workspace:*
         version: link:../../core/hardware
+      '@pi-controller/history':
+        specifier: workspace:*
+        version: link:../../features/history
       '@pi-controller/jobs':
         specifier: workspace:*
         version: link:../../features/jobs
@@ -1194,6 +1197,9 @@ importers:
       '@pi-controller/device-model':
         specifier: workspace:*
         version: link:../../core/device-model
+      '@pi-controller/devices':
+        specifier: workspace:*
+        version: link:../devices
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
@@ -2242,6 +2248,9 @@ importers:
       '@pi-controller/rules':
         specifier: workspace:*
         version: link:../packages/features/rules
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../packages/core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../packages/core/schema

@@ -12,6 +12,7 @@ import {
   getDeviceHistory,
   getNodeHistory,
   type History,
+  listDeviceChanges,
   listHistory,
   mainValues,
 } from "@pi-controller/history/contract";
@@ -86,6 +87,13 @@ it("keeps a switch's history across a restart", async () => {
   expect(channels).toMatchObject([{ name: "on", type: "binary", max: expect.arrayContaining([1]) }]);
 });
 
+it("lists a switch's changes with their causes, and the restart, through another node", async () => {
+  const { items } = await clientOf(a).call(listDeviceChanges, { name: "pump" });
+  const switched = items.filter(({ by }) => by?.type === "user").map(({ text }) => text);
+  expect(switched).toEqual(["Off", "On"]);
+  expect(items.map(({ status }) => status)).toContain("offline");
+});
+
 it("records readings and metrics as they arrive", async () => {
   const humidity = async () =>
     measured(await clientOf(a).call(getDeviceHistory, { name: "greenhouse", range: "hour" }), "humidity");
@@ -123,6 +131,7 @@ it("shows a token that is limited to one device only that device's history", asy
   for (const refused of [
     () => family.call(getDeviceHistory, { name: "greenhouse", node }),
     () => family.download(exportDeviceHistory, { name: "greenhouse" }),
+    () => family.call(listDeviceChanges, { name: "greenhouse" }),
     () => family.call(getNodeHistory, { node }),
     () => family.call(deleteHistory, { node, name: "pump" }),
   ]) {
@@ -139,15 +148,14 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     });
     const panel = page.getByRole("region", { name: "History", exact: true });
     await panel.getByRole("combobox", { name: "Show" }).selectOption("1 year");
-    await panel
-      .getByRole("img", { name: new RegExp(`^Temperature, mean .* to 36\\.0 °C, ${GAPS}$`) })
-      .waitFor();
-    await panel.getByRole("img", { name: /^Rain per day, \d+ l in total, 1 gap$/ }).waitFor();
+    await panel.getByRole("img", { name: new RegExp(`^Temperature, mean .* °C, ${GAPS}$`) }).waitFor();
+    await panel.getByText(/Highest 36\.0 °C, /).waitFor();
+    await panel.getByRole("img", { name: /^Rain per month, \d+ l in total$/ }).waitFor();
     await expectFits(page, "a device's history");
     await expectAccessible(page, "a device's history");
     const [download] = await Promise.all([
       page.waitForEvent("download"),
-      panel.getByRole("link", { name: "Download CSV" }).click(),
+      panel.getByRole("link", { name: /^Download CSV of greenhouse$/i }).click(),
     ]);
     expect(readFileSync(await download.path(), "utf8")).toContain('"greenhouse",26,30,36');
 

@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import {
+  ChangeLog,
   CountingFile,
   DAY_MS,
   LocalHistory,
@@ -30,6 +31,18 @@ const CHANNELS = [
 ] as const;
 const SERIES = [...SENSORS.map((name) => [name, CHANNELS] as const), ["@node", NODE_CHANNELS] as const];
 
+/** A door, a busy motion sensor and an input with a loose wire, and how often each changes in an hour. */
+const CONTACTS = Object.entries({ door: 4, motion: 84, "loose-wire": 3_600 }).map(([name, perHour]) => {
+  const channels = [{ name: "closed", type: "binary" as const, unit: "", decimals: 0 }];
+  return { perHour, device: { name, displayName: name, node: "here", kind: "contact" as const, channels } };
+});
+
+interface Recording {
+  readonly clock: VirtualClock;
+  readonly history: LocalHistory;
+  readonly changes: ChangeLog;
+}
+
 /** @param parent a directory on the disk to measure. Unlike /tmp, /var/tmp is never in memory */
 export async function measureHistory(parent = "/var/tmp"): Promise<HistoryFigures> {
   const directory = await mkdtemp(join(parent, "history-bench-"));
@@ -38,17 +51,29 @@ export async function measureHistory(parent = "/var/tmp"): Promise<HistoryFigure
   const counting = new CountingFile(pageFile(path));
   const nodeClock = { now: () => clock.now(), status: () => ({ basis: "machine", behindByMs: 0 }) as const };
   const history = new LocalHistory({ clock, nodeClock, file: counting.file, logger: silentLogger });
+  const countingChanges = new CountingFile(pageFile(join(directory, "device-changes")));
+  const changes = new ChangeLog({
+    clock,
+    nodeClock,
+    history,
+    file: countingChanges.file,
+    logger: silentLogger,
+  });
+  const written = () => counting.bytes + countingChanges.bytes;
   try {
     await seedYear(path, clock.now());
     await history.start();
+    await changes.start();
+    for (const { device } of CONTACTS) history.recorder.define(device.name, device.channels);
     for (const [series, channels] of SERIES) history.recorder.define(series, channels);
     // Two days fill the ring of minutes, which queries read too.
-    await record(history, clock, 2 * DAY_MS);
-    const before = counting.bytes;
-    await record(history, clock, DAY_MS);
-    const mbDay = (counting.bytes - before) / 1e6;
+    await record({ changes, clock, history }, 2 * DAY_MS);
+    const before = written();
+    await record({ changes, clock, history }, DAY_MS);
+    const mbDay = (written() - before) / 1e6;
     return { yearMs: await slowestYear(history, clock.now()), mbDay };
   } finally {
+    await changes.stop();
     await history.stop();
     await rm(directory, { recursive: true });
   }
@@ -66,16 +91,25 @@ async function seedYear(path: string, nowMs: number): Promise<void> {
 }
 
 /** More readings a minute would write no more. */
-async function record(history: LocalHistory, clock: VirtualClock, durationMs: number): Promise<void> {
+async function record({ changes, clock, history }: Recording, durationMs: number): Promise<void> {
   for (let minute = 0; minute < durationMs / MINUTE_MS; minute++) {
     for (const [series, channels] of SERIES) {
       const values = Object.fromEntries(channels.map(({ name }) => [name, 20 + Math.sin(minute)]));
       history.recorder.add(series, values, MINUTE_MS);
     }
+    for (const { device, perHour } of CONTACTS) {
+      const countAt = (minutes: number) => Math.floor((minutes * perHour) / 60);
+      for (let count = countAt(minute); count < countAt(minute + 1); count++) {
+        const values = { closed: count % 2 };
+        history.recorder.add(device.name, values, Number.POSITIVE_INFINITY);
+        changes.record(device, { status: "ok", values });
+      }
+    }
     await clock.advance(MINUTE_MS);
     await history.settled();
+    await changes.settled();
   }
-  const problem = history.problem();
+  const problem = history.problem() ?? changes.problem();
   if (problem !== undefined) throw new Error(problem);
 }
 

@@ -7,7 +7,7 @@ import { ownUrl } from "../route/location.ts";
 interface Properties {
   readonly download: { readonly http: { readonly path: string } };
   /** The fields of the path and the query. */
-  readonly input: Readonly<Record<string, string>>;
+  readonly input: Readonly<Record<string, string | undefined>>;
   /** The name of the download. Screen readers read it after the text. */
   readonly of: string;
 }
@@ -25,7 +25,8 @@ const format = signal<(typeof formats)[number][0]>("browser");
 /** A link to a CSV file, with a choice of the spreadsheet language that it is written for. */
 export function CsvLink({ download, input, of }: Properties) {
   const locale = format.value === "browser" ? navigator.language : format.value;
-  const query = new URLSearchParams({ ...input, locale });
+  const query = new URLSearchParams({ locale });
+  for (const [field, value] of Object.entries(input)) if (value !== undefined) query.set(field, value);
   const path = download.http.path.replace(/\{(\w+)\}/g, (_, field: string) => {
     query.delete(field);
     return encodeURIComponent(input[field] ?? "");

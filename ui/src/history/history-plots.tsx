@@ -1,83 +1,78 @@
 import "./history.css";
-import type { CallOptions, Client } from "@pi-controller/client";
-import { type History, mainValues, type Range, timesOf } from "@pi-controller/history/contract";
+import { type Extreme, extremesOf, type History, mainValues, timesOf } from "@pi-controller/history/contract";
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { Chart } from "../metrics/chart.tsx";
-import { type Loaded, useLoaded, useSession } from "../session/session-context.ts";
 import { type Plot, summaryOf } from "./plots.ts";
-
-/** How many refreshes of the page pass between two loads. Longer ranges change more slowly, and cost more. */
-const REFRESHES: Readonly<Record<Range, number>> = { hour: 5, day: 30, week: 150, month: 150, year: 300 };
-
-/** Loads a history, and keeps it current. */
-export function useHistory(
-  load: (client: Client, call: CallOptions) => Promise<History>,
-  subject: string,
-  range: Range,
-): Loaded<History> {
-  const round = Math.floor(useSession().refreshes.value / REFRESHES[range]);
-  const key = `${subject} ${range}`;
-  const loaded = useLoaded(
-    async (client, call) => ({ key, history: await load(client, call) }),
-    [key, round],
-  );
-  // The previous chart must not be mistaken for the newly chosen one.
-  const value = loaded.value?.key === key ? loaded.value.history : null;
-  return { ...loaded, value, replace: (history) => loaded.replace({ key, history }) };
-}
+import { stepText } from "./time-texts.ts";
+import type { ShownPeriod } from "./use-period.ts";
 
 interface Properties {
   readonly history: History;
-  /** Must be the same function on every render. */
-  readonly plotsOf: (history: History) => readonly Plot[];
-  /** The link to the CSV file. */
-  readonly children: ComponentChildren;
+  readonly plots: readonly Plot[];
+  readonly period: ShownPeriod;
 }
 
+const hasData = ({ channels }: History) =>
+  channels.some((channel) => mainValues(channel).some((value) => value !== null));
+
 /** The charts of a history, each with a summary in words. */
-export function HistoryPlots({ history, plotsOf, children }: Properties) {
-  const { channels, problem, since, starts, stepSeconds, until } = history;
-  const dayZone = starts === undefined ? undefined : history.timeZone;
+export function HistoryPlots({ history, period, plots }: Properties) {
+  const { since, stepSeconds, until } = history;
   const times = useMemo(() => timesOf(history).map((ms) => ms / 1000 + stepSeconds / 2), [history]);
-  const plots = useMemo(
-    () =>
-      plotsOf(history).map((plot) => ({
-        ...plot,
-        summaries: plot.lines.map((line) => summaryOf(line, plot.shape)),
-      })),
-    [history],
+  if (plots.length === 0 || !hasData(history)) return null;
+  return (
+    <div class="charts">
+      {plots.map((plot, index) => (
+        <Chart
+          key={index}
+          title={plot.title}
+          shape={plot.shape}
+          lines={plot.lines}
+          shading={plot.shading}
+          summaries={plot.lines.map((line) => summaryOf(line, plot.shape))}
+          note={extremesText(plot, history, period)}
+          times={times}
+          window={[Date.parse(since) / 1000, Date.parse(until) / 1000]}
+          stepSeconds={stepSeconds}
+          timeZone={period.timeZone}
+          onZoom={period.zoomTo}
+          live={false}
+        />
+      ))}
+    </div>
   );
-  const window = [Date.parse(since) / 1000, Date.parse(until) / 1000] as const;
-  const hasData = channels.some((channel) => mainValues(channel).some((value) => value !== null));
+}
+
+function extremesText({ channel, shape }: Plot, history: History, period: ShownPeriod): string | undefined {
+  const extremes = channel && extremesOf(history, channel);
+  if (extremes === undefined) return undefined;
+  const text = ({ atMs, value }: Extreme) =>
+    `${shape.format(value)}, ${stepText(atMs, history.stepSeconds, period)}`;
+  return `Lowest ${text(extremes.lowest)}. Highest ${text(extremes.highest)}.`;
+}
+
+/** What follows the charts. @param children the link to the CSV file */
+export function HistoryFoot({
+  children,
+  history,
+}: {
+  readonly history: History;
+  readonly children: ComponentChildren;
+}) {
   return (
     <>
-      {problem !== undefined && <p class="problem">{problem}</p>}
-      {hasData ? (
-        <>
-          <div class="charts">
-            {plots.map((plot, index) => (
-              <Chart
-                key={index}
-                {...plot}
-                times={times}
-                window={window}
-                stepSeconds={stepSeconds}
-                dayZone={dayZone}
-                live={false}
-              />
-            ))}
-          </div>
-          <div class="history-foot">
-            <p class="muted">
-              {channels.some(({ type }) => type === "gauge") &&
-                "The band spans the lowest and highest values. "}
-              Nothing was measured in the gaps.
-              {dayZone !== undefined && ` Days start at midnight in ${dayZone}.`}
-            </p>
-            {children}
-          </div>
-        </>
+      {history.problem !== undefined && <p class="problem">{history.problem}</p>}
+      {hasData(history) ? (
+        <div class="history-foot">
+          <p class="muted">
+            Drag across a chart to zoom in.{" "}
+            {history.channels.some(({ type }) => type === "gauge") &&
+              "The band spans the lowest and highest values. "}
+            Nothing was measured in the gaps.
+          </p>
+          {children}
+        </div>
       ) : (
         <p class="empty">Nothing was measured in this period.</p>
       )}

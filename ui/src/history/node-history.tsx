@@ -1,36 +1,48 @@
-import { exportNodeHistory, getNodeHistory, type History, type Range } from "@pi-controller/history/contract";
+import { exportNodeHistory, getNodeHistory, type History } from "@pi-controller/history/contract";
 import type { NodeId } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import type { ChartShape } from "../metrics/chart-options.ts";
 import { networkShape, percentShape, temperatureShape } from "../metrics/shapes.ts";
 import { CsvLink } from "./csv-link.tsx";
-import { HistoryPlots, useHistory } from "./history-plots.tsx";
+import { HistoryFoot, HistoryPlots } from "./history-plots.tsx";
+import { PeriodControls } from "./period-controls.tsx";
 import { channelPlot, lineOf, type Plot } from "./plots.ts";
-import { periodOf } from "./ranges.ts";
+import { type ShownPeriod, useForPeriod, useShownPeriod } from "./use-period.ts";
 
 interface Properties {
   readonly node: NodeId;
-  readonly range: Range;
-  /** Shown instead of the error when the node cannot answer. */
-  readonly fallback?: ComponentChildren;
+  /** Shown instead of the error when the node cannot answer for the last hour. */
+  readonly fallback: ComponentChildren;
 }
 
-/** The charts of the metrics that a node has stored. */
-export function NodeHistory({ node, range, fallback }: Properties) {
-  const loaded = useHistory(
-    async (client, call) =>
-      client.call(getNodeHistory, { node, ...(await periodOf(range, client, call)) }, call),
-    node,
-    range,
+/** The charts of the metrics that a node has stored, for the period in the URL. */
+export function NodeHistory(properties: Properties) {
+  const period = useShownPeriod();
+  if (period === null) return null;
+  return (
+    <>
+      <PeriodControls period={period} />
+      <NodeCharts {...properties} period={period} />
+    </>
   );
-  if (loaded.error !== null && fallback !== undefined) return <>{fallback}</>;
+}
+
+function NodeCharts({ fallback, node, period }: Properties & { readonly period: ShownPeriod }) {
+  const { alignment, bounds } = period;
+  const loaded = useForPeriod(period, node, (client, call) =>
+    client.call(getNodeHistory, { node, ...bounds, ...alignment }, call),
+  );
+  if (loaded.error !== null && bounds.range === "hour") return <>{fallback}</>;
   return (
     <LoadedContent loaded={loaded}>
       {(history) => (
-        <HistoryPlots history={history} plotsOf={nodePlots}>
-          <CsvLink download={exportNodeHistory} input={{ node, range }} of="the metrics" />
-        </HistoryPlots>
+        <>
+          <HistoryPlots history={history} period={period} plots={nodePlots(history)} />
+          <HistoryFoot history={history}>
+            <CsvLink download={exportNodeHistory} input={{ node, ...bounds }} of="the metrics" />
+          </HistoryFoot>
+        </>
       )}
     </LoadedContent>
   );
@@ -41,6 +53,7 @@ function nodePlots({ channels, stepSeconds }: History): Plot[] {
   const plot = (title: string, shape: ChartShape, labels: Readonly<Record<string, string>>): Plot => ({
     title,
     shape,
+    channel: Object.keys(labels).length === 1 ? Object.keys(labels).flatMap(named)[0] : undefined,
     lines: Object.entries(labels).flatMap(([name, label]) => named(name).map((each) => lineOf(each, label))),
   });
   return [

@@ -1,6 +1,6 @@
 import type { ChannelHistory } from "@pi-controller/history/contract";
 import { describe, expect, it } from "vitest";
-import { channelPlot, summaryOf } from "./plots.ts";
+import { channelPlot, devicePlots, summaryOf } from "./plots.ts";
 
 const none = [null, null];
 
@@ -16,7 +16,7 @@ describe("a channel's chart", () => {
         mean: [null, 2, null, 4],
         max: [null, 9, null, 5],
       },
-      "Soil moisture: mean 3.0 %, from 1.0 % to 9.0 %, 1 gap",
+      "Soil moisture: mean 3.0 %, 1 gap",
     ],
     [
       { name: "on", type: "binary", unit: "", decimals: 0, min: [0, 0], mean: [0.5, 0], max: [1, 0] },
@@ -34,4 +34,19 @@ describe("a channel's chart", () => {
     const { title, lines, shape } = channelPlot(channel, 3600);
     expect(lines.map((line) => `${title}: ${summaryOf(line, shape)}`)).toEqual([expected]);
   });
+});
+
+it("draws a thermostat as one chart, with its output as shading", () => {
+  const values = { unit: "", decimals: 0, min: [0], mean: [0.5], max: [1] };
+  const channels: ChannelHistory[] = [
+    { ...values, name: "target", type: "gauge" },
+    { ...values, name: "temperature", type: "gauge" },
+    { ...values, name: "active", type: "binary" },
+  ];
+  const current = channels.map(({ decimals, name, type, unit }) => ({ decimals, name, type, unit }));
+  const device = { name: "climate", displayName: "Climate", channels: current };
+  const history = { node: "a", since: "", until: "", stepSeconds: 60, channels };
+  expect(devicePlots(device, history, ["gauge", "binary"])).toMatchObject([
+    { title: "Temperature", lines: [{ label: "measured" }, { label: "target" }], shading: { shares: [0.5] } },
+  ]);
 });

@@ -1,11 +1,21 @@
-import type { ChannelHistory, ChannelInfo } from "@pi-controller/history/contract";
-import type { ChartLine, ChartShape } from "../metrics/chart-options.ts";
+import {
+  type ChannelHistory,
+  type ChannelInfo,
+  type History,
+  mainValues,
+} from "@pi-controller/history/contract";
+import { channelTitle } from "../devices/texts.ts";
+import type { ChartLine, ChartShape, Shading } from "../metrics/chart-options.ts";
+import { type ChartedDevice, isThermostat, titleOf } from "./channels.ts";
 
 /** One chart of a history. */
 export interface Plot {
   readonly title: string;
   readonly shape: ChartShape;
   readonly lines: readonly ChartLine[];
+  readonly shading?: Shading;
+  /** The channel whose lowest and highest values are named. */
+  readonly channel?: ChannelHistory | undefined;
 }
 
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
@@ -47,29 +57,52 @@ const STEP_NAMES: Readonly<Record<number, string>> = {
   3600: "hour",
   21600: "6 hours",
   86400: "day",
+  2592000: "month",
 };
 
-export function channelPlot(channel: ChannelHistory, stepSeconds: number): Plot {
-  const words = channel.name.replaceAll("_", " ");
-  const name = words.charAt(0).toUpperCase() + words.slice(1);
+export function channelPlot(
+  channel: ChannelHistory,
+  stepSeconds: number,
+  name: string = channelTitle(channel),
+): Plot {
   const titles = {
     gauge: name,
-    binary: `Time ${words}`,
+    binary: `Time ${name.toLowerCase()}`,
     total: `${name} per ${STEP_NAMES[stepSeconds] ?? "step"}`,
   };
-  return { title: titles[channel.type], shape: shapeOf(channel), lines: [lineOf(channel)] };
+  return { title: titles[channel.type], shape: shapeOf(channel), lines: [lineOf(channel)], channel };
 }
 
-/** The figures of a whole line, such as `mean 21.0 °C, from 18.2 °C to 24.9 °C, 2 gaps`. */
-export function summaryOf({ values, band }: ChartLine, { format, hasBars }: ChartShape): string {
-  const known = (list: ChartLine["values"]) => list.filter((value) => value !== null);
-  const measured = known(values);
+/** The charts of a device's channels of some types. A thermostat's three channels are one chart, which counts as a gauge's. */
+export function devicePlots(
+  device: ChartedDevice,
+  history: History,
+  types: readonly ChannelInfo["type"][],
+): Plot[] {
+  const { channels, stepSeconds } = history;
+  const [target, temperature, active] = ["target", "temperature", "active"].map((name) =>
+    isThermostat(device.channels) ? channels.find((channel) => channel.name === name) : undefined,
+  );
+  const plotOf = (channel: ChannelHistory) => channelPlot(channel, stepSeconds, titleOf(device, channel));
+  const shown = channels.filter(({ type }) => types.includes(type));
+  if (target === undefined || temperature === undefined || active === undefined) return shown.map(plotOf);
+  const lines = [lineOf(temperature, "measured"), { label: "target", values: mainValues(target) }];
+  const combined = {
+    ...plotOf(temperature),
+    lines,
+    shading: { label: "output on", shares: mainValues(active) },
+  };
+  return shown
+    .filter((channel) => channel !== target && channel !== active)
+    .map((channel) => (channel === temperature ? combined : plotOf(channel)));
+}
+
+/** The figures of a whole line, such as `mean 21.0 °C, 2 gaps`. */
+export function summaryOf({ values }: ChartLine, { format, hasBars }: ChartShape): string {
+  const measured = values.filter((value) => value !== null);
   if (measured.length === 0) return "no data";
   const sum = measured.reduce((total, value) => total + value, 0);
   const parts = [hasBars === true ? `${format(sum)} in total` : `mean ${format(sum / measured.length)}`];
-  if (band !== undefined) {
-    parts.push(`from ${format(Math.min(...known(band.low)))} to ${format(Math.max(...known(band.high)))}`);
-  }
   const runs = values.filter((value, index) => value !== null && (values[index - 1] ?? null) === null).length;
   if (runs > 1) parts.push(runs === 2 ? "1 gap" : `${runs - 1} gaps`);
   return parts.join(", ");

@@ -10,6 +10,13 @@ export interface ChartLine {
   readonly band?: { readonly low: Values; readonly high: Values };
 }
 
+/** Bands behind the lines, for the times when something was on. */
+export interface Shading {
+  readonly label: string;
+  /** For each point, the share of its step in which it was on. */
+  readonly shares: Values;
+}
+
 /** How a chart's values are scaled and formatted. */
 export interface ChartShape {
   readonly format: (value: number) => string;
@@ -27,6 +34,7 @@ export interface ChartShape {
 
 /** The opacity of a band, appended to a six-digit hexadecimal colour. */
 const BAND_ALPHA = "38";
+const SHADING_ALPHA = 0.3;
 
 /** The data for the series of `chartOptions`: each line, followed by the top and bottom of its band. */
 export function plottedColumns(lines: readonly ChartLine[]): Values[] {
@@ -38,12 +46,14 @@ export function plottedColumns(lines: readonly ChartLine[]): Values[] {
  *
  * @param style the computed style of the chart's element, whose custom properties hold the colours
  * @param window returns the visible time range in seconds; called on every redraw
+ * @param timeZone of the time axis; by default the browser's
  */
 export function chartOptions(
   shape: ChartShape,
   lines: readonly ChartLine[],
   style: CSSStyleDeclaration,
   window: () => readonly [number, number],
+  timeZone?: string,
 ): Omit<uPlot.Options, "width" | "height"> {
   const color = (name: string) => style.getPropertyValue(name).trim();
   const axis = {
@@ -53,6 +63,7 @@ export function chartOptions(
     ticks: { show: false },
   };
   return {
+    ...(timeZone && { tzDate: (seconds: number) => uPlot.tzDate(new Date(seconds * 1000), timeZone) }),
     legend: { show: false },
     cursor: { y: false, sync: { key: "metrics" }, drag: { x: false, y: false }, points: { size: 6 } },
     scales: {
@@ -65,7 +76,8 @@ export function chartOptions(
         space: 70,
         incrs: TIME_STEPS,
         size: 26,
-        values: (_chart, splits, _axis, _space, interval) => splits.map((split) => tickText(split, interval)),
+        values: (_chart, splits, _axis, _space, interval) =>
+          splits.map((split) => tickText(split, interval, timeZone)),
       },
       {
         ...axis,
@@ -77,6 +89,23 @@ export function chartOptions(
     ],
     ...seriesOptions(shape, lines, color),
   };
+}
+
+/** Fills each step as strongly as its share, since a long step has many times on and off. */
+export function drawShading(chart: uPlot, { shares }: Shading, stepSeconds: number, color: string): void {
+  const { bbox, ctx } = chart;
+  const x = (seconds: number) =>
+    Math.round(Math.min(Math.max(chart.valToPos(seconds, "x", true), bbox.left), bbox.left + bbox.width));
+  ctx.save();
+  ctx.fillStyle = color;
+  for (const [index, share] of shares.entries()) {
+    const middle = chart.data[0][index];
+    if (!share || middle === undefined) continue;
+    const [left, right] = [x(middle - stepSeconds / 2), x(middle + stepSeconds / 2)];
+    ctx.globalAlpha = share * SHADING_ALPHA;
+    ctx.fillRect(left, bbox.top, right - left, bbox.height);
+  }
+  ctx.restore();
 }
 
 function seriesOptions(

@@ -16,6 +16,7 @@ import { formatDuration } from "../format/time.ts";
 import { InlineSelect } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { rangeChoices } from "../history/ranges.ts";
+import { query, replaceQuery } from "../route/location.ts";
 import { useSession } from "../session/session-context.ts";
 import { Chart } from "./chart.tsx";
 import { mergeSamples, metricsSeries } from "./series.ts";
@@ -31,7 +32,8 @@ type Span = (typeof spans)[number][0];
 /** A node's current metrics and their history. */
 export function MetricsPanel({ node }: { readonly node: NodeView }) {
   const history = useMetricsHistory(node.id);
-  const [span, setSpan] = useState<Span>("5");
+  const span = spans.find(([each]) => each === query.value.get("range"))?.[0] ?? "5";
+  const setSpan = (range: Span) => replaceQuery({ range, date: null, from: null, to: null });
   const live = (key: keyof typeof LIVE_MINUTES) => (
     <LiveCharts node={node} history={history} minutes={LIVE_MINUTES[key]} />
   );
@@ -42,11 +44,7 @@ export function MetricsPanel({ node }: { readonly node: NodeView }) {
         <InlineSelect label="Show" value={span} choices={spans} onChange={setSpan} />
       </div>
       <CurrentValues node={node} />
-      {span === "5" || span === "15" ? (
-        live(span)
-      ) : (
-        <NodeHistory node={node.id} range={span} fallback={span === "hour" ? live(span) : undefined} />
-      )}
+      {span === "5" || span === "15" ? live(span) : <NodeHistory node={node.id} fallback={live("hour")} />}
     </section>
   );
 }

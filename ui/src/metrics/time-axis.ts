@@ -15,15 +15,16 @@ const format = (seconds: number, options: Intl.DateTimeFormatOptions) =>
   new Date(seconds * 1000).toLocaleString("en-GB", options);
 
 /** The label of a tick, as precise as the interval between ticks requires. */
-export function tickText(seconds: number, intervalSeconds: number): string {
-  if (intervalSeconds >= MONTH) return format(seconds, { month: "short", year: "numeric" });
-  if (intervalSeconds >= DAY) return format(seconds, { day: "numeric", month: "short" });
-  return format(seconds, { timeStyle: seconds % 60 === 0 ? "short" : "medium" });
+export function tickText(seconds: number, intervalSeconds: number, timeZone?: string): string {
+  if (intervalSeconds >= MONTH) return format(seconds, { month: "short", year: "numeric", timeZone });
+  if (intervalSeconds >= DAY) return format(seconds, { day: "numeric", month: "short", timeZone });
+  return format(seconds, { timeStyle: seconds % 60 === 0 ? "short" : "medium", timeZone });
 }
 
 /** The time of the point under the cursor. An aggregate is plotted in the middle of its step. */
-export function pointTimeText(seconds: number, stepSeconds: number | undefined, dayZone?: string): string {
-  if (stepSeconds === undefined) return format(seconds, { timeStyle: "medium" });
-  if (stepSeconds >= DAY) return format(seconds, { dateStyle: "medium", timeZone: dayZone });
-  return format(seconds - stepSeconds / 2, { dateStyle: "medium", timeStyle: "short" });
+export function pointTimeText(seconds: number, stepSeconds: number | undefined, timeZone?: string): string {
+  if (stepSeconds === undefined) return format(seconds, { timeStyle: "medium", timeZone });
+  if (stepSeconds >= MONTH) return format(seconds, { month: "long", year: "numeric", timeZone });
+  if (stepSeconds >= DAY) return format(seconds, { dateStyle: "medium", timeZone });
+  return format(seconds - stepSeconds / 2, { dateStyle: "medium", timeStyle: "short", timeZone });
 }

@@ -15,6 +15,7 @@ const readTools = [
   "list_events",
   "read_logs",
   "read_devices",
+  "read_device_history",
   "read_rules",
   "read_pins",
   "find_deployments",

@@ -23,7 +23,8 @@ export async function exportCsv(
     timeZone,
     wantedPoints: Number.POSITIVE_INFINITY,
   });
-  const alignment = limitsMs === undefined ? { utcOffset: period.utcOffset ?? 0 } : {};
+  const isLocal = limitsMs !== undefined && timeZone !== undefined && period.utcOffset === undefined;
+  const alignment = isLocal ? {} : { utcOffset: period.utcOffset ?? 0 };
   const partMs = MAX_POINTS * stepMsOf(step);
   const parts: History[] = [];
   // At least one request, so that an empty period still reports an unknown device.
@@ -32,9 +33,13 @@ export async function exportCsv(
     const [since, until] = [new Date(startMs).toISOString(), new Date(endMs).toISOString()];
     parts.push(await subject.read({ since, until, step, ...alignment }));
   }
-  const content = Buffer.from(csvOf(subject, parts, dialect));
+  return csvFile(`${subject.name}-history.csv`, csvOf(subject, parts, dialect));
+}
+
+export function csvFile(fileName: string, text: string): FileToDownload {
+  const content = Buffer.from(text);
   return {
-    fileName: `${subject.name}-history.csv`,
+    fileName,
     bytes: content.length,
     content: (async function* () {
       yield content;

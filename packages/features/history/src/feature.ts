@@ -3,12 +3,15 @@ import { implement } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
 import { backgroundService } from "@pi-controller/runtime";
 import { historyBackups } from "./backup/backup-part.ts";
+import { ChangeLog } from "./changes/change-log.ts";
 import {
   deleteHistory,
+  exportDeviceChanges,
   exportDeviceHistory,
   exportNodeHistory,
   getDeviceHistory,
   getNodeHistory,
+  listDeviceChanges,
   listHistory,
 } from "./contract/index.ts";
 import { LocalHistory } from "./local-history.ts";
@@ -29,12 +32,22 @@ export function historyFeature(
 ): Feature {
   const { clock, logger, nodes, paths, trust } = context;
   const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(paths.history) });
-  const components = { ...context, devices, history, lostPath: paths.lostHistory };
+  const changes = new ChangeLog({
+    clock,
+    history,
+    logger,
+    nodeClock: trust.clock,
+    file: pageFile(paths.changes),
+  });
+  const components = { ...context, changes, devices, history, lostPath: paths.lostHistory };
   const backups = historyBackups(components);
   return {
     procedures: [
       implement(getDeviceHistory, async (query, call) =>
         (await handlers()).readDevice(components, query, call),
+      ),
+      implement(listDeviceChanges, async (query, call) =>
+        (await handlers()).readChanges(components, query, call),
       ),
       implement(getNodeHistory, async (query) => (await handlers()).readNode(components, query)),
       implement(listHistory, async (_, call) => ({
@@ -47,6 +60,9 @@ export function historyFeature(
       implementDownload(exportDeviceHistory, async (query, call) =>
         (await handlers()).exportDevice(components, query, call),
       ),
+      implementDownload(exportDeviceChanges, async (query, call) =>
+        (await handlers()).exportChanges(components, query, call),
+      ),
       implementDownload(exportNodeHistory, async (query, call) =>
         (await handlers()).exportNode(components, query, call),
       ),
@@ -55,8 +71,9 @@ export function historyFeature(
     onMetricsSample: recordMetrics(history.recorder),
     services: [
       history,
+      changes,
       backgroundService("history sources", (subscriptions) =>
-        subscriptions.add(recordDevices(history.recorder, devices, nodes.self)),
+        subscriptions.add(recordDevices({ changes, recorder: history.recorder }, devices, nodes.self)),
       ),
       ...backups.services,
     ],

@@ -6,24 +6,32 @@ import type { FileToDownload } from "@pi-controller/procedures/download";
 import { csvDialect } from "@pi-controller/runtime/csv";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NODE_SERIES } from "./bucket.ts";
+import type { ChangeLog } from "./changes/change-log.ts";
+import { changesCsv, queryChanges } from "./changes/query.ts";
 import {
+  type Changes,
+  type ChangesPeriod,
+  type ChangesQuery,
   getDeviceHistory,
   getNodeHistory,
   type History,
+  listDeviceChanges,
   type Period,
   type StoredHistory,
 } from "./contract/index.ts";
-import { exportCsv } from "./csv.ts";
+import { csvFile, exportCsv } from "./csv.ts";
 import type { LocalHistory } from "./local-history.ts";
 import { queryHistory } from "./query.ts";
 import type { Devices } from "./recording/sources.ts";
 
 export interface HandlerComponents extends Pick<MeshContext, "calls" | "nodes" | "now" | "timeZone"> {
+  readonly changes: ChangeLog;
   readonly devices: Pick<Devices, "get">;
   readonly history: LocalHistory;
 }
 
-type DeviceQuery = Period & { readonly name: string; readonly node?: NodeId | undefined };
+type OfDevice = { readonly name: string; readonly node?: NodeId | undefined };
+type DeviceQuery = Period & OfDevice;
 type NodeQuery = Period & { readonly node: NodeId };
 type Localized = { readonly locale?: string | undefined };
 
@@ -33,10 +41,46 @@ export async function readDevice(
   call: CallContext,
 ): Promise<History> {
   if (query.node !== undefined) return readSeries(components, query.name, query);
-  const node = components.devices.get(query.name)?.node;
-  if (node !== undefined) return components.calls.call(getDeviceHistory, { ...query, node }, call);
+  return components.calls.call(getDeviceHistory, { ...query, node: nodeOf(components, query.name) }, call);
+}
+
+export async function readChanges(
+  components: HandlerComponents,
+  query: ChangesQuery & OfDevice,
+  call: CallContext,
+): Promise<Changes> {
+  const { calls, changes, devices, history, nodes, now } = components;
+  const { name } = query;
+  if (query.node === undefined)
+    return calls.call(listDeviceChanges, { ...query, node: nodeOf(components, name) }, call);
+  const device = devices.get(name);
+  const isHere = device?.node === nodes.self;
+  const channels = isHere
+    ? device.channels
+    : (await history.columns()).filter(({ series }) => series === name);
+  const found = await queryChanges(changes, { name, channels }, query, now());
+  if (found === undefined && channels.length === 0) throw noHistory(nodes, name);
+  const timeZone = components.timeZone();
+  return { node: nodes.self, items: [], nextCursor: null, ...found, ...(timeZone && { timeZone }) };
+}
+
+export async function exportChanges(
+  { calls, timeZone }: HandlerComponents,
+  { locale, ...query }: ChangesPeriod & OfDevice & Localized,
+  call: CallContext,
+): Promise<FileToDownload> {
+  const read = (page: ChangesQuery) => calls.call(listDeviceChanges, { ...query, ...page }, call);
+  return csvFile(
+    `${query.name}-changes.csv`,
+    await changesCsv(query.name, read, csvDialect(locale, timeZone())),
+  );
+}
+
+function nodeOf({ devices }: HandlerComponents, name: string): NodeId {
+  const node = devices.get(name)?.node;
+  if (node !== undefined) return node;
   const advice = "For the history of a deleted device, also give the node that it was on";
-  throw new MeshError("NOT_FOUND", `There is no device called ${query.name}. ${advice}`);
+  throw new MeshError("NOT_FOUND", `There is no device called ${name}. ${advice}`);
 }
 
 export function readNode(components: HandlerComponents, query: NodeQuery): Promise<History> {
@@ -90,9 +134,14 @@ export async function listDevices(
     .sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-export async function eraseDevice({ history, nodes }: HandlerComponents, name: string): Promise<void> {
-  if (!(await history.columns()).some(({ series }) => series === name)) throw noHistory(nodes, name);
-  await history.erase(name);
+export async function eraseDevice(
+  { changes, history, nodes }: HandlerComponents,
+  name: string,
+): Promise<void> {
+  // The changes go first, so that a deletion that fails halfway is still listed, and can be repeated.
+  const hadChanges = await changes.erase(name);
+  if ((await history.columns()).some(({ series }) => series === name)) await history.erase(name);
+  else if (!hadChanges) throw noHistory(nodes, name);
 }
 
 function noHistory(nodes: HandlerComponents["nodes"], name: string): MeshError {

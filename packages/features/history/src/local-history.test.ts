@@ -110,7 +110,7 @@ describe("the file", () => {
     expect(await node.values("tank", { since: iso(0) })).toEqual(days);
   });
 
-  it("writes at most 5 MB a day for 20 sensors with three channels, and the node", async () => {
+  it("writes at most 4 MB a day for 20 sensors and the node, which leaves 1 MB for changes", async () => {
     const node = new TestNode();
     let counting: CountingFile | undefined;
     node.wrap = (file) => (counting = new CountingFile(file)).file;
@@ -122,7 +122,7 @@ describe("the file", () => {
     await node.pass(6 * 60);
     const perDay = ((counting?.bytes ?? 0) - before) * 4;
     expect(perDay).toBeGreaterThan(1e6);
-    expect(perDay).toBeLessThan(5e6);
+    expect(perDay).toBeLessThan(4e6);
   });
 
   it("loses nothing at a clean stop, even within a minute", async () => {

@@ -8,10 +8,10 @@ import {
   SingleTimer,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { type Buckets, type Column, keyOf, MINUTE_MS } from "./bucket.ts";
+import { type Buckets, type Column, keyOf, MINUTE_MS, NODE_SERIES } from "./bucket.ts";
 import { Recorder } from "./recording/recorder.ts";
 import { HistoryStore, type Span } from "./store/history-store.ts";
-import { ROWS } from "./store/layout.ts";
+import { MINUTES, ROWS } from "./store/layout.ts";
 import type { PageFile } from "./store/page-file.ts";
 
 /** One page of minutes. A power cut loses at most this much. */
@@ -108,6 +108,19 @@ export class LocalHistory implements Service {
       }
       return results;
     });
+  }
+
+  /** The end of the last minute before a time in which the node recorded metrics, in Unix ms. It is 0 if that is unknown. */
+  async lastRunningMs(beforeMs: number): Promise<number> {
+    const span = { tier: MINUTES, fromMs: 0, toMs: Math.floor(beforeMs / MINUTE_MS) * MINUTE_MS };
+    try {
+      const columns = (await this.columns()).filter(({ series }) => series === NODE_SERIES);
+      const ends = await this.read(columns, span, (_, minutes) => Math.max(-1, ...minutes.keys()) + 1);
+      return Math.max(0, ...ends.values()) * MINUTE_MS;
+    } catch (error) {
+      this.#components.logger.debug({ error }, "Cannot tell when this node last ran");
+      return 0;
+    }
   }
 
   putHours(hours: ReadonlyMap<Column, Buckets>): Promise<void> {

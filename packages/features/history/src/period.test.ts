@@ -25,6 +25,16 @@ describe("stepsOf", () => {
     expect(stepsOf({ range: "year", utcOffset: 2 }, NOW_MS).fromMs % DAY_MS).toBe(22 * HOUR_MS);
   });
 
+  it.each<[Period, string | undefined, string[]]>([
+    [{}, "Europe/Berlin", ["2024-01-31T23", "2024-02-29T23", "2024-03-31T22"]],
+    [{}, undefined, ["2024-02-01T00", "2024-03-01T00", "2024-04-01T00"]],
+    [{ utcOffset: -5 }, "Europe/Berlin", ["2024-02-01T05", "2024-03-01T05", "2024-04-01T05"]],
+  ])("starts months on their first day for %j in %s", (period, timeZone, limits) => {
+    const months = { since: "2024-02-10T00:00:00Z", until: "2024-03-10T00:00:00Z", step: "1mo" } as const;
+    const { limitsMs } = stepsOf({ ...months, ...period }, NOW_MS, { timeZone });
+    expect(limitsMs?.map((ms) => new Date(ms).toISOString().slice(0, 13))).toEqual(limits);
+  });
+
   it.each<[Period, string]>([
     [{ since: ago(1), until: ago(2) }, "since: must be before until"],
     [{ since: ago(-1) }, "since: must be before now"],

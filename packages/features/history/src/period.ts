@@ -20,7 +20,7 @@ export interface Steps {
   readonly fromMs: number;
   readonly toMs: number;
   readonly step: Step;
-  /** The limits of all steps, from `fromMs` to `toMs`, if they follow a zone's clocks and so can differ in length. */
+  /** The limits of all steps, from `fromMs` to `toMs`, if they follow a calendar and so can differ in length. */
   readonly limitsMs?: readonly number[];
 }
 
@@ -31,6 +31,21 @@ export interface StepOptions {
 }
 
 export const stepMsOf = (step: Step): number => STEP_SECONDS[step] * 1_000;
+
+/** A period in Unix time in ms. @param defaultMs its length without `range` and `since` @throws MeshError INVALID_ARGUMENT */
+export function boundsOf(
+  { range, since, until }: Pick<Period, "range" | "since" | "until">,
+  nowMs: number,
+  defaultMs: number,
+): { readonly startMs: number; readonly endMs: number } {
+  if (since !== undefined && range !== undefined)
+    throw invalid("range", "must be left out when since is given");
+  const endMs = until === undefined ? nowMs : Date.parse(until);
+  const lengthMs = range === undefined ? defaultMs : RANGE_SECONDS[range] * 1_000;
+  const startMs = since === undefined ? endMs - lengthMs : Date.parse(since);
+  if (startMs >= endMs) throw invalid("since", `must be before ${until === undefined ? "now" : "until"}`);
+  return { startMs, endMs };
+}
 
 /**
  * Widens a period to whole steps, and cuts it to the time that is kept. The default step is the finest that gives at most
@@ -43,12 +58,8 @@ export function stepsOf(
   nowMs: number,
   { timeZone, wantedPoints = CHART_POINTS }: StepOptions = {},
 ): Steps {
-  const { range, since, until, utcOffset = 0 } = period;
-  if (since !== undefined && range !== undefined)
-    throw invalid("range", "must be left out when since is given");
-  const endMs = until === undefined ? nowMs : Date.parse(until);
-  const startMs = since === undefined ? endMs - RANGE_SECONDS[range ?? "day"] * 1_000 : Date.parse(since);
-  if (startMs >= endMs) throw invalid("since", `must be before ${until === undefined ? "now" : "until"}`);
+  const { utcOffset = 0 } = period;
+  const { startMs, endMs } = boundsOf(period, nowMs, DAY_MS);
   const clamp = (ms: number) => Math.min(Math.max(ms, nowMs - DAYS_KEPT * DAY_MS), nowMs);
   const [firstMs, lastMs] = [clamp(startMs), clamp(endMs)];
   // The extra hour lets "2 days ago", by the caller's clock, still get minute resolution.
@@ -59,22 +70,32 @@ export function stepsOf(
   if (!hasMinutes && stepMsOf(step) < HOUR_MS) {
     throw invalid("step", "must be 1h or longer for a period that starts more than two days ago");
   }
-  if (timeZone !== undefined && period.utcOffset === undefined && stepMsOf(step) > HOUR_MS)
-    return localSteps({ fromMs: firstMs, toMs: lastMs, step }, timeZoneOrUtc(timeZone));
+  const isLocal = timeZone !== undefined && period.utcOffset === undefined;
+  if (step === "1mo" || (isLocal && stepMsOf(step) > HOUR_MS)) {
+    const zone = isLocal ? timeZoneOrUtc(timeZone) : "UTC";
+    return calendarSteps({ fromMs: firstMs, toMs: lastMs, step }, zone, utcOffset * HOUR_MS);
+  }
   const align = (round: (steps: number) => number, ms: number) =>
     round((ms + utcOffset * HOUR_MS) / stepMsOf(step)) * stepMsOf(step) - utcOffset * HOUR_MS;
   return { fromMs: align(Math.floor, firstMs), toMs: align(Math.ceil, lastMs), step };
 }
 
-/** Widens a period to steps that start at a zone's midnight. */
-function localSteps({ fromMs, toMs, step }: Steps, timeZone: string): Steps {
+/** Widens a period to steps that start at midnight. @param aheadMs how far the calendar is ahead of the zone's */
+function calendarSteps({ fromMs, toMs, step }: Steps, timeZone: string, aheadMs: number): Steps {
   const stepMs = stepMsOf(step);
-  const firstStep = Math.floor((fromMs + utcOffsetMs(fromMs, timeZone)) / stepMs);
-  const startMs = instantOf(firstStep * stepMs, timeZone);
+  const first = new Date(fromMs + utcOffsetMs(fromMs, timeZone) + aheadMs);
+  const startOf = (index: number) => {
+    const wallClockMs =
+      step === "1mo"
+        ? Date.UTC(first.getUTCFullYear(), first.getUTCMonth() + index)
+        : (Math.floor(first.getTime() / stepMs) + index) * stepMs;
+    return instantOf(wallClockMs - aheadMs, timeZone);
+  };
+  const startMs = startOf(0);
   const limitsMs = [startMs];
   let endMs = startMs;
   while (endMs < toMs) {
-    endMs = instantOf((firstStep + limitsMs.length) * stepMs, timeZone);
+    endMs = startOf(limitsMs.length);
     limitsMs.push(endMs);
   }
   return { fromMs: startMs, toMs: endMs, step, limitsMs };

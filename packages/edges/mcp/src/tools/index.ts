@@ -3,6 +3,7 @@ import { applyPlan, planChange } from "./changes.ts";
 import { deploy, findDeployments } from "./deployments.ts";
 import { operateDevice, readDevices } from "./devices.ts";
 import { explainNode, listRecentEvents, readLogs } from "./diagnosis.ts";
+import { readDeviceHistory } from "./history.ts";
 import { runJob, waitFor } from "./jobs.ts";
 import { findNodes, getOverview } from "./overview.ts";
 import { readPins, setPin, stopOutputs } from "./pins.ts";
@@ -16,6 +17,7 @@ export const tools: readonly Tool[] = [
   listRecentEvents,
   readLogs,
   readDevices,
+  readDeviceHistory,
   operateDevice,
   readRules,
   readPins,

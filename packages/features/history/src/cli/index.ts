@@ -1,13 +1,16 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import { timeZoneOrUtc, wallClockText } from "@pi-controller/runtime";
 import {
+  type Changes,
   type ChannelInfo,
   deleteHistory,
+  exportDeviceChanges,
   exportDeviceHistory,
   exportNodeHistory,
   getDeviceHistory,
   getNodeHistory,
   type History,
+  listDeviceChanges,
   listHistory,
   mainValues,
   timesOf,
@@ -55,6 +58,26 @@ function noteOf({ problem, timeZone }: History): string | null {
   return notes.filter(Boolean).join(" ") || null;
 }
 
+function changesNote({ nextCursor, problem, timeZone }: Changes): string {
+  const older = nextCursor && `For older changes, add --cursor ${nextCursor}.`;
+  return [`Times are in ${timeZoneOrUtc(timeZone)}.`, older, problem].filter(Boolean).join(" ");
+}
+
+/** Such as `0.4 s`, `4 s` or `2 h 5 min`. */
+function lastedText(seconds: number): string {
+  if (seconds < 59.5) return `${seconds < 1 ? seconds : Math.round(seconds)} s`;
+  const minutes = Math.round(seconds / 60);
+  const parts = [
+    [Math.floor(minutes / 1_440), "d"],
+    [Math.floor(minutes / 60) % 24, "h"],
+    [minutes % 60, "min"],
+  ];
+  return parts
+    .filter(([count]) => count !== 0)
+    .flat()
+    .join(" ");
+}
+
 export const cli: FeatureCli = {
   commands: [
     command([getDeviceHistory, getNodeHistory], {
@@ -72,6 +95,20 @@ export const cli: FeatureCli = {
     }),
     command(getDeviceHistory, { example: "greenhouse --range week --step 1d" }),
     command(getNodeHistory, { example: "kitchen --since 10m" }),
+    command(listDeviceChanges, {
+      example: "front-door --since yesterday",
+      // Oldest first, like the points.
+      rows: ({ items, timeZone }) => items.toReversed().map((change) => ({ ...change, timeZone })),
+      columns: [
+        { title: "Time", of: ({ at, timeZone }) => wallClockText(Date.parse(at), timeZoneOrUtc(timeZone)) },
+        { title: "Change", of: ({ text }) => text },
+        { title: "For", of: ({ seconds }) => (seconds === undefined ? null : lastedText(seconds)) },
+        { title: "Cause", of: ({ cause }) => cause, isOptional: true },
+        { title: "Skipped before", of: ({ skipped }) => skipped?.toString(), isOptional: true },
+      ],
+      note: changesNote,
+    }),
+    command(exportDeviceChanges, { example: "front-door --range month > front-door.csv" }),
     command(exportDeviceHistory, { example: "greenhouse --range year > greenhouse.csv" }),
     command(exportNodeHistory, { example: "kitchen --range month > kitchen.csv" }),
     command(listHistory, {

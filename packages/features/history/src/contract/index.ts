@@ -3,18 +3,20 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { downloadProcedure } from "@pi-controller/procedures/download";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { changesPeriodSchema, changesQuerySchema, changesSchema } from "./changes.ts";
 import { channelInfoSchema, historySchema, periodSchema } from "./series.ts";
 
+export * from "./changes.ts";
 export * from "./series.ts";
 
 const name = deviceNameSchema.describe("The name of the device");
 const node = nodeIdSchema.describe("The node");
 
-const deviceQuerySchema = z.strictObject({
-  name,
-  ...periodSchema.shape,
-  node: nodeIdSchema.optional().describe("The node that the device was on, if it was deleted or moved"),
-});
+const formerNode = nodeIdSchema
+  .optional()
+  .describe("The node that the device was on, if it was deleted or moved");
+
+const deviceQuerySchema = z.strictObject({ name, ...periodSchema.shape, node: formerNode });
 const nodeQuerySchema = z.strictObject({ node, ...periodSchema.shape });
 const locale = z
   .string()
@@ -76,6 +78,31 @@ export const exportNodeHistory = downloadProcedure({
   mediaType: "text/csv",
 });
 
+export const listDeviceChanges = procedure({
+  name: "history.changes",
+  summary: "List the changes of a device, with who or what caused them",
+  description:
+    "Has every change of an input, an output or a setting such as a target, failures, and the times when the node was off. " +
+    "Readings are not changes. Changes are kept for at least 30 days.",
+  input: z.strictObject({ name, ...changesQuerySchema.shape, node: formerNode }),
+  output: changesSchema,
+  returns: "A page of changes, newest first",
+  right: { verb: "get", resource: "devices", name: "name" },
+  at: (input) => input.node,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: "/api/v1/devices/{name}/changes" },
+});
+
+export const exportDeviceChanges = downloadProcedure({
+  name: "history.export-changes",
+  summary: "Download the changes of a device as CSV",
+  description: "One row for each change, oldest first. A file has the newest 100,000 of the period.",
+  input: z.strictObject({ name, ...changesPeriodSchema.shape, node: formerNode, locale }),
+  right: { verb: "get", resource: "devices", name: "name" },
+  http: { method: "GET", path: "/api/v1/devices/{name}/changes/csv" },
+  mediaType: "text/csv",
+});
+
 export const storedHistorySchema = z.object({
   name: deviceNameSchema,
   channels: z.array(channelInfoSchema),
@@ -99,7 +126,8 @@ export const listHistory = procedure({
 export const deleteHistory = procedure({
   name: "history.delete",
   summary: "Delete the history of a device from a node",
-  description: "If the device still exists, its history starts again. Backups are not affected.",
+  description:
+    "Its list of changes is deleted too. If the device still exists, its history starts again. Backups are not affected.",
   input: z.strictObject({ node, name }),
   output: z.null(),
   right: { verb: "delete", resource: "devices", name: "name" },

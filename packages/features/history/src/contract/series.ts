@@ -12,8 +12,16 @@ export const RANGE_SECONDS = {
 export const rangeSchema = z.enum(["hour", "day", "week", "month", "year"]);
 export type Range = z.infer<typeof rangeSchema>;
 
-export const STEP_SECONDS = { "1m": 60, "5m": 300, "1h": 3_600, "6h": 21_600, "1d": 86_400 } as const;
-export const stepSchema = z.enum(["1m", "5m", "1h", "6h", "1d"]);
+/** `1mo` is a calendar month, so its length here is only nominal. */
+export const STEP_SECONDS = {
+  "1m": 60,
+  "5m": 300,
+  "1h": 3_600,
+  "6h": 21_600,
+  "1d": 86_400,
+  "1mo": 30 * 86_400,
+} as const;
+export const stepSchema = z.enum(["1m", "5m", "1h", "6h", "1d", "1mo"]);
 export type Step = z.infer<typeof stepSchema>;
 
 /** With `MAX_CHANNELS`, this keeps a response below the limit for calls between nodes. */
@@ -25,7 +33,9 @@ export const periodSchema = z.strictObject({
   range: rangeSchema.optional().describe("How far to go back from the end. The default is a day"),
   since: timestampSchema.optional().describe("The start, instead of a range"),
   until: timestampSchema.optional().describe("The end. The default is now"),
-  step: stepSchema.optional().describe("The time that each point covers. The default suits the range"),
+  step: stepSchema
+    .optional()
+    .describe("The time that each point covers; 1mo is a calendar month. The default suits the range"),
   utcOffset: z.coerce
     .number()
     .int()
@@ -64,7 +74,7 @@ export const historySchema = z.object({
   stepSeconds: z.int().min(60),
   /** The mesh's time zone, if it has one. */
   timeZone: z.string().max(64).optional(),
-  /** The start of each point, if steps follow the clocks of that zone. A day may then have 23 or 25 hours. */
+  /** The start of each point, if steps are months or follow the clocks of that zone. A day may then have 23 or 25 hours. */
   starts: z.array(timestampSchema).max(MAX_POINTS).optional(),
   channels: z.array(channelHistorySchema).max(MAX_CHANNELS),
   /** Why the node is not saving new values. */
@@ -86,4 +96,26 @@ export function timesOf({ channels, since, starts, stepSeconds }: History): numb
 /** A total's increases, or any other channel's means. */
 export function mainValues(channel: ChannelHistory): readonly (number | null)[] {
   return channel.type === "total" ? channel.increase : channel.mean;
+}
+
+/** A value, and the start of the step in which it was measured, as Unix time in ms. */
+export interface Extreme {
+  readonly value: number;
+  readonly atMs: number;
+}
+
+/** A gauge's lowest and highest values, each at its latest occurrence. Undefined for other channels, or without values. */
+export function extremesOf(
+  history: History,
+  channel: ChannelHistory,
+): { readonly lowest: Extreme; readonly highest: Extreme } | undefined {
+  if (channel.type !== "gauge") return undefined;
+  const times = timesOf(history);
+  const find = (values: readonly (number | null)[], pick: (...all: number[]) => number) => {
+    const value = pick(...values.filter((each) => each !== null));
+    const atMs = times[values.lastIndexOf(value)];
+    return atMs === undefined ? undefined : { value, atMs };
+  };
+  const [lowest, highest] = [find(channel.min, Math.min), find(channel.max, Math.max)];
+  return lowest && highest && { lowest, highest };
 }

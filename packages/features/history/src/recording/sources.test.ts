@@ -22,7 +22,7 @@ it("records local devices from creation to deletion, and sensors only while they
     return () => {};
   };
   recordDevices(
-    node.history.recorder,
+    { recorder: node.history.recorder, changes: node.changes },
     { list: () => list, get: () => undefined, stateOf, observe, watchLocal },
     "here",
   );
@@ -49,7 +49,7 @@ it("counts the pulses during a failure, but not the jump to a new start count", 
     return () => {};
   };
   recordDevices(
-    node.history.recorder,
+    { recorder: node.history.recorder, changes: node.changes },
     { list: () => [meter], get: () => meter, stateOf: () => at(10), observe: () => () => {}, watchLocal },
     "here",
   );

@@ -3,6 +3,7 @@ import type { DeviceDirectory, DeviceInfo, DeviceState } from "@pi-controller/de
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { type MetricsSample, memoryPercent, type NodeId, networkRate } from "@pi-controller/schema";
 import { NODE_SERIES } from "../bucket.ts";
+import type { ChangeLog } from "../changes/change-log.ts";
 import type { ChannelInfo } from "../contract/index.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -14,13 +15,20 @@ const VALID_INTERVALS = 3;
 const MIN_VALID_MS = 30_000;
 
 /** Records the devices of this node, as they come and go. */
-export function recordDevices(recorder: Sink, devices: Devices, self: NodeId): Unsubscribe {
+export function recordDevices(
+  { changes, recorder }: { readonly changes: Pick<ChangeLog, "end" | "record">; readonly recorder: Sink },
+  devices: Devices,
+  self: NodeId,
+): Unsubscribe {
   let own = new Map<string, DeviceInfo>();
 
-  function add(name: string, { status, values }: DeviceState): void {
+  function add(name: string, state: DeviceState): void {
+    const { status, values } = state;
+    const device = own.get(name);
+    if (device !== undefined) changes.record(device, state);
     // A device is unknown after it was reconfigured. A counter that was set to its meter's reading has counted nothing.
     if (status === "unknown") recorder.forgetTotals(name);
-    const seconds = own.get(name)?.intervalSeconds;
+    const seconds = device?.intervalSeconds;
     // Other devices report only changes.
     const validForMs = (seconds ?? Number.POSITIVE_INFINITY) * 1_000 * VALID_INTERVALS;
     recorder.add(name, values, Math.max(validForMs, MIN_VALID_MS));
@@ -30,7 +38,11 @@ export function recordDevices(recorder: Sink, devices: Devices, self: NodeId): U
     const before = own;
     const current = devices.list().filter(({ node }) => node === self);
     own = new Map(current.map((device) => [device.name, device]));
-    for (const name of before.keys()) if (!own.has(name)) recorder.define(name, []);
+    for (const name of before.keys()) {
+      if (own.has(name)) continue;
+      recorder.define(name, []);
+      changes.end(name);
+    }
     for (const { name, channels } of current) {
       if (JSON.stringify(channels) === JSON.stringify(before.get(name)?.channels)) continue;
       recorder.define(name, channels);

@@ -1,9 +1,10 @@
 // For tests and benchmarks that need the real store without a peer.
 export { DAY_MS, HOUR_MS, MINUTE_MS } from "../bucket.ts";
+export { ChangeLog } from "../changes/change-log.ts";
 export { LocalHistory } from "../local-history.ts";
 export { queryHistory } from "../query.ts";
 export { NODE_CHANNELS } from "../recording/sources.ts";
 export { PAGE_BYTES } from "../store/layout.ts";
 export { type PageFile, pageFile } from "../store/page-file.ts";
 export { CountingFile } from "./counting-file.ts";
-export { seedHours } from "./seed.ts";
+export { seedDevices, seedHours } from "./seed.ts";

@@ -5,6 +5,7 @@ import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { onTestFinished } from "vitest";
 import { DAY_MS, MINUTE_MS } from "../bucket.ts";
+import { ChangeLog } from "../changes/change-log.ts";
 import { type ChannelInfo, mainValues, type Period } from "../contract/index.ts";
 import { FLUSH_MS, LocalHistory } from "../local-history.ts";
 import { queryHistory } from "../query.ts";
@@ -20,15 +21,19 @@ export const START_MS = 20_000 * DAY_MS;
 export class TestNode {
   readonly clock = new VirtualClock({ startMs: START_MS, settle: async () => {} });
   readonly path: string;
+  readonly changesPath: string;
   history!: LocalHistory;
+  changes!: ChangeLog;
   knowsTime = true;
   /** Wraps the file of the next start. */
   wrap: (file: PageFile) => PageFile = (file) => file;
+  wrapChanges: (file: PageFile) => PageFile = (file) => file;
   #isPowered = { value: true };
 
   constructor() {
     const directory = mkdtempSync(join(tmpdir(), "history-"));
     this.path = join(directory, "history");
+    this.changesPath = join(directory, "device-changes");
     onTestFinished(async () => {
       await this.cutPower();
       rmSync(directory, { recursive: true });
@@ -39,18 +44,22 @@ export class TestNode {
     const isPowered = { value: true };
     this.#isPowered = isPowered;
     // The tests of torn writes damage the file themselves, so a sync would only cost time.
-    const real = this.wrap({ ...pageFile(this.path), sync: async () => {} });
-    const file: PageFile = {
+    const unsynced = (path: string): PageFile => ({ ...pageFile(path), sync: async () => {} });
+    const powered = (real: PageFile): PageFile => ({
       ...real,
       write: async (first, pages) => (isPowered.value ? real.write(first, pages) : undefined),
       allocate: async (first, count) => (isPowered.value ? real.allocate(first, count) : undefined),
-    };
+    });
     const nodeClock = {
       now: () => this.clock.now(),
       status: () => ({ basis: this.knowsTime ? "machine" : "unknown", behindByMs: 0 }) as const,
     };
-    this.history = new LocalHistory({ clock: this.clock, nodeClock, file, logger: silentLogger });
+    const shared = { clock: this.clock, nodeClock, logger: silentLogger };
+    this.history = new LocalHistory({ ...shared, file: powered(this.wrap(unsynced(this.path))) });
+    const file = powered(this.wrapChanges(unsynced(this.changesPath)));
+    this.changes = new ChangeLog({ ...shared, history: this.history, file });
     await this.history.start();
+    await this.changes.start();
     for (const [name, channels] of Object.entries(series)) this.history.recorder.define(name, channels);
     return this;
   }
@@ -58,10 +67,12 @@ export class TestNode {
   /** Ends the run without writing anything more. */
   async cutPower(): Promise<void> {
     this.#isPowered.value = false;
+    await this.changes?.stop();
     await this.history?.stop();
   }
 
   async restart(series?: Readonly<Record<string, readonly ChannelInfo[]>>): Promise<void> {
+    await this.changes.stop();
     await this.history.stop();
     await this.start(series);
   }
@@ -74,6 +85,7 @@ export class TestNode {
     for (let leftMs = minutes * MINUTE_MS; leftMs > 0; leftMs -= FLUSH_MS) {
       await this.clock.advance(Math.min(leftMs, FLUSH_MS));
       await this.history.settled();
+      await this.changes.settled();
     }
   }
 

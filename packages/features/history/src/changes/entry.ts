@@ -1,0 +1,80 @@
+import type { Actor, DeviceInfo, DeviceState } from "@pi-controller/device-model";
+
+/** What is kept of a device's state when it changes. */
+export interface Snapshot {
+  readonly status: "ok" | "failed" | "stopped" | "offline" | "removed";
+  readonly values: Readonly<Record<string, number>>;
+  readonly mode?: string | undefined;
+  readonly motion?: string | undefined;
+  readonly by?: Actor | undefined;
+  /** The problem, or the reason for a change that has no actor. */
+  readonly note?: string | undefined;
+  /** How many changes directly before this one were dropped. */
+  readonly skipped?: number | undefined;
+}
+
+export interface Entry {
+  /** Unix time in ms. */
+  readonly atMs: number;
+  readonly snapshot: Snapshot;
+}
+
+const MAX_NOTE_LENGTH = 160;
+
+/** Keeps the first entries and the last, which counts those in between, so that the final state is always right. */
+export function thinned<Item extends Pick<Entry, "snapshot">>(items: readonly Item[], limit: number): Item[] {
+  const last = items.at(-1);
+  if (last === undefined || items.length <= limit) return [...items];
+  const merged = items.slice(limit - 1);
+  const skipped = merged.reduce((sum, { snapshot }) => sum + 1 + (snapshot.skipped ?? 0), -1);
+  return [...items.slice(0, limit - 1), { ...last, snapshot: { ...last.snapshot, skipped } }];
+}
+
+/**
+ * Decides whether a state belongs in a device's list of changes. Readings and totals do not, and nor does a new reason for
+ * the same value.
+ *
+ * @param before the state at the last change; undefined for the first since the node started
+ */
+export function snapshotOf(
+  device: DeviceInfo,
+  state: DeviceState,
+  before: DeviceState | undefined,
+): Snapshot | undefined {
+  const { status } = state;
+  // A device is unknown only while it starts or is reconfigured.
+  if (status === "unknown") return undefined;
+  const tracked = trackedPart(device, state);
+  const earlier = before && trackedPart(device, before);
+  if (status === before?.status && JSON.stringify(tracked) === JSON.stringify(earlier)) return undefined;
+  if (status !== "ok") return { status, ...tracked, note: state.problem?.slice(0, MAX_NOTE_LENGTH) };
+  const by = actorOf(state, before);
+  const main = device.channels[0]?.name ?? "";
+  const hasReason =
+    by === undefined && earlier !== undefined && tracked.values[main] !== earlier.values[main];
+  const note = hasReason ? state.reason?.text.slice(0, MAX_NOTE_LENGTH) : undefined;
+  return { status, ...tracked, by, note };
+}
+
+function trackedPart(
+  { channels, kind }: DeviceInfo,
+  state: DeviceState & { readonly thermostat?: { readonly mode: string } | undefined },
+): Pick<Snapshot, "values" | "mode" | "motion"> {
+  const measures = kind === "sensor" || kind === "counter";
+  const values = channels.flatMap(({ name, type }, index) => {
+    const value = state.values[name];
+    const isTracked = type === "binary" || (index === 0 && !measures);
+    return isTracked && value !== undefined ? [[name, value] as const] : [];
+  });
+  return { values: Object.fromEntries(values), mode: state.thermostat?.mode };
+}
+
+/** A state keeps naming its last actor, who must not be blamed for later changes, or for the state after a restart. */
+function actorOf(
+  { at, changedAt, changedBy }: DeviceState,
+  before: DeviceState | undefined,
+): Actor | undefined {
+  if (before === undefined) return changedBy?.type === "restart" ? changedBy : undefined;
+  const isNew = changedAt !== before.changedAt || (changedAt !== undefined && changedAt === at);
+  return isNew && before.status !== "failed" ? changedBy : undefined;
+}

@@ -1,0 +1,115 @@
+import type { Channel } from "@pi-controller/device-model";
+import { type CsvDialect, csvText } from "@pi-controller/runtime/csv";
+import {
+  type Change,
+  type Changes,
+  type ChangesQuery,
+  DEFAULT_CHANGES,
+  MAX_CHANGES,
+} from "../contract/index.ts";
+import { boundsOf } from "../period.ts";
+import { type ChangeLog, MAX_SPREAD_MS } from "./change-log.ts";
+import type { Entry } from "./entry.ts";
+import { causeText, changeText, differences } from "./text.ts";
+
+/** Bounds the memory of an export. It is 50 days of a busy motion sensor. */
+const MAX_EXPORTED = 100_000;
+
+/**
+ * Reads a page of a device's changes from this node.
+ *
+ * @returns undefined if this node has none at all
+ * @throws MeshError INVALID_ARGUMENT; UNAVAILABLE
+ */
+export async function queryChanges(
+  log: ChangeLog,
+  { name, channels }: { readonly name: string; readonly channels: readonly Channel[] },
+  query: ChangesQuery,
+  nowMs: number,
+): Promise<Omit<Changes, "node" | "timeZone"> | undefined> {
+  const { startMs: fromMs, endMs } = boundsOf(query, nowMs, Number.POSITIVE_INFINITY);
+  // Anything later comes from a clock that was wrong.
+  const latestMs = nowMs + MAX_SPREAD_MS;
+  const toMs = Math.min(
+    query.until === undefined ? latestMs : endMs,
+    latestMs,
+    Number(query.cursor ?? latestMs),
+  );
+  const found = await log.find(name, { fromMs, toMs, limit: query.limit ?? DEFAULT_CHANGES });
+  if (found === undefined) return undefined;
+  const { earlier, entries } = found;
+  const next = found.next !== undefined && found.next.atMs < latestMs ? found.next : undefined;
+  const all = [...entries, ...earlier];
+  const changes = all.map((entry, index) =>
+    changeOf(entry, { before: all[index + 1], after: index === 0 ? next : all[index - 1] }, channels),
+  );
+  const hasMore = earlier[0] !== undefined && earlier[0].atMs >= fromMs;
+  const initial = hasMore ? undefined : changes[entries.length];
+  const problem = log.problem();
+  return {
+    items: changes.slice(0, entries.length),
+    nextCursor: hasMore ? String(entries.at(-1)?.atMs) : null,
+    ...(initial && { initial }),
+    ...(problem && { problem }),
+  };
+}
+
+interface Neighbours {
+  readonly before: Entry | undefined;
+  readonly after: Entry | undefined;
+}
+
+function changeOf(entry: Entry, neighbours: Neighbours, channels: readonly Channel[]): Change {
+  const { atMs, snapshot } = entry;
+  const { after, before } = neighbours;
+  const { by, mode, motion, skipped, status, values } = snapshot;
+  const cause = causeText(snapshot);
+  return {
+    at: new Date(atMs).toISOString(),
+    ...(after && { until: new Date(after.atMs).toISOString() }),
+    ...(after && isEndSeen(entry, neighbours) && { seconds: (after.atMs - atMs) / 1_000 }),
+    status,
+    values,
+    ...(mode && { mode }),
+    ...(motion && { motion }),
+    text: changeText(snapshot, before?.snapshot, channels),
+    ...(by && { by }),
+    ...(cause && { cause }),
+    ...(skipped && { skipped }),
+  };
+}
+
+/** A door may stay open while its node is off, and a thermostat keeps its target when its heater switches. */
+function isEndSeen({ snapshot }: Entry, { after, before }: Neighbours): boolean {
+  if (after === undefined || after.snapshot.skipped !== undefined) return false;
+  if (snapshot.status !== "ok") return snapshot.status === "offline" || after.snapshot.status !== "offline";
+  if (before?.snapshot.status !== "ok" || after.snapshot.status === "offline") return false;
+  if (after.snapshot.status === "failed" || after.snapshot.status === "removed") return false;
+  const ended = differences(snapshot, after.snapshot);
+  const begun = differences(snapshot, before.snapshot);
+  return begun.includes("motion") ? ended.includes("motion") : begun.every((each) => ended.includes(each));
+}
+
+/** A file of the newest changes of a period, oldest first. @param read gets one page @throws as `read` */
+export async function changesCsv(
+  name: string,
+  read: (page: Pick<ChangesQuery, "cursor" | "limit">) => Promise<Pick<Changes, "items" | "nextCursor">>,
+  dialect: CsvDialect,
+): Promise<string> {
+  const changes: Change[] = [];
+  let cursor: string | undefined;
+  do {
+    const page = await read({ limit: MAX_CHANGES, ...(cursor && { cursor }) });
+    changes.push(...page.items);
+    cursor = page.nextCursor ?? undefined;
+  } while (cursor !== undefined && changes.length < MAX_EXPORTED);
+  const channels = [...new Set(changes.flatMap(({ values }) => Object.keys(values)))];
+  const rows = changes
+    .toReversed()
+    .map(({ at, cause, seconds, skipped, status, text, values }) => [
+      ...[new Date(at), name, text, cause, seconds, status, skipped],
+      ...channels.map((channel) => values[channel]),
+    ]);
+  const headings = ["time", "device", "change", "cause", "seconds", "status", "skipped", ...channels];
+  return csvText(headings, rows, dialect);
+}

@@ -1,0 +1,68 @@
+// The words for changes. The page, pictl, MCP and the CSV file all show these.
+import type { Channel } from "@pi-controller/device-model";
+import { describeActor, formatValue } from "@pi-controller/devices/contract";
+import type { Snapshot } from "./entry.ts";
+
+const STATUS_TEXTS = {
+  failed: "Failed",
+  stopped: "Held by the emergency stop",
+  offline: "Node off",
+  removed: "Deleted or moved",
+} as const;
+
+/** By the status that has ended. */
+const RESUMED_TEXTS = {
+  failed: "Working again",
+  stopped: "Emergency stop cleared",
+  offline: "Node started",
+  removed: "Recording started",
+} as const;
+
+/** States whose word does not read as an event. */
+const EVENT_WORDS: Readonly<Record<string, string>> = { open: "opened", clear: "cleared" };
+
+/** The names of the channels that differ, and `mode` or `motion` if those do. */
+export function differences(one: Snapshot, other: Snapshot): string[] {
+  const channels = Object.keys({ ...one.values, ...other.values });
+  return [
+    ...(["mode", "motion"] as const).filter((field) => one[field] !== other[field]),
+    ...channels.filter((name) => one.values[name] !== other.values[name]),
+  ];
+}
+
+/** Such as `Opened`, `Target 18.0 °C` or `Node started: closed`. A state that was merely found is not called a change. */
+export function changeText(
+  snapshot: Snapshot,
+  before: Snapshot | undefined,
+  channels: readonly Channel[],
+): string {
+  if (snapshot.status !== "ok") return STATUS_TEXTS[snapshot.status];
+  const parts = partsOf(snapshot, channels);
+  const all = [...parts.values()].join(", ");
+  if (before?.status !== "ok") {
+    const resumed = RESUMED_TEXTS[before?.status ?? "removed"];
+    return all === "" ? resumed : `${resumed}: ${all}`;
+  }
+  const changed = differences(snapshot, before).flatMap((name) => parts.get(name) ?? []);
+  const text = changed.map((part) => EVENT_WORDS[part] ?? part).join(", ") || all || "no value";
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+export function causeText({ by, note }: Snapshot): string | undefined {
+  if (by === undefined) return note;
+  if (by.type === "timer" && by.name === "schedule") return "by its schedule";
+  return by.type === "restart" ? "after a restart" : `by ${describeActor(by)}`;
+}
+
+function partsOf({ mode, motion, values }: Snapshot, channels: readonly Channel[]): Map<string, string> {
+  const parts = new Map<string, string>();
+  if (mode !== undefined) parts.set("mode", `mode ${mode}`);
+  if (motion !== undefined) parts.set("motion", motion);
+  for (const [name, value] of Object.entries(values)) {
+    const channel = channels.find((each) => each.name === name);
+    const text = channel === undefined ? String(value) : formatValue(channel, value);
+    const speaksForItself = channel?.type === "binary" && channels.length === 1;
+    parts.set(name, speaksForItself ? text : `${name.replaceAll("_", " ")} ${text}`);
+  }
+  return parts;
+}

@@ -1197,9 +1197,6 @@ importers:
       '@pi-controller/device-model':
         specifier: workspace:*
         version: link:../../core/device-model
-      '@pi-controller/devices':
-        specifier: workspace:*
-        version: link:../devices
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document

@@ -2,6 +2,7 @@
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { devicesFeature, textFile } from "@pi-controller/devices";
+import { describeActor, formatValue } from "@pi-controller/devices/contract";
 import { historyFeature } from "@pi-controller/history";
 import { mqttFeature } from "@pi-controller/mqtt";
 import type { PinsFeature } from "@pi-controller/pins";
@@ -44,7 +45,10 @@ export function createHomeFeatures(
     definitionsFile: textFile(devicesContext.paths.definitions),
     statesFile: textFile(devicesContext.paths.states),
   });
-  const history = historyFeature(context(manifests.history), { devices: devices.directory });
+  const history = historyFeature(context(manifests.history), {
+    devices: devices.directory,
+    wording: { describeActor, formatValue },
+  });
   const alerts = alertsFeature(context(manifests.alerts), {
     devices: devices.directory,
     downtimeOf,

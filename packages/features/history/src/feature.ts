@@ -4,6 +4,7 @@ import { implementDownload } from "@pi-controller/procedures/download";
 import { backgroundService } from "@pi-controller/runtime";
 import { historyBackups } from "./backup/backup-part.ts";
 import { ChangeLog } from "./changes/change-log.ts";
+import type { Wording } from "./changes/text.ts";
 import {
   deleteHistory,
   exportDeviceChanges,
@@ -21,6 +22,7 @@ import { pageFile } from "./store/page-file.ts";
 
 export interface HistoryPorts {
   readonly devices: Devices;
+  readonly wording: Wording;
 }
 
 const handlers = () => import("./handlers.ts");
@@ -28,7 +30,7 @@ const handlers = () => import("./handlers.ts");
 /** Records this node's devices and metrics, and answers queries for the history of any node. */
 export function historyFeature(
   context: MeshContext & Pick<FeatureContext<typeof manifest>, "paths">,
-  { devices }: HistoryPorts,
+  { devices, wording }: HistoryPorts,
 ): Feature {
   const { clock, logger, nodes, paths, trust } = context;
   const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(paths.history) });
@@ -39,7 +41,7 @@ export function historyFeature(
     nodeClock: trust.clock,
     file: pageFile(paths.changes),
   });
-  const components = { ...context, changes, devices, history, lostPath: paths.lostHistory };
+  const components = { ...context, changes, devices, wording, history, lostPath: paths.lostHistory };
   const backups = historyBackups(components);
   return {
     procedures: [

@@ -8,6 +8,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NODE_SERIES } from "./bucket.ts";
 import type { ChangeLog } from "./changes/change-log.ts";
 import { changesCsv, queryChanges } from "./changes/query.ts";
+import type { Wording } from "./changes/text.ts";
 import {
   type Changes,
   type ChangesPeriod,
@@ -28,6 +29,7 @@ export interface HandlerComponents extends Pick<MeshContext, "calls" | "nodes" |
   readonly changes: ChangeLog;
   readonly devices: Pick<Devices, "get">;
   readonly history: LocalHistory;
+  readonly wording: Wording;
 }
 
 type OfDevice = { readonly name: string; readonly node?: NodeId | undefined };
@@ -49,7 +51,7 @@ export async function readChanges(
   query: ChangesQuery & OfDevice,
   call: CallContext,
 ): Promise<Changes> {
-  const { calls, changes, devices, history, nodes, now } = components;
+  const { calls, changes, devices, history, nodes, now, wording } = components;
   const { name } = query;
   if (query.node === undefined)
     return calls.call(listDeviceChanges, { ...query, node: nodeOf(components, name) }, call);
@@ -58,7 +60,7 @@ export async function readChanges(
   const channels = isHere
     ? device.channels
     : (await history.columns()).filter(({ series }) => series === name);
-  const found = await queryChanges(changes, { name, channels }, query, now());
+  const found = await queryChanges(changes, { name, channels, wording }, query, now());
   if (found === undefined && channels.length === 0) throw noHistory(nodes, name);
   const timeZone = components.timeZone();
   return { node: nodes.self, items: [], nextCursor: null, ...found, ...(timeZone && { timeZone }) };

@@ -5,7 +5,7 @@ import { historyFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
 import type { Devices } from "../recording/sources.ts";
 import { seedHours } from "../testing/seed.ts";
-import { COUNT, START_MS } from "../testing/test-node.ts";
+import { COUNT, START_MS, WORDING } from "../testing/test-node.ts";
 import type { SavedHistory } from "./saved.ts";
 // The feature imports this on first use, which takes real time, during which the virtual clock would run away.
 import "./mesh-days.ts";
@@ -24,7 +24,9 @@ export async function startMesh(names: readonly string[], older: readonly string
     manifests: [manifest],
     startMs: START_MS,
     features: (context, { node }) => ({
-      history: older.includes(node.name) ? {} : historyFeature(context, { devices: noDevices }),
+      history: older.includes(node.name)
+        ? {}
+        : historyFeature(context, { devices: noDevices, wording: WORDING }),
     }),
   });
   await mesh.add(...names, ...older);

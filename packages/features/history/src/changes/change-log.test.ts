@@ -9,7 +9,7 @@ import { PAGE_BYTES } from "../store/layout.ts";
 import { pageFile } from "../store/page-file.ts";
 import { CountingFile } from "../testing/counting-file.ts";
 import { seedDevices } from "../testing/seed.ts";
-import { LEVEL, ON, START_MS, TestNode } from "../testing/test-node.ts";
+import { LEVEL, ON, START_MS, TestNode, WORDING } from "../testing/test-node.ts";
 import { PAGE_INTERVAL_MS } from "./change-log.ts";
 import { packPages } from "./change-page.ts";
 import { ChangeStore, RING_PAGES } from "./change-store.ts";
@@ -27,7 +27,10 @@ async function query(
   asked: ChangesQuery = {},
 ): Promise<Omit<Changes, "node">> {
   return (
-    (await queryChanges(node.changes, device, asked, node.clock.now())) ?? { items: [], nextCursor: null }
+    (await queryChanges(node.changes, { ...device, wording: WORDING }, asked, node.clock.now())) ?? {
+      items: [],
+      nextCursor: null,
+    }
   );
 }
 

@@ -1,4 +1,3 @@
-import type { Channel } from "@pi-controller/device-model";
 import { type CsvDialect, csvText } from "@pi-controller/runtime/csv";
 import {
   type Change,
@@ -10,7 +9,7 @@ import {
 import { boundsOf } from "../period.ts";
 import { type ChangeLog, MAX_SPREAD_MS } from "./change-log.ts";
 import type { Entry } from "./entry.ts";
-import { causeText, changeText, differences } from "./text.ts";
+import { causeText, changeText, differences, type Subject } from "./text.ts";
 
 /** Bounds the memory of an export. It is 50 days of a busy motion sensor. */
 const MAX_EXPORTED = 100_000;
@@ -23,7 +22,7 @@ const MAX_EXPORTED = 100_000;
  */
 export async function queryChanges(
   log: ChangeLog,
-  { name, channels }: { readonly name: string; readonly channels: readonly Channel[] },
+  subject: Subject & { readonly name: string },
   query: ChangesQuery,
   nowMs: number,
 ): Promise<Omit<Changes, "node" | "timeZone"> | undefined> {
@@ -35,13 +34,13 @@ export async function queryChanges(
     latestMs,
     Number(query.cursor ?? latestMs),
   );
-  const found = await log.find(name, { fromMs, toMs, limit: query.limit ?? DEFAULT_CHANGES });
+  const found = await log.find(subject.name, { fromMs, toMs, limit: query.limit ?? DEFAULT_CHANGES });
   if (found === undefined) return undefined;
   const { earlier, entries } = found;
   const next = found.next !== undefined && found.next.atMs < latestMs ? found.next : undefined;
   const all = [...entries, ...earlier];
   const changes = all.map((entry, index) =>
-    changeOf(entry, { before: all[index + 1], after: index === 0 ? next : all[index - 1] }, channels),
+    changeOf(entry, { before: all[index + 1], after: index === 0 ? next : all[index - 1] }, subject),
   );
   const hasMore = earlier[0] !== undefined && earlier[0].atMs >= fromMs;
   const initial = hasMore ? undefined : changes[entries.length];
@@ -59,11 +58,11 @@ interface Neighbours {
   readonly after: Entry | undefined;
 }
 
-function changeOf(entry: Entry, neighbours: Neighbours, channels: readonly Channel[]): Change {
+function changeOf(entry: Entry, neighbours: Neighbours, subject: Subject): Change {
   const { atMs, snapshot } = entry;
   const { after, before } = neighbours;
   const { by, mode, motion, skipped, status, values } = snapshot;
-  const cause = causeText(snapshot);
+  const cause = causeText(snapshot, subject.wording);
   return {
     at: new Date(atMs).toISOString(),
     ...(after && { until: new Date(after.atMs).toISOString() }),
@@ -72,7 +71,7 @@ function changeOf(entry: Entry, neighbours: Neighbours, channels: readonly Chann
     values,
     ...(mode && { mode }),
     ...(motion && { motion }),
-    text: changeText(snapshot, before?.snapshot, channels),
+    text: changeText(snapshot, before?.snapshot, subject),
     ...(by && { by }),
     ...(cause && { cause }),
     ...(skipped && { skipped }),

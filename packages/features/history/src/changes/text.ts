@@ -1,7 +1,20 @@
 // The words for changes. The page, pictl, MCP and the CSV file all show these.
-import type { Channel } from "@pi-controller/device-model";
-import { describeActor, formatValue } from "@pi-controller/devices/contract";
+import type { Actor, Channel } from "@pi-controller/device-model";
 import type { Snapshot } from "./entry.ts";
+
+/** Port: the words that devices use everywhere else. */
+export interface Wording {
+  /** Such as `closed` or `21.5 °C`. */
+  readonly formatValue: (channel: Channel, value: number) => string;
+  /** Such as `ann` or `rule night-light`. */
+  readonly describeActor: (actor: Actor) => string;
+}
+
+/** What is needed to describe one device's changes. */
+export interface Subject {
+  readonly channels: readonly Channel[];
+  readonly wording: Wording;
+}
 
 const STATUS_TEXTS = {
   failed: "Failed",
@@ -31,13 +44,9 @@ export function differences(one: Snapshot, other: Snapshot): string[] {
 }
 
 /** Such as `Opened`, `Target 18.0 °C` or `Node started: closed`. A state that was merely found is not called a change. */
-export function changeText(
-  snapshot: Snapshot,
-  before: Snapshot | undefined,
-  channels: readonly Channel[],
-): string {
+export function changeText(snapshot: Snapshot, before: Snapshot | undefined, subject: Subject): string {
   if (snapshot.status !== "ok") return STATUS_TEXTS[snapshot.status];
-  const parts = partsOf(snapshot, channels);
+  const parts = partsOf(snapshot, subject);
   const all = [...parts.values()].join(", ");
   if (before?.status !== "ok") {
     const resumed = RESUMED_TEXTS[before?.status ?? "removed"];
@@ -48,19 +57,19 @@ export function changeText(
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-export function causeText({ by, note }: Snapshot): string | undefined {
+export function causeText({ by, note }: Snapshot, { describeActor }: Wording): string | undefined {
   if (by === undefined) return note;
   if (by.type === "timer" && by.name === "schedule") return "by its schedule";
   return by.type === "restart" ? "after a restart" : `by ${describeActor(by)}`;
 }
 
-function partsOf({ mode, motion, values }: Snapshot, channels: readonly Channel[]): Map<string, string> {
+function partsOf({ mode, motion, values }: Snapshot, { channels, wording }: Subject): Map<string, string> {
   const parts = new Map<string, string>();
   if (mode !== undefined) parts.set("mode", `mode ${mode}`);
   if (motion !== undefined) parts.set("motion", motion);
   for (const [name, value] of Object.entries(values)) {
     const channel = channels.find((each) => each.name === name);
-    const text = channel === undefined ? String(value) : formatValue(channel, value);
+    const text = channel === undefined ? String(value) : wording.formatValue(channel, value);
     const speaksForItself = channel?.type === "binary" && channels.length === 1;
     parts.set(name, speaksForItself ? text : `${name.replaceAll("_", " ")} ${text}`);
   }

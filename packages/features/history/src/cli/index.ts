@@ -97,6 +97,7 @@ export const cli: FeatureCli = {
     command(getNodeHistory, { example: "kitchen --since 10m" }),
     command(listDeviceChanges, {
       example: "front-door --since yesterday",
+      newestPageOnly: true,
       // Oldest first, like the points.
       rows: ({ items, timeZone }) => items.toReversed().map((change) => ({ ...change, timeZone })),
       columns: [

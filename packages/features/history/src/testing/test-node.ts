@@ -6,6 +6,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { onTestFinished } from "vitest";
 import { DAY_MS, MINUTE_MS } from "../bucket.ts";
 import { ChangeLog } from "../changes/change-log.ts";
+import type { Wording } from "../changes/text.ts";
 import { type ChannelInfo, mainValues, type Period } from "../contract/index.ts";
 import { FLUSH_MS, LocalHistory } from "../local-history.ts";
 import { queryHistory } from "../query.ts";
@@ -14,6 +15,13 @@ import { type PageFile, pageFile } from "../store/page-file.ts";
 export const LEVEL: ChannelInfo = { name: "level", type: "gauge", unit: "%", decimals: 1 };
 export const ON: ChannelInfo = { name: "on", type: "binary", unit: "", decimals: 0 };
 export const COUNT: ChannelInfo = { name: "count", type: "total", unit: "l", decimals: 0 };
+export const WORDING: Wording = {
+  describeActor: ({ name, type }) => name ?? type,
+  formatValue({ decimals, name, type, unit }, value) {
+    if (type !== "binary") return `${value.toFixed(decimals)} ${unit}`;
+    return (name === "closed" ? ["open", "closed"] : ["off", "on"])[value] ?? "";
+  },
+};
 /** Midnight. */
 export const START_MS = 20_000 * DAY_MS;
 

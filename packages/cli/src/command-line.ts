@@ -4,10 +4,11 @@ import {
   parseErrorText,
   type parseWords,
   plainSwitches,
+  procedureFormats,
   requireUnit,
   switchesOf,
 } from "@pi-controller/cli-kit";
-import { type Field, shownFlag } from "./input/fields.ts";
+import { type Field, OUTPUT_DEVICE_FLAG, shownFlag } from "./input/fields.ts";
 
 /** The flags that every generated command accepts. */
 export const commonOptions = {
@@ -46,7 +47,10 @@ export function parseCommandLine(argv: readonly string[], fields: readonly Field
   const options: ParseArgsOptionsConfig = { ...Object.fromEntries(own), ...commonOptions };
   // A secret is never typed after its flag.
   const switches = fields.filter(({ type, secret }) => type.kind === "switch" && secret === null);
-  const plain = plainSwitches(argv, [...switches.map(({ flag }) => flag), ...switchesOf(commonOptions)]);
+  const plain = plainSwitches(withOutputDevice(argv, fields), [
+    ...switches.map(({ flag }) => flag),
+    ...switchesOf(commonOptions),
+  ]);
   // parseArgs would treat `--no-wait` as the negation of `--wait`, even though an option has that name.
   const args = plain.filter((word) => word !== "--no-wait");
   try {
@@ -70,6 +74,16 @@ export function parseCommandLine(argv: readonly string[], fields: readonly Field
     }
     throw error;
   }
+}
+
+/** People who set up a thermostat type `--output heater`, as in the home file. */
+function withOutputDevice(argv: readonly string[], fields: readonly Field[]): readonly string[] {
+  if (!fields.some(({ flag }) => flag === OUTPUT_DEVICE_FLAG)) return argv;
+  return argv.map((word, index) => {
+    const [flag, value = argv[index + 1]] = word.split("=");
+    const isDevice = flag === "--output" && !procedureFormats.some((format) => format === value);
+    return isDevice ? word.replace("output", OUTPUT_DEVICE_FLAG) : word;
+  });
 }
 
 function typedFor(field: Field, given: CommandLine["flags"]): CommandLine["flags"][string] {

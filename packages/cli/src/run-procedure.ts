@@ -27,7 +27,13 @@ import { report } from "./outcome/report.ts";
 import { localeOf } from "./output/locale.ts";
 import { watch } from "./watch.ts";
 
-const WITH_DEVICE_VALUES = ["devices.set", "rules.create", "rules.update"];
+const WITH_DEVICE_VALUES = [
+  "devices.create",
+  "devices.set",
+  "devices.update",
+  "rules.create",
+  "rules.update",
+];
 
 interface Invocation extends Environment {
   readonly procedure: Command;

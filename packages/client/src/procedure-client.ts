@@ -75,7 +75,16 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
     definition,
     input,
     { idempotencyKey, ifMatch, ...options } = {},
-  ) => http.send({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
+  ) => {
+    const send = (fields: Readonly<Record<string, unknown>>) =>
+      http.send({ ...requestOf(definition, fields), idempotencyKey, ifMatch }, definition.output, options);
+    const optIn = definition.http?.optIn;
+    if (optIn === undefined) return send(input);
+    return send({ ...optIn, ...input }).catch((error: unknown) => {
+      if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return send(input);
+      throw error;
+    });
+  };
   return {
     callWithResponse,
     call: async (definition, input, options) => (await callWithResponse(definition, input, options)).body,

@@ -67,13 +67,21 @@ export function procedureStream<Input extends z.ZodObject, Change>(
   options: ProcedureStreamHandlers<Change> & SocketLink,
 ): ReconnectingSocket<LiveStream> {
   const { onChanges, onInterruption, ...link } = options;
+  let optIn = definition.http?.optIn;
   const socket = new ReconnectingSocket<LiveStream>(components, {
     ...link,
-    query: () => query as Record<string, string | number | undefined>,
+    query: () => ({ ...optIn, ...(query as Record<string, string | number | undefined>) }),
+    triesAgainAfter({ code }) {
+      if (optIn === undefined || code !== "INVALID_ARGUMENT") return false;
+      optIn = undefined;
+      return true;
+    },
     onMessage(data) {
       const message = messageOf(data, messageSchema);
       switch (message?.kind) {
         case "hello":
+          // The peer may have been upgraded by the next connection.
+          optIn = definition.http?.optIn;
           return socket.markLive({ state: "live", node: message.node });
         case "changes": {
           // A message is a batch without its cursor, which stays at the peer.

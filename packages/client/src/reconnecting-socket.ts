@@ -28,6 +28,8 @@ interface Options<Live> extends SocketLink {
   readonly query: () => Readonly<Record<string, string | number | undefined>>;
   /** The connection counts as dead after this much silence. The peer sends something every 15 s. */
   readonly deadAfterMs?: number | undefined;
+  /** Called when the peer refuses the stream for good. @returns true to connect again at once, with another query */
+  readonly triesAgainAfter?: (error: MeshError) => boolean;
   readonly onMessage: (data: unknown) => void;
   readonly onStatus?: ((status: LinkStatus<Live>) => void) | undefined;
 }
@@ -141,8 +143,11 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
 
   #closed(closeCode: number, reason: string): void {
     const { error, permanent } = errorOfClose(closeCode, reason);
-    if (permanent) this.#end(error);
-    else this.#lost(error);
+    if (!permanent) this.#lost(error);
+    else if (this.#options.triesAgainAfter?.(error) === true) {
+      this.#abandonSocket();
+      this.#connect();
+    } else this.#end(error);
   }
 
   #lost(error: MeshError): void {

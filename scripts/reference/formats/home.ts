@@ -170,7 +170,11 @@ function variantTitle({ properties = {} }: Generated, title: string): string {
 function withDeviceDetails(field: FileField): FileField {
   const all = Object.entries<readonly string[]>(settingsOfKind);
   const kinds = all.filter(([, settings]) => settings.includes(field.key)).map(([kind]) => kind);
-  const preset = Object.entries(settingDefaults).find(([key]) => key === field.key)?.[1];
+  const preset = Object.entries({
+    ...settingDefaults,
+    ...settingDefaults.thermostat,
+    step: settingDefaults.number.step,
+  }).find(([key]) => key === field.key)?.[1];
   const presets =
     typeof preset === "object" ? Object.entries(preset).map(([kind, value]) => `${value} for a ${kind}`) : [];
   const sentences = [

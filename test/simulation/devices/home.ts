@@ -91,6 +91,8 @@ export class Home {
   readonly readers = new Map<string, Reader>();
   /** The 1-Wire ids of the sensors whose drivers were unbound. */
   readonly unbound: string[] = [];
+  timeZone: string | undefined;
+  isClockSet = true;
   readonly #features = new Map<number, { readonly devices: DevicesFeature; readonly rules: RulesFeature }>();
   readonly #removedUsers = new Set<string>();
   readonly #trust = new Emitter<void>((error) => this.#errors.push(error));
@@ -271,10 +273,11 @@ export class Home {
       newId: this.#newId,
       now: () => this.clock.now() + machine.clockErrorMs,
       random: seededRandom(1),
+      timeZone: () => this.timeZone,
       signatures: new TestSignatures().forNode(),
       trust: {
         view: {},
-        clock: { status: () => ({ basis: "mesh", behindByMs: 0 }) as const },
+        clock: { status: () => ({ basis: this.isClockSet ? "mesh" : "unknown", behindByMs: 0 }) as const },
         observe: (listener: () => void) => this.#trust.on(listener),
       },
     };
@@ -306,7 +309,6 @@ export class Home {
         ...context,
         nodes: knownNodes,
         evidence: { ...evidence, recallIntent },
-        timeZone: () => undefined,
         location: () => undefined,
         observePlace: () => () => {},
       },

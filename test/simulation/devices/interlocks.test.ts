@@ -269,8 +269,8 @@ describe("an interlock", () => {
   it("yields to a device that was added again under an earlier release", async () => {
     const home = await shutter();
     const { definitionsFile } = home.machine();
-    const { devices } = JSON.parse(definitionsFile.text ?? "") as { devices: { interlocked: object }[] };
-    const again = { ...devices[0]?.interlocked, settings: { kind: "switch", gpio: GPIOS.up } };
+    const { devices } = JSON.parse(definitionsFile.text ?? "") as { devices: { guarded: object }[] };
+    const again = { ...devices[0]?.guarded, settings: { kind: "switch", gpio: GPIOS.up } };
     definitionsFile.text = JSON.stringify({ devices: [again, ...devices] });
     await home.crash();
     await home.call(deleteDevice, { name: "up" });
@@ -298,7 +298,7 @@ describe("an interlock", () => {
   it("is stored in a form that earlier releases do not run", async () => {
     const home = await shutter();
     expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({
-      devices: ["up", "down"].map((name) => ({ interlocked: expect.objectContaining({ name }) })),
+      devices: ["up", "down"].map((name) => ({ guarded: expect.objectContaining({ name }) })),
     });
   });
 

@@ -17,6 +17,8 @@ export const kindNames: Readonly<Record<DeviceKind, string>> = {
   button: "Button",
   counter: "Pulse counter",
   sensor: "Sensor",
+  number: "Number",
+  thermostat: "Thermostat",
 };
 
 /** A channel's name for people, such as `Bus voltage` for `bus_voltage`. */

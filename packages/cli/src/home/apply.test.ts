@@ -1,104 +1,10 @@
 import { readFileSync } from "node:fs";
-import type { Mesh, Terminal } from "@pi-controller/cli-kit";
-import { testTerminal } from "@pi-controller/cli-kit/testing";
-import { deviceSettingsSchema } from "@pi-controller/devices/contract";
-import { MeshError, type NodeView, type Rule, readLocation } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import * as z from "zod";
-import { type ApplyOptions, applyHome } from "./apply.ts";
 import { exportHome } from "./export.ts";
+import { createMesh, nodes } from "./testing/test-mesh.ts";
 
 const guide = readFileSync(new URL("../../../../docs/guides/home-file.md", import.meta.url), "utf8");
 const HOME = /```yaml\n([^`]*)```/.exec(guide)?.[1] ?? "";
-const nodes = [
-  { id: `12D3KooW${"a".repeat(44)}`, name: "pi-a", membership: { state: "alive" } },
-  { id: `12D3KooW${"b".repeat(44)}`, name: "pi-b", membership: { state: "dead" } },
-] as NodeView[];
-
-const HEADER = Array.from({ length: 28 }, (_, gpio) => ({
-  gpio,
-  reservedFor: null,
-  reservation: gpio === 26 ? "held" : null,
-}));
-
-type Stored = Record<string, unknown> & { name: string };
-
-/** Stores what it is sent. The integration test runs the same commands against real peers. */
-function createMesh(rights?: readonly Rule[]) {
-  const stored = {
-    devices: new Map<string, Stored>(),
-    rules: new Map<string, Stored>(),
-    jobs: new Map<string, Stored>(),
-  };
-  const writes: string[] = [];
-  let timeZone: unknown;
-  let location: unknown = null;
-  const views = {
-    devices: ({ name, node, ...fields }: Stored) => ({
-      name,
-      node,
-      settings: z.object(deviceSettingsSchema.shape).parse(fields),
-    }),
-    rules: (rule: Stored) => rule,
-    jobs: ({ name, paused, secrets, ...spec }: Stored) => ({
-      ...{ id: name, name, kind: "schedule", state: paused ? "paused" : "scheduled" },
-      ...{ spec: { name, ...spec }, secretNames: Object.keys(secrets as object) },
-    }),
-  };
-  async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
-    if (procedure === "location.set") location = readLocation(String(input["location"]));
-    if (procedure.startsWith("location.")) return { location };
-    if (procedure === "time-zone.set") {
-      timeZone = input["timeZone"];
-      return {};
-    }
-    const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
-    const items = stored[section];
-    const name = (input["id"] as string | undefined) ?? input.name;
-    if (verb === "plan") return {};
-    if (procedure === "pins.show") return { header: HEADER };
-    if (procedure === "pins.get") return { holder: { userName: "ada" } };
-    if (verb === "list") return { items: [...items.values()].map((item) => views[section](item)) };
-    if (verb === "get") return views[section](items.get(name) as Stored);
-    const rival = [...items.values()].find(
-      (item) => item.name !== name && input["gpio"] && item["gpio"] === input["gpio"],
-    );
-    if (rival !== undefined) throw new MeshError("ALREADY_EXISTS", `The pin is used by ${rival.name}`);
-    writes.push(`${procedure} ${name}`);
-    if (verb === "delete") return items.delete(name);
-    return items.set(name, verb === "pause" ? { ...items.get(name), name, paused: true } : input);
-  }
-  const names = {
-    labels: async () => new Map(nodes.map(({ id, name }) => [id, name])),
-    id: async (_: string, text: string) =>
-      nodes.find(({ name }) => name === text)?.id ??
-      Promise.reject(new MeshError("NOT_FOUND", `There is no node called ${text}`)),
-  };
-  const mesh = {
-    call,
-    names,
-    nodes: async () => nodes,
-    rights: async () => rights,
-    timeZone: async () => timeZone,
-  } as unknown as Mesh;
-
-  async function apply(
-    text: string,
-    options: Partial<ApplyOptions> = {},
-    answers: Partial<Terminal> = {},
-    env = {},
-  ) {
-    const { printed, terminal } = testTerminal(answers);
-    writes.length = 0;
-    await applyHome(
-      { env, mesh, terminal },
-      { name: "home.yaml", text },
-      { dryRun: false, prune: false, yes: false, ...options },
-    );
-    return printed.join("");
-  }
-  return { apply, mesh, stored, writes };
-}
 
 function switches(pins: Readonly<Record<string, number>>): string {
   return JSON.stringify({
@@ -481,4 +387,41 @@ it("applies and exports the mesh's location", async () => {
   expect(await exportHome(mesh)).toContain('location: "52.52, 13.40"');
   expect(await apply("Location: 52,52 13,4")).toBe("Nothing to change.\n");
   await expect(apply("location: Berlin")).rejects.toThrow("location must be a latitude");
+});
+
+describe("a home file with a thermostat", () => {
+  const file = `devices:
+  - name: climate
+    node: pi-a
+    kind: thermostat
+    sensor: air
+    output: heater
+    minOn: 2m
+    min: 10
+    schedule: [{ at: "7:00", target: 18 °C }, { at: "20:00", days: Mon-Fri, target: 12 }]
+  - { name: air, node: pi-a, kind: sensor, chip: bme280 }
+  - { name: heater, node: pi-a, kind: switch, gpio: 17 }
+  - { name: holiday, node: pi-a, kind: switch, virtual: true }
+  - { name: away, node: pi-a, kind: number, min: 5 °C, max: 20, step: 0.5, unit: °C }
+rules:
+  - { name: setback, while: { device: holiday, is: on }, keep: [{ device: climate, value: 8 °C }] }
+`;
+
+  it("creates the thermostat after its sensor and output, and exports it unchanged", async () => {
+    const { apply, mesh, stored } = createMesh();
+    await apply(file);
+    expect([...stored.devices.values()].at(-1)).toMatchObject({
+      name: "climate",
+      minOnSeconds: 120,
+      schedule: [{ at: "07:00", target: 18 }, { days: ["mon", "tue", "wed", "thu", "fri"] }],
+    });
+    expect(await apply(await exportHome(mesh), { prune: true })).toBe("Nothing to change.\n");
+  });
+
+  it("names the line of an unknown sensor, and changes nothing", async () => {
+    const { apply, writes } = createMesh();
+    const wrong = file.replace("sensor: air", "sensor: soil").replaceAll(/8 °C/g, "8");
+    await expect(apply(wrong)).rejects.toThrow(/line 5.*there is no device named soil/);
+    expect(writes).toEqual([]);
+  });
 });

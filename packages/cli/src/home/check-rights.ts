@@ -1,9 +1,9 @@
-import { operating, seeing } from "@pi-controller/devices/contract";
+import { operating, rightsToDelete, rightsToSave, seeing } from "@pi-controller/devices/contract";
 import { RUN_JOBS } from "@pi-controller/jobs/contract";
 import { rightsOf } from "@pi-controller/rules/checks";
 import { type Access, MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
-import { rules, type Section, sections } from "./sections.ts";
+import { devices, rules, type Section, sections } from "./sections.ts";
 
 const RULE_RIGHTS: Parameters<typeof rightsOf>[1] = {
   seeing,
@@ -29,6 +29,13 @@ export function checkRights(plan: Plan, granted: readonly Rule[]): void {
       const verb = before === undefined ? "create" : "update";
       demand(`${verb} ${label}`, accessFor(section, verb, spec.name));
     }
+  }
+  for (const spec of plan.of(devices).deletions) {
+    for (const access of rightsToDelete(spec)) demand(`delete device ${spec.name}`, access);
+  }
+  for (const { before, label, spec } of plan.of(devices).saves) {
+    for (const access of [...rightsToDelete(before ?? {}), ...rightsToSave(spec)])
+      demand(`save ${label}`, access);
   }
   for (const { label, spec } of plan.of(rules).saves) {
     for (const access of rightsOf(spec, RULE_RIGHTS)) demand(`save ${label}`, access);

@@ -2,8 +2,8 @@
 
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Caller } from "@pi-controller/cli-kit";
-import { checkInterlockAmong, checkWiring } from "@pi-controller/devices/checks";
-import { MAX_DEVICES_PER_NODE } from "@pi-controller/devices/contract";
+import { checkInterlockAmong, checkWiring, infoOf } from "@pi-controller/devices/checks";
+import { MAX_DEVICES_PER_NODE, type NewDevice } from "@pi-controller/devices/contract";
 import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
 import { checkRule, placeProblems } from "@pi-controller/rules/checks";
 import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
@@ -11,7 +11,7 @@ import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-contr
 import { checkPins } from "./check-pins.ts";
 import { locationInMesh } from "./location.ts";
 import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
-import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
+import { devicesOfRules, type PlannedDevice, plannedDevice, uncheckedThermostat } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
 import { devices, type Item, jobs, needsSubmission, rules, secretVariable } from "./sections.ts";
 
@@ -69,10 +69,16 @@ async function checkDevices({ nodes, problems }: CheckComponents, plan: Plan): P
   const planned: PlannedDevice[] = [];
   const saved = new Set(plan.of(devices).saves.map(({ spec }) => spec.name));
   const nameOf = (id: string): string => nodes.find((node) => node.id === id)?.name ?? id;
-  for (const { place, spec } of resultOf(plan.of(devices))) {
+  const rankOf = ({ spec }: { readonly spec: NewDevice }) => Number(devices.comesLast?.(spec));
+  // A thermostat that was broken before must not stop an exported file from being applied, unless devices change.
+  const isAffected = saved.size + plan.of(devices).deletions.length > 0;
+  for (const { place, spec } of resultOf(plan.of(devices)).toSorted(
+    (one, other) => rankOf(one) - rankOf(other),
+  )) {
     const { name, node, ...settings } = spec;
     const add = async (): Promise<void> => {
-      const device = await plannedDevice(spec);
+      const isUnchecked = spec.kind === "thermostat" && (place === undefined || !isAffected);
+      const device = isUnchecked ? uncheckedThermostat(spec, planned) : await plannedDevice(spec, planned);
       const others = planned.filter((other) => other.node === node);
       if (place !== undefined) checkWiring(device, others);
       if (saved.has(name) && settings.interlock !== undefined) {
@@ -139,14 +145,14 @@ async function checkRules(
   plan: Plan,
   planned: readonly PlannedDevice[],
 ): Promise<void> {
-  const deviceOf = (name: string | undefined) => {
-    const device = planned.find((each) => each.name === name);
-    if (device === undefined) return undefined;
-    const { kind, pulseMs } = device.settings;
-    return { ...device, kind, displayName: device.name, momentary: pulseMs !== undefined };
-  };
+  const ofRules = devicesOfRules(
+    resultOf(plan.of(rules)).map(({ spec }) => spec),
+    planned,
+  );
+  const infos = [...planned, ...ofRules].map((device) => infoOf(device, device.node));
+  const deviceOf = (name: string | undefined) => infos.find((each) => each.name === name);
   const known = {
-    devices: { get: deviceOf },
+    devices: { get: deviceOf, list: () => infos },
     eventLog: {
       types: () =>
         [coreManifest, ...Object.values<Manifest>(manifests)].flatMap(({ events = {} }) =>

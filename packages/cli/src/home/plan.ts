@@ -49,7 +49,15 @@ export async function makePlan(
   for (const section of sections.filter((each) => hasRules || file.has(each))) {
     const current = await section.load(mesh);
     const wanted = withTimeZones(section, file.get(section) ?? [], { current, defaultTimeZone });
-    plans.set(section, compare(current, wanted, prune && file.has(section)));
+    const rankOf = ({ spec }: FileItem) => Number(section.comesLast?.(spec) === true);
+    plans.set(
+      section,
+      compare(
+        current,
+        wanted.toSorted((one, other) => rankOf(one) - rankOf(other)),
+        prune && file.has(section),
+      ),
+    );
   }
   const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
   return {

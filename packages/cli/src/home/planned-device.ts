@@ -1,12 +1,53 @@
-import { planDevice } from "@pi-controller/devices/checks";
+import {
+  infoOf,
+  planDevice,
+  ruleDeviceName,
+  ruleDeviceSettings,
+  thermostatPlan,
+} from "@pi-controller/devices/checks";
 import type { NewDevice } from "@pi-controller/devices/contract";
+import type { RuleSpec } from "@pi-controller/rules/contract";
+import { channelOf } from "@pi-controller/rules/describe";
 import { resolveSensor } from "@pi-controller/sensors/checks";
 
 export type PlannedDevice = Awaited<ReturnType<typeof planDevice>> & Pick<NewDevice, "name" | "node">;
 
 const sensors = { describe: async (source: Parameters<typeof resolveSensor>[0]) => resolveSensor(source) };
 
-/** The device that its node would make of these settings. @throws MeshError INVALID_ARGUMENT */
-export async function plannedDevice({ name, node, ...settings }: NewDevice): Promise<PlannedDevice> {
-  return { ...(await planDevice(settings, sensors)), name, node };
+/**
+ * The device that its node would make of these settings.
+ *
+ * @param others the devices that it may refer to
+ * @throws MeshError INVALID_ARGUMENT, FAILED_PRECONDITION
+ */
+export async function plannedDevice(
+  { name, node, ...settings }: NewDevice,
+  others: readonly PlannedDevice[] = [],
+): Promise<PlannedDevice> {
+  const devices = () => others.map((other) => infoOf(other, other.node));
+  return { ...(await planDevice(settings, { sensors, self: { name, node }, devices })), name, node };
+}
+
+/** A thermostat that is not checked, and may have lost its sensor. */
+export function uncheckedThermostat(
+  { name, node, ...settings }: NewDevice,
+  others: readonly PlannedDevice[],
+): PlannedDevice {
+  const sensor = others.find((other) => other.name === settings.sensor);
+  const measured = channelOf(sensor && infoOf(sensor, sensor.node), settings.channel, "thermostat");
+  return { ...thermostatPlan(settings, measured), name, node };
+}
+
+/** The devices that stand for the enabled thermostats among these rules. */
+export function devicesOfRules(
+  rules: readonly RuleSpec[],
+  others: readonly PlannedDevice[],
+): PlannedDevice[] {
+  return rules.flatMap(({ enabled, name: rule, onStale, thermostat }) => {
+    const output = others.find(({ name }) => name === thermostat?.output);
+    if (!enabled || thermostat === undefined || output === undefined) return [];
+    const name = ruleDeviceName(rule, (each) => !others.some((other) => other.name === each));
+    const settings = ruleDeviceSettings({ name: rule, settings: { ...thermostat, onStale } }, undefined);
+    return { ...uncheckedThermostat({ ...settings, name, node: output.node }, others), definedByRule: rule };
+  });
 }

@@ -43,6 +43,8 @@ const LOCATION_KEY = "location";
 interface Readers {
   readonly names: Names;
   readonly channelsOf: ChannelLookup;
+  /** Called with each valid item, so that later ones can refer to it. */
+  readonly onItem: (section: Section, spec: Item) => void;
 }
 
 const sectionKeys = sections.map(({ key }) => key);
@@ -110,13 +112,20 @@ export async function readHome(
       );
   }
   const file = new Map<Section, readonly FileItem[]>();
+  const devicesRead = new Map<string, NewDevice>();
   const readers: Readers = {
     names,
+    onItem(section, spec) {
+      if (section === devices) devicesRead.set(spec.name, spec as NewDevice);
+    },
     async channelsOf(name) {
-      const inFile = file.get(devices)?.find(({ spec }) => spec.name === name);
-      return inFile === undefined
-        ? channelsOf(name)
-        : (await plannedDevice(inFile.spec as NewDevice)).channels;
+      const inFile = devicesRead.get(name);
+      if (inFile === undefined) return channelsOf(name);
+      if (inFile.kind !== "thermostat") return (await plannedDevice(inFile)).channels;
+      // A target is in the unit of the sensor.
+      const { channel = "temperature", sensor = name } = inFile;
+      const measured = devicesRead.get(sensor)?.kind === "thermostat" ? [] : await readers.channelsOf(sensor);
+      return [measured.find((each) => each.name === channel) ?? measured[0] ?? []].flat();
     },
   };
   // Devices come first, wherever the file has them.
@@ -131,12 +140,15 @@ export async function readHome(
 async function readItems(
   section: Section,
   nodes: readonly TypedNode[],
-  { channelsOf, names }: Readers,
+  { channelsOf, names, onItem }: Readers,
   problems: Problems,
 ): Promise<FileItem[]> {
   const fields = fieldsOfObject(section.schema);
   const items = new Map<string, FileItem>();
-  for (const node of nodes) {
+  // A thermostat's targets may have the unit of a sensor further down.
+  const rankOf = (node: TypedNode) =>
+    Number(node.kind === "map" && node.entries.some(({ key }) => matchKey(key, ["sensor"])));
+  for (const node of nodes.toSorted((one, other) => rankOf(one) - rankOf(other))) {
     if (node.kind !== "map") {
       problems.add(node.line, `a ${section.noun} must have fields, such as name:`);
       continue;
@@ -149,10 +161,12 @@ async function readItems(
     const values = await readValues(place, fields, names, problems);
     if (values === undefined) continue;
     const spec = await problems.attempt(place, async () => {
-      const given = section === rules ? await withDeviceValues(values, channelsOf) : values;
+      const given =
+        section === rules || section === devices ? await withDeviceValues(values, channelsOf) : values;
       return parseInput(section.schema, given, section.noun) as Item;
     });
     if (spec === undefined) continue;
+    onItem(section, spec);
     const first = items.get(spec.name);
     if (first === undefined) items.set(spec.name, { ...place, spec });
     else problems.addField(place, { field: "name", message: `is already used on line ${first.node.line}` });

@@ -49,6 +49,8 @@ export interface Section<Spec extends Item = Item> {
   timeZoneOf?(spec: Spec): string | undefined;
   /** Completes an item that needs a time zone and names none. */
   withTimeZone?(spec: Spec, timeZone: string): Spec;
+  /** Whether an item refers to others of its section, and so has to be saved after them. */
+  comesLast?(spec: Spec): boolean;
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** @param before undefined for a new item @param env has the values of secrets */
   save(mesh: Caller, spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): Promise<unknown>;
@@ -59,10 +61,11 @@ export const devices: Section<NewDevice> = {
   key: "devices",
   noun: "device",
   schema: createDevice.input,
+  comesLast: ({ kind }) => kind === "thermostat",
   async load(mesh) {
     const { items } = await mesh.call(listDevices, {});
     return items
-      .filter(({ missing }) => missing !== true)
+      .filter(({ definedByRule, missing }) => missing !== true && definedByRule === undefined)
       .map(({ name, node, settings }) => ({ name, node, ...withStandardUnits(settings) }));
   },
   save: (mesh, spec, before) =>

@@ -11,7 +11,7 @@ export type ChannelLookup = (device: string) => Promise<readonly Channel[]>;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const AMOUNTS = ["value", "above", "below", "target", "hysteresis"];
+const AMOUNTS = ["value", "above", "below", "target", "hysteresis", "min", "max", "step", "initial"];
 
 export function channelsInMesh(mesh: Caller): ChannelLookup {
   return async (name) => (await mesh.call(getDevice, { name })).channels;
@@ -20,23 +20,33 @@ export function channelsInMesh(mesh: Caller): ChannelLookup {
 /**
  * Reads numbers with a unit, and a device's own words for on and off, in a rule or in a command to a device.
  *
+ * @param outer the channel of the enclosing object, for a part that names no device
  * @throws ValueError for a unit that is not the device's; the errors of `channelsOf`
  */
 export async function withDeviceValues(
   input: Fields,
   channelsOf: ChannelLookup,
+  outer?: () => Promise<Channel | undefined>,
 ): Promise<Record<string, unknown>> {
   const channelOf = async (): Promise<Channel | undefined> => {
     const { channel, device, name, sensor } = input;
     const deviceName = device ?? sensor ?? name;
-    if (typeof deviceName !== "string") return undefined;
+    if (typeof deviceName !== "string") return outer?.();
+    if (input["kind"] === "number" || (input["kind"] === undefined && typeof input["unit"] === "string"))
+      return {
+        name: "value",
+        type: "gauge",
+        unit: typeof input["unit"] === "string" ? input["unit"] : "",
+        decimals: 0,
+      };
     const channels = await channelsOf(deviceName);
     const wanted = channel ?? (sensor === undefined ? undefined : "temperature");
     return channels.find((each) => each.name === wanted) ?? channels[0];
   };
   const read = async (key: string, value: unknown): Promise<unknown> => {
     if (Array.isArray(value)) return Promise.all(value.map((item, index) => inField(index, read(key, item))));
-    if (typeof value === "object" && value !== null) return withDeviceValues(value as Fields, channelsOf);
+    if (typeof value === "object" && value !== null)
+      return withDeviceValues(value as Fields, channelsOf, key === "schedule" ? channelOf : undefined);
     if (typeof value !== "string" || value === "on" || value === "off") return value;
     if (key === "to") return stateOf(value, await channelOf());
     const { amount, unit } = (AMOUNTS.includes(key) ? readQuantity(value) : undefined) ?? {};

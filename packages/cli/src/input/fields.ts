@@ -51,6 +51,9 @@ export interface InputFields {
   readonly flags: readonly Field[];
 }
 
+/** A thermostat's `output`. `--output` chooses the format. */
+export const OUTPUT_DEVICE_FLAG = "output-device";
+
 const ASKED = /password$|passphrase$|kitKey$|signingSecret$|accessToken$|userKey$/i;
 const IN_FILE = /privateKey$|^secrets$|^caCertificate$/;
 
@@ -117,7 +120,7 @@ function fieldsIn(
     const path = [...above, name];
     // Each level of a condition would repeat all of its flags.
     if (schema instanceof z.ZodObject && !isInside && name !== "not") return fieldsIn(schema.shape, path);
-    const flag = path.map(kebab).join(".");
+    const flag = !isInside && path.join() === "output" ? OUTPUT_DEVICE_FLAG : path.map(kebab).join(".");
     const duration = schema instanceof z.ZodNumber ? durationField(flag) : undefined;
     return [
       {

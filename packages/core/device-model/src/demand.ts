@@ -11,6 +11,8 @@ export interface ThermostatDemand {
   readonly minOffSeconds: number;
   /** How long a command overrides it. May be infinite. */
   readonly overrideSeconds: number;
+  /** The name of the thermostat, if it is a device and not a rule. */
+  readonly device?: string | undefined;
 }
 
 /** The condition of a triggered rule still holds, so its last command applies again after an interruption. */

@@ -12,6 +12,8 @@ export const deviceKindSchema = z.enum([
   "button",
   "counter",
   "sensor",
+  "number",
+  "thermostat",
 ]);
 export type DeviceKind = z.infer<typeof deviceKindSchema>;
 
@@ -25,7 +27,8 @@ export const channelNameSchema = z
 
 /**
  * One value that a device reports. A switch has `on`, a dimmer `level` (%), a servo `angle` (°), a contact `closed`, a button
- * `pressed`, a counter `count` and `rate`, and a sensor one channel for each quantity that its chip measures.
+ * `pressed`, a counter `count` and `rate`, a number `value`, a thermostat `target`, `temperature` and `active`, and a sensor one
+ * channel for each quantity that its chip measures.
  */
 export const channelSchema = z.object({
   name: channelNameSchema,
@@ -38,6 +41,8 @@ export const channelSchema = z.object({
   /** The range that an output accepts, or that a sensor can measure. */
   min: z.number().optional(),
   max: z.number().optional(),
+  /** The distance between two values of a number, counted from `min`. */
+  step: z.number().optional(),
 });
 export type Channel = z.infer<typeof channelSchema>;
 
@@ -55,14 +60,29 @@ export const deviceInfoSchema = z.object({
   meter: meterSchema.optional(),
   /** How often a sensor is read. */
   intervalSeconds: z.number().optional(),
+  /** Whether it is a virtual switch or a number, which only stores a value. */
+  virtual: z.boolean().optional(),
+  /** What a thermostat reads and switches. */
+  thermostat: z
+    .object({
+      sensor: deviceNameSchema,
+      output: deviceNameSchema,
+      mode: z.enum(["heat", "cool"]),
+      hasSchedule: z.boolean(),
+    })
+    .optional(),
+  /** The thermostat rule that this device stands for. Only that rule can change its settings or delete it. */
+  definedByRule: dnsLabelSchema.optional(),
 });
 export type DeviceInfo = z.infer<typeof deviceInfoSchema>;
 
 /** The cause of an output's last change. */
 export const actorSchema = z.object({
   type: z.enum(["user", "rule", "mqtt", "timer", "restart", "stop"]),
-  /** The name of the user or rule. */
+  /** The name of the user or rule. A timer is named `schedule` if it is a thermostat's. */
   name: z.string().max(128).optional(),
+  /** Set if `name` is a thermostat device. Its type is `rule`, because earlier releases refuse unknown types. */
+  isThermostat: z.literal(true).optional(),
 });
 export type Actor = z.infer<typeof actorSchema>;
 
@@ -77,6 +97,8 @@ export const reasonSources = [
   "fallback",
   "thermostat",
   "standing",
+  "schedule",
+  "override",
   "restart",
   "default",
 ] as const;
@@ -121,17 +143,30 @@ export const deviceStateSchema = z.object({
   changedBy: actorSchema.optional(),
   /** When an output, contact or button last changed, if that is known. */
   changedAt: timestampSchema.optional(),
-  /** When a timed command or the maximum on-time ends. */
+  /** When a timed command, the maximum on-time or a thermostat's override ends. */
   until: timestampSchema.optional(),
   /** Only for an output that has values. Nodes of earlier releases give none. */
   reason: reasonSchema.optional(),
+  /** The last values of a virtual device whose node is out of reach. Nothing can change them meanwhile, so rules still use them. */
+  lastValues: z.record(channelNameSchema, z.number()).optional(),
+  thermostat: z
+    .object({
+      /** `manual` holds a target, and `auto` follows the schedule. */
+      mode: z.enum(["off", "manual", "auto"]),
+      /** Also `off` while a rule or an override keeps it off. */
+      activity: z.enum(["off", "idle", "heating", "cooling"]),
+    })
+    .optional(),
 });
 export type DeviceState = z.infer<typeof deviceStateSchema>;
 
 /** Sets an output. */
 export interface DeviceCommand {
-  /** A number is in the unit of the device's first channel: 0 or 1 for a switch. A dimmer goes `on` at its last level. */
-  readonly value: number | "on" | "off" | "toggle";
-  /** Returns the output to off after this time. */
+  /**
+   * A number is in the unit of the device's first channel: 0 or 1 for a switch. A dimmer goes `on` at its last level.
+   * Only a thermostat takes `manual` and `auto`.
+   */
+  readonly value: number | "on" | "off" | "toggle" | "manual" | "auto";
+  /** Returns the output to off after this time. A thermostat returns to its earlier target. */
   readonly forSeconds?: number | undefined;
 }

@@ -1,5 +1,6 @@
 import type { Demand } from "./demand.ts";
 import type { Actor, DeviceCommand, DeviceInfo, DeviceState } from "./device.ts";
+import type { Regulation, ThermostatRule } from "./thermostat.ts";
 
 // Not the runtime package's type, which would bring Node's types into the SDK.
 type Unsubscribe = () => void;
@@ -34,6 +35,10 @@ export interface DeviceDirectory {
    * @param dueAtMs in ms since 1970
    */
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void;
+  /** Replaces the list of this node's thermostat rules. Each appears as a device. */
+  defineThermostats(rules: readonly ThermostatRule[]): void;
+  /** Lets the device of a thermostat rule set the target of its regulator. Undefined says that the rule has stopped. */
+  attachRegulator(rule: string, regulator: Regulation | undefined): void;
   /** Replaces a rule's demand on an output of this node, which need not exist. Undefined withdraws it. */
   demand(name: string, rule: string, demand: Demand | undefined): void;
 }

@@ -3,4 +3,5 @@ export * from "./device.ts";
 export type * from "./directory.ts";
 export * from "./quantities.ts";
 export * from "./sensor.ts";
+export type * from "./thermostat.ts";
 export * from "./words.ts";

@@ -99,12 +99,12 @@ export class Input {
     if (this.#channel?.name !== before) this.#onState(this.#components.devices.stateOf(this.#options.device));
   }
 
-  #onState({ at, changedBy, isReset, problem, status, values }: DeviceState): void {
+  #onState({ at, changedBy, isReset, lastValues, problem, status, values }: DeviceState): void {
     // The device change that stopped the rule is still delivered to the observers that it had until then.
     if (this.#isStopped) return;
     const { device, staleAfterSeconds = Infinity } = this.#options;
     if (isReset === true) this.#listener.onReset?.();
-    const value = this.#channel && values[this.#channel.name];
+    const value = this.#channel && (lastValues ?? values)[this.#channel.name];
     if (value !== undefined) {
       this.#gap = undefined;
       this.#accept(value, at, changedBy);

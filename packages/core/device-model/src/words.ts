@@ -37,6 +37,8 @@ const COMMANDS_BY_KIND: Partial<Record<DeviceKind, AcceptedCommands>> = {
   switch: OUTPUT,
   dimmer: OUTPUT,
   servo: OUTPUT,
+  number: { words: [], canBeTimed: false },
+  thermostat: { words: ["on", "off", "toggle", "manual", "auto"], canBeTimed: true },
 };
 
 /** Undefined for a device that cannot be operated. */

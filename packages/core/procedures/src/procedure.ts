@@ -43,6 +43,11 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
    * body for POST and PUT.
    */
   readonly path: string;
+  /**
+   * Input that asks for results which released clients cannot read. This version's client adds it, and asks again without it if
+   * the peer is too old to know it. Only for reads.
+   */
+  readonly optIn?: Readonly<Record<string, string>>;
   /** Schema of the body, if it has a name or rules of its own. */
   readonly body?: z.ZodObject;
   /** Status on success. Defaults to 200, or to 204 for an output of `z.null()`. */

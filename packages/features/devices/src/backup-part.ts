@@ -1,9 +1,12 @@
 import type { BackupPart } from "@pi-controller/feature/backup";
 import * as z from "zod";
-import { devicesCollection } from "./records.ts";
+import { devicesCollection, valuesCollection } from "./records.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
 
-/** Saves the definitions of all devices, including those of nodes that are down. States and counts are not saved. */
+/**
+ * Saves the definitions of all devices, including those of nodes that are down, with the run-time values of virtual devices
+ * and thermostats. Other states and counts are not saved.
+ */
 export function devicesBackupPart(components: BackupComponents): BackupPart<SavedDevice[]> {
   const restoring = () => import("./restoring.ts");
   return {
@@ -18,7 +21,11 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
     fromNewerCopy(copy) {
       const { self: node } = components.network;
       const nodeName = components.membership.nameOf(node);
-      return copy.all(devicesCollection).map(({ name, settings }) => ({ name, node, nodeName, settings }));
+      const stored = copy.all(devicesCollection).filter(({ definedByRule }) => definedByRule === undefined);
+      return stored.map(({ id, name, settings }) => {
+        const values = copy.all(valuesCollection).find((each) => each.id === id)?.values;
+        return { name, node, nodeName, settings, ...(values && { values }) };
+      });
     },
   };
 }

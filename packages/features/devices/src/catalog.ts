@@ -2,8 +2,15 @@ import type { DeviceInfo } from "@pi-controller/device-model";
 import { isGone } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { infoOf } from "./device-info.ts";
 import type { DevicesContext } from "./ports.ts";
-import { type DeviceRecord, deletionsCollection, devicesCollection, infoOf } from "./records.ts";
+import {
+  type DeviceRecord,
+  deletionsCollection,
+  devicesCollection,
+  type RuntimeValues,
+  valuesCollection,
+} from "./records.ts";
 
 export interface CatalogEntry {
   readonly node: NodeId;
@@ -47,6 +54,13 @@ export class DeviceCatalog {
   /** The device that a name refers to: this node's own, else one whose node is up, else the oldest. */
   find(name: string): CatalogEntry | undefined {
     return this.all().get(name)?.[0];
+  }
+
+  /** The run-time values that a device's node has last published. */
+  valuesOf({ node, record }: CatalogEntry): RuntimeValues | undefined {
+    const { documents, network } = this.#components;
+    const document = node === network.self ? documents.own : documents.node(node);
+    return document.collection(valuesCollection).get(record.id)?.values;
   }
 
   observe(listener: () => void): Unsubscribe {

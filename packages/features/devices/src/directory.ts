@@ -5,7 +5,9 @@ import type {
   DeviceDirectory,
   DeviceInfo,
   DeviceState,
+  Regulation,
   StateListener,
+  ThermostatRule,
 } from "@pi-controller/device-model";
 import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
@@ -15,12 +17,15 @@ import type { Demands } from "./demands.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext } from "./ports.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
+import type { RuleThermostats } from "./rule-thermostats.ts";
 import { deviceNotFound, UNKNOWN } from "./states.ts";
 
 export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "network"> {
   readonly catalog: DeviceCatalog;
   readonly demands: Pick<Demands, "set">;
-  readonly local: LazyService<LocalDevices>;
+  /** Undefined until this node has devices. */
+  readonly local: () => LocalDevices | undefined;
+  readonly ruleThermostats: Pick<RuleThermostats, "attach" | "define">;
   readonly remote: LazyService<RemoteStates>;
 }
 
@@ -55,7 +60,7 @@ export class MeshDirectory implements DeviceDirectory {
 
   stateOf(name: string): DeviceState {
     const { catalog, local, remote } = this.#components;
-    const own = local.loaded?.stateOf(name);
+    const own = local()?.stateOf(name);
     if (own !== undefined) return own;
     const node = catalog.find(name)?.node;
     return node === undefined ? UNKNOWN : (remote.loaded?.stateOf(node, name) ?? UNKNOWN);
@@ -104,13 +109,21 @@ export class MeshDirectory implements DeviceDirectory {
   }
 
   async operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState> {
-    const devices = this.#components.local.loaded;
+    const devices = this.#components.local();
     if (devices === undefined) throw deviceNotFound(name);
     return devices.operate(name, command, actor);
   }
 
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
-    this.#components.local.loaded?.catchUpOnOff(name, dueAtMs, actor);
+    this.#components.local()?.catchUpOnOff(name, dueAtMs, actor);
+  }
+
+  defineThermostats(rules: readonly ThermostatRule[]): void {
+    this.#components.ruleThermostats.define(rules);
+  }
+
+  attachRegulator(rule: string, regulator: Regulation | undefined): void {
+    this.#components.ruleThermostats.attach(rule, regulator);
   }
 
   demand(name: string, rule: string, demand: Demand | undefined): void {

@@ -14,8 +14,9 @@ import { MeshDirectory } from "./directory.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import { createAtOwner, deleteAtOwner, setAtOwner, updateAtOwner } from "./owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
-import { devicesCollection } from "./records.ts";
+import { devicesCollection, valuesCollection } from "./records.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
+import { RuleThermostats } from "./rule-thermostats.ts";
 import { STATES_METHOD } from "./states.ts";
 
 export interface DevicesFeature extends Feature {
@@ -27,12 +28,13 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   const { documents, logger, network } = context;
   const catalog: DeviceCatalog = new DeviceCatalog({
     ...context,
-    ownRecords: () => local.loaded?.listed() ?? [],
+    ownRecords: () => ownDevices?.listed() ?? [],
   });
-  // Unlike `local.loaded`, it is already set during the start, when pending deletions are verified.
+  // Unlike `local.loaded`, it is already set during the start, when deletions are verified and thermostats look up their sensors.
   let ownDevices: LocalDevices | undefined;
   const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
   const demands = new Demands();
+  const ruleThermostats = new RuleThermostats();
   const started = Promise.withResolvers<void>();
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const local = new LazyService<LocalDevices>("devices", async () => {
@@ -43,6 +45,8 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       catalog,
       deletions,
       demands,
+      devices: directory,
+      ruleThermostats,
       copiedCard: () => copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
@@ -52,7 +56,14 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     const { RemoteStates } = await import("./remote/remote-states.ts");
     return new RemoteStates({ ...context, catalog, onState: (...update) => directory.publish(...update) });
   });
-  const directory: MeshDirectory = new MeshDirectory({ ...context, catalog, demands, local, remote });
+  const directory: MeshDirectory = new MeshDirectory({
+    ...context,
+    catalog,
+    demands,
+    local: () => ownDevices,
+    remote,
+    ruleThermostats,
+  });
   const api = new LazyService<DevicesApi>("devices API", async () => {
     const { DevicesApi } = await import("./api/devices-api.ts");
     return new DevicesApi({ ...context, catalog, directory });
@@ -65,7 +76,6 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     try {
       if (!(await isUsed())) return;
       await local.load();
-      catalog.refresh();
     } catch (error) {
       logger.error({ error }, "Failed to load this node's devices");
     } finally {
@@ -94,7 +104,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
     oldCardPart: {
       name: "devices",
-      collections: [devicesCollection],
+      collections: [devicesCollection, valuesCollection],
       applyNewerCopy: distrustCard,
       applyChangedCard: () => distrustCard(),
       dismiss: async () => local.loaded?.forgetMissing(),
@@ -119,14 +129,24 @@ function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
   return [
     implement(
       createAtOwner,
-      async ({ name, node: _node, movedFrom, ...settings }, { beginChange, requester }) =>
-        (await local.load()).create(name, settings, { by: requester.userName, movedFrom, beginChange }),
+      async ({ name, node: _node, movedFrom, values, ...settings }, { beginChange, requester }) => {
+        // A user who may not operate the device gets one with default values.
+        const mayOperate = requester.refusal(contract.operating(name)) === undefined;
+        const creation = {
+          by: requester.userName,
+          beginChange,
+          requester,
+          movedFrom,
+          values: mayOperate ? values : undefined,
+        };
+        return (await local.load()).create(name, settings, creation);
+      },
     ),
     implement(updateAtOwner, async (update, { beginChange, requester }) =>
-      (await local.load()).update(update, requester.userName, beginChange),
+      (await local.load()).update(update, { by: requester.userName, beginChange, requester }),
     ),
     implement(deleteAtOwner, async ({ name }, { beginChange, requester }) =>
-      (await local.load()).delete(name, requester.userName, beginChange),
+      (await local.load()).delete(name, { by: requester.userName, beginChange, requester }),
     ),
     implement(setAtOwner, async ({ name, value, forSeconds }, { beginChange, requester }) => {
       const devices = await local.load();

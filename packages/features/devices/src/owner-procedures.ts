@@ -4,7 +4,7 @@ import { procedure } from "@pi-controller/procedures";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { createDevice, deleteDevice, setDevice, updateDevice } from "./contract/index.ts";
-import { deviceRecordSchema } from "./records.ts";
+import { deviceRecordSchema, runtimeValuesSchema } from "./records.ts";
 
 const node = nodeIdSchema;
 const at = (input: { readonly node: NodeId }): NodeId => input.node;
@@ -14,7 +14,7 @@ export type OwnedDevice = z.infer<typeof ownedSchema>;
 export const createAtOwner = procedure({
   name: "device-owner.create",
   summary: "Add a device to this node",
-  input: createDevice.input.extend({ movedFrom: node.optional() }),
+  input: createDevice.input.extend({ movedFrom: node.optional(), values: runtimeValuesSchema.optional() }),
   output: ownedSchema,
   right: createDevice.right,
   at,

@@ -10,7 +10,7 @@ import type {
   ReservationRequest,
 } from "@pi-controller/hardware/schemas";
 import type { CallOrigin, Feed } from "@pi-controller/procedures";
-import type { Unsubscribe } from "@pi-controller/runtime";
+import type { NodeClock, Unsubscribe } from "@pi-controller/runtime";
 import type { ErrorCode } from "@pi-controller/schema";
 import type { manifest } from "./manifest.ts";
 
@@ -75,10 +75,10 @@ export interface DevicesPorts {
 export interface DevicesContext
   extends Pick<
     MeshContext,
-    "calls" | "clock" | "logger" | "membership" | "network" | "newId" | "now" | "random"
+    "calls" | "clock" | "logger" | "membership" | "network" | "newId" | "now" | "random" | "timeZone"
   > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
   readonly signatures: SignedCollectionComponents["signatures"];
-  readonly trust: SignedCollectionComponents["trust"];
+  readonly trust: SignedCollectionComponents["trust"] & { readonly clock: Pick<NodeClock, "status"> };
 }

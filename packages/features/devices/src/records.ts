@@ -1,6 +1,6 @@
-import { channelSchema, type DeviceInfo, deviceNameSchema } from "@pi-controller/device-model";
+import { actorSchema, channelSchema, deviceNameSchema } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
-import { type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
+import { dnsLabelSchema, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { deviceSchema } from "./contract/index.ts";
 
@@ -13,15 +13,52 @@ export const deviceRecordSchema = z.object({
   settings: deviceSchema.shape.settings,
   channels: z.array(channelSchema).max(16),
   intervalSeconds: z.number().optional(),
-  /** The hardware that the device occupies, such as `GPIO17`, `i2c-1:0x76` or `1-wire:28-0316a279b1ff`. */
+  /** The hardware that the device occupies, such as `GPIO17`, `i2c-1:0x76` or `1-wire:28-0316a279b1ff`. Empty if there is none. */
   resource: z.string().max(64),
   /** It does not run: its node has started from an old card, and only lists it until a user restores it. */
   isMissing: z.literal(true).optional(),
+  /** It stands for this thermostat rule, and is not in its node's file of devices. */
+  definedByRule: dnsLabelSchema.optional(),
 });
 export type DeviceRecord = z.infer<typeof deviceRecordSchema>;
 
 /** In each node's document, by name. It is a copy for listing: the node itself only trusts its own file. */
 export const devicesCollection = defineCollection({ name: "devices", schema: deviceRecordSchema });
+
+/** What commands have made of a virtual device or a thermostat. It is durable, but no part of the settings. */
+export const runtimeValuesSchema = z.object({
+  /** The value of a virtual device, or a target that has replaced a thermostat's setting. */
+  value: z.number().optional(),
+  /** When a virtual switch turns itself off. */
+  until: timestampSchema.optional(),
+  isOff: z.boolean().optional(),
+  /** The thermostat holds its target, although it has a schedule. */
+  isManual: z.boolean().optional(),
+  override: z
+    .object({
+      target: z.union([z.number(), z.literal("off")]),
+      by: actorSchema,
+      /** In ms since 1970. */
+      sinceMs: z.number().min(0).max(1e14),
+      untilMs: z.number().min(0).max(1e14),
+      /** The rules whose demands it overrules. Any other demand ends it. */
+      overrules: z.array(z.string()),
+    })
+    .optional(),
+  /** A digest of the settings under which the target was set. */
+  basis: z.string().max(64).optional(),
+  /** The unit in which it was set. */
+  unit: z.string().max(16).optional(),
+  changedBy: actorSchema.optional(),
+  changedAt: timestampSchema.optional(),
+});
+export type RuntimeValues = z.infer<typeof runtimeValuesSchema>;
+
+/** In each node's document, by device id. Rules on other nodes use it while the node is down, and backups save it. */
+export const valuesCollection = defineCollection({
+  name: "device-values",
+  schema: z.object({ id: ulidSchema, values: runtimeValuesSchema }),
+});
 
 const deletionSchema = z.object({
   /** The device's id. */
@@ -33,19 +70,3 @@ export type Deletion = z.infer<typeof deletionSchema>;
 
 /** In the mesh document, by device id: devices that users deleted while their nodes were down. */
 export const deletionsCollection = defineCollection({ name: "device-deletions", schema: deletionSchema });
-
-export function infoOf(record: DeviceRecord, node: NodeId): DeviceInfo {
-  const { channels, intervalSeconds, name, settings } = record;
-  const { displayName = name, kind, meter, pulseMs, room } = settings;
-  return {
-    name,
-    displayName,
-    ...(room !== undefined && { room }),
-    node,
-    kind,
-    channels,
-    ...(pulseMs !== undefined && { momentary: true }),
-    ...(meter !== undefined && { meter }),
-    ...(intervalSeconds !== undefined && { intervalSeconds }),
-  };
-}

@@ -9,6 +9,7 @@ import {
 } from "@pi-controller/feature/backup";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { createDevice, updateDevice } from "./contract/index.ts";
+import { createAtOwner } from "./owner-procedures.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
 
 /** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
@@ -20,12 +21,20 @@ export function devicesToSave({
   documents,
   membership,
 }: BackupComponents): SavedDevice[] | undefined {
-  const present = Array.from(catalog.all().values(), ([{ node, record }]) => ({
-    name: record.name,
-    node,
-    nodeName: membership.nameOf(node),
-    settings: record.settings,
-  }));
+  const present = [...catalog.all().values()].flatMap(([entry]): SavedDevice[] => {
+    const { definedByRule, name, settings } = entry.record;
+    if (definedByRule !== undefined) return [];
+    const values = catalog.valuesOf(entry);
+    return [
+      {
+        name,
+        node: entry.node,
+        nodeName: membership.nameOf(entry.node),
+        settings,
+        ...(values && { values }),
+      },
+    ];
+  });
   // Otherwise the backups of a half-restored mesh would push out the last ones that have these devices.
   const lost = documents.mesh.collection(lostDevicesCollection).all();
   const saved = [...present, ...lost.filter(({ name }) => !present.some((each) => each.name === name))];
@@ -53,10 +62,12 @@ export async function adoptLost(
 ): Promise<string[]> {
   const lost = documents.mesh.collection(lostDevicesCollection);
   const problems: string[] = [];
-  for (const { name, settings } of lost.all().filter((each) => each.node === node)) {
+  for (const { name, settings, values } of inOrderOfCreation(
+    lost.all().filter((each) => each.node === node),
+  )) {
     try {
       const devices = await local.load();
-      if (catalog.find(name) === undefined) await devices.create(name, settings, { by: "a restore" });
+      if (catalog.find(name) === undefined) await devices.create(name, settings, { by: "a restore", values });
       await lost.delete(name);
     } catch (error) {
       if (!(error instanceof MeshError) || error.code === "UNAVAILABLE") throw error;
@@ -79,13 +90,21 @@ export function compareDevices(
   saved: readonly SavedDevice[],
   request: PartRestoreRequest,
 ): PartComparison {
-  const differences = saved.flatMap((device) => differenceOf(components, device, request) ?? []);
+  const differences = inOrderOfCreation(saved).flatMap(
+    (device) => differenceOf(components, device, request) ?? [],
+  );
   return { names: saved.map(({ name }) => name), differences };
+}
+
+/** A thermostat needs its sensor and its output. */
+function inOrderOfCreation(devices: readonly SavedDevice[]): SavedDevice[] {
+  const rankOf = ({ settings }: SavedDevice) => Number(settings.kind === "thermostat");
+  return devices.toSorted((one, other) => rankOf(one) - rankOf(other));
 }
 
 function differenceOf(
   { catalog, membership }: BackupComponents,
-  { name, node: savedNode, nodeName, settings }: SavedDevice,
+  { name, node: savedNode, nodeName, settings, values }: SavedDevice,
   { calls, context, successorOf }: PartRestoreRequest,
 ): Difference | undefined {
   const current = catalog.find(name);
@@ -97,7 +116,11 @@ function differenceOf(
   const device = { ...settings, name, node };
   if (current === undefined || (current.record.isMissing === true && current.node === node)) {
     const change = `Create the device on ${membership.nameOf(node)}`;
-    return { name, change, apply: () => calls.call(createDevice, device, context) };
+    const create = () =>
+      values === undefined
+        ? calls.call(createDevice, device, context)
+        : calls.call(createAtOwner, { ...device, values }, context);
+    return { name, change, apply: create };
   }
   if (current.node === node && isDeepStrictEqual(current.record.settings, settings)) return undefined;
   const now = { ...current.record.settings, node: membership.nameOf(current.node) };

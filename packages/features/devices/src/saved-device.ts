@@ -6,16 +6,18 @@ import type { DeviceCatalog } from "./catalog.ts";
 import { deviceSchema } from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext } from "./ports.ts";
+import { runtimeValuesSchema } from "./records.ts";
 
 export const savedDeviceSchema = z.object({
   name: deviceNameSchema,
   node: nodeIdSchema,
   nodeName: z.string(),
   settings: deviceSchema.shape.settings,
+  values: runtimeValuesSchema.optional(),
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
 export interface BackupComponents extends Pick<DevicesContext, "documents" | "membership" | "network"> {
-  readonly catalog: Pick<DeviceCatalog, "all" | "find">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "valuesOf">;
   readonly local: Pick<LazyService<LocalDevices>, "load">;
 }

@@ -4,12 +4,17 @@ import {
   type SettingName,
   settingsOfKind,
 } from "./contract/index.ts";
+import { PIN_SETTINGS } from "./kinds/outputs.ts";
 
 /** Applies an update. When the kind changes, earlier settings that the new kind lacks are dropped. */
 export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): DeviceSettings {
   const { name: _name, node: _node, replace = false, unset = [], kind = current.kind, ...given } = update;
-  // A dead time means nothing without its interlock.
-  const removed = unset.includes("interlock") ? [...unset, "deadTimeMs"] : unset;
+  const removed: readonly SettingName[] = [
+    ...unset,
+    // A dead time means nothing without its interlock.
+    ...(unset.includes("interlock") ? (["deadTimeMs"] as const) : []),
+    ...(given.virtual === true ? PIN_SETTINGS : []),
+  ];
   const isKept = (setting: SettingName) =>
     !replace && !removed.includes(setting) && settingsOfKind[kind].includes(setting);
   const kept = Object.entries(current).filter(([setting]) => isKept(setting as SettingName));

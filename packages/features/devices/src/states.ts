@@ -16,6 +16,13 @@ export function deviceIsMissing(name: string): MeshError {
   return new MeshError("FAILED_PRECONDITION", `${name}: ${MISSING_PROBLEM}`);
 }
 
+export function deviceIsDefinedByRule(name: string, rule: string): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `${name} stands for the rule ${rule}. Change or delete that rule instead`,
+  );
+}
+
 export function deviceNotFound(name: string): MeshError {
   return new MeshError("NOT_FOUND", `Device ${name} not found`);
 }

@@ -21,7 +21,7 @@ import {
 } from "./contract/index.ts";
 import { describeChoices } from "./describe-condition.ts";
 
-export type Devices = Pick<DeviceDirectory, "get">;
+export type Devices = Pick<DeviceDirectory, "get" | "list">;
 export type Problems = Generator<FieldProblem, void>;
 
 const DEVICE_FIELDS = ["channel", "is", "above", "below", "hysteresis"] as const;
@@ -96,7 +96,7 @@ export function* conditionDeviceProblems(devices: Devices, root: ConditionPart |
     if (
       condition.is !== undefined &&
       channel.type !== "binary" &&
-      ["sensor", "counter"].includes(device.kind)
+      ["sensor", "counter", "number", "thermostat"].includes(device.kind)
     )
       yield {
         field: `${field}.is`,

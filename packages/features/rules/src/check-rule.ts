@@ -63,9 +63,14 @@ export function checkRule(
     );
   const output = spec.enabled ? spec.thermostat?.output : undefined;
   if (output === undefined) return;
-  const rival = others.find(
-    ({ enabled, name, thermostat }) => enabled && name !== spec.name && thermostat?.output === output,
-  );
+  const device = components.devices
+    .list()
+    .find(({ definedByRule, thermostat }) => definedByRule === undefined && thermostat?.output === output);
+  const rival =
+    device ??
+    others.find(
+      ({ enabled, name, thermostat }) => enabled && name !== spec.name && thermostat?.output === output,
+    );
   if (rival !== undefined)
     throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`, {
       manual: "guides/rules#thermostats",
@@ -219,24 +224,31 @@ function* settingProblems(
       ? `${name} is momentary, so it cannot be kept`
       : undefined;
   });
-  if (forSeconds !== undefined && value === "off")
-    yield { field: `${field}.forSeconds`, message: "cannot be combined with off" };
   const device = devices.get(name);
+  const thermostat = device?.thermostat;
+  // A thermostat can be off for a while, but has no timed form of its other words.
+  if (forSeconds !== undefined && isCommandWord(value) && (value === "off") === (thermostat === undefined))
+    yield { field: `${field}.forSeconds`, message: `cannot be combined with ${value}` };
+  if (value === "auto" && thermostat?.hasSchedule === false)
+    yield { field: `${field}.value`, message: `cannot be auto, because ${name} has no schedule` };
   const commands = device && commandsOf(device);
   const channel = device?.channels[0];
   if (commands === undefined || channel === undefined) return;
   if (forSeconds !== undefined && !commands.canBeTimed)
     yield { field: `${field}.forSeconds`, message: `does not apply to a ${device?.kind}` };
   const words: readonly string[] = commands.words.filter(
-    (word) => form === "set" || STATE_COMMANDS.includes(word),
+    (word) => form === "set" || (thermostat === undefined ? STATE_COMMANDS.includes(word) : word === "off"),
   );
   const isBinary = channel.type === "binary";
   const { min = -Infinity, max = Infinity } = channel;
   const choices = describeChoices(isBinary ? words : [...words, "a number", "the name of a number device"]);
   const wrong = { field: `${field}.value`, message: `must be ${choices}` };
   if (typeof value === "number") {
+    // A thermostat's limits are for people, and do not stop a standing rule from saving energy.
+    const isSetback = form === "keep" && thermostat?.mode === (value < min ? "heat" : "cool");
     if (isBinary && value !== 0 && value !== 1) yield wrong;
-    else if (value < min || value > max) yield { ...wrong, message: `must be from ${min} to ${max}` };
+    else if ((value < min || value > max) && !isSetback)
+      yield { ...wrong, message: `must be from ${min} to ${max}` };
   } else if (isBinary || isCommandWord(value)) {
     if (!words.includes(value)) yield wrong;
   } else if (devices.get(value) === undefined) {

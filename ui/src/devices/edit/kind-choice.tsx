@@ -3,7 +3,8 @@ import { useId } from "preact/hooks";
 import { kindNames } from "../texts.ts";
 import { DeviceIcon } from "../tiles/device-icon.tsx";
 
-const examples: Readonly<Record<DeviceKind, string>> = {
+/** Only these kinds can be added here. */
+const examples: Readonly<Partial<Record<DeviceKind, string>>> = {
   switch: "A relay, pump, valve or lamp that is on or off.",
   dimmer: "An LED strip or a fan, from 0 to 100 %.",
   servo: "A small motor that turns to an angle.",
@@ -24,13 +25,15 @@ export function KindChoice({ value, onChange }: Properties) {
     <fieldset>
       <legend>Kind</legend>
       <div class="kind-choice">
-        {deviceKindSchema.options.map((kind) => (
-          <label key={kind}>
-            <input type="radio" name={group} checked={kind === value} onChange={() => onChange(kind)} />
-            <DeviceIcon kind={kind} look="idle" />
-            {kindNames[kind]}
-          </label>
-        ))}
+        {deviceKindSchema.options
+          .filter((kind) => kind in examples)
+          .map((kind) => (
+            <label key={kind}>
+              <input type="radio" name={group} checked={kind === value} onChange={() => onChange(kind)} />
+              <DeviceIcon kind={kind} look="idle" />
+              {kindNames[kind]}
+            </label>
+          ))}
       </div>
       <p class="hint">{examples[value]}</p>
     </fieldset>

@@ -25,6 +25,7 @@ export interface Option {
  * @param pull an input's pull resistor, which decides its default polarity
  */
 export function optionsOf(kind: DeviceKind, pull: string | undefined): readonly Option[] {
+  if (kind === "number" || kind === "thermostat") return [];
   const all = isOutput(kind)
     ? outputOptions(kind)
     : kind === "sensor"

@@ -12,6 +12,8 @@ const paths: Readonly<Record<DeviceKind, string>> = {
   button: "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2Zm0 4a2 2 0 1 0 0 4 2 2 0 0 0 0-4Z",
   counter: "M1.5 11.5h2.6v-7h3.3v7h3v-7h4",
   sensor: "M6.3 9.2V3.3a1.7 1.7 0 0 1 3.4 0v5.9a3 3 0 1 1-3.4 0ZM8 7v4.6",
+  number: "M6.5 2.5l-1.5 11M11 2.5l-1.5 11M3 6h10.5M2.5 10H13",
+  thermostat: "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2Zm0 6 2.4-2.4",
 };
 
 const troubleIcons: Partial<Record<Summary["look"], IconName>> = {

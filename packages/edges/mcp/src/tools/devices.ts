@@ -1,11 +1,11 @@
 import {
+  commandsOf,
   type Device,
   describeActor,
   describeReason,
   deviceValueSchema,
   formatValue,
   getDevice,
-  isOutput,
   listDevices,
   pendingOn,
   setDevice,
@@ -16,7 +16,8 @@ import { tool } from "../tool.ts";
 
 export const readDevices = tool({
   name: "read_devices",
-  description: "Named switches, dimmers, contacts, counters and sensors, with their states and readings.",
+  description:
+    "Named switches, dimmers, contacts, counters, sensors, numbers and thermostats, with their states and readings.",
   input: z.strictObject({ search: z.string().max(64).optional().describe("Part of a name, room or node") }),
   needs: [listDevices],
   async read({ search = "" }, mesh) {
@@ -32,26 +33,34 @@ export const readDevices = tool({
 
 export const operateDevice = tool({
   name: "set_device",
-  description: "Set a switch, a dimmer (percent) or a servo (degrees). Needs confirmation.",
+  description:
+    "Set a switch, dimmer (percent), servo (degrees), number, or thermostat (target, off, manual, auto). Needs confirmation.",
   input: z.strictObject({
     name: z.string().max(63),
     value: deviceValueSchema,
-    seconds: z.int().min(1).max(86_400).optional().describe("Turn it off after this time"),
+    seconds: z.int().min(1).max(86_400).optional().describe("Undo it after this time"),
   }),
   needs: [setDevice],
   async plan({ name, seconds, value }, planning) {
     const device = await planning.call(getDevice, { name });
-    if (!isOutput(device.kind)) {
+    if (commandsOf(device) === undefined) {
       throw new MeshError("INVALID_ARGUMENT", `${name} is a ${device.kind}, which cannot be set`);
     }
     // The user confirms a state, which a toggle would no longer guarantee by the time it is applied.
     const isOn =
-      pendingOn(device.state) !== undefined || Object.values(device.state.values).some((each) => each !== 0);
+      device.state.thermostat === undefined
+        ? pendingOn(device.state) !== undefined ||
+          Object.values(device.state.values).some((each) => each !== 0)
+        : device.state.thermostat.activity !== "off";
     const target = value === "toggle" ? (isOn ? "off" : "on") : value;
     return {
       title: `Set ${name} on ${device.nodeName} to ${target}`,
       details:
-        target === "off" || target === 0 ? [] : [durationText(device, seconds), ...interlockTexts(device)],
+        device.kind === "thermostat"
+          ? thermostatTexts(device, target, seconds)
+          : target === "off" || target === 0
+            ? []
+            : [durationText(device, seconds), ...interlockTexts(device)],
       async apply(mesh) {
         const state = await mesh.call(setDevice, { name, value: target, forSeconds: seconds });
         return deviceSummary({ ...device, state });
@@ -68,6 +77,19 @@ function durationText(
   return seconds === Infinity
     ? "It stays that way until it is set again."
     : `It turns off within ${seconds} s.`;
+}
+
+function thermostatTexts({ state }: Device, value: number | string, seconds: number | undefined): string[] {
+  if (seconds !== undefined) return [`It returns to its earlier target after ${seconds} s.`];
+  if (typeof value !== "number") return [];
+  if (state.thermostat?.mode === "off") return ["The thermostat is off, and stays off."];
+  if (state.thermostat?.mode === "auto") return ["The target holds until the schedule's next change."];
+  const isOverride = state.reason?.source === "standing";
+  return [
+    isOverride
+      ? "The target overrides a rule for a limited time."
+      : "The target holds until it is set again.",
+  ];
 }
 
 function interlockTexts({ settings: { interlock } }: Device): string[] {
@@ -100,7 +122,10 @@ function deviceSummary({
     values: Object.fromEntries(values),
     at: state.at,
     changedBy: state.changedBy && describeActor(state.changedBy),
-    offAt: state.until,
+    ...state.thermostat,
+    range: kind === "thermostat" || kind === "number" ? [channels[0]?.min, channels[0]?.max] : undefined,
+    schedule: settings.schedule,
+    [kind === "thermostat" ? "overrideEndsAt" : "offAt"]: state.until,
     reason: state.reason && describeReason(state.reason, (at) => at),
     goesOnAt: pendingOn(state)?.at,
     interlock: settings.interlock,

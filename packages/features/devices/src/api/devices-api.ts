@@ -4,8 +4,11 @@ import { type Service, sleepUntilWoken } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry, Namesakes } from "../catalog.ts";
+import { needsNewerNode } from "../compatibility.ts";
 import type * as contract from "../contract/index.ts";
+import { rightsToDelete } from "../contract/rights.ts";
 import { requestDeletion } from "../deletions.ts";
+import { infoOf } from "../device-info.ts";
 import {
   createAtOwner,
   deleteAtOwner,
@@ -14,10 +17,9 @@ import {
   updateAtOwner,
 } from "../owner-procedures.ts";
 import type { DevicesContext } from "../ports.ts";
-import { infoOf } from "../records.ts";
 import { requestStates, unreachableState } from "../remote/protocol.ts";
 import { updatedSettings } from "../settings-update.ts";
-import { deviceNotFound, UNKNOWN } from "../states.ts";
+import { deviceIsDefinedByRule, deviceNotFound, UNKNOWN } from "../states.ts";
 import { DeviceFeed, type DeviceFeedComponents } from "./device-feed.ts";
 import { viewOf, visibleDevices } from "./views.ts";
 
@@ -86,8 +88,13 @@ export class DevicesApi implements Service {
 
     // Checked first, so that a move never ends halfway for lack of a right.
     demand(call.requester, { verb: "delete", resource: "devices", name });
+    checkRemoval(current, call);
+    const values = catalog.valuesOf(current);
     const settings = updatedSettings(current.record.settings, update);
-    const moved = await this.#createAt({ ...settings, name, node, movedFrom: current.node }, call);
+    const moved = await this.#createAt(
+      { ...settings, name, node, movedFrom: current.node, ...(values && { values }) },
+      call,
+    );
     await this.#remove(current, true, call);
     return this.#shown(node, moved);
   }
@@ -103,6 +110,15 @@ export class DevicesApi implements Service {
     const { calls, membership } = this.#components;
     return calls.call(createAtOwner, device, call).catch((error: unknown) => {
       const isTooOld = error instanceof MeshError && error.code === "UNIMPLEMENTED";
+      // An earlier release refuses the kinds and settings that it does not know, in its own words.
+      const isRefused =
+        error instanceof MeshError &&
+        error.code === "INVALID_ARGUMENT" &&
+        !error.message.startsWith("Invalid device");
+      if (isRefused && needsNewerNode(device) && device.node !== this.#components.network.self) {
+        const message = `${membership.nameOf(device.node)} may run a version without such devices: upgrade it first. ${error.message}`;
+        throw new MeshError(error.code, message, error.details);
+      }
       if (!isTooOld) throw error;
       const message = `${membership.nameOf(device.node)} runs a version without devices: upgrade it first`;
       throw new MeshError("FAILED_PRECONDITION", message);
@@ -112,6 +128,7 @@ export class DevicesApi implements Service {
   async #remove(entry: CatalogEntry, isForced: boolean, call: CallContext): Promise<void> {
     const { calls, membership } = this.#components;
     const { node, record } = entry;
+    checkRemoval(entry, call);
     try {
       await calls.call(deleteAtOwner, { name: record.name, node }, call);
     } catch (error) {
@@ -194,4 +211,10 @@ export class DevicesApi implements Service {
       }),
     );
   }
+}
+
+/** The device's node checks the same, but may be down, and a move must not end halfway. */
+function checkRemoval({ record }: CatalogEntry, { requester }: CallContext): void {
+  if (record.definedByRule !== undefined) throw deviceIsDefinedByRule(record.name, record.definedByRule);
+  for (const access of rightsToDelete(record.settings)) demand(requester, access);
 }

@@ -18,7 +18,10 @@ import {
 
 const columns: readonly Column<Device>[] = [
   { title: "Name", of: ({ name }) => name },
-  { title: "Kind", of: ({ kind, settings }) => settings.chip ?? kind },
+  {
+    title: "Kind",
+    of: ({ kind, settings }) => (settings.virtual === true ? "virtual switch" : (settings.chip ?? kind)),
+  },
   { title: "Room", of: ({ room }) => room, isOptional: true },
   { title: "Node", of: ({ nodeName }) => nodeName },
   { title: "State", of: describeState },
@@ -28,7 +31,7 @@ const columns: readonly Column<Device>[] = [
     of: ({ state }) => state.changedBy && describeActor(state.changedBy),
     isOptional: true,
   },
-  { title: "Off at", of: ({ state }) => state.until, isOptional: true },
+  { title: "Off at", of: ({ state }) => (state.thermostat ? undefined : state.until), isOptional: true },
   { title: "GPIO", of: ({ settings }) => settings.gpio, isWide: true },
   { title: "Display name", of: ({ displayName }) => displayName, isWide: true },
   { title: "Problem", of: problemOf, isOptional: true },
@@ -37,6 +40,8 @@ const columns: readonly Column<Device>[] = [
     of: ({ state }, timeZone) => state.reason && describeReason(state.reason, clockIn(timeZone)),
     isOptional: true,
   },
+  { title: "Mode", of: ({ state }) => state.thermostat?.mode, isOptional: true },
+  { title: "Rule", of: ({ definedByRule }) => definedByRule, isOptional: true },
   { title: "Interlock", of: ({ settings }) => settings.interlock, isWide: true },
 ];
 
@@ -56,7 +61,8 @@ export const cli: FeatureCli = {
     command(getDevice, {
       example: "pump",
       hasTimes: ({ state }) => hasTimes(state),
-      note: (device, timeZone) => reasonNote(describeState(device), device.state, timeZone),
+      note: (device, timeZone) =>
+        reasonNote(device.state.thermostat?.activity ?? describeState(device), device.state, timeZone),
     }),
     command(createDevice, { example: "pump kitchen switch --gpio 17 --room Garden --max-on 10m" }),
     command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds" }),
@@ -65,7 +71,7 @@ export const cli: FeatureCli = {
       example: "pump on --for 5m",
       text: async (state) => `${stateText(state)}\n`,
       hasTimes,
-      note: (state, timeZone) => reasonNote(valueText(state), state, timeZone),
+      note: (state, timeZone) => reasonNote(state.thermostat?.activity ?? valueText(state), state, timeZone),
     }),
     command(watchDevices, { example: "--room Garden" }),
   ],
@@ -103,6 +109,10 @@ function stateText(state: DeviceState): string {
 
 function valueText(state: DeviceState): string {
   if (pendingOn(state) !== undefined) return "switching on";
+  if (state.thermostat !== undefined) {
+    const { activity, mode } = state.thermostat;
+    return activity === "off" ? "off" : `target ${state.values["target"]} (${mode})`;
+  }
   const [channel = "", value] = Object.entries(state.values)[0] ?? [];
   return channel === "on" ? (value === 1 ? "on" : "off") : `${channel} ${value}`;
 }

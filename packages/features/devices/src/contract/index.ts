@@ -4,9 +4,11 @@ import { displayNameSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { deviceSettingsSchema, durationSecondsSchema } from "./settings.ts";
 
+export { commandsOf } from "@pi-controller/device-model";
 export * from "./rights.ts";
 export * from "./settings.ts";
 export * from "./text.ts";
+export * from "./thermostat.ts";
 
 export const deviceSchema = deviceInfoSchema.extend({
   nodeName: z.string(),
@@ -29,8 +31,8 @@ export const deviceChangeSchema = z.object({
 export type DeviceChange = z.infer<typeof deviceChangeSchema>;
 
 export const deviceValueSchema = z.union(
-  [z.enum(["on", "off", "toggle"]), z.number()],
-  "must be on, off, toggle or a number",
+  [z.enum(["on", "off", "toggle", "manual", "auto"]), z.number()],
+  "must be on, off, toggle, manual, auto or a number",
 );
 export type DeviceValue = z.infer<typeof deviceValueSchema>;
 
@@ -42,6 +44,12 @@ const deviceFilterSchema = z.strictObject({
   node: nodeIdSchema.optional().describe("Only the devices of this node"),
   room: displayNameSchema.optional().describe("Only the devices in this room"),
   name: deviceNameSchema.optional().describe("Only the device of this name"),
+  kinds: z
+    .enum(["all", "basic"])
+    .optional()
+    .describe(
+      "Basic leaves out what older clients cannot read, such as thermostats; the SDK and pictl ask for all",
+    ),
 });
 export type DeviceFilter = z.infer<typeof deviceFilterSchema>;
 
@@ -51,7 +59,7 @@ export const listDevices = procedure({
   input: deviceFilterSchema,
   output: z.object({ items: z.array(deviceSchema) }),
   right: { verb: "list", resource: "devices", anyName: true },
-  http: { method: "GET", path },
+  http: { method: "GET", path, optIn: { kinds: "all" } },
 });
 
 export const getDevice = procedure({
@@ -66,8 +74,10 @@ export const getDevice = procedure({
 
 export const createDevice = procedure({
   name: "devices.create",
-  summary: "Add a switch, dimmer, servo, contact, button, counter or sensor",
-  description: "A sensor needs a chip, and all other kinds need a GPIO. The device reserves its pin.",
+  summary: "Add a device, such as a switch, sensor or thermostat",
+  description:
+    "A sensor needs a chip, and a thermostat a sensor, an output and a target or schedule. Numbers and virtual switches " +
+    "need no wiring. Other kinds need a GPIO, which the device reserves.",
   input: z.strictObject({
     name,
     node: nodeIdSchema.describe("The node that it is wired to"),
@@ -117,11 +127,15 @@ export const deleteDevice = procedure({
 
 export const setDevice = procedure({
   name: "devices.set",
-  summary: "Operate a switch, dimmer or servo",
+  summary: "Operate a device, or set a thermostat's target",
   input: z.strictObject({
     name,
-    value: deviceValueSchema.describe("on, off, toggle, a dimmer's level in percent, or a servo's angle"),
-    forSeconds: durationSecondsSchema.optional().describe("Turn it off again after this time"),
+    value: deviceValueSchema.describe(
+      "on, off, toggle, a number such as a level, angle or target, or a thermostat's mode: manual or auto",
+    ),
+    forSeconds: durationSecondsSchema
+      .optional()
+      .describe("Turn it off again after this time; a thermostat returns to its earlier target"),
     node: whichNode,
   }),
   output: deviceStateSchema,
@@ -140,5 +154,5 @@ export const watchDevices = procedure({
   output: batchSchema(deviceChangeSchema),
   right: { verb: "watch", resource: "devices", anyName: true },
   yields: true,
-  http: { method: "GET", path: "/api/v1/device-changes" },
+  http: { method: "GET", path: "/api/v1/device-changes", optIn: { kinds: "all" } },
 });

@@ -1,4 +1,5 @@
 import type { Access, Rule } from "@pi-controller/schema";
+import type { DeviceSettings } from "./settings.ts";
 
 /** The most names that one rule of a role can hold. */
 const NAMES_PER_RULE = 64;
@@ -11,6 +12,16 @@ export function seeing(name: string): Access {
 /** The right to set an output. */
 export function operating(name: string): Access {
   return { verb: "update", resource: "device-controls", name };
+}
+
+/** The rights that a user would need to do by hand what a device with these settings does to others. */
+export function rightsToSave({ output, sensor }: DeviceSettings): Access[] {
+  return [...(sensor === undefined ? [] : [seeing(sensor)]), ...rightsToDelete({ output })];
+}
+
+/** Taking a thermostat away switches its output off. */
+export function rightsToDelete({ output }: Pick<DeviceSettings, "output">): Access[] {
+  return output === undefined ? [] : [operating(output)];
 }
 
 /**

@@ -7,6 +7,7 @@ import {
 } from "@pi-controller/device-model";
 import { displayNameSchema, dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { thermostatSettingsSchema } from "./thermostat.ts";
 
 /** The longest timed command, and the highest `maxOnSeconds`. */
 export const MAX_DURATION_SECONDS = 7 * 24 * 3_600;
@@ -54,7 +55,7 @@ export const deviceSettingsSchema = z.strictObject({
 
   pull: z.enum(["up", "down", "none"]).optional().describe("An input's pull resistor"),
   debounceMs: z.number().min(0).max(10_000).optional().describe("How long an input must be stable"),
-  unit: unitSchema.optional().describe("What a counter counts, such as L or kWh"),
+  unit: unitSchema.optional().describe("The unit of a counter or number, such as L or kWh"),
   meter: meterSchema.optional().describe("What a counter meters, for Home Assistant's energy dashboard"),
   unitsPerPulse: z.number().min(1e-6).max(1e6).optional().describe("How much one pulse counts"),
   startCount: z.number().min(0).max(1e12).optional().describe("Sets a counter to this value"),
@@ -65,17 +66,28 @@ export const deviceSettingsSchema = z.strictObject({
     .record(channelNameSchema, calibrationSchema)
     .optional()
     .describe("An offset, a scale and a unit for each channel that needs them"),
+
+  virtual: z
+    .boolean()
+    .optional()
+    .describe("Makes a switch virtual: it has no pin, and only stores its state"),
+  min: amountSchema.optional().describe("The lowest value of a number, or target of a thermostat"),
+  max: amountSchema.optional().describe("The highest value of a number, or target of a thermostat"),
+  step: z.number().min(1e-6).max(1e12).optional().describe("The distance between two values of a number"),
+  initial: amountSchema.optional().describe("A number's value until someone sets it; by default min"),
+  ...thermostatSettingsSchema.shape,
 });
 export type DeviceSettings = z.infer<typeof deviceSettingsSchema>;
 export type SettingName = keyof DeviceSettings;
 
-const common = ["kind", "displayName", "room", "gpio"] as const;
+const labels = ["kind", "displayName", "room"] as const;
+const common = [...labels, "gpio"] as const;
 const output = [...common, "afterRestart", "powerMilliwatts"] as const;
 const input = [...common, "activeLow", "pull", "debounceMs"] as const;
 
-/** The settings that each kind accepts. A sensor requires `chip`, and all other kinds require `gpio`. */
+/** The settings that each kind accepts. Its file in `kinds/` says which ones it requires. */
 export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>> = {
-  switch: [...output, "activeLow", "maxOnSeconds", "pulseMs", "interlock", "deadTimeMs"],
+  switch: [...output, "activeLow", "maxOnSeconds", "pulseMs", "interlock", "deadTimeMs", "virtual"],
   dimmer: [...output, "activeLow", "maxOnSeconds", "frequencyHz", "interlock", "deadTimeMs"],
   servo: [...output, "minPulseMicroseconds", "maxPulseMicroseconds", "maxAngle"],
   contact: input,
@@ -93,6 +105,8 @@ export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>
     "intervalSeconds",
     "calibration",
   ],
+  number: [...labels, "min", "max", "step", "unit", "initial"],
+  thermostat: [...labels, ...thermostatSettingsSchema.keyof().options, "min", "max"],
 };
 
 /** The defaults of omitted settings. `activeLow` is false for outputs, and for inputs true unless they are pulled down. */
@@ -110,8 +124,18 @@ export const settingDefaults = {
   unitsPerPulse: 1,
   ratePer: "minute",
   intervalSeconds: { counter: 10, sensor: 30 },
+  number: { min: 0, max: 100, step: 1 },
+  thermostat: {
+    mode: "heat",
+    hysteresis: 1,
+    minOnSeconds: 60,
+    minOffSeconds: 60,
+    overrideSeconds: 1_800,
+    onStale: "off",
+  },
 } as const;
 
+/** Whether the kind has an output controller. See also `commandsOf`. */
 export function isOutput(kind: DeviceKind): kind is "switch" | "dimmer" | "servo" {
   return kind === "switch" || kind === "dimmer" || kind === "servo";
 }

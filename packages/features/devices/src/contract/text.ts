@@ -15,12 +15,12 @@ export function formatValue({ decimals, name, type, unit }: Channel, value: numb
 }
 
 /** Such as `ada` or `rule night-light`. */
-export function describeActor({ name, type }: Actor): string {
+export function describeActor({ isThermostat, name, type }: Actor): string {
   const causes = {
     user: name ?? "a user",
-    rule: `rule ${name ?? ""}`.trim(),
+    rule: `${isThermostat === true ? "thermostat" : "rule"} ${name ?? ""}`.trim(),
     mqtt: "MQTT",
-    timer: "time limit",
+    timer: name ?? "time limit",
     restart: "restart",
     stop: "safety stop",
   };
@@ -56,9 +56,20 @@ export function describeState({
 }: Pick<DeviceInfo, "channels"> & { state: DeviceState }): string {
   if (state.status !== "ok") return state.status;
   if (pendingOn(state) !== undefined) return "switching on";
+  if (state.thermostat !== undefined) return describeThermostat(channels, state);
   const values = channels.flatMap((channel) => {
     const value = state.values[channel.name];
     return value === undefined ? [] : formatValue(channel, value);
   });
   return values.join(", ") || "idle";
+}
+
+/** Such as `heating at 17.2 °C, target 18.0 °C` or `off at 17.2 °C`. */
+function describeThermostat(channels: readonly Channel[], { thermostat, values }: DeviceState): string {
+  const part = (prefix: string, name: string) => {
+    const [channel, value] = [channels.find((each) => each.name === name), values[name]];
+    return channel === undefined || value === undefined ? "" : `${prefix}${formatValue(channel, value)}`;
+  };
+  const doing = `${thermostat?.activity}${part(" at ", "temperature")}`;
+  return thermostat?.activity === "off" ? doing : `${doing}${part(", target ", "target")}`;
 }

@@ -1,20 +1,26 @@
 import { errorCode, errorMessage } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
+import { needsNewerNode } from "../compatibility.ts";
+import { deviceSettingsSchema } from "../contract/index.ts";
+import { NO_RESOURCE } from "../kinds/kind.ts";
 import type { TextFile } from "../ports.ts";
 import { type DeviceRecord, deviceRecordSchema } from "../records.ts";
 
 const fileSchema = z.object({ devices: z.array(z.unknown()) });
 
-/** Earlier releases would run an interlocked output without its interlock. They cannot read this form, so they keep it and do not run it. */
-const interlockedSchema = z.object({ interlocked: deviceRecordSchema });
+/**
+ * Earlier releases cannot read this form, so they keep the device and do not run it. The settings are strict, so that this
+ * release does the same with those of later ones.
+ */
+const guardedSchema = z.object({ guarded: deviceRecordSchema.extend({ settings: deviceSettingsSchema }) });
 
-/** Likewise, they would run a device that is only listed. */
+/** Likewise, earlier releases would run a device that is only listed. */
 const missingSchema = z.object({ missing: deviceRecordSchema });
 
 function entryOf(record: DeviceRecord): object {
   if (record.isMissing === true) return { missing: record };
-  return record.settings.interlock === undefined ? record : { interlocked: record };
+  return needsNewerNode(record.settings) ? { guarded: record } : record;
 }
 
 /** The authoritative list of this node's devices. */
@@ -50,21 +56,23 @@ export class Definitions {
     const entries = stored.devices.map((device) => ({
       device,
       plain: deviceRecordSchema.safeParse(device).data,
-      interlocked: interlockedSchema.safeParse(device).data?.interlocked,
+      guarded: guardedSchema.safeParse(device).data?.guarded,
       missing: missingSchema.safeParse(device).data?.missing,
     }));
-    // A user who missed an interlocked device under an earlier release may have added it again.
+    // A user who missed a guarded device under an earlier release may have added it again.
     const isReplaced = ({ name, resource }: DeviceRecord) =>
-      entries.some(({ plain }) => plain?.name === name || plain?.resource === resource);
-    this.#records = entries.flatMap(({ interlocked, plain }) =>
-      interlocked === undefined || isReplaced(interlocked) ? (plain ?? []) : interlocked,
+      entries.some(
+        ({ plain }) => plain?.name === name || (resource !== NO_RESOURCE && plain?.resource === resource),
+      );
+    this.#records = entries.flatMap(({ guarded, plain }) =>
+      guarded === undefined || isReplaced(guarded) ? (plain ?? []) : guarded,
     );
     this.#missing = withoutNamesakes(
       entries.flatMap(({ missing }) => missing ?? []),
       this.#records,
     );
     this.#unreadable = entries
-      .filter(({ interlocked, missing, plain }) => !interlocked && !missing && !plain)
+      .filter(({ guarded, missing, plain }) => !guarded && !missing && !plain)
       .map(({ device }) => device);
     this.#exists = true;
   }

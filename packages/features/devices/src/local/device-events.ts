@@ -39,7 +39,7 @@ export class DeviceEvents {
     before: DeviceState,
   ): void {
     const { clock, events, network } = this.#components;
-    const { changedBy, problem = "", status, values, warning } = state;
+    const { changedBy, problem = "", status, warning } = state;
     const node = network.self;
     if (status === "failed" && !this.#failing.has(id) && this.#failed.take(id, clock.monotonic()) === 0) {
       this.#failing.add(id);
@@ -53,10 +53,19 @@ export class DeviceEvents {
     }
     if (status !== "ok" || before.status === "unknown" || changedBy === undefined || channel === undefined)
       return;
-    const value = values[channel.name];
-    if (value === undefined || value === before.values[channel.name]) return;
+    const textOf = ({ thermostat, values }: DeviceState) => {
+      const value = values[channel.name];
+      return thermostat?.mode === "off"
+        ? "off"
+        : value === undefined
+          ? undefined
+          : formatValue(channel, value);
+    };
+    const to = textOf(state);
+    const isSame = state.values[channel.name] === before.values[channel.name] && to === textOf(before);
+    if (to === undefined || isSame) return;
     if (this.#operated.take(id, clock.monotonic()) > 0) return;
-    const data = { name, to: formatValue(channel, value), by: describeActor(changedBy) };
+    const data = { name, to, by: describeActor(changedBy) };
     this.#later(() => events.emit("devices.device.operated", { node, data }));
   }
 

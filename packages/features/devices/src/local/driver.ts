@@ -1,9 +1,10 @@
-import type { DeviceState } from "@pi-controller/device-model";
+import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { errorMessage } from "@pi-controller/runtime";
+import { MeshError, problemText } from "@pi-controller/schema";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
-import type { Reservations } from "./reservations.ts";
+import type { HeldPin, Reservations } from "./reservations.ts";
 import type { SavedStates } from "./saved-states.ts";
 
 /** Runs one kind of device on hardware that is already reserved. */
@@ -15,6 +16,28 @@ export interface Driver {
   distrustCard?(): void;
   /** @param missed how many edges the kernel dropped just before this change */
   onPinChange?(change: GpioChange, missed: number): void;
+}
+
+/** An output's initial state: as its settings say for a restart, off, or its position before the settings changed. */
+export type OutputStart = "restart" | "off" | "keep";
+
+/** Runs a device that can be operated. It outlives its drivers, so that commands and limits survive an edit or a fault. */
+export interface Controller {
+  /** Whether it may be on, so that the other outputs of an interlock have to stay off. */
+  readonly holdsInterlock?: boolean;
+  /** Takes the device's settings. No driver runs at that time. */
+  configure(record: DeviceRecord, start: OutputStart): void;
+  /** Left out by a kind that has no hardware. @param signal aborted when the device stops */
+  driverFor?(pin: HeldPin, start: OutputStart, signal: AbortSignal): Driver;
+  /** See `DeviceDirectory.operate`. */
+  operate(command: DeviceCommand, actor: Actor): Promise<DeviceState>;
+  catchUpOnOff?(dueAtMs: number, actor: Actor): void;
+  /** The card is a copy. @param options.hold the device differs from a newer copy, and must wait for a person */
+  distrustCard(options: { readonly hold: boolean }): void;
+  /** The device could not get its pin, or has lost it. */
+  fail?(error: unknown): void;
+  /** For a device that is deleted, or becomes another kind. */
+  close(): void;
 }
 
 export interface DriverComponents
@@ -32,6 +55,11 @@ const MAX_PROBLEM_LENGTH = 500;
 
 export function timestamp(timeMs: number): string {
   return new Date(timeMs).toISOString();
+}
+
+export function invalidCommand(field: string, message: string): MeshError {
+  const fields = [{ field, message }];
+  return new MeshError("INVALID_ARGUMENT", `Invalid command: ${problemText(fields)}`, { fields });
 }
 
 export function problemOf(error: unknown): string {

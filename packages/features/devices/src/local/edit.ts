@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { standardUnit } from "@pi-controller/schema";
 import type { DeviceSettings, DeviceUpdate } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
-import { termsOf } from "./signals.ts";
+import { termsOf } from "./plan.ts";
 
 export interface Edit {
   readonly changesOnlyLabels: boolean;
@@ -50,7 +50,7 @@ export function editOf(before: DeviceRecord, after: DeviceRecord, update: Device
   const isSameKind = isSame(({ settings }) => settings.kind);
   const isSameWiring = isSameKind && isSame(termsOf);
   return {
-    changesOnlyLabels: isSame(withoutLabels) && !setsCount(update),
+    changesOnlyLabels: isSame(withoutLabels) && isSame(({ channels }) => channels) && !setsCount(update),
     isSameWiring,
     keepsOutput: isSameWiring && isSame(({ settings }) => settings.interlock),
     changesMeaning: !isSame(meaningOf) || setsCount(update),

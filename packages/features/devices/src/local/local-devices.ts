@@ -1,37 +1,57 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Actor, DeviceCommand, DeviceState, StateListener } from "@pi-controller/device-model";
+import type {
+  Actor,
+  DeviceCommand,
+  DeviceDirectory,
+  DeviceState,
+  StateListener,
+} from "@pi-controller/device-model";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { IncomingRequest } from "@pi-controller/mesh";
-import type { CallOrigin } from "@pi-controller/procedures";
-import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
+import { abortable, SerialQueue, type Service, sleepUntilWoken } from "@pi-controller/runtime";
+import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
-import { type DeviceSettings, type DeviceUpdate, MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import {
+  type DeviceSettings,
+  type DeviceUpdate,
+  MAX_DEVICES_PER_NODE,
+  rightsToDelete,
+  rightsToSave,
+} from "../contract/index.ts";
 import type { Deletions } from "../deletions.ts";
 import type { Demands } from "../demands.ts";
+import type { DevicePlan } from "../kinds/kind.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import { type DeviceRecord, devicesCollection } from "../records.ts";
+import { type DeviceRecord, devicesCollection, type RuntimeValues } from "../records.ts";
 import { unitsOf } from "../remote/protocol.ts";
+import type { RuleThermostats } from "../rule-thermostats.ts";
 import { updatedSettings } from "../settings-update.ts";
-import { deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
+import { deviceIsDefinedByRule, deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { Definitions } from "./definitions.ts";
 import { DeviceEvents } from "./device-events.ts";
-import { type Edit, editOf, setsCount, withStoredUnits } from "./edit.ts";
+import { editOf, setsCount, withStoredUnits } from "./edit.ts";
 import { deviceMetrics } from "./metrics.ts";
 import { isOutdated, missingDevices } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
-import { checkWiring, planDevice, sourceOf } from "./plan.ts";
+import { checkWiring, planDevice } from "./plan.ts";
 import { Publisher } from "./publisher.ts";
+import { reconfigure } from "./reconfigure.ts";
 import { Reservations } from "./reservations.ts";
-import { RunningDevice } from "./running-device.ts";
+import { RunningDevice, type RunningDeviceComponents } from "./running-device.ts";
+import { hasOutdatedValues, hasRuntimeValues, runtimeValuesOf } from "./runtime-values.ts";
 import { SavedStates } from "./saved-states.ts";
 import { StateLog } from "./state-log.ts";
+import { isRuleDeviceId, RuleDevices } from "./thermostat/rule-devices.ts";
+import { ValuePublisher } from "./value-publisher.ts";
 
 export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
-  readonly catalog: Pick<DeviceCatalog, "all" | "refresh">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe" | "refresh">;
+  readonly devices: DeviceDirectory;
+  readonly ruleThermostats: RuleThermostats;
   readonly deletions: Pick<Deletions, "problemOf">;
   readonly demands: Pick<Demands, "follow">;
   readonly onState: StateListener;
@@ -39,11 +59,19 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
 }
 
-type BeginChange = CallOrigin["beginChange"];
+/** How long a new thermostat waits for a sensor that has only just been added on another node. */
+const SENSOR_VISIBLE_WITHIN_MS = 2_000;
 
-interface Creation {
-  readonly beginChange?: BeginChange;
+interface Change {
+  readonly beginChange?: CallOrigin["beginChange"];
   readonly by: string;
+  /** Must have the rights to the other devices that this one uses. Left out if the change was authorized before. */
+  readonly requester?: Requester;
+}
+
+interface Creation extends Change {
+  /** From a backup, or from the node that it is moved from. */
+  readonly values?: RuntimeValues | undefined;
   /** The node whose device of this name is about to be deleted. */
   readonly movedFrom?: NodeId | undefined;
 }
@@ -65,6 +93,9 @@ export class LocalDevices implements Service {
   readonly #events: DeviceEvents;
   readonly #log: StateLog;
   readonly #publisher: Publisher;
+  readonly #values: ValuePublisher;
+  readonly #ruleDevices: RuleDevices;
+  #areRulesStarted = false;
   #recordsAtStart: readonly DeviceRecord[] = [];
 
   constructor(components: LocalDevicesComponents) {
@@ -86,25 +117,41 @@ export class LocalDevices implements Service {
     this.#publisher = new Publisher({
       ...components,
       records: () => this.listed(),
-      remove: ({ name }) => this.delete(name, "a user, while the node was down"),
+      areRulesStarted: () => this.#areRulesStarted,
+      remove: ({ name }) => this.delete(name, { by: "a user, while the node was down" }),
+    });
+    this.#values = new ValuePublisher({ ...components, values: () => this.#runtimeValues() });
+    this.#ruleDevices = new RuleDevices({
+      ...components,
+      apply: (...change) => this.#applyRuleDevice(...change),
     });
   }
 
   /** Returns once the devices are known. They show as `unknown` until the pins are ready. */
   async start(): Promise<void> {
     await this.#definitions.load();
-    await this.#saved.load(this.records().map(({ id }) => id));
+    await this.#saved.load((id) => isRuleDeviceId(id) || this.records().some((record) => record.id === id));
+    this.#components.catalog.refresh();
     this.#recordsAtStart = this.records();
     for (const record of this.records()) void this.#add(record).start("restart");
+    this.#ruleDevices.start();
     const copied = this.#components.copiedCard();
     if (copied !== undefined) this.#distrustOutputs(copied.newerCopy);
     void this.#changes.always(() => this.#releaseUnused());
     this.#publisher.start();
+    void this.#components.rulesStarted().then(() => {
+      if (this.#stopping.signal.aborted) return;
+      this.#areRulesStarted = true;
+      this.#values.start();
+      void this.#publisher.publish();
+    });
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is shutting down"));
     this.#publisher.stop();
+    this.#values.stop();
+    this.#ruleDevices.stop();
     const stopDevices = () => Promise.all(Array.from(this.#running.values(), (device) => device.stop()));
     await stopDevices();
     // A change that was under way may have started one more.
@@ -119,9 +166,9 @@ export class LocalDevices implements Service {
     return this.#definitions.records;
   }
 
-  /** Includes the devices with `isMissing`. */
+  /** Includes the devices with `isMissing`, and those of rules. */
   listed(): readonly DeviceRecord[] {
-    return [...this.records(), ...this.#definitions.missing];
+    return [...this.#active(), ...this.#definitions.missing];
   }
 
   /** @returns undefined if this node has no such device */
@@ -130,7 +177,7 @@ export class LocalDevices implements Service {
   }
 
   metrics(): MetricFamily[] {
-    return deviceMetrics(this.records().map((record) => this.#owned(record)));
+    return deviceMetrics(this.#active().map((record) => this.#owned(record)));
   }
 
   answerStates(request: IncomingRequest): Promise<Uint8Array> {
@@ -152,13 +199,18 @@ export class LocalDevices implements Service {
   create(
     name: string,
     settings: DeviceSettings,
-    { beginChange, by, movedFrom }: Creation,
+    { beginChange, by, movedFrom, requester, values }: Creation,
   ): Promise<OwnedDevice> {
     return this.#change(async () => {
       beginChange?.();
-      const { newId, sensors } = this.#components;
+      demandAll(requester, rightsToSave(settings));
       this.#checkRoomFor(name, movedFrom);
-      const record = { id: newId(), name, revision: 1, ...(await planDevice(settings, sensors)) };
+      const record = {
+        id: this.#components.newId(),
+        name,
+        revision: 1,
+        ...(await this.#plan(name, settings)),
+      };
       await this.#checkWiring(record, movedFrom);
       await this.#definitions.ensureFile();
       try {
@@ -168,31 +220,42 @@ export class LocalDevices implements Service {
         await this.#releaseUnused();
         throw error;
       }
-      await this.#add(record).start("off");
+      await this.#startNew(record, values);
       await this.#announce("created", record, by);
       return this.#owned(record);
     });
   }
 
   /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
-  update(update: DeviceUpdate, by: string, beginChange?: BeginChange): Promise<OwnedDevice> {
+  update(update: DeviceUpdate, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
     return this.#change(async () => {
       beginChange?.();
       const [before, device] = this.#require(update.name);
       const settings = withStoredUnits(before.settings, updatedSettings(before.settings, update), update);
-      if (isDeepStrictEqual(settings, before.settings) && !setsCount(update)) return this.#owned(before);
-      const plan = await planDevice(settings, this.#components.sensors);
+      demandAll(requester, [...rightsToDelete(before.settings), ...rightsToSave(settings)]);
+      // Saving a failed thermostat again accepts a change of its sensor.
+      const isRetry = settings.kind === "thermostat" && device.state.status === "failed";
+      if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
+        return this.#owned(before);
+      const plan = await this.#plan(before.name, settings);
       const record = { id: before.id, name: before.name, revision: before.revision + 1, ...plan };
       const edit = editOf(before, record, update);
-      if (edit.changesOnlyLabels) await this.#replace(record);
-      else await this.#keepingDriver(before, record, () => this.#reconfigure(device, before, record, edit));
+      if (edit.changesOnlyLabels && !isRetry) await this.#replace(record);
+      else {
+        await this.#checkWiring(record);
+        const steps = {
+          replace: (next: DeviceRecord) => this.#replace(next),
+          releaseUnused: () => this.#releaseUnused(),
+        };
+        await reconfigure({ ...this.#deviceComponents(), ...steps }, { device, before, record, edit });
+      }
       await this.#announce("updated", record, by);
       return this.#owned(record);
     });
   }
 
   /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
-  delete(name: string, by: string, beginChange?: BeginChange): Promise<void> {
+  delete(name: string, { beginChange, by, requester }: Change): Promise<void> {
     return this.#change(async () => {
       beginChange?.();
       const missing = this.#findMissing(name);
@@ -202,6 +265,7 @@ export class LocalDevices implements Service {
         return;
       }
       const [record, device] = this.#require(name);
+      demandAll(requester, rightsToDelete(record.settings));
       const isInterlocked = record.settings.interlock !== undefined;
       try {
         if (isInterlocked) await device.stop().then(() => device.releaseInterlock());
@@ -213,10 +277,8 @@ export class LocalDevices implements Service {
       await device.stop();
       this.#running.delete(name);
       await this.#releaseUnused();
-      device.close();
       this.#saved.delete(record.id);
-      this.#log.reset();
-      this.#components.onState(name, UNKNOWN);
+      this.#retire(name, device);
       await this.#announce("deleted", record, by);
     });
   }
@@ -242,12 +304,81 @@ export class LocalDevices implements Service {
     return this.#change(() => this.#listAsMissing([]));
   }
 
-  #distrustOutputs(newerCopy: NewerCopy | undefined): void {
-    const newer = newerCopy?.all(devicesCollection);
-    for (const record of this.records()) {
-      const hold = newer !== undefined && isOutdated(record, this.#recordsAtStart, newer);
+  #distrustOutputs(newerCopy: NewerCopy | undefined, records = this.#active()): void {
+    const newer = newerCopy?.all(devicesCollection) ?? [];
+    for (const record of records) {
+      const hold =
+        newerCopy !== undefined &&
+        (isOutdated(record, this.#recordsAtStart, newer) ||
+          (this.#isFromCard(record) && hasOutdatedValues(record, this.#saved.get(record.id), newerCopy)));
       this.#running.get(record.name)?.distrustCard({ hold });
     }
+  }
+
+  #isFromCard(record: DeviceRecord): boolean {
+    return record.definedByRule !== undefined || this.#recordsAtStart.includes(record);
+  }
+
+  /** The devices that run. */
+  #active(): readonly DeviceRecord[] {
+    return [...this.records(), ...this.#ruleDevices.records];
+  }
+
+  #runtimeValues(): Map<string, RuntimeValues | undefined> {
+    const valuesOf = (record: DeviceRecord) =>
+      runtimeValuesOf(record, this.#owned(record).state, this.#saved.get(record.id));
+    return new Map(
+      this.#active()
+        .filter(hasRuntimeValues)
+        .map((record) => [record.id, valuesOf(record)]),
+    );
+  }
+
+  async #plan(name: string, settings: DeviceSettings): Promise<DevicePlan> {
+    const { catalog, clock, devices, network, sensors } = this.#components;
+    const isKnown = () => settings.sensor === undefined || catalog.find(settings.sensor) !== undefined;
+    if (!isKnown()) {
+      const observe = (wake: () => void) => catalog.observe(() => void (isKnown() && wake()));
+      await sleepUntilWoken(clock, SENSOR_VISIBLE_WITHIN_MS, observe, this.#stopping.signal);
+    }
+    return planDevice(settings, {
+      sensors,
+      self: { name, node: network.self },
+      devices: () => devices.list(),
+    });
+  }
+
+  async #startNew(record: DeviceRecord, values: RuntimeValues | undefined): Promise<void> {
+    const isSwitch = record.settings.virtual === true;
+    const isKept = values !== undefined && !isSwitch && hasRuntimeValues(record);
+    if (isKept) this.#saved.set(record.id, { runtime: values });
+    const device = this.#add(record);
+    await device.start("off");
+    if (isKept) await this.#saved.saveNow();
+    if (isSwitch && values?.value === 1 && values.until === undefined)
+      await device.operate({ value: "on" }, { type: "restart" });
+  }
+
+  #applyRuleDevice(before: DeviceRecord | undefined, after: DeviceRecord | undefined): void {
+    let device = before && this.#running.get(before.name);
+    if (before !== undefined && device !== undefined && before.name !== after?.name) {
+      this.#running.delete(before.name);
+      if (after === undefined) this.#saved.delete(before.id);
+      this.#retire(before.name, device);
+      device = undefined;
+    }
+    if (after !== undefined) {
+      void (device ?? this.#add(after)).start("keep", after);
+      if (!this.#areRulesStarted) this.#distrustOutputs(this.#components.copiedCard()?.newerCopy, [after]);
+    }
+    void this.#publisher.publish();
+  }
+
+  #retire(name: string, device: RunningDevice): void {
+    device.close();
+    this.#log.reset();
+    this.#values.request();
+    this.#components.onState(name, UNKNOWN);
   }
 
   async #listAsMissing(missing: readonly DeviceRecord[]): Promise<void> {
@@ -265,67 +396,6 @@ export class LocalDevices implements Service {
     return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
   }
 
-  /** Keeps an unchanged sensor open during `work`, because removing its overlay would interrupt other sensors. */
-  async #keepingDriver(before: DeviceRecord, after: DeviceRecord, work: () => Promise<void>): Promise<void> {
-    const [old, source] = [before, after].map(({ settings }) =>
-      settings.kind === "sensor" ? sourceOf(settings) : undefined,
-    );
-    if (source === undefined || !isDeepStrictEqual(source, old)) return work();
-    const sensor = await this.#components.sensors.open(source);
-    try {
-      await work();
-    } finally {
-      // A shutdown must not wait for the root helper.
-      if (!this.#stopping.signal.aborted) await sensor.close();
-    }
-  }
-
-  async #reconfigure(
-    device: RunningDevice,
-    before: DeviceRecord,
-    record: DeviceRecord,
-    edit: Edit,
-  ): Promise<void> {
-    await this.#checkWiring(record);
-    // Wiring on another pin is tried first, so that a refusal leaves the device undisturbed.
-    const needsPinBack = before.resource === record.resource && !edit.isSameWiring;
-    let isStopped = false;
-    const stop = () => {
-      isStopped = true;
-      return device.stop();
-    };
-    let isOff = false;
-    const giveUpPin = async () => {
-      isOff = true;
-      await stop();
-      await device.releaseInterlock();
-    };
-    try {
-      if (needsPinBack) await giveUpPin();
-      await this.#reservations.hold(record.name, record);
-      if (before.resource !== record.resource && before.settings.interlock !== undefined) await giveUpPin();
-      if (edit.changesMeaning) {
-        // Stop before the new settings are visible, or observers would mistake the last values for new ones.
-        await stop();
-        device.forgetState();
-      }
-      await this.#replace(record);
-    } catch (error) {
-      await this.#releaseUnused();
-      if (isStopped && edit.changesMeaning) device.forgetState();
-      if (isStopped) await device.start(isOff ? "off" : "keep");
-      throw error;
-    }
-    await stop();
-    await this.#releaseUnused();
-    // Saving new settings ends the hold after an old card, as when the newer ones are restored.
-    const { isHeld: _isHeld, ...saved } = this.#saved.get(record.id);
-    this.#saved.set(record.id, edit.dropsSavedState ? {} : saved);
-    await device.start(edit.keepsOutput ? "keep" : "off", record);
-    // A counter's new total must not be undone by a power cut.
-    await this.#saved.saveNow();
-  }
-
   #change<T>(work: () => Promise<T>): Promise<T> {
     return this.#changes.run(() => {
       this.#stopping.signal.throwIfAborted();
@@ -338,17 +408,22 @@ export class LocalDevices implements Service {
       this.#components.onState(current.name, state);
       this.#log.add(current.name, { ...state, units: unitsOf(current) });
       this.#events.stateChanged(current, state, before);
+      if (hasRuntimeValues(current)) this.#values.request();
     };
-    const parts = {
+    const device = new RunningDevice({ ...this.#deviceComponents(), report }, record);
+    this.#running.set(record.name, device);
+    return device;
+  }
+
+  #deviceComponents(): Omit<RunningDeviceComponents, "report"> & { readonly saved: SavedStates } {
+    const shutdown = this.#stopping.signal;
+    return {
+      ...this.#components,
       interlocks: this.#interlocks,
       reservations: this.#reservations,
       saved: this.#saved,
-      shutdown: this.#stopping.signal,
-      report,
+      shutdown,
     };
-    const device = new RunningDevice({ ...this.#components, ...parts }, record);
-    this.#running.set(record.name, device);
-    return device;
   }
 
   #replace(record: DeviceRecord): Promise<void> {
@@ -356,7 +431,8 @@ export class LocalDevices implements Service {
   }
 
   #require(name: string): readonly [DeviceRecord, RunningDevice] {
-    const record = this.records().find((each) => each.name === name);
+    const record = this.#active().find((each) => each.name === name);
+    if (record?.definedByRule !== undefined) throw deviceIsDefinedByRule(name, record.definedByRule);
     const device = this.#running.get(name);
     if (record === undefined || device === undefined) throw this.#notRunning(name);
     return [record, device];
@@ -400,4 +476,8 @@ export class LocalDevices implements Service {
   #owned(record: DeviceRecord): OwnedDevice {
     return { record, state: this.stateOf(record.name) ?? UNKNOWN };
   }
+}
+
+function demandAll(requester: Requester | undefined, rights: readonly Access[]): void {
+  if (requester !== undefined) for (const access of rights) demand(requester, access);
 }

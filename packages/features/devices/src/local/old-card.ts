@@ -23,7 +23,7 @@ export function missingDevices(
 ): readonly DeviceRecord[] {
   const byName = new Map(newer.map((record) => [record.name, record]));
   return [...byName.values()]
-    .filter(({ name }) => !isTaken(name))
+    .filter(({ definedByRule, name }) => definedByRule === undefined && !isTaken(name))
     .slice(0, MAX_DEVICES_PER_NODE)
     .map((record) => ({ ...record, isMissing: true }));
 }

@@ -7,6 +7,8 @@ import { type Deletion, type DeviceRecord, deletionsCollection, devicesCollectio
 export interface PublisherComponents
   extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random"> {
   readonly deletions: Pick<Deletions, "problemOf">;
+  /** Until the rules have started, their devices are unknown, and must stay published. */
+  readonly areRulesStarted: () => boolean;
   readonly records: () => readonly DeviceRecord[];
   readonly remove: (record: DeviceRecord) => Promise<void>;
 }
@@ -55,10 +57,14 @@ export class Publisher {
   }
 
   async #publish(): Promise<void> {
-    const { documents, records } = this.#components;
+    const { areRulesStarted, documents } = this.#components;
     const byName = (list: readonly DeviceRecord[]) =>
       Object.fromEntries(list.map((each) => [each.name, each]));
     const published = documents.own.collection(devicesCollection).all();
+    const awaited = areRulesStarted()
+      ? []
+      : published.filter(({ definedByRule }) => definedByRule !== undefined);
+    const records = () => [...awaited, ...this.#components.records()];
     if (canonicalJson(byName(published)) === canonicalJson(byName(records()))) return;
     await documents.own.transact((transaction) => {
       const names = new Set(records().map(({ name }) => name));
@@ -82,7 +88,9 @@ export class Publisher {
 
   async #take(deletion: Deletion): Promise<void> {
     const { deletions, documents, logger, records, remove } = this.#components;
-    const record = records().find(({ id }) => id === deletion.id);
+    const record = records().find(
+      ({ definedByRule, id }) => id === deletion.id && definedByRule === undefined,
+    );
     if (record !== undefined) {
       if ((await deletions.problemOf(deletion)) === undefined) await remove(record);
       else

@@ -8,9 +8,9 @@ import {
 import type { CallOrigin } from "@pi-controller/procedures";
 import { attemptEach, Reconciler, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { DevicePlan, PinTerms } from "../kinds/kind.ts";
 import type { DevicePins, DevicesContext, PinOwner } from "../ports.ts";
-import { type DevicePlan, fieldOf } from "./plan.ts";
-import { type PinTerms, termsOf } from "./signals.ts";
+import { fieldOf, termsOf } from "./plan.ts";
 
 /** A device's reserved pin or bus address. */
 export interface HeldPin {

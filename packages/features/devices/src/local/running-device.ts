@@ -1,18 +1,14 @@
 import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
 import { abortable, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import { isOutput } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 import { UNKNOWN } from "../states.ts";
-import { binaryInput } from "./binary-input.ts";
-import { type Driver, failedState, problemOf } from "./driver.ts";
-import { type ControllerComponents, OutputController, type OutputStart } from "./output/controller.ts";
-import { PulseCounter } from "./pulse-counter.ts";
+import { type Controller, type Driver, failedState, type OutputStart, problemOf } from "./driver.ts";
+import { NO_PIN, type RunnerComponents, runners } from "./drivers.ts";
 import type { HeldPin, Reservations } from "./reservations.ts";
-import { SensorPoller } from "./sensor-poller.ts";
 import { signalOf } from "./signals.ts";
 
-export interface RunningDeviceComponents extends Omit<ControllerComponents, "report"> {
+export interface RunningDeviceComponents extends Omit<RunnerComponents, "report" | "reservations"> {
   readonly reservations: Pick<Reservations, "hold" | "lastStopMs">;
   readonly report: (device: DeviceRecord, state: DeviceState, before: DeviceState) => void;
 }
@@ -31,8 +27,7 @@ export class RunningDevice {
   #driver: Driver | undefined;
   /** Set if the card turned out to be old while no driver was running. The next driver is told. */
   #isCardDistrusted = false;
-  /** Outlives the drivers, so that commands and limits survive a change of settings or a fault. */
-  #output: OutputController | undefined;
+  #controller: Controller | undefined;
   #running = new AbortController();
 
   constructor(components: RunningDeviceComponents, record: DeviceRecord) {
@@ -49,12 +44,13 @@ export class RunningDevice {
   start(start: OutputStart, record = this.#record): Promise<void> {
     if (record.settings.kind !== this.#record.settings.kind) this.close();
     this.#record = record;
-    if (isOutput(record.settings.kind)) {
-      this.#output ??= new OutputController(
+    const runner = runners[record.settings.kind];
+    if ("controller" in runner) {
+      this.#controller ??= runner.controller(
         { ...this.#components, report: (state) => this.#show(state) },
         record,
       );
-      this.#output.configure(record, start);
+      this.#controller.configure(record, start);
     }
     this.#running = new AbortController();
     return this.#queue.always(() => this.#open(start));
@@ -76,7 +72,7 @@ export class RunningDevice {
    * @throws MeshError FAILED_PRECONDITION if it does not go off
    */
   async releaseInterlock(): Promise<void> {
-    if (this.#output?.holdsInterlock !== true) return;
+    if (this.#controller?.holdsInterlock !== true) return;
     const { name, settings } = this.#record;
     try {
       const pin = await this.#components.reservations.hold(name, this.#record);
@@ -95,8 +91,8 @@ export class RunningDevice {
 
   /** For a device that was stopped for good, and whose pin was released. */
   close(): void {
-    this.#output?.close();
-    this.#output = undefined;
+    this.#controller?.close();
+    this.#controller = undefined;
   }
 
   /** For a stopped device whose next values will not be comparable with its last. */
@@ -106,18 +102,18 @@ export class RunningDevice {
 
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const { name, settings } = this.#record;
-    if (this.#output !== undefined) return this.#output.operate(command, actor);
-    throw fieldError(`${name} is a ${settings.kind}`, "name", "only a switch, dimmer or servo can be set");
+    if (this.#controller !== undefined) return this.#controller.operate(command, actor);
+    throw fieldError(`${name} is a ${settings.kind}`, "name", "must be a device that can be set");
   }
 
   /** See `DeviceDirectory.catchUpOnOff`. */
   catchUpOnOff(dueAtMs: number, actor: Actor): void {
-    this.#output?.catchUpOnOff(dueAtMs, actor);
+    this.#controller?.catchUpOnOff?.(dueAtMs, actor);
   }
 
-  /** See `OutputController.distrustCard`. */
+  /** See `Controller.distrustCard`. */
   distrustCard(options: { readonly hold: boolean }): void {
-    this.#output?.distrustCard(options);
+    this.#controller?.distrustCard(options);
     if (this.#driver === undefined) this.#isCardDistrusted = true;
     else this.#driver.distrustCard?.();
   }
@@ -127,27 +123,25 @@ export class RunningDevice {
     const { signal } = this.#running;
     if (signal.aborted) return;
     try {
-      const pin = await abortable(reservations.hold(this.#record.name, this.#record), signal);
+      const pin = (await abortable(reservations.hold(this.#record.name, this.#record), signal)) ?? NO_PIN;
       const driver = this.#createDriver(pin, start);
+      if (driver === undefined) return;
       this.#driver = driver;
       if (this.#isCardDistrusted) driver.distrustCard?.();
       this.#isCardDistrusted = false;
-      if (pin !== undefined) this.#listenTo(pin, driver);
+      this.#listenTo(pin, driver);
       await driver.start();
     } catch (error) {
       await this.#fail(error);
     }
   }
 
-  #createDriver(pin: HeldPin | undefined, start: OutputStart): Driver {
+  #createDriver(pin: HeldPin, start: OutputStart): Driver | undefined {
     const record = this.#record;
-    const { kind } = record.settings;
+    const runner = runners[record.settings.kind];
+    if ("controller" in runner) return this.#controller?.driverFor?.(pin, start, this.#running.signal);
     const components = { ...this.#components, record, report: (state: DeviceState) => this.#show(state) };
-    if (kind === "sensor" || pin === undefined) return new SensorPoller(components);
-    if (this.#output !== undefined) return this.#output.driverFor(pin, start, this.#running.signal);
-    return kind === "counter"
-      ? new PulseCounter(components, pin)
-      : binaryInput(components, pin, { before: this.#state, isRestart: start === "restart" });
+    return runner.driver(components, { pin, before: this.#state, isRestart: start === "restart" });
   }
 
   #listenTo(pin: HeldPin, driver: Driver): void {
@@ -166,7 +160,7 @@ export class RunningDevice {
   async #fail(error: unknown): Promise<void> {
     await this.#closeDriver();
     if (this.#running.signal.aborted) return;
-    this.#output?.fail(error);
+    this.#controller?.fail?.(error);
     this.#show(failedState(error, this.#components.now()));
     this.#retry.set(RETRY_MS);
   }

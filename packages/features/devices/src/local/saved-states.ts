@@ -1,8 +1,9 @@
 import { actorSchema } from "@pi-controller/device-model";
-import { RateLimiter, Reconciler, SingleTimer } from "@pi-controller/runtime";
+import { RateLimiter, Reconciler, SingleTimer, sleep } from "@pi-controller/runtime";
 import { MeshError, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DevicesContext, TextFile } from "../ports.ts";
+import { runtimeValuesSchema } from "../records.ts";
 import { isOn } from "./signals.ts";
 
 const savedOutputSchema = z.object({
@@ -37,6 +38,8 @@ const savedStateSchema = z.object({
   /** The output stays off until a person operates it, because it comes from an old card. */
   isHeld: z.literal(true).optional(),
   counter: savedCounterSchema.optional(),
+  /** Of a number or a thermostat. */
+  runtime: runtimeValuesSchema.optional(),
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
 
@@ -63,6 +66,9 @@ export class SavedStates {
   /** The states that are on disk, or being written. */
   #stored = new Map<string, SavedState>();
   #isDirty = false;
+  /** Set while `flushSoon` waits. */
+  #nextTurn: Promise<void> | undefined;
+  readonly #stopped = new AbortController();
 
   constructor(components: SavedStatesComponents) {
     const { clock } = components;
@@ -75,12 +81,12 @@ export class SavedStates {
     this.#throttleTimer = new SingleTimer(clock, () => void this.saveNow());
   }
 
-  /** Drops the states of all other devices. */
-  async load(ids: readonly string[]): Promise<void> {
+  /** @param isKept whether a device with this id still exists */
+  async load(isKept: (id: string) => boolean): Promise<void> {
     const { logger, statesFile } = this.#components;
     const stored = fileSchema.safeParse(parseJson((await statesFile.read()) ?? "{}")).data;
     if (stored === undefined) logger.warn({}, "The saved device states are damaged, and were reset");
-    this.#states = new Map(Object.entries(stored ?? {}).filter(([id]) => ids.includes(id)));
+    this.#states = new Map(Object.entries(stored ?? {}).filter(([id]) => isKept(id)));
     this.#stored = new Map(this.#states);
   }
 
@@ -96,7 +102,9 @@ export class SavedStates {
   }
 
   delete(id: string): void {
-    this.#states.delete(id);
+    if (!this.#states.delete(id)) return;
+    this.#hasChanges = true;
+    this.#lazyTimer.ensure(LAZY_SAVE_MS);
   }
 
   /** Resolves when everything is on the disk. Never rejects: a failed save is retried. */
@@ -110,6 +118,22 @@ export class SavedStates {
   async flush(): Promise<void> {
     await this.saveNow();
     if (this.#isDirty) throw new MeshError("UNAVAILABLE", "Could not save the device states");
+  }
+
+  /** Like `flush`, but on a busy node it waits up to five seconds, so that many changes share one write. */
+  async flushSoon(): Promise<void> {
+    const { clock } = this.#components;
+    const waitMs = this.#nextTurn === undefined ? this.#limiter.take("", clock.monotonic()) : 0;
+    if (waitMs > 0) {
+      this.#nextTurn = sleep(clock, Math.ceil(waitMs), this.#stopped.signal)
+        .catch(() => undefined)
+        .then(() => {
+          this.#nextTurn = undefined;
+          this.#limiter.take("", clock.monotonic());
+        });
+    }
+    await this.#nextTurn;
+    await this.flush();
   }
 
   /** Like `saveNow`, but on a busy node it puts off changes whose loss cannot leave the output on for too long. */
@@ -130,6 +154,7 @@ export class SavedStates {
   async stop(): Promise<void> {
     this.#lazyTimer.cancel();
     this.#throttleTimer.cancel();
+    this.#stopped.abort();
     this.#writer.stop();
     await this.#writer.settled();
     this.#takeChanges();

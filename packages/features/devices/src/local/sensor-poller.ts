@@ -2,8 +2,8 @@ import type { DeviceState, OpenSensor } from "@pi-controller/device-model";
 import { abortable, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { settingDefaults } from "../contract/index.ts";
+import { sourceOf } from "../kinds/sensor.ts";
 import { type Driver, type DriverComponents, failedState, tidy, timestamp } from "./driver.ts";
-import { sourceOf } from "./plan.ts";
 import { Reliability } from "./reliability.ts";
 
 /** Enough to bind a driver and to retry a DHT22. */

@@ -1,51 +1,10 @@
-// Translates devices into the terms of pins.
-import type { GpioMode, GpioValue, ReservationRequest } from "@pi-controller/hardware/schemas";
+// Translates the values of outputs into the terms of pins.
+import type { GpioValue } from "@pi-controller/hardware/schemas";
 import { type DeviceSettings, settingDefaults } from "../contract/index.ts";
-import type { DevicePlan } from "./plan.ts";
-
-export type PinTerms = Pick<ReservationRequest, "mode" | "onExpire" | "powerMilliwatts" | "resource">;
+import { SERVO_HZ } from "../kinds/outputs.ts";
 
 /** In the unit of the output's channel. Null for a servo without a signal, whose angle is unknown. */
 export type OutputValue = number | null;
-
-const SERVO_HZ = 50;
-
-/** @returns undefined for a 1-Wire or DHT sensor: its kernel driver needs the line, so nobody else can request it */
-export function termsOf({ resource, settings }: DevicePlan): PinTerms | undefined {
-  const { activeLow = false, kind, powerMilliwatts = 0 } = settings;
-  const terms = (mode: GpioMode, onExpire: PinTerms["onExpire"]) => ({
-    resource,
-    mode,
-    onExpire,
-    powerMilliwatts,
-  });
-  const pwm = { kind: "pwm", method: "auto", inverted: false } as const;
-  switch (kind) {
-    case "switch":
-      return terms({ kind: "output", activeLow, drive: "push-pull", initial: "low" }, "low");
-    case "dimmer": {
-      // The duty cycle is inverted here and not by the driver, because some PWM channels drop their polarity in the safe state.
-      const { frequencyHz = settingDefaults.frequencyHz } = settings;
-      return terms({ ...pwm, frequencyHz, dutyCycle: Number(activeLow) }, activeLow ? "high" : "low");
-    }
-    case "servo":
-      return terms({ ...pwm, frequencyHz: SERVO_HZ, dutyCycle: 0 }, "low");
-    case "contact":
-    case "button":
-    case "counter":
-      return terms(inputMode(kind, settings), "input");
-    case "sensor": {
-      const bus = (["i2c", "spi"] as const).find((each) => resource.startsWith(each));
-      return bus && terms({ kind: bus }, "input");
-    }
-  }
-}
-
-function inputMode(kind: keyof typeof settingDefaults.debounceMs, settings: DeviceSettings): GpioMode {
-  const { pull = settingDefaults.pull, debounceMs = settingDefaults.debounceMs[kind] } = settings;
-  const { activeLow = pull !== "down" } = settings;
-  return { kind: "input", pull, activeLow, debounceMs, edges: kind === "counter" ? "rising" : "both" };
-}
 
 export function isOn({ value }: { readonly value: OutputValue }): boolean {
   return value !== null && value !== 0;

@@ -2,15 +2,16 @@ import { isDeepStrictEqual } from "node:util";
 import type { DeviceState } from "@pi-controller/device-model";
 import { type Service, sleep, sleepUntilWoken } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { DeviceCatalog } from "../catalog.ts";
+import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
+import type { RuntimeValues } from "../records.ts";
 import { UNKNOWN } from "../states.ts";
 import { requestStates, type StatesAnswer, unitsOf, unreachableState } from "./protocol.ts";
 
 export interface RemoteStatesComponents
-  extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network"> {
-  readonly catalog: Pick<DeviceCatalog, "find">;
+  extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network" | "now"> {
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "valuesOf">;
   readonly onState: (node: NodeId, name: string, state: DeviceState) => void;
 }
 
@@ -21,11 +22,15 @@ const RETRY_MS = 1_000;
 interface Received {
   readonly state: DeviceState;
   readonly units: string | undefined;
+  /** What was published of a virtual device when its node stopped answering. */
+  readonly published?: RuntimeValues | undefined;
 }
 
 interface Followed {
   readonly node: NodeId;
   readonly states: Map<string, Received>;
+  /** The states of its virtual devices while it does not answer, with their last values. */
+  readonly remembered: Map<string, DeviceState>;
   readonly ended: AbortController;
   readonly firstOutcome: PromiseWithResolvers<void>;
   /** Set while the node does not answer. */
@@ -54,7 +59,9 @@ export class RemoteStates implements Service {
   stateOf(node: NodeId, name: string): DeviceState | undefined {
     const followed = this.#followed.get(node);
     const received = followed?.states.get(name);
-    return followed?.unreachable ?? (received && this.#usable(name, received));
+    return (
+      followed?.remembered.get(name) ?? followed?.unreachable ?? (received && this.#usable(name, received))
+    );
   }
 
   /** Follows exactly these nodes from now on. */
@@ -76,7 +83,13 @@ export class RemoteStates implements Service {
 
   #begin(node: NodeId): void {
     const ended = new AbortController();
-    const followed: Followed = { node, states: new Map(), ended, firstOutcome: Promise.withResolvers() };
+    const followed: Followed = {
+      node,
+      states: new Map(),
+      remembered: new Map(),
+      ended,
+      firstOutcome: Promise.withResolvers(),
+    };
     this.#followed.set(node, followed);
     this.#poll(followed).catch((error: unknown) => {
       if (!ended.signal.aborted) this.#components.logger.error({ error, node }, "Failed to watch devices");
@@ -113,6 +126,7 @@ export class RemoteStates implements Service {
   #take(followed: Followed, answer: StatesAnswer): void {
     const { node, states } = followed;
     followed.unreachable = undefined;
+    followed.remembered.clear();
     const before = answer.isComplete ? new Map(states) : undefined;
     if (answer.isComplete) states.clear();
     for (const [name, { units, ...received }] of answer.states) {
@@ -136,12 +150,39 @@ export class RemoteStates implements Service {
   }
 
   #lose(followed: Followed): void {
-    const state = unreachableState(this.#components, followed.node);
+    const { catalog, onState } = this.#components;
+    const { node, remembered, states } = followed;
+    const state = unreachableState(this.#components, node);
     // A node that is not responding may be found to be down later.
-    if (followed.unreachable?.problem === state.problem) return;
-    followed.unreachable = state;
-    for (const name of followed.states.keys()) {
-      this.#components.onState(followed.node, name, followed.unreachable);
+    const isNews = followed.unreachable?.problem !== state.problem;
+    if (isNews) followed.unreachable = state;
+    // Repeated with each attempt, because a third node may pass on a newer value, and a timed command may end.
+    for (const [entry] of catalog.all().values()) {
+      if (entry.node !== node || entry.info.virtual !== true) continue;
+      const lastValues = this.#lastValues(followed, entry);
+      const known = { ...state, ...(lastValues && { lastValues }) };
+      if (isDeepStrictEqual(known, remembered.get(entry.info.name))) continue;
+      remembered.set(entry.info.name, known);
+      onState(node, entry.info.name, known);
     }
+    if (isNews) for (const name of states.keys()) if (!remembered.has(name)) onState(node, name, state);
+  }
+
+  /** A published value can lag behind one that was received, so it counts only if it has changed since the node was lost. */
+  #lastValues(followed: Followed, entry: CatalogEntry): DeviceState["lastValues"] {
+    const { catalog, now } = this.#components;
+    const { channels, name } = entry.info;
+    const channel = channels[0]?.name ?? "";
+    const published = catalog.valuesOf(entry);
+    const received = followed.states.get(name);
+    if (received !== undefined && !followed.remembered.has(name))
+      followed.states.set(name, { ...received, published });
+    const { state, published: publishedBefore } = followed.states.get(name) ?? {};
+    const isReceived = state?.values[channel] !== undefined && isDeepStrictEqual(published, publishedBefore);
+    const { until, value } = isReceived
+      ? { until: state.until, value: state.values[channel] }
+      : (published ?? {});
+    if (value === undefined) return undefined;
+    return { [channel]: until !== undefined && Date.parse(until) <= now() ? 0 : value };
   }
 }

@@ -128,7 +128,9 @@ function controlOf(
     case "button":
     case "contact":
     case "counter":
+    case "number":
     case "sensor":
+    case "thermostat":
       return undefined;
   }
 }

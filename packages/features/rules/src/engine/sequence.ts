@@ -9,6 +9,8 @@ interface Components {
   /** Runs the actions between two waits. */
   readonly run: (steps: readonly Step[]) => void;
   readonly switchOff: (device: string) => void;
+  /** Whether a device is a number or a thermostat, for which zero is not off, and which no timed command leaves off. */
+  readonly holdsValue: (device: string) => boolean;
   /** Reports the outputs that the remaining actions would switch off. Only called for a rule that waits. */
   readonly onPendingOff: (devices: readonly string[]) => void;
 }
@@ -70,7 +72,11 @@ export class Sequence {
     const devices = this.#actions
       .slice(this.#next ?? this.#actions.length)
       .filter((action) => action.type === "set")
-      .filter(({ forSeconds, value }) => isOff(value) || value === "toggle" || forSeconds !== undefined)
+      .filter(({ device, forSeconds, value }) =>
+        this.#components.holdsValue(device)
+          ? value === "off" && forSeconds === undefined
+          : isOff(value) || value === "toggle" || forSeconds !== undefined,
+      )
       .map(({ device }) => device);
     return [...new Set(devices)];
   }

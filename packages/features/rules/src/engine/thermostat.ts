@@ -1,114 +1,77 @@
-import type { DeviceState, ThermostatDemand } from "@pi-controller/device-model";
-import { Input } from "@pi-controller/device-model/input";
-import { Subscriptions } from "@pi-controller/runtime";
+import {
+  channelOf,
+  describeQuantity,
+  describeSeconds,
+  type ThermostatRule,
+} from "@pi-controller/device-model";
+import { Regulator } from "@pi-controller/device-model/regulator";
 import type { RuleSpec, ThermostatSpec } from "../contract/index.ts";
-import { describeSeconds } from "../describe.ts";
 import { type EngineComponents, outputProblem, type RunningRule } from "./running-rule.ts";
+
+export { SUSPENDED } from "@pi-controller/device-model/regulator";
 
 interface Components extends EngineComponents {
   readonly onFired: () => void;
 }
 
-/** The demand of a thermostat that is enabled but cannot run: its output is off, unless someone sets it. */
-export const SUSPENDED: ThermostatDemand = {
-  type: "thermostat",
-  value: "off",
-  problem: "it is suspended",
-  minOnSeconds: 0,
-  minOffSeconds: 0,
-  overrideSeconds: Infinity,
-};
-
-/** Within the band around the target, the output stays as it is. */
-function valueAt({ hysteresis, mode, target }: ThermostatSpec, reading: number): ThermostatDemand["value"] {
-  const shortfall = mode === "heat" ? target - reading : reading - target;
-  if (shortfall >= hysteresis / 2) return "on";
-  return shortfall <= -hysteresis / 2 ? "off" : "keep";
+/** The enabled thermostats among these rules. */
+export function thermostatRules(specs: readonly RuleSpec[]): ThermostatRule[] {
+  return specs.flatMap(({ displayName, enabled, name, onStale, staleAfterSeconds, thermostat }) =>
+    enabled && thermostat !== undefined
+      ? { name, displayName, settings: { ...thermostat, onStale, staleAfterSeconds } }
+      : [],
+  );
 }
 
-/**
- * An on-off controller. It only states a demand: the output's controller enforces the minimum on and off times, and handles
- * overrides.
- */
+/** A thermostat rule. It runs a regulator, whose target people can change through the rule's device. */
 export class Thermostat implements RunningRule {
   readonly #components: Components;
-  readonly #rule: RuleSpec;
+  readonly #name: string;
   readonly #spec: ThermostatSpec;
-  readonly #input: Input;
-  readonly #subscriptions = new Subscriptions();
-  #output: DeviceState | undefined;
+  readonly #regulator: Regulator;
 
-  constructor(components: Components, rule: RuleSpec, spec: ThermostatSpec) {
+  constructor(components: Components, { name, onStale, staleAfterSeconds }: RuleSpec, spec: ThermostatSpec) {
     this.#components = components;
-    this.#rule = rule;
+    this.#name = name;
     this.#spec = spec;
-    this.#input = new Input(
-      components,
-      {
-        device: spec.sensor,
-        channel: spec.channel,
-        use: "thermostat",
-        staleAfterSeconds: rule.staleAfterSeconds,
-      },
-      { onValue: () => this.#demand(), onLost: () => this.#demand() },
+    this.#regulator = new Regulator(
+      { ...components, onSwitched: components.onFired },
+      { ...spec, onStale, staleAfterSeconds, owner: { type: "rule", name } },
     );
   }
 
   start(): void {
-    const { devices } = this.#components;
-    this.#subscriptions.add(devices.watch([this.#spec.output], (_name, state) => this.#onOutput(state)));
-    this.#demand();
-    this.#input.start();
+    // First, so that it never regulates to a target that someone has replaced.
+    this.#components.devices.attachRegulator(this.#name, this.#regulator);
+    this.#regulator.start();
   }
 
   stop(): void {
-    this.#subscriptions.end();
-    this.#input.stop();
-    this.#components.devices.demand(this.#spec.output, this.#rule.name, undefined);
+    this.#components.devices.attachRegulator(this.#name, undefined);
+    this.#regulator.stop();
   }
 
   problem(): string | undefined {
-    return outputProblem(this.#components, this.#spec.output) ?? this.#input.problem;
+    return outputProblem(this.#components, this.#spec.output) ?? this.#regulator.sensorProblem;
   }
 
   activity(): string | undefined {
-    const { source, text: reason, until } = this.#output?.reason ?? {};
-    const left = until === undefined ? undefined : roughly(Date.parse(until) - this.#components.now());
+    const { devices, now } = this.#components;
+    const { channel, mode, output, sensor } = this.#spec;
+    const { source, text: reason, until } = devices.stateOf(output).reason ?? {};
+    const left = until === undefined ? undefined : roughly(Date.parse(until) - now());
     if ((source === "command" || source === "fallback") && left !== undefined)
       return `Overridden for another ${left}`;
-    const { problem, text } = this.#input;
-    if (text === undefined) return problem === undefined ? "Waiting for the first reading" : undefined;
-    const isOn = isSwitchedOn(this.#output);
-    const doing = `${isOn ? (this.#spec.mode === "heat" ? "Heating" : "Cooling") : "Idle"} at ${text}`;
+    const { isActive, readingText, sensorProblem, target } = this.#regulator;
+    if (typeof target !== "number") return "Switched off";
+    if (readingText === undefined)
+      return sensorProblem === undefined ? "Waiting for the first reading" : undefined;
+    const doing = `${isActive ? (mode === "heat" ? "Heating" : "Cooling") : "Idle"} at ${readingText}`;
     if (source === "shortest-time") return `${doing}; ${reason} ends in ${left}`;
-    return source === "interlock" ? `${doing}; ${this.#spec.output} is held off: ${reason}` : doing;
+    if (source === "interlock") return `${doing}; ${output} is held off: ${reason}`;
+    if (target === this.#spec.target) return doing;
+    return `${doing}; its target is now ${describeQuantity(target, channelOf(devices.get(sensor), channel, "thermostat"))}`;
   }
-
-  #demand(): void {
-    const { minOffSeconds, minOnSeconds, output, overrideSeconds } = this.#spec;
-    const { problem, value: reading } = this.#input;
-    const withoutReading = problem === undefined ? "keep" : this.#rule.onStale;
-    const value = reading === undefined ? withoutReading : valueAt(this.#spec, reading);
-    const limits = { minOnSeconds, minOffSeconds, overrideSeconds };
-    this.#components.devices.demand(output, this.#rule.name, {
-      type: "thermostat",
-      value,
-      problem,
-      ...limits,
-    });
-  }
-
-  #onOutput(state: DeviceState): void {
-    const before = this.#output;
-    this.#output = state;
-    const isOwn = state.changedBy?.type === "rule" && state.changedBy.name === this.#rule.name;
-    if (isOwn && before !== undefined && isSwitchedOn(state) !== isSwitchedOn(before))
-      this.#components.onFired();
-  }
-}
-
-function isSwitchedOn(state: DeviceState | undefined): boolean {
-  return state?.values["on"] === 1;
 }
 
 function roughly(durationMs: number): string {

@@ -85,6 +85,7 @@ export class TriggeredRule implements RunningRule {
       {
         ...components,
         run: (steps) => this.#runSteps(steps),
+        holdsValue: (device) => ["number", "thermostat"].includes(components.devices.get(device)?.kind ?? ""),
         switchOff: (device) => this.#set({ device, value: "off" }),
       },
       actions,

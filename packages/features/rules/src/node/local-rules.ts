@@ -14,6 +14,7 @@ import {
   ruleSpecSchema,
 } from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
+import { thermostatRules } from "../engine/thermostat.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Saved, Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
@@ -94,6 +95,7 @@ export class LocalRules implements Service {
     this.#fromCard = new WeakSet(stored);
     const copy = this.#components.newerCopy();
     if (copy !== undefined) this.#markOutdated(stored, copy);
+    this.#defineThermostats(stored);
     for (const record of stored.toSorted(thermostatsFirst)) this.#activate(record);
     this.#times.check();
     // Outputs wait for the start, and a write to the document can wait for other nodes.
@@ -192,6 +194,7 @@ export class LocalRules implements Service {
       });
       this.#rules.delete(name);
       rule.stop();
+      this.#defineThermostats(this.#recordsExcept(name));
     });
   }
 
@@ -260,6 +263,8 @@ export class LocalRules implements Service {
   async #commit(record: StoredRule): Promise<Saved> {
     const { name } = record.spec;
     await this.#storage.write([...this.#recordsExcept(name), record]);
+    // Before the old version stops, because the change of devices would start it again.
+    this.#defineThermostats([...this.#recordsExcept(name), record]);
     const earlier = this.#rules.get(name);
     earlier?.stop();
     if (earlier?.record.outcomes !== undefined) {
@@ -269,6 +274,10 @@ export class LocalRules implements Service {
     const rule = this.#activate(record);
     await this.#publishOrRetry(record);
     return { rule: rule.view(), revision: record.revision };
+  }
+
+  #defineThermostats(records: readonly StoredRule[]): void {
+    this.#components.devices.defineThermostats(thermostatRules(records.map(({ spec }) => spec)));
   }
 
   #activate(record: StoredRule): LocalRule {

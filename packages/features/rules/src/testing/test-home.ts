@@ -91,6 +91,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       return this.devices.stateOf(name);
     },
     catchUpOnOff: () => {},
+    defineThermostats: () => {},
+    attachRegulator: () => {},
     demand: (name, _rule, demand) => void this.demands.set(name, demand),
   };
 

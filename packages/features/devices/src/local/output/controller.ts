@@ -7,7 +7,13 @@ import type { Demands } from "../../demands.ts";
 import type { DevicesContext, DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
-import { type Driver, type DriverComponents, timestamp } from "../driver.ts";
+import {
+  type Controller,
+  type Driver,
+  type DriverComponents,
+  type OutputStart,
+  timestamp,
+} from "../driver.ts";
 import type { HeldPin } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
 import {
@@ -24,7 +30,7 @@ import type { Interlock, InterlockMember, InterlockStatus, Interlocks } from "./
 import { OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
 import { fullValue, maxOnMsOf, moved, onValueOf, type Position, targetOf } from "./position.ts";
-import { PositionSaver, positionAfterRestart } from "./restart.ts";
+import { afterRestartOf, PositionSaver, positionAfterRestart } from "./restart.ts";
 import { fingerprintOf, type Outcome, stateOf } from "./state.ts";
 
 export interface ControllerComponents
@@ -35,9 +41,6 @@ export interface ControllerComponents
   readonly interlocks: Interlocks;
 }
 
-/** An output's initial state: as its settings say for a restart, off, or its position before the settings changed. */
-export type OutputStart = "restart" | "off" | "keep";
-
 /** How often a stopped or failed output tries to write its resting value, which tells it when it works again. */
 const RETRY_MS = 1_000;
 /** A command is answered after an interlock's dead time if that ends this soon, and otherwise at once. */
@@ -47,7 +50,7 @@ const MAX_ANSWER_DELAY_MS = 3_000;
  * The only writer of a switch, dimmer or servo. Commands and demands change what holds; the controller then computes the value
  * and writes it, so changes in one turn of the event loop reach the pin as one. The pin changes before anything is saved.
  */
-export class OutputController {
+export class OutputController implements Controller {
   readonly #components: ControllerComponents;
   readonly #intent: Intent;
   readonly #pin: OutputPin;
@@ -357,7 +360,7 @@ export class OutputController {
   }
 
   get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {
-    return this.#record.settings.afterRestart ?? settingDefaults.afterRestart;
+    return afterRestartOf(this.#record.settings);
   }
 
   #facts(): Facts {

@@ -195,11 +195,19 @@ function afterShortestTime(
   return { value: position.value, by: wish.by, source: "shortest-time", text, untilMs, overruled: wish };
 }
 
-function wishOf({ problem, rule, value }: Thermostat, position: Position): Decision {
+export function actorOf({ device, rule }: Thermostat): Actor {
+  return device === undefined
+    ? { type: "rule", name: rule }
+    : { type: "rule", name: device, isThermostat: true };
+}
+
+function wishOf(thermostat: Thermostat, position: Position): Decision {
+  const { problem, value } = thermostat;
+  const by = actorOf(thermostat);
   const wantsOn = value === "keep" ? isOn(position) : value === "on";
-  const wants = `thermostat ${rule} wants it ${wantsOn ? "on" : "off"}`;
+  const wants = `thermostat ${by.name} wants it ${wantsOn ? "on" : "off"}`;
   const text = problem === undefined ? wants : `${wants} (${problem})`;
-  return { value: Number(wantsOn), by: { type: "rule", name: rule }, source: "thermostat", text };
+  return { value: Number(wantsOn), by, source: "thermostat", text };
 }
 
 /** "Set by ann" would be wrong for a command that has not switched anything on. */

@@ -11,6 +11,7 @@ import type { DeviceRecord } from "../../records.ts";
 import { isOn, restingValue } from "../signals.ts";
 import { Commands } from "./commands.ts";
 import {
+  actorOf,
   type Command,
   type Decision,
   describeCommand,
@@ -114,7 +115,7 @@ export class Intent {
     if (demand?.type === "standing") this.#keep(rule, demand);
     else this.#release(rule);
     if (demand?.type === "thermostat") this.#regulate(rule, demand);
-    else if (this.#thermostat?.rule === rule) this.#endThermostat(rule);
+    else if (this.#thermostat?.rule === rule) this.#endThermostat();
   }
 
   /** Returns to the position after a restart, unless something newer controls the output. */
@@ -203,10 +204,11 @@ export class Intent {
       commands.end(commands.rest, (command) => !isOn(command) && command.problem === undefined);
   }
 
-  #endThermostat(rule: string): void {
+  #endThermostat(): void {
     if (this.thermostat !== undefined) {
-      const text = `thermostat ${rule} no longer runs`;
-      const rest: Decision = { value: 0, by: { type: "rule", name: rule }, source: "thermostat", text };
+      const by = actorOf(this.thermostat);
+      const text = `thermostat ${by.name} no longer runs`;
+      const rest: Decision = { value: 0, by, source: "thermostat", text };
       this.commands.end(rest);
       this.commands.rest = rest;
       this.#supersededAtMs = Infinity;

@@ -1,8 +1,8 @@
 // An output's value, and how commands translate into one. Times that end in `Ms` are on the process's monotonic clock.
 import type { Actor, DeviceCommand } from "@pi-controller/device-model";
-import { MeshError, problemText } from "@pi-controller/schema";
 import { type DeviceSettings, MAX_DURATION_SECONDS } from "../../contract/index.ts";
 import type { DeviceRecord } from "../../records.ts";
+import { invalidCommand } from "../driver.ts";
 import { isOn, type OutputValue } from "../signals.ts";
 
 /** An output's value, and its cause. */
@@ -63,23 +63,18 @@ export function targetOf(
 ): number {
   const { kind } = record.settings;
   const on = onValueOf(record, current);
-  const words = { on, off: 0, toggle: isOn(current) ? 0 : on };
-  const target = typeof value === "number" ? value : words[value];
+  const words: Readonly<Record<string, number>> = { on, off: 0, toggle: isOn(current) ? 0 : on };
+  const target = typeof value === "number" ? value : (words[value] ?? Number.NaN);
   if (kind === "switch" && target !== 0 && target !== 1)
-    throw invalid("value", "must be on, off, toggle, 0 or 1");
+    throw invalidCommand("value", "must be on, off, toggle, 0 or 1");
   if (!(target >= 0 && target <= fullValue(record))) {
-    throw invalid("value", `must be on, off, toggle or a number from 0 to ${fullValue(record)}`);
+    throw invalidCommand("value", `must be on, off, toggle or a number from 0 to ${fullValue(record)}`);
   }
   if (forSeconds === undefined) return target;
   if (!(forSeconds > 0 && forSeconds <= MAX_DURATION_SECONDS)) {
-    throw invalid("forSeconds", `must be more than 0 and at most ${MAX_DURATION_SECONDS}`);
+    throw invalidCommand("forSeconds", `must be more than 0 and at most ${MAX_DURATION_SECONDS}`);
   }
   if (value === "off" || value === 0)
-    throw invalid("forSeconds", "must be left out when turning a device off");
+    throw invalidCommand("forSeconds", "must be left out when turning a device off");
   return target;
-}
-
-function invalid(field: string, message: string): MeshError {
-  const fields = [{ field, message }];
-  return new MeshError("INVALID_ARGUMENT", `Invalid command: ${problemText(fields)}`, { fields });
 }

@@ -1,7 +1,7 @@
 // Output state that survives a restart. Times that end in `Ms` are on the process's monotonic clock, unless they say
 // otherwise.
 import type { Actor } from "@pi-controller/device-model";
-import { MAX_DURATION_SECONDS } from "../../contract/index.ts";
+import { type DeviceSettings, MAX_DURATION_SECONDS, settingDefaults } from "../../contract/index.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { type DriverComponents, timestamp } from "../driver.ts";
 import type { SavedOutput } from "../saved-states.ts";
@@ -9,6 +9,15 @@ import { isOn, type OutputValue, restingValue } from "../signals.ts";
 import { fullValue, maxOnMsOf, type Position } from "./position.ts";
 
 type Components = Pick<DriverComponents, "clock" | "machineTime" | "now" | "reservations" | "saved">;
+
+/** A virtual switch exists to remember its state. */
+export function afterRestartOf({
+  afterRestart,
+  pulseMs,
+  virtual,
+}: DeviceSettings): NonNullable<DeviceSettings["afterRestart"]> {
+  return afterRestart ?? (virtual === true && pulseMs === undefined ? "last" : settingDefaults.afterRestart);
+}
 
 /**
  * An output's position when its node starts. Time limits keep running while the node is down.
@@ -20,7 +29,7 @@ export function positionAfterRestart(
   record: DeviceRecord,
   lastStopMs: number,
 ): Position {
-  const { afterRestart = "off" } = record.settings;
+  const afterRestart = afterRestartOf(record.settings);
   const saved = components.saved.get(record.id).output;
   const nowMs = components.clock.monotonic();
   const fresh = (value: OutputValue, type: Actor["type"]): Position => {
@@ -29,7 +38,7 @@ export function positionAfterRestart(
   const resting = restingValue(record.settings);
   if (afterRestart === "off") return fresh(resting, "restart");
   if (saved === undefined) return fresh(afterRestart === "on" ? fullValue(record) : resting, "restart");
-  if (lastStopMs > saved.lastStopMs) return fresh(resting, "stop");
+  if (lastStopMs > saved.lastStopMs && record.settings.virtual !== true) return fresh(resting, "stop");
 
   const savedMs = nowMs - elapsedSince(saved.at, clocksOf(components));
   const onSinceMs = isOn(saved) ? savedMs - saved.onForMs : nowMs;

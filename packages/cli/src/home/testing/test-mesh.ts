@@ -1,0 +1,96 @@
+import type { Mesh, Terminal } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { deviceSettingsSchema } from "@pi-controller/devices/contract";
+import { MeshError, type NodeView, type Rule, readLocation } from "@pi-controller/schema";
+import * as z from "zod";
+import { type ApplyOptions, applyHome } from "../apply.ts";
+
+export const nodes = [
+  { id: `12D3KooW${"a".repeat(44)}`, name: "pi-a", membership: { state: "alive" } },
+  { id: `12D3KooW${"b".repeat(44)}`, name: "pi-b", membership: { state: "dead" } },
+] as NodeView[];
+
+const HEADER = Array.from({ length: 28 }, (_, gpio) => ({
+  gpio,
+  reservedFor: null,
+  reservation: gpio === 26 ? "held" : null,
+}));
+
+type Stored = Record<string, unknown> & { name: string };
+
+/** Stores what it is sent. The integration test runs the same commands against real peers. */
+export function createMesh(rights?: readonly Rule[]) {
+  const stored = {
+    devices: new Map<string, Stored>(),
+    rules: new Map<string, Stored>(),
+    jobs: new Map<string, Stored>(),
+  };
+  const writes: string[] = [];
+  let timeZone: unknown;
+  let location: unknown = null;
+  const views = {
+    devices: ({ name, node, ...fields }: Stored) => ({
+      name,
+      node,
+      settings: z.object(deviceSettingsSchema.shape).parse(fields),
+    }),
+    rules: (rule: Stored) => rule,
+    jobs: ({ name, paused, secrets, ...spec }: Stored) => ({
+      ...{ id: name, name, kind: "schedule", state: paused ? "paused" : "scheduled" },
+      ...{ spec: { name, ...spec }, secretNames: Object.keys(secrets as object) },
+    }),
+  };
+  async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
+    if (procedure === "location.set") location = readLocation(String(input["location"]));
+    if (procedure.startsWith("location.")) return { location };
+    if (procedure === "time-zone.set") {
+      timeZone = input["timeZone"];
+      return {};
+    }
+    const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
+    const items = stored[section];
+    const name = (input["id"] as string | undefined) ?? input.name;
+    if (verb === "plan") return {};
+    if (procedure === "pins.show") return { header: HEADER };
+    if (procedure === "pins.get") return { holder: { userName: "ada" } };
+    if (verb === "list") return { items: [...items.values()].map((item) => views[section](item)) };
+    if (verb === "get") return views[section](items.get(name) as Stored);
+    const rival = [...items.values()].find(
+      (item) => item.name !== name && input["gpio"] && item["gpio"] === input["gpio"],
+    );
+    if (rival !== undefined) throw new MeshError("ALREADY_EXISTS", `The pin is used by ${rival.name}`);
+    writes.push(`${procedure} ${name}`);
+    if (verb === "delete") return items.delete(name);
+    return items.set(name, verb === "pause" ? { ...items.get(name), name, paused: true } : input);
+  }
+  const names = {
+    labels: async () => new Map(nodes.map(({ id, name }) => [id, name])),
+    id: async (_: string, text: string) =>
+      nodes.find(({ name }) => name === text)?.id ??
+      Promise.reject(new MeshError("NOT_FOUND", `There is no node called ${text}`)),
+  };
+  const mesh = {
+    call,
+    names,
+    nodes: async () => nodes,
+    rights: async () => rights,
+    timeZone: async () => timeZone,
+  } as unknown as Mesh;
+
+  async function apply(
+    text: string,
+    options: Partial<ApplyOptions> = {},
+    answers: Partial<Terminal> = {},
+    env = {},
+  ) {
+    const { printed, terminal } = testTerminal(answers);
+    writes.length = 0;
+    await applyHome(
+      { env, mesh, terminal },
+      { name: "home.yaml", text },
+      { dryRun: false, prune: false, yes: false, ...options },
+    );
+    return printed.join("");
+  }
+  return { apply, mesh, stored, writes };
+}

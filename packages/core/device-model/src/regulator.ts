@@ -1,0 +1,149 @@
+import type { Clock, Unsubscribe } from "@pi-controller/runtime";
+import type { ThermostatDemand } from "./demand.ts";
+import type { DeviceState } from "./device.ts";
+import type { DeviceDirectory } from "./directory.ts";
+import { Input } from "./input.ts";
+import type { Regulation, RegulatorSettings, Setpoint } from "./thermostat.ts";
+
+export interface RegulatorComponents {
+  readonly clock: Clock;
+  readonly devices: Pick<DeviceDirectory, "demand" | "get" | "observe" | "stateOf" | "watch">;
+  readonly now: () => number;
+  /** Called when it has switched its output. */
+  readonly onSwitched?: () => void;
+}
+
+export interface RegulatorOptions extends RegulatorSettings {
+  readonly owner: { readonly type: "rule" | "device"; readonly name: string };
+  readonly target: Setpoint;
+}
+
+/** The demand of a thermostat that is enabled but cannot run: its output is off, unless someone sets it. */
+export const SUSPENDED: ThermostatDemand = {
+  type: "thermostat",
+  value: "off",
+  problem: "it is suspended",
+  minOnSeconds: 0,
+  minOffSeconds: 0,
+  overrideSeconds: Infinity,
+};
+
+/**
+ * An on-off controller. It only states a demand: the output's controller enforces the minimum on and off times, and handles
+ * overrides, so a new target restarts neither. It cannot be started a second time.
+ */
+export class Regulator implements Regulation {
+  readonly #components: RegulatorComponents;
+  readonly #options: RegulatorOptions;
+  readonly #input: Input;
+  #target: Setpoint;
+  #output: DeviceState | undefined;
+  #listener: (() => void) | undefined;
+  #unwatch: Unsubscribe | undefined;
+
+  constructor(components: RegulatorComponents, options: RegulatorOptions) {
+    const { channel, sensor, staleAfterSeconds } = options;
+    const onInput = () => {
+      this.#demand();
+      this.#listener?.();
+    };
+    this.#components = components;
+    this.#options = options;
+    this.#target = options.target;
+    this.#input = new Input(
+      components,
+      { device: sensor, channel, use: "thermostat", staleAfterSeconds },
+      { onValue: onInput, onLost: onInput },
+    );
+  }
+
+  get target(): Setpoint {
+    return this.#target;
+  }
+
+  get reading(): number | undefined {
+    return this.#input.value;
+  }
+
+  /** Such as "21.5 °C". */
+  get readingText(): string | undefined {
+    return this.#input.text;
+  }
+
+  get sensorProblem(): string | undefined {
+    return this.#input.problem;
+  }
+
+  get isActive(): boolean {
+    return this.#output?.values["on"] === 1;
+  }
+
+  start(): void {
+    const { devices } = this.#components;
+    this.#unwatch = devices.watch([this.#options.output], (_name, state) => this.#onOutput(state));
+    this.#demand();
+    this.#input.start();
+  }
+
+  stop(): void {
+    this.#unwatch?.();
+    this.#unwatch = undefined;
+    this.#input.stop();
+    this.#components.devices.demand(this.#options.output, this.#demandKey, undefined);
+  }
+
+  setTarget(target: Setpoint): void {
+    this.#target = target;
+    this.#demand();
+  }
+
+  listen(listener: (() => void) | undefined): void {
+    this.#listener = listener;
+  }
+
+  /** A device may have the name of a rule that sets the same output. */
+  get #demandKey(): string {
+    const { name, type } = this.#options.owner;
+    return type === "rule" ? name : `device ${name}`;
+  }
+
+  #demand(): void {
+    if (this.#unwatch === undefined) return;
+    const { output, owner } = this.#options;
+    const demand = { ...this.#wish(), ...(owner.type === "device" && { device: owner.name }) };
+    this.#components.devices.demand(output, this.#demandKey, demand);
+  }
+
+  #wish(): ThermostatDemand {
+    const { minOffSeconds, minOnSeconds, onStale, overrideSeconds } = this.#options;
+    const common = { type: "thermostat", minOnSeconds, minOffSeconds, overrideSeconds } as const;
+    if (this.#target === "suspended") return SUSPENDED;
+    // Whoever switches a heater off expects that to happen at once.
+    if (this.#target === "off") return { ...common, value: "off", minOnSeconds: 0 };
+    const { problem, value: reading } = this.#input;
+    const withoutReading = problem === undefined ? "keep" : onStale;
+    const value = reading === undefined ? withoutReading : valueAt(this.#options, this.#target, reading);
+    return { ...common, value, problem };
+  }
+
+  #onOutput(state: DeviceState): void {
+    const wasActive = this.#output === undefined ? undefined : this.isActive;
+    this.#output = state;
+    const { isThermostat = false, name, type } = state.changedBy ?? {};
+    const { owner } = this.#options;
+    const isOwn = type === "rule" && name === owner.name && isThermostat === (owner.type === "device");
+    if (isOwn && wasActive === !this.isActive) this.#components.onSwitched?.();
+    this.#listener?.();
+  }
+}
+
+/** Within the band around the target, the output stays as it is. */
+function valueAt(
+  { hysteresis, mode }: RegulatorSettings,
+  target: number,
+  reading: number,
+): ThermostatDemand["value"] {
+  const shortfall = mode === "heat" ? target - reading : reading - target;
+  if (shortfall >= hysteresis / 2) return "on";
+  return shortfall <= -hysteresis / 2 ? "off" : "keep";
+}

@@ -1,0 +1,36 @@
+// What thermostat rules and thermostat devices have in common. `regulator.ts` runs both.
+
+export interface RegulatorSettings {
+  readonly sensor: string;
+  readonly channel?: string | undefined;
+  readonly output: string;
+  readonly mode: "heat" | "cool";
+  readonly hysteresis: number;
+  readonly minOnSeconds: number;
+  readonly minOffSeconds: number;
+  readonly overrideSeconds: number;
+  readonly onStale: "off" | "on" | "keep";
+  readonly staleAfterSeconds?: number | undefined;
+}
+
+/** A target in the sensor's unit, or none. `suspended` also stops other rules from switching the output on. */
+export type Setpoint = number | "off" | "suspended";
+
+/** A running regulator, as the device that gives it its target sees it. */
+export interface Regulation {
+  /** Undefined before the first reading, and while the sensor is lost. */
+  readonly reading: number | undefined;
+  readonly sensorProblem: string | undefined;
+  /** Whether the output is on. */
+  readonly isActive: boolean;
+  setTarget(target: Setpoint): void;
+  /** Calls back after each reading, and each change of the output. Takes one listener at a time. */
+  listen(listener: (() => void) | undefined): void;
+}
+
+/** An enabled thermostat rule, which appears as a device. */
+export interface ThermostatRule {
+  readonly name: string;
+  readonly displayName?: string | undefined;
+  readonly settings: RegulatorSettings & { readonly target: number };
+}

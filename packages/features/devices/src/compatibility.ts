@@ -1,0 +1,33 @@
+// What release ca314f6b can safely do with a device. It refuses kinds that it does not know, but strips unknown settings.
+import type { DeviceKind } from "@pi-controller/device-model";
+import type { DeviceSettings, SettingName } from "./contract/index.ts";
+
+const RELEASED_KINDS: readonly DeviceKind[] = [
+  "switch",
+  "dimmer",
+  "servo",
+  "contact",
+  "button",
+  "counter",
+  "sensor",
+];
+
+/** Without one of these settings, a device would be a different device. */
+const DEFINING_SETTINGS: readonly SettingName[] = ["virtual"];
+
+/** Without one of these, it would be the same device, but unsafe. */
+const SAFETY_SETTINGS: readonly SettingName[] = ["interlock"];
+
+/** Whether released clients would fail on the device, or export it wrongly. They are not shown it. */
+export function needsNewerClient(settings: DeviceSettings): boolean {
+  return !RELEASED_KINDS.includes(settings.kind) || hasAny(settings, DEFINING_SETTINGS);
+}
+
+/** Whether a node must not run the device after a downgrade. It is stored in a form that the release keeps but cannot read. */
+export function needsNewerNode(settings: DeviceSettings): boolean {
+  return needsNewerClient(settings) || hasAny(settings, SAFETY_SETTINGS);
+}
+
+function hasAny(settings: DeviceSettings, names: readonly SettingName[]): boolean {
+  return names.some((name) => settings[name] !== undefined && settings[name] !== false);
+}

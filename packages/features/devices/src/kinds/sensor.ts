@@ -1,0 +1,67 @@
+import {
+  type Channel,
+  type SensorClaim,
+  type SensorSource,
+  sensorSourceSchema,
+} from "@pi-controller/device-model";
+import { hexByte } from "@pi-controller/hardware/schemas";
+import { type DeviceSettings, settingDefaults } from "../contract/index.ts";
+import { clampDecimals, type DevicePlan, invalid, type Kind, pinTerms, type Surroundings } from "./kind.ts";
+
+export const ONE_WIRE = "1-wire:";
+
+export const sensorKind: Kind = {
+  plan: planSensor,
+  // The kernel driver of a 1-Wire or DHT sensor needs the line, so nobody else can request it.
+  terms(plan) {
+    const bus = (["i2c", "spi"] as const).find((each) => plan.resource.startsWith(each));
+    return bus && pinTerms(plan, { kind: bus }, "input");
+  },
+};
+
+/** @throws MeshError INVALID_ARGUMENT if there is no chip */
+export function sourceOf(settings: DeviceSettings): SensorSource {
+  const { chip } = settings;
+  if (chip === undefined) throw invalid("chip", "is required for a sensor");
+  const fields = Object.entries(settings).filter(([field]) => field in sensorSourceSchema.shape);
+  return { ...Object.fromEntries(fields), chip };
+}
+
+async function planSensor(settings: DeviceSettings, { sensors }: Surroundings): Promise<DevicePlan> {
+  const { channels, claim, minIntervalSeconds, source } = await sensors.describe(sourceOf(settings));
+  const { calibration = {} } = settings;
+  const { intervalSeconds = Math.max(settingDefaults.intervalSeconds.sensor, minIntervalSeconds) } = settings;
+  if (intervalSeconds < minIntervalSeconds) {
+    throw invalid("intervalSeconds", `must be at least ${minIntervalSeconds} for a ${source.chip}`);
+  }
+  const names = channels.map(({ name }) => name);
+  const stray = Object.keys(calibration).find((name) => !names.includes(name));
+  if (stray !== undefined) {
+    throw invalid(
+      `calibration.${stray}`,
+      `is not a channel of a ${source.chip}, which has ${names.join(", ")}`,
+    );
+  }
+  const calibrated = channels.map((channel): Channel => {
+    const { offset = 0, scale = 1, unit = channel.unit } = calibration[channel.name] ?? {};
+    const shift = Math.round(Math.log10(Math.abs(scale)));
+    const decimals = clampDecimals(channel.decimals - shift);
+    if (channel.min === undefined || channel.max === undefined) return { ...channel, unit, decimals };
+    const ends = [channel.min, channel.max].map((end) => Number((end * scale + offset).toPrecision(12)));
+    return { ...channel, unit, decimals, min: Math.min(...ends), max: Math.max(...ends) };
+  });
+  return { settings, channels: calibrated, intervalSeconds, resource: resourceOf(claim) };
+}
+
+function resourceOf(claim: SensorClaim): string {
+  switch (claim.type) {
+    case "i2c":
+      return `i2c-${claim.bus}:${hexByte(claim.address)}`;
+    case "spi":
+      return `spi-${claim.bus}.${claim.chipSelect}`;
+    case "gpio":
+      return `GPIO${claim.gpio}`;
+    case "1-wire":
+      return `${ONE_WIRE}${claim.serial}`;
+  }
+}

@@ -1,0 +1,166 @@
+import {
+  type Channel,
+  channelOf,
+  type DeviceInfo,
+  describeQuantity,
+  type RegulatorSettings,
+} from "@pi-controller/device-model";
+import { MeshError, standardUnit } from "@pi-controller/schema";
+import { type DeviceSettings, type SwitchPoint, scheduleDays, settingDefaults } from "../contract/index.ts";
+import { BINARY, type DevicePlan, invalid, type Kind, NO_RESOURCE, type Surroundings } from "./kind.ts";
+
+/** The default limits of the target, if the configured targets lie within them. */
+const USUAL_LIMITS: Readonly<Record<string, readonly [number, number]>> = {
+  "°C": [5, 30],
+  "°F": [41, 86],
+  "%": [0, 100],
+};
+/** Otherwise, as for a freezer or a sauna, the limits are this far from the configured targets. */
+const LIMIT_MARGIN = 10;
+
+export const thermostatKind: Kind = {
+  plan(settings, surroundings) {
+    if (targetsOf(settings).length === 0) throw invalid("target", "is required, unless there is a schedule");
+    checkSchedule(settings.schedule ?? []);
+    const measured = checkSensor(settings, surroundings);
+    checkOutput(settings, surroundings);
+    checkTargets(settings, measured);
+    return thermostatPlan(settings, measured);
+  },
+};
+
+export function regulatorSettingsOf(settings: DeviceSettings): RegulatorSettings {
+  const defaults = settingDefaults.thermostat;
+  return {
+    sensor: settings.sensor ?? "",
+    channel: settings.channel,
+    output: settings.output ?? "",
+    mode: settings.mode ?? defaults.mode,
+    hysteresis: settings.hysteresis ?? defaults.hysteresis,
+    minOnSeconds: settings.minOnSeconds ?? defaults.minOnSeconds,
+    minOffSeconds: settings.minOffSeconds ?? defaults.minOffSeconds,
+    overrideSeconds: settings.overrideSeconds ?? defaults.overrideSeconds,
+    onStale: settings.onStale ?? defaults.onStale,
+    staleAfterSeconds: settings.staleAfterSeconds,
+  };
+}
+
+/** The plan for valid settings. @param measured the sensor's channel, if it is known */
+export function thermostatPlan(settings: DeviceSettings, measured: Channel | undefined): DevicePlan {
+  const { decimals = 1, unit = "" } = measured ?? {};
+  const targets = targetsOf(settings).map(({ target }) => target);
+  const [lowest, highest] = [Math.min(...targets), Math.max(...targets)];
+  const usual = USUAL_LIMITS[standardUnit(unit)];
+  const [low, high] =
+    usual !== undefined && usual[0] <= lowest && highest <= usual[1]
+      ? usual
+      : [lowest - LIMIT_MARGIN, highest + LIMIT_MARGIN];
+  const reachable = reachableTargets(settings, measured);
+  const { min = Math.max(low, reachable.min), max = Math.min(high, reachable.max) } = settings;
+  const channels: Channel[] = [
+    { name: "target", type: "gauge", unit, decimals: Math.max(1, decimals), min, max },
+    { name: "temperature", type: "gauge", unit, decimals },
+    { name: "active", ...BINARY },
+  ];
+  return { settings, channels, resource: NO_RESOURCE };
+}
+
+/** The sensor has to reach both ends of the band, or the output would never go off, or never on. */
+export function reachableTargets(
+  settings: DeviceSettings,
+  measured: Channel | undefined,
+): { readonly min: number; readonly max: number } {
+  const { max = Infinity, min = -Infinity } = measured ?? {};
+  const half = regulatorSettingsOf(settings).hysteresis / 2;
+  return { min: min + half, max: max - half };
+}
+
+export function canBeRegulated({ kind, momentary }: DeviceInfo): boolean {
+  return kind === "switch" && momentary !== true;
+}
+
+/** Every configured target, with its field. */
+export function targetsOf({ schedule = [], target }: DeviceSettings): { field: string; target: number }[] {
+  const scheduled = schedule.map((point, index) => ({
+    field: `schedule[${index}].target`,
+    target: point.target,
+  }));
+  return target === undefined ? scheduled : [{ field: "target", target }, ...scheduled];
+}
+
+function checkSchedule(schedule: readonly SwitchPoint[]): void {
+  const taken = new Set<string>();
+  for (const [index, { at, days = scheduleDays }] of schedule.entries()) {
+    for (const day of new Set(days)) {
+      if (taken.has(`${day} ${at}`))
+        throw invalid(`schedule[${index}].at`, `there is already a target for ${day} at ${at}`);
+      taken.add(`${day} ${at}`);
+    }
+  }
+}
+
+function checkSensor(settings: DeviceSettings, surroundings: Surroundings): Channel {
+  const sensor = deviceIn("sensor", settings, surroundings);
+  const { channels, intervalSeconds = 0, kind, name } = sensor;
+  if (kind !== "sensor") throw invalid("sensor", `must be a sensor, but ${name} is a ${kind}`);
+  const measured = channelOf(sensor, settings.channel, "thermostat");
+  if (measured === undefined)
+    throw invalid("channel", `must be one of ${channels.map((each) => each.name).join(", ")}`);
+  if ((settings.staleAfterSeconds ?? Infinity) <= intervalSeconds)
+    throw invalid(
+      "staleAfterSeconds",
+      `must be more than the ${intervalSeconds} s between two readings of ${name}`,
+    );
+  return measured;
+}
+
+function checkOutput(settings: DeviceSettings, surroundings: Surroundings): void {
+  const { devices, self } = surroundings;
+  const output = deviceIn("output", settings, surroundings);
+  if (!canBeRegulated(output)) throw invalid("output", "must be a switch that is not momentary");
+  if (output.node !== self.node)
+    throw invalid("node", `must be the node of the thermostat's output, ${output.name}`);
+  const rival = devices().find(
+    ({ name, node, thermostat }) =>
+      name !== self.name && node === self.node && thermostat?.output === output.name,
+  );
+  if (rival === undefined) return;
+  const message = `The thermostat ${rival.definedByRule ?? rival.name} already controls ${output.name}`;
+  throw new MeshError("FAILED_PRECONDITION", message, { fields: [{ field: "output", message }] });
+}
+
+function checkTargets(settings: DeviceSettings, measured: Channel): void {
+  const { max, min } = settings;
+  if (min !== undefined && max !== undefined && min >= max)
+    throw invalid("max", `must be more than min, ${min}`);
+  const reachable = reachableTargets(settings, measured);
+  const limits = [
+    { field: "min", target: min },
+    { field: "max", target: max },
+  ];
+  for (const { field, target } of [...limits, ...targetsOf(settings)]) {
+    if (target === undefined) continue;
+    if (target < reachable.min || target > reachable.max) {
+      const [from, to] = [measured.min, measured.max].map((end) => describeQuantity(end ?? 0, measured));
+      throw invalid(
+        field,
+        `the band around ${target} is out of range: ${settings.sensor} measures from ${from} to ${to}`,
+      );
+    }
+    if (min !== undefined && target < min) throw invalid(field, `must be at least min, ${min}`);
+    if (max !== undefined && target > max) throw invalid(field, `must be at most max, ${max}`);
+  }
+}
+
+function deviceIn(
+  field: "output" | "sensor",
+  settings: DeviceSettings,
+  { devices, self }: Surroundings,
+): DeviceInfo {
+  const name = settings[field];
+  if (name === undefined) throw invalid(field, "is required for a thermostat");
+  if (name === self.name) throw invalid(field, "must not be the thermostat itself");
+  const device = devices().find((each) => each.name === name);
+  if (device === undefined) throw invalid(field, `there is no device named ${name}`);
+  return device;
+}

@@ -1,0 +1,48 @@
+import type { DeviceKind, DeviceState } from "@pi-controller/device-model";
+import type { DeviceRecord } from "../records.ts";
+import { binaryInput } from "./binary-input.ts";
+import type { Controller, Driver, DriverComponents } from "./driver.ts";
+import { type ControllerComponents, OutputController } from "./output/controller.ts";
+import { PulseCounter } from "./pulse-counter.ts";
+import type { HeldPin } from "./reservations.ts";
+import { SensorPoller } from "./sensor-poller.ts";
+import { type ThermostatComponents, ThermostatController } from "./thermostat/controller.ts";
+import { type NumberComponents, VirtualNumber } from "./virtual-number.ts";
+
+/** Everything that the drivers and controllers of all kinds need. */
+export type RunnerComponents = ControllerComponents & NumberComponents & ThermostatComponents;
+
+interface DriverStart {
+  readonly pin: HeldPin;
+  /** The state from before a change of settings. */
+  readonly before: DeviceState;
+  readonly isRestart: boolean;
+}
+
+/** A kind that only reports has a driver, and one that can be operated has a controller. */
+type Runner =
+  | { readonly driver: (components: RunnerComponents & DriverComponents, start: DriverStart) => Driver }
+  | { readonly controller: (components: RunnerComponents, record: DeviceRecord) => Controller };
+
+const output: Runner = { controller: (components, record) => new OutputController(components, record) };
+const input: Runner = { driver: (components, start) => binaryInput(components, start.pin, start) };
+
+export const runners: Readonly<Record<DeviceKind, Runner>> = {
+  switch: output,
+  dimmer: output,
+  servo: output,
+  contact: input,
+  button: input,
+  counter: { driver: (components, { pin }) => new PulseCounter(components, pin) },
+  sensor: { driver: (components) => new SensorPoller(components) },
+  number: { controller: (components, record) => new VirtualNumber(components, record) },
+  thermostat: { controller: (components, record) => new ThermostatController(components, record) },
+};
+
+/** The pin of a device without a reservation. No emergency stop reaches it. */
+export const NO_PIN: HeldPin = {
+  write: () => Promise.resolve(),
+  makeSafe: () => Promise.resolve(),
+  isActive: () => Promise.resolve(false),
+  listen: () => () => {},
+};

@@ -1,0 +1,93 @@
+// Gives a running device new settings.
+import { isDeepStrictEqual } from "node:util";
+import { sourceOf } from "../kinds/sensor.ts";
+import type { DevicesPorts } from "../ports.ts";
+import type { DeviceRecord } from "../records.ts";
+import type { Edit } from "./edit.ts";
+import type { Reservations } from "./reservations.ts";
+import type { RunningDevice } from "./running-device.ts";
+import type { SavedStates } from "./saved-states.ts";
+
+interface Components extends Pick<DevicesPorts, "sensors"> {
+  readonly reservations: Pick<Reservations, "hold">;
+  readonly saved: Pick<SavedStates, "get" | "saveNow" | "set">;
+  readonly shutdown: AbortSignal;
+  /** Stores the new record. */
+  readonly replace: (record: DeviceRecord) => Promise<void>;
+  /** Releases the reservations that no stored record needs. */
+  readonly releaseUnused: () => Promise<void>;
+}
+
+interface Change {
+  readonly device: RunningDevice;
+  readonly before: DeviceRecord;
+  readonly record: DeviceRecord;
+  readonly edit: Edit;
+}
+
+/** @throws MeshError as `devices.update`; the device then runs with its old settings */
+export function reconfigure(components: Components, change: Change): Promise<void> {
+  return keepingDriver(components, change, () => rewire(components, change));
+}
+
+/** Keeps an unchanged sensor open during `work`, because removing its overlay would interrupt other sensors. */
+async function keepingDriver(
+  { sensors, shutdown }: Components,
+  { before, record }: Change,
+  work: () => Promise<void>,
+): Promise<void> {
+  const [old, source] = [before, record].map(({ settings }) =>
+    settings.kind === "sensor" ? sourceOf(settings) : undefined,
+  );
+  if (source === undefined || !isDeepStrictEqual(source, old)) return work();
+  const sensor = await sensors.open(source);
+  try {
+    await work();
+  } finally {
+    // A shutdown must not wait for the root helper.
+    if (!shutdown.aborted) await sensor.close();
+  }
+}
+
+async function rewire(
+  { releaseUnused, replace, reservations, saved }: Components,
+  { before, device, edit, record }: Change,
+): Promise<void> {
+  // Wiring on another pin is tried first, so that a refusal leaves the device undisturbed.
+  const needsPinBack = before.resource === record.resource && !edit.isSameWiring;
+  let isStopped = false;
+  const stop = () => {
+    isStopped = true;
+    return device.stop();
+  };
+  let isOff = false;
+  const giveUpPin = async () => {
+    isOff = true;
+    await stop();
+    await device.releaseInterlock();
+  };
+  try {
+    if (needsPinBack) await giveUpPin();
+    await reservations.hold(record.name, record);
+    if (before.resource !== record.resource && before.settings.interlock !== undefined) await giveUpPin();
+    if (edit.changesMeaning) {
+      // Stop before the new settings are visible, or observers would mistake the last values for new ones.
+      await stop();
+      device.forgetState();
+    }
+    await replace(record);
+  } catch (error) {
+    await releaseUnused();
+    if (isStopped && edit.changesMeaning) device.forgetState();
+    if (isStopped) await device.start(isOff ? "off" : "keep");
+    throw error;
+  }
+  await stop();
+  await releaseUnused();
+  // Saving new settings ends the hold after an old card, as when the newer ones are restored.
+  const { isHeld: _isHeld, ...others } = saved.get(record.id);
+  saved.set(record.id, edit.dropsSavedState ? {} : others);
+  await device.start(edit.keepsOutput ? "keep" : "off", record);
+  // A counter's new total must not be undone by a power cut.
+  await saved.saveNow();
+}

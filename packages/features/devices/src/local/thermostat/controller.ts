@@ -1,0 +1,248 @@
+import { hash } from "node:crypto";
+import {
+  type Actor,
+  channelOf,
+  type Demand,
+  type DeviceCommand,
+  type DeviceDirectory,
+  type DeviceState,
+  type Regulation,
+} from "@pi-controller/device-model";
+import { Regulator } from "@pi-controller/device-model/regulator";
+import { isTimeZone, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, standardUnit } from "@pi-controller/schema";
+import type { Demands } from "../../demands.ts";
+import { reachableTargets, regulatorSettingsOf } from "../../kinds/thermostat.ts";
+import type { DevicesContext } from "../../ports.ts";
+import type { DeviceRecord, RuntimeValues } from "../../records.ts";
+import type { RuleThermostats } from "../../rule-thermostats.ts";
+import { UNKNOWN } from "../../states.ts";
+import { type Controller, type DriverComponents, problemOf, timestamp } from "../driver.ts";
+import { HELD, RuntimeStore, type RuntimeStoreComponents } from "../runtime-store.ts";
+import { type Fault, faultOf, rivalRuleOf } from "./faults.ts";
+import { periodAt } from "./schedule.ts";
+import { stateOf } from "./state.ts";
+import { afterCommand, decideTarget, type Facts, hasOverrideEnded } from "./target.ts";
+
+export interface ThermostatComponents
+  extends RuntimeStoreComponents,
+    Pick<DriverComponents, "report">,
+    Pick<DevicesContext, "clock" | "network" | "now" | "timeZone" | "trust"> {
+  readonly demands: Pick<Demands, "follow">;
+  readonly devices: Pick<DeviceDirectory, "demand" | "get" | "list" | "observe" | "stateOf" | "watch">;
+  readonly ruleThermostats: Pick<RuleThermostats, "followRegulator">;
+}
+
+/** Timers follow the monotonic clock, so the wall clock and the time zone are looked at again this often. */
+const CHECK_EVERY_MS = 30_000;
+
+/** Computes a thermostat's target, and passes it to a regulator: its own, or that of the rule that defines it. */
+export class ThermostatController implements Controller {
+  readonly #components: ThermostatComponents;
+  readonly #store: RuntimeStore;
+  readonly #timer: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
+  readonly #standing = new Map<string, number | "off">();
+  /** The rules whose demands have ended in this run. A demand that is merely repeated after a restart ends no override. */
+  readonly #withdrawn = new Set<string>();
+  #record: DeviceRecord;
+  #regulation: Regulation | undefined;
+  #ownRegulator: Regulator | undefined;
+  #rival: string | undefined;
+  #state: DeviceState = UNKNOWN;
+  #fingerprint = "";
+  #isClosed = false;
+
+  constructor(components: ThermostatComponents, record: DeviceRecord) {
+    this.#components = components;
+    this.#record = record;
+    this.#store = new RuntimeStore(components, record);
+    this.#timer = new SingleTimer(components.clock, () => this.#update());
+  }
+
+  configure(record: DeviceRecord): void {
+    const { demands, devices, ruleThermostats } = this.#components;
+    this.#subscriptions.end();
+    this.#use(undefined);
+    this.#record = record;
+    this.#fingerprint = "";
+    this.#dropOutdatedTarget();
+    this.#subscriptions.add(
+      devices.observe(() => this.#onDevicesChanged()),
+      demands.follow(record.name, (rule, demand) => this.#onDemand(rule, demand)),
+    );
+    if (record.definedByRule === undefined) this.#onDevicesChanged();
+    else
+      this.#subscriptions.add(
+        ruleThermostats.followRegulator(record.definedByRule, (regulator) => {
+          this.#use(regulator);
+          this.#update();
+        }),
+      );
+  }
+
+  async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
+    const { name } = this.#record;
+    const changedAt = timestamp(this.#components.now());
+    const runtime = afterCommand(this.#facts(), command, actor);
+    // It would take effect at a time that nobody expects.
+    const problem = this.#regulation === undefined ? this.#idleProblem : this.#fault()?.problem;
+    if (problem !== undefined && command.value !== "off")
+      throw new MeshError("FAILED_PRECONDITION", `${name} cannot be set. ${problem}`);
+    this.#store.accept({ ...runtime, ...this.#basis(), changedAt }, actor);
+    this.#fingerprint = "";
+    this.#update();
+    const state = this.#state;
+    await this.#store.save(actor);
+    return state;
+  }
+
+  distrustCard({ hold }: { readonly hold: boolean }): void {
+    if (!hold) return;
+    this.#store.hold();
+    this.#update();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#subscriptions.end();
+    this.#timer.cancel();
+    this.#use(undefined);
+  }
+
+  #use(regulation: Regulation | undefined): void {
+    this.#regulation?.listen(undefined);
+    this.#ownRegulator?.stop();
+    this.#ownRegulator = undefined;
+    this.#regulation = regulation;
+    regulation?.listen(() => this.#update());
+  }
+
+  #onDevicesChanged(): void {
+    const { devices, network } = this.#components;
+    const { definedByRule, name, settings } = this.#record;
+    if (definedByRule !== undefined || this.#isClosed) return;
+    this.#rival = rivalRuleOf(devices, this.#record, network.self);
+    if (this.#rival !== undefined) this.#use(undefined);
+    if (this.#rival !== undefined || this.#ownRegulator !== undefined) {
+      this.#update();
+      return;
+    }
+    const options = {
+      ...regulatorSettingsOf(settings),
+      owner: { type: "device", name },
+      target: "off",
+    } as const;
+    const regulator = new Regulator(this.#components, options);
+    this.#use(regulator);
+    this.#ownRegulator = regulator;
+    this.#update();
+    regulator.start();
+  }
+
+  #onDemand(rule: string, demand: Demand | undefined): void {
+    const value = demand?.type === "standing" ? demand.value : undefined;
+    if (typeof value === "number" || value === "off") {
+      const { override, ...others } = this.#store.values;
+      const isOverruled = override?.overrules.includes(rule) === true && !this.#withdrawn.has(rule);
+      if (override !== undefined && !this.#standing.has(rule) && !isOverruled) this.#store.values = others;
+      this.#standing.set(rule, value);
+      this.#withdrawn.delete(rule);
+    } else if (this.#standing.delete(rule)) this.#withdrawn.add(rule);
+    else return;
+    if (this.#regulation !== undefined) this.#update();
+  }
+
+  /** New targets in the settings replace what people have set. A thermostat that is off stays off. */
+  #dropOutdatedTarget(): void {
+    const { basis, changedBy, isOff, unit = "" } = this.#store.values;
+    const current = this.#basis();
+    // The device of a rule has no unit while its sensor is unknown.
+    const isSameUnit = unit === current.unit || unit === "" || current.unit === "";
+    if (basis === undefined || (basis === current.basis && isSameUnit)) return;
+    this.#store.values = isOff === true ? { isOff, changedBy } : {};
+  }
+
+  #basis(): Pick<RuntimeValues, "basis" | "unit"> {
+    const { channels, settings } = this.#record;
+    const points = settings.schedule?.map(({ at, days, target }) => [at, days, target]);
+    const basis = hash("sha256", JSON.stringify([settings.mode ?? "heat", settings.target, points])).slice(
+      0,
+      16,
+    );
+    return { basis, unit: standardUnit(channels[0]?.unit ?? "") };
+  }
+
+  #update(): void {
+    if (this.#isClosed) return;
+    const { devices, report } = this.#components;
+    const facts = this.#facts();
+    if (hasOverrideEnded(facts)) {
+      const { override: _override, ...others } = facts.runtime;
+      this.#store.values = others;
+    }
+    const target = decideTarget(facts);
+    const fault = this.#fault();
+    const regulation = this.#regulation;
+    const isSuspended = this.#store.isHeld || fault?.suspends === true;
+    regulation?.setTarget(isSuspended ? "suspended" : target.isOff ? "off" : target.value);
+    if (target.untilMs === undefined && facts.settings.schedule === undefined) this.#timer.cancel();
+    else this.#timer.set(Math.min(CHECK_EVERY_MS, Math.ceil((target.untilMs ?? Infinity) - facts.nowMs)));
+
+    const problem = fault?.problem ?? (this.#store.isHeld ? `It is suspended: ${HELD}` : undefined);
+    const output = devices.stateOf(facts.settings.output ?? "");
+    const state: DeviceState =
+      problem !== undefined
+        ? { status: "failed", values: {}, problem: problemOf(problem) }
+        : regulation === undefined
+          ? { ...UNKNOWN, problem: this.#idleProblem }
+          : stateOf(this.#record, { facts, target, regulation, output, timeProblem: this.#timeProblem() });
+    const fingerprint = JSON.stringify(state);
+    if (fingerprint === this.#fingerprint) return;
+    this.#fingerprint = fingerprint;
+    this.#state = { ...state, at: timestamp(facts.nowMs) };
+    report(this.#state);
+  }
+
+  get #idleProblem(): string {
+    return this.#fault()?.problem ?? `Its rule, ${this.#record.definedByRule}, is not running`;
+  }
+
+  /** A rule looks after its own faults. */
+  #fault(): Fault | undefined {
+    const { devices, network } = this.#components;
+    if (this.#record.definedByRule !== undefined) return undefined;
+    if (this.#rival === undefined) return faultOf(devices, this.#record, network.self);
+    return { problem: `The rule ${this.#rival} controls the same output`, suspends: true };
+  }
+
+  #timeProblem(): string | undefined {
+    const { timeZone, trust } = this.#components;
+    if (trust.clock.status().basis === "unknown")
+      return "Its schedule cannot run until its node's clock is set";
+    const zone = timeZone();
+    if (zone === undefined) return "Its schedule cannot run until the mesh has a time zone";
+    return isTimeZone(zone)
+      ? undefined
+      : `Its schedule cannot run, because its node does not know the time zone ${zone}`;
+  }
+
+  #facts(): Facts {
+    const { devices, now, timeZone } = this.#components;
+    const { channels, settings } = this.#record;
+    const { channel, schedule, sensor = "" } = settings;
+    const nowMs = now();
+    const canRun = schedule !== undefined && this.#timeProblem() === undefined;
+    // The sensor's range may have shrunk since the limits were worked out.
+    const reachable = reachableTargets(settings, channelOf(devices.get(sensor), channel, "thermostat"));
+    const { max = Infinity, min = -Infinity } = channels[0] ?? {};
+    return {
+      nowMs,
+      settings,
+      limits: { min: Math.max(min, reachable.min), max: Math.min(max, reachable.max) },
+      runtime: this.#store.values,
+      period: canRun ? periodAt(schedule, nowMs, timeZone() ?? "UTC") : undefined,
+      standing: this.#standing,
+    };
+  }
+}

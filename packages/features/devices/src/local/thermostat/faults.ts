@@ -1,0 +1,59 @@
+import { channelOf, type DeviceDirectory } from "@pi-controller/device-model";
+import { standardUnit } from "@pi-controller/schema";
+import { canBeRegulated, reachableTargets, regulatorSettingsOf, targetsOf } from "../../kinds/thermostat.ts";
+import type { DeviceRecord } from "../../records.ts";
+
+type Devices = Pick<DeviceDirectory, "get" | "list">;
+
+/** A change of other devices that keeps a thermostat from working. */
+export interface Fault {
+  readonly problem: string;
+  /** Whether it has to stop regulating. Without its sensor it does not: `onStale` applies. */
+  readonly suspends: boolean;
+}
+
+const ADVICE = "Check the thermostat's targets, and save it again";
+
+/** @param node the thermostat's own */
+export function faultOf(devices: Devices, record: DeviceRecord, node: string): Fault | undefined {
+  const problem = outputProblem(devices, record, node) ?? sensorProblem(devices, record);
+  if (problem !== undefined) return { problem, suspends: true };
+  const { sensor } = regulatorSettingsOf(record.settings);
+  return devices.get(sensor) === undefined
+    ? { problem: `Its sensor, ${sensor}, no longer exists`, suspends: false }
+    : undefined;
+}
+
+function outputProblem(devices: Devices, { settings }: DeviceRecord, node: string): string | undefined {
+  const { output: name } = regulatorSettingsOf(settings);
+  const output = devices.get(name);
+  if (output?.node !== node) return `Its output, ${name}, is no longer on its node`;
+  return canBeRegulated(output) ? undefined : `Its output, ${name}, is no longer a plain switch`;
+}
+
+function sensorProblem(devices: Devices, { channels, settings }: DeviceRecord): string | undefined {
+  const { channel, sensor: name } = regulatorSettingsOf(settings);
+  const sensor = devices.get(name);
+  if (sensor === undefined) return undefined;
+  const measured = sensor.kind === "sensor" ? channelOf(sensor, channel, "thermostat") : undefined;
+  if (measured === undefined) return `${name} no longer measures ${channel ?? "anything"}`;
+  const unit = channels[0]?.unit ?? "";
+  if (standardUnit(measured.unit) !== standardUnit(unit))
+    return `The unit of ${name} has changed from “${unit}” to “${measured.unit}”. ${ADVICE}`;
+  // A target that the sensor can no longer reach would keep a heater on for ever.
+  const { max, min } = reachableTargets(settings, measured);
+  const targets = targetsOf(settings).map(({ target }) => target);
+  return targets.every((target) => target >= min && target <= max)
+    ? undefined
+    : `${name} can no longer measure all targets. ${ADVICE}`;
+}
+
+/** A thermostat rule on the same output, which can only have been saved under an earlier release. The rule then wins. */
+export function rivalRuleOf(devices: Devices, { settings }: DeviceRecord, node: string): string | undefined {
+  return devices
+    .list()
+    .find(
+      (each) =>
+        each.definedByRule !== undefined && each.node === node && each.thermostat?.output === settings.output,
+    )?.definedByRule;
+}

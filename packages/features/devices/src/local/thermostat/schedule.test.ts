@@ -1,0 +1,40 @@
+import { describe, expect, it } from "vitest";
+import type { SwitchPoint } from "../../contract/index.ts";
+import { periodAt } from "./schedule.ts";
+
+function at(schedule: readonly SwitchPoint[], time: string): [number, string] {
+  const { target, untilMs } = periodAt(schedule, Date.parse(time), "Europe/Berlin");
+  return [target, new Date(untilMs).toISOString().slice(0, 16)];
+}
+
+describe("a weekly schedule", () => {
+  const night = [
+    { at: "00:00", target: 10 },
+    { at: "02:30", target: 15 },
+    { at: "03:00", target: 20 },
+  ];
+
+  it("carries Friday's last target through a weekend without switch points", () => {
+    const schedule: SwitchPoint[] = [
+      { at: "22:00", days: ["fri"], target: 12 },
+      { at: "07:00", days: ["mon"], target: 20 },
+    ];
+    expect(at(schedule, "2026-01-04T12:00Z")).toEqual([12, "2026-01-05T06:00"]);
+  });
+
+  it("begins a period at its switch point", () => {
+    expect(at([{ at: "07:00", days: ["mon"], target: 20 }], "2026-01-05T06:00Z")).toEqual([
+      20,
+      "2026-01-12T06:00",
+    ]);
+  });
+
+  it("does not let a time that daylight saving skips overtake a later one", () => {
+    expect(at(night, "2026-03-29T00:59Z")).toEqual([10, "2026-03-29T01:00"]);
+    expect(at(night, "2026-03-29T01:45Z")).toEqual([20, "2026-03-29T22:00"]);
+  });
+
+  it("does not go back in the hour that daylight saving repeats", () => {
+    expect(at(night, "2026-10-25T01:15Z")).toEqual([15, "2026-10-25T02:00"]);
+  });
+});

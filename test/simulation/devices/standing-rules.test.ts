@@ -81,6 +81,72 @@ it("keeps a thermostat's output off while the condition holds", async () => {
   expect(await isOnAt(home, 20, 30, 20)).toEqual([true, false, true]);
 });
 
+describe("with a thermostat device, a virtual switch and a number", () => {
+  const targetOf = async (home: Home) => (await home.state("climate")).values["target"];
+
+  async function holidayHome(): Promise<Home> {
+    const home = await homeWith({});
+    await home.add("climate", { kind: "thermostat", sensor: "air", output: "fan", target: 21 });
+    await home.add("holiday", { kind: "switch", virtual: true });
+    await home.add("away", { kind: "number", min: 5, max: 20, unit: "°C" });
+    await home.set("away", 8);
+    return home;
+  }
+
+  it("a standing rule keeps the target at the number while the switch is on", async () => {
+    const home = await holidayHome();
+    await home.addRule("lower", {
+      while: { device: "holiday", is: "on" },
+      keep: [{ device: "climate", value: "away" }],
+    });
+    const targets: unknown[] = [];
+    for (const change of [
+      () => home.set("holiday", "on"),
+      () => home.set("away", 10),
+      () => home.crash(),
+      () => home.set("holiday", "off"),
+    ]) {
+      await change();
+      await home.run(3_000);
+      targets.push(await targetOf(home));
+    }
+    expect(targets).toEqual([8, 10, 10, 21]);
+  });
+
+  it("a standing rule keeps the switch and the number only while it holds", async () => {
+    const home = await holidayHome();
+    await home.addRule("hot", {
+      while: hot,
+      keep: [
+        { device: "holiday", value: "on" },
+        { device: "away", value: 15 },
+      ],
+    });
+    const values = async () => [(await home.state("holiday")).values, (await home.state("away")).values];
+    await isOnAt(home, 30);
+    expect(await values()).toEqual([{ on: 1 }, { value: 15 }]);
+    await isOnAt(home, 20);
+    expect(await values()).toEqual([{ on: 0 }, { value: 8 }]);
+  });
+
+  it("a triggered rule sets the target to the number", async () => {
+    const home = await holidayHome();
+    await home.addRule("leave", {
+      when: { type: "change", device: "holiday", to: "on" },
+      actions: [{ type: "set", device: "climate", value: "away" }],
+    });
+    await home.set("holiday", "on");
+    await home.run(100);
+    expect(await targetOf(home)).toBe(8);
+  });
+
+  it("a rule that would keep the thermostat on is refused", async () => {
+    const home = await holidayHome();
+    const rule = home.addRule("hot", { while: hot, keep: [{ device: "climate", value: "on" }] });
+    await expect(rule).rejects.toThrow("keep[0].value: must be off, a number or");
+  });
+});
+
 describe("a sequence of actions", () => {
   const when = { type: "reading", ...hot } as const;
   const set = (value: "on" | "off") => ({ type: "set", device: "fan", value }) as const;

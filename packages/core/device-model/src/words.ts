@@ -27,18 +27,24 @@ export type CommandWord = (typeof commandWords)[number];
 /** What a device can be told. All of them also take a number in the range of their first channel. */
 export interface AcceptedCommands {
   readonly words: readonly CommandWord[];
+  /** The words that a standing rule can keep it at. */
+  readonly keptWords: readonly CommandWord[];
   /** Whether a command may have `forSeconds`. */
   readonly canBeTimed: boolean;
 }
 
-const OUTPUT: AcceptedCommands = { words: ["on", "off", "toggle"], canBeTimed: true };
+const OUTPUT: AcceptedCommands = {
+  words: ["on", "off", "toggle"],
+  keptWords: ["on", "off"],
+  canBeTimed: true,
+};
 
 const COMMANDS_BY_KIND: Partial<Record<DeviceKind, AcceptedCommands>> = {
   switch: OUTPUT,
   dimmer: OUTPUT,
   servo: OUTPUT,
-  number: { words: [], canBeTimed: false },
-  thermostat: { words: ["on", "off", "toggle", "manual", "auto"], canBeTimed: true },
+  number: { words: [], keptWords: [], canBeTimed: false },
+  thermostat: { words: ["on", "off", "toggle", "manual", "auto"], keptWords: ["off"], canBeTimed: true },
 };
 
 /** Undefined for a device that cannot be operated. */

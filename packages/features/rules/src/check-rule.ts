@@ -31,9 +31,6 @@ import type { RulesComponents } from "./ports.ts";
 export { placeProblems } from "./check-condition.ts";
 export { rightsOf } from "./rights.ts";
 
-/** The commands that name a state, which a standing rule can keep. */
-const STATE_COMMANDS: readonly string[] = ["on", "off", "open", "close"];
-
 /** Narrow, so that a file of rules can be checked without a peer. */
 interface Components {
   readonly devices: Devices;
@@ -236,9 +233,7 @@ function* settingProblems(
   if (commands === undefined || channel === undefined) return;
   if (forSeconds !== undefined && !commands.canBeTimed)
     yield { field: `${field}.forSeconds`, message: `does not apply to a ${device?.kind}` };
-  const words: readonly string[] = commands.words.filter(
-    (word) => form === "set" || (thermostat === undefined ? STATE_COMMANDS.includes(word) : word === "off"),
-  );
+  const words: readonly string[] = form === "set" ? commands.words : commands.keptWords;
   const isBinary = channel.type === "binary";
   const { min = -Infinity, max = Infinity } = channel;
   const choices = describeChoices(isBinary ? words : [...words, "a number", "the name of a number device"]);

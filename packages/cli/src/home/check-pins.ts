@@ -6,11 +6,12 @@ import type { Plan } from "./plan.ts";
 import type { Problems } from "./problems.ts";
 import { devices } from "./sections.ts";
 
-/** Finds pins that a device is about to take, but that the board lacks or somebody else holds. */
+/** Finds header pins that a device is about to take, but that the board lacks or somebody else holds. */
 export async function checkPins(mesh: Caller, plan: Plan, problems: Problems): Promise<void> {
   const moved = plan
     .of(devices)
-    .saves.filter(({ before, spec }) => spec.gpio !== undefined && spec.gpio !== before?.gpio);
+    .saves.filter(({ spec }) => spec.gpio !== undefined && spec.expander === undefined)
+    .filter(({ before, spec }) => spec.gpio !== before?.gpio || before?.expander !== undefined);
   for (const id of new Set(moved.map(({ spec }) => spec.node))) {
     const { header = [] } = (await ifAllowed(mesh.call(showPins, { id }))) ?? {};
     // Without a header, as on a PC, a number stands for a line of any GPIO chip.

@@ -1,7 +1,7 @@
 // Values whose meaning depends on the device: `50%` suits a dimmer but not a servo, and an open contact is off, unlike a valve.
 import type { Caller } from "@pi-controller/cli-kit";
 import { formatValue, getDevice } from "@pi-controller/devices/contract";
-import { readQuantity, standardUnit } from "@pi-controller/schema";
+import { readExpanderPin, readQuantity, standardUnit } from "@pi-controller/schema";
 import { inField, ValueError } from "./value-error.ts";
 
 export type Channel = Parameters<typeof formatValue>[0];
@@ -48,6 +48,7 @@ export async function withDeviceValues(
     if (typeof value === "object" && value !== null)
       return withDeviceValues(value as Fields, channelsOf, key === "schedule" ? channelOf : undefined);
     if (typeof value !== "string" || value === "on" || value === "off") return value;
+    if (key === "gpio") return expanderPinOf(value, input["expander"]);
     if (key === "to") return stateOf(value, await channelOf());
     const { amount, unit } = (AMOUNTS.includes(key) ? readQuantity(value) : undefined) ?? {};
     if (unit === undefined) return value;
@@ -58,6 +59,15 @@ export async function withDeviceValues(
   const values = { ...input };
   for (const [key, value] of Object.entries(input)) values[key] = await inField(key, read(key, value));
   return values;
+}
+
+/** Leaves other text to the schema. @throws ValueError without an expander, since A3 must never mean the header's GPIO3 */
+function expanderPinOf(text: string, expander: unknown): number | string {
+  const pin = readExpanderPin(text);
+  if (pin === undefined) return text;
+  if (expander === undefined)
+    throw new ValueError(`is ${text.trim()}, the pin of an expander, so expander must be given too`);
+  return pin;
 }
 
 function stateOf(text: string, channel: Channel | undefined): string {

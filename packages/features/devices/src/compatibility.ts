@@ -13,7 +13,7 @@ const RELEASED_KINDS: readonly DeviceKind[] = [
 ];
 
 /** Without one of these settings, a device would be a different device. */
-const DEFINING_SETTINGS: readonly SettingName[] = ["virtual"];
+const DEFINING_SETTINGS: readonly SettingName[] = ["virtual", "expander"];
 
 /** Without one of these, it would be the same device, but unsafe. */
 const SAFETY_SETTINGS: readonly SettingName[] = ["interlock"];

@@ -14,10 +14,22 @@ export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): 
     // A dead time means nothing without its interlock.
     ...(unset.includes("interlock") ? (["deadTimeMs"] as const) : []),
     ...(given.virtual === true ? PIN_SETTINGS : []),
+    ...staleWiring(current, kind, unset),
   ];
   const isKept = (setting: SettingName) =>
     !replace && !removed.includes(setting) && settingsOfKind[kind].includes(setting);
   const kept = Object.entries(current).filter(([setting]) => isKept(setting as SettingName));
   const changed = Object.entries(given).filter(([, value]) => value !== undefined);
   return { ...Object.fromEntries([...kept, ...changed]), kind };
+}
+
+/** Wiring that would take on another meaning: an expander's pin 3 must not become GPIO3, nor a sensor's address an expander's. */
+function staleWiring(
+  current: DeviceSettings,
+  kind: DeviceSettings["kind"],
+  unset: readonly SettingName[],
+): readonly SettingName[] {
+  if (current.expander === undefined) return kind === current.kind ? [] : ["bus", "address"];
+  const staysOnExpander = settingsOfKind[kind].includes("expander") && !unset.includes("expander");
+  return staysOnExpander ? [] : ["gpio", "bus", "address"];
 }

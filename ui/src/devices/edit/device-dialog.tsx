@@ -86,9 +86,10 @@ function Drawing({
 }: {
   readonly draft: DeviceDraft;
 }) {
-  const { gpio, pull, bus, chipSelect } = values;
+  const { expander, gpio, pull, bus, chipSelect } = values;
   // A bus that is still being typed is left to its default.
-  const wiring = deviceSettingsSchema.safeParse(settingsOf(kind, { gpio, pull, bus, chipSelect })).data ?? {
+  const wiring = deviceSettingsSchema.safeParse(settingsOf(kind, { expander, gpio, pull, bus, chipSelect }))
+    .data ?? {
     kind,
   };
   if (hardware.pins === null) return null;

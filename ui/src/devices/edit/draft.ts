@@ -11,6 +11,7 @@ const TEXT_SETTINGS: readonly SettingName[] = [
   "displayName",
   "room",
   "chip",
+  "expander",
   "serial",
   "unit",
   "meter",
@@ -37,6 +38,8 @@ export function settingsOf(kind: DeviceKind, values: Values): Readonly<Record<st
     const text = values[name]?.trim() ?? "";
     // Its field is hidden without an interlock.
     if (name === "deadTimeMs" && !values.interlock?.trim()) return [];
+    // These may be left over from a sensor.
+    if ((name === "bus" || name === "address") && kind !== "sensor" && !values.expander) return [];
     return text === "" ? [] : [[name, parsed(name, text)] as const];
   });
   return { ...Object.fromEntries(entries), kind };

@@ -51,7 +51,10 @@ export function useDeviceDraft(device: ListedDevice | undefined, firstNode: Node
     own: device?.node === node ? device.settings.gpio : undefined,
     oneWire: oneWirePins(others, node, typed),
   };
-  const pinChoice = needsPin && pins !== null && pins.header.length > 0 ? pinChoiceOf(pins, situation) : null;
+  const pinChoice =
+    needsPin && !typed.expander && pins !== null && pins.header.length > 0
+      ? pinChoiceOf(pins, situation)
+      : null;
   return {
     kind,
     name:

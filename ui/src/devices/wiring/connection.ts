@@ -5,10 +5,13 @@ import type { Chip, Wire } from "@pi-controller/sensors/contract";
 import type { Connection } from "./wires.ts";
 
 /** The settings that decide where the wires go. */
-export type Wiring = Pick<DeviceSettings, "kind" | "gpio" | "pull" | "bus" | "chipSelect">;
+export type Wiring = Pick<DeviceSettings, "kind" | "expander" | "gpio" | "pull" | "bus" | "chipSelect">;
 
 /** A device's pin or chip in a few words, such as `GPIO17` or `BME280 at 0x76`. */
-export function connectionText({ chip, gpio, address, serial }: DeviceSettings): string {
+export function connectionText({ chip, expander, gpio, address, serial }: DeviceSettings): string {
+  if (expander !== undefined) {
+    return `Pin ${gpio} of ${expander.toUpperCase()}${address === undefined ? "" : ` at ${hexByte(address)}`}`;
+  }
   const pin = gpio === undefined ? "" : `GPIO${gpio}`;
   const parts = [
     chip?.toUpperCase(),
@@ -46,6 +49,10 @@ export function connectionOf(
 ): Connection {
   const { kind, gpio, pull } = wiring;
   const signals = (terminal: string) => (gpio === undefined ? [] : [{ gpio, terminal }]);
+  if (wiring.expander !== undefined) {
+    const advice = `Connect it to pin ${gpio} of the ${wiring.expander.toUpperCase()}, and that board to the I2C pins.`;
+    return { signals: [], power: "3v3", ground: true, advice };
+  }
   if (kind === "sensor") return sensorConnection(header, wiring, chip);
   if (kind === "switch" || kind === "dimmer" || kind === "servo") {
     const { terminal, power, advice } = outputs[kind];

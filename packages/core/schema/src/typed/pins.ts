@@ -18,3 +18,19 @@ export function standardResource(typed: string): string {
   const [, spiBus, chipSelect] = SPI_DEVICE.exec(text.toLowerCase()) ?? [];
   return chipSelect === undefined ? text : `spi-${spiBus}.${chipSelect}`;
 }
+
+const MCP_PIN = /^(?:gp|p)?([ab])[\s_-]?([0-7])$/i;
+const PCF_PIN = /^(?:gp|p)[\s_-]?0?([0-7])$/i;
+
+/**
+ * Reads the label of an I/O expander's pin: `A3`, `GPB0`, `PB0`, `P5` or `GP5`. `P10` is not read, because it means pin 8 on some
+ * boards and pin 10 on others.
+ *
+ * @returns its number, with port B from 8; undefined for other text
+ */
+export function readExpanderPin(text: string): number | undefined {
+  const [, port, bit] = MCP_PIN.exec(text.trim()) ?? [];
+  if (port !== undefined) return (port.toLowerCase() === "b" ? 8 : 0) + Number(bit);
+  const digit = PCF_PIN.exec(text.trim())?.[1];
+  return digit === undefined ? undefined : Number(digit);
+}

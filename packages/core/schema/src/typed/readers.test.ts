@@ -3,7 +3,7 @@ import { withNameSuggestion } from "../node-name.ts";
 import { parseDuration } from "./durations.ts";
 import { wrongFileKind } from "./file-kinds.ts";
 import { readFraction, readNumber, readSize, separatorAdvice } from "./numbers.ts";
-import { readGpio, standardResource } from "./pins.ts";
+import { readExpanderPin, readGpio, standardResource } from "./pins.ts";
 import { readTimeOfDay, readWeekdays, standardTimeZone } from "./times.ts";
 import { standardUnit } from "./units.ts";
 import { readChoice } from "./words.ts";
@@ -154,3 +154,11 @@ describe("wrongFileKind", () => {
     expect(wrongFileKind(keys.split(" "), expected)).toBeUndefined();
   });
 });
+
+describeReader("readExpanderPin", readExpanderPin, { A3: 3, " gpb0 ": 8, PB7: 15, P5: 5, P05: 5, GP7: 7 }, [
+  "",
+  "A8",
+  "C1",
+  "P10",
+  "GPIO3",
+]);

@@ -32,7 +32,11 @@ const columns: readonly Column<Device>[] = [
     isOptional: true,
   },
   { title: "Off at", of: ({ state }) => (state.thermostat ? undefined : state.until), isOptional: true },
-  { title: "GPIO", of: ({ settings }) => settings.gpio, isWide: true },
+  {
+    title: "GPIO",
+    of: ({ settings: { expander, gpio } }) => (expander === undefined ? gpio : `${expander}:${gpio}`),
+    isWide: true,
+  },
   { title: "Display name", of: ({ displayName }) => displayName, isWide: true },
   { title: "Problem", of: problemOf, isOptional: true },
   {

@@ -5,6 +5,7 @@ import {
   meterSchema,
   sensorSourceSchema,
 } from "@pi-controller/device-model";
+import { expanderChipSchema } from "@pi-controller/hardware/schemas";
 import { displayNameSchema, dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { thermostatSettingsSchema } from "./thermostat.ts";
@@ -34,7 +35,10 @@ export const deviceSettingsSchema = z.strictObject({
   room: displayNameSchema.optional().describe("The room that it is shown in"),
 
   ...sensorSourceSchema.partial().shape,
-  gpio: sensorSourceSchema.shape.gpio.describe("The GPIO that it is wired to, such as 17"),
+  gpio: sensorSourceSchema.shape.gpio.describe(
+    "The GPIO that it is wired to, such as 17, or the pin of its expander",
+  ),
+  expander: expanderChipSchema.optional().describe("The I/O expander that has its pin, at bus and address"),
   activeLow: z.boolean().optional().describe("A low level means on, closed or pressed"),
 
   afterRestart: z.enum(["off", "on", "last"]).optional().describe("An output's state after a restart"),
@@ -82,16 +86,26 @@ export type SettingName = keyof DeviceSettings;
 
 const labels = ["kind", "displayName", "room"] as const;
 const common = [...labels, "gpio"] as const;
+const onExpander = ["expander", "bus", "address"] as const;
 const output = [...common, "afterRestart", "powerMilliwatts"] as const;
 const input = [...common, "activeLow", "pull", "debounceMs"] as const;
 
 /** The settings that each kind accepts. Its file in `kinds/` says which ones it requires. */
 export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>> = {
-  switch: [...output, "activeLow", "maxOnSeconds", "pulseMs", "interlock", "deadTimeMs", "virtual"],
+  switch: [
+    ...output,
+    ...onExpander,
+    "activeLow",
+    "maxOnSeconds",
+    "pulseMs",
+    "interlock",
+    "deadTimeMs",
+    "virtual",
+  ],
   dimmer: [...output, "activeLow", "maxOnSeconds", "frequencyHz", "interlock", "deadTimeMs"],
   servo: [...output, "minPulseMicroseconds", "maxPulseMicroseconds", "maxAngle"],
-  contact: input,
-  button: input,
+  contact: [...input, ...onExpander],
+  button: [...input, ...onExpander],
   counter: [...input, "unit", "meter", "unitsPerPulse", "startCount", "ratePer", "intervalSeconds"],
   sensor: [
     ...common,

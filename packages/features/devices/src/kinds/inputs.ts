@@ -1,14 +1,23 @@
 // Contacts and buttons.
 import { settingDefaults } from "../contract/index.ts";
-import { BINARY, type DevicePlan, type Kind, type PinTerms, pinOf, pinTerms } from "./kind.ts";
+import { headerOrExpanderPinOf } from "./expander.ts";
+import { BINARY, type DevicePlan, type Kind, type PinTerms, pinTerms } from "./kind.ts";
 
 export const contactKind: Kind = {
-  plan: (settings) => ({ settings, channels: [{ name: "closed", ...BINARY }], resource: pinOf(settings) }),
+  plan: (settings) => ({
+    settings,
+    channels: [{ name: "closed", ...BINARY }],
+    resource: headerOrExpanderPinOf(settings),
+  }),
   terms: (plan) => inputTerms("contact", plan),
 };
 
 export const buttonKind: Kind = {
-  plan: (settings) => ({ settings, channels: [{ name: "pressed", ...BINARY }], resource: pinOf(settings) }),
+  plan: (settings) => ({
+    settings,
+    channels: [{ name: "pressed", ...BINARY }],
+    resource: headerOrExpanderPinOf(settings),
+  }),
   terms: (plan) => inputTerms("button", plan),
 };
 

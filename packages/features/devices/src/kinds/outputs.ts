@@ -1,12 +1,13 @@
 // Switches, dimmers and servos.
 import { type DeviceSettings, settingDefaults } from "../contract/index.ts";
+import { headerOrExpanderPinOf } from "./expander.ts";
 import { BINARY, invalid, type Kind, NO_RESOURCE, pinOf, pinTerms } from "./kind.ts";
 
 export const SERVO_HZ = 50;
 const RANGED = { type: "gauge", decimals: 0, min: 0 } as const;
 const PWM = { kind: "pwm", method: "auto", inverted: false } as const;
 /** The settings that a virtual switch lacks. */
-export const PIN_SETTINGS = ["gpio", "activeLow", "powerMilliwatts"] as const;
+export const PIN_SETTINGS = ["gpio", "expander", "bus", "address", "activeLow", "powerMilliwatts"] as const;
 
 export const switchKind: Kind = {
   plan(settings) {
@@ -18,7 +19,7 @@ export const switchKind: Kind = {
     checkDeadTime(settings);
     const stray = virtual ? PIN_SETTINGS.find((name) => settings[name] !== undefined) : undefined;
     if (stray !== undefined) throw invalid(stray, "does not apply to a virtual switch");
-    const resource = virtual ? NO_RESOURCE : pinOf(settings);
+    const resource = virtual ? NO_RESOURCE : headerOrExpanderPinOf(settings);
     return { settings, channels: [{ name: "on", ...BINARY, min: 0, max: 1 }], resource };
   },
   terms(plan) {

@@ -1,5 +1,6 @@
 import type { DeviceState } from "@pi-controller/device-model";
-import { type Driver, type DriverComponents, timestamp } from "./driver.ts";
+import { MeshError } from "@pi-controller/schema";
+import { type Driver, type DriverComponents, failedState, timestamp } from "./driver.ts";
 import type { HeldPin } from "./reservations.ts";
 
 interface Start {
@@ -16,9 +17,15 @@ export function binaryInput(
 ): Driver {
   const channel = record.channels[0]?.name ?? "";
   let last: boolean | undefined;
+  let hasFailed = false;
   const show = (isActive: boolean, times: Pick<DeviceState, "at" | "changedAt">) => {
     last = isActive;
+    hasFailed = false;
     report({ status: "ok", values: { [channel]: Number(isActive) }, ...times });
+  };
+  const fail = (error: unknown) => {
+    hasFailed = true;
+    report(failedState(error, now()));
   };
   return {
     async start() {
@@ -30,9 +37,13 @@ export function binaryInput(
       else show(isActive, isRestart ? {} : { at: timestamp(now()) });
     },
     stop() {},
-    onPinChange({ cause, level }) {
+    onPinChange({ cause, fault, level }) {
       const at = timestamp(now());
-      if (cause === "edge" && last !== (level === "high")) show(level === "high", { at, changedAt: at });
+      const isActive = level === "high";
+      if (fault !== undefined) fail(new MeshError("UNAVAILABLE", fault));
+      else if (cause === "edge" && last !== isActive) show(isActive, { at, changedAt: at });
+      // Its expander is back. A change in the meantime follows as an edge.
+      else if (hasFailed && last !== undefined) show(last, { at });
     },
   };
 }

@@ -3,6 +3,7 @@ import type { DeviceKind } from "@pi-controller/device-model";
 import { MeshError } from "@pi-controller/schema";
 import { type DeviceSettings, type SettingName, settingsOfKind } from "../contract/index.ts";
 import { counterKind } from "../kinds/counter.ts";
+import { contestedAddress } from "../kinds/expander.ts";
 import { buttonKind, contactKind } from "../kinds/inputs.ts";
 import {
   type DevicePlan,
@@ -56,15 +57,23 @@ export function checkWiring(
   others: readonly Omit<DeviceRecord, "id" | "revision">[],
 ): void {
   if (plan.resource === NO_RESOURCE) return;
-  const { gpio } = plan.settings;
+  const headerPinOf = ({ settings }: DevicePlan) =>
+    settings.expander === undefined ? settings.gpio : undefined;
+  const gpio = headerPinOf(plan);
   const isOneWire = ({ resource }: DevicePlan) => resource.startsWith(ONE_WIRE);
   for (const other of others) {
+    const address = contestedAddress(plan.resource, other.resource);
+    if (address !== undefined) throw usedBy(other.name, address, "address");
     const isSamePin =
-      gpio !== undefined && gpio === other.settings.gpio && !(isOneWire(plan) && isOneWire(other));
+      gpio !== undefined && gpio === headerPinOf(other) && !(isOneWire(plan) && isOneWire(other));
     if (!isSamePin && other.resource !== plan.resource) continue;
-    const message = `${isSamePin ? `GPIO${gpio}` : plan.resource} is used by the device ${other.name}`;
-    throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: fieldOf(plan.resource), message }] });
+    throw usedBy(other.name, isSamePin ? `GPIO${gpio}` : plan.resource, fieldOf(plan.resource));
   }
+}
+
+function usedBy(device: string, resource: string, field: SettingName): MeshError {
+  const message = `${resource} is used by the device ${device}`;
+  return new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
 }
 
 /** The setting that chooses this resource. */

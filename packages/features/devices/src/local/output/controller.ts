@@ -271,11 +271,16 @@ export class OutputController implements Controller {
     this.#intent.restore(position);
   }
 
-  #onPinChange({ cause }: GpioChange): void {
+  #onPinChange({ cause, fault }: GpioChange): void {
     if (cause !== "safe") return;
-    // The next write finds out the real reason.
-    this.#pin.setBlocked(new MeshError("FAILED_PRECONDITION", "The output is stopped"));
-    this.#pin.noteOff();
+    if (fault === undefined) {
+      // The next write finds out the real reason.
+      this.#pin.setBlocked(new MeshError("FAILED_PRECONDITION", "The output is stopped"));
+      this.#pin.noteOff();
+    } else {
+      // An expander that is cut off from its bus keeps its relays on, so the interlock still holds.
+      this.#pin.setBlocked(new MeshError("UNAVAILABLE", fault));
+    }
     this.#interrupt();
     this.#passes.request();
   }

@@ -1,55 +1,80 @@
-import type { DeviceInfo } from "@pi-controller/device-model";
-import { isOutput } from "@pi-controller/devices/contract";
+import { commandsOf, type DeviceInfo } from "@pi-controller/device-model";
 import { listJobs } from "@pi-controller/jobs/contract";
 import { MAX_ACTIONS } from "@pi-controller/rules/contract";
 import { Button } from "../components/button.tsx";
 import { asChoices, choicesOf, Field, fieldsOf, SelectField } from "../forms/fields.tsx";
 import { useLoaded } from "../session/session-context.ts";
 import {
+  AmountFields,
   DeviceField,
   DurationField,
   type EditorProperties,
   OptionField,
   Part,
-  withUnit,
 } from "./controls.tsx";
 import { type ActionDraft, newAction } from "./draft.ts";
 
-const types = { set: "Set a device", job: "Run a job", alert: "Send an alert" } as const;
-const commands = { on: "Switch on", off: "Switch off", toggle: "Toggle", number: "Set to a value" } as const;
+const types = { set: "Set a device", job: "Run a job", alert: "Send an alert", wait: "Wait" } as const;
+
+const commandLabels: Readonly<Record<string, string>> = {
+  on: "Switch on",
+  off: "Switch off",
+  toggle: "Toggle",
+  auto: "Follow the schedule",
+  manual: "Hold the target",
+  open: "Open",
+  close: "Close",
+  stop: "Stop",
+  number: "Set to a value",
+};
+const keptLabels: Readonly<Record<string, string>> = {
+  on: "On",
+  off: "Off",
+  open: "Open",
+  close: "Closed",
+  number: "At a value",
+};
 
 interface Properties {
   readonly action: ActionDraft;
   /** The action's place in the request, such as `actions[0]`. */
   readonly path: string;
+  /** Whether it is an entry of a standing rule's `keep`. */
+  readonly isKept: boolean;
   readonly devices: readonly DeviceInfo[];
   readonly onChange: (action: ActionDraft) => void;
 }
 
+/** The actions of a trigger, or the outputs that a standing rule keeps. */
 export function ActionFields({ devices, draft, onChange }: EditorProperties) {
   const { actions } = draft;
+  const isKept = draft.type === "while";
+  const [list, firstTitle, noun] = isKept ? ["keep", "Keep", "output"] : ["actions", "Then", "action"];
   const setActions = (changed: readonly ActionDraft[]) => onChange({ ...draft, actions: changed });
   return (
     <>
       {actions.map((action, index) => {
         const replace = (changed: ActionDraft) => setActions(actions.with(index, changed));
-        const properties = { action, devices, path: `actions[${index}]`, onChange: replace };
+        const properties = { action, devices, isKept, path: `${list}[${index}]`, onChange: replace };
         return (
-          <Part key={action.key} title={index === 0 ? "Then" : `And (action ${index + 1})`}>
-            <SelectField
-              label="Action"
-              value={action.type}
-              choices={choicesOf(types)}
-              onChange={(type) => replace({ ...action, type })}
-            />
+          <Part key={action.key} title={index === 0 ? firstTitle : `And (${noun} ${index + 1})`}>
+            {!isKept && (
+              <SelectField
+                label="Action"
+                value={action.type}
+                choices={choicesOf(types)}
+                onChange={(type) => replace({ ...action, type, forSeconds: "" })}
+              />
+            )}
             {action.type === "set" && <SetFields {...properties} />}
             {action.type === "job" && <JobField {...properties} />}
             {action.type === "alert" && <AlertFields {...properties} />}
+            {action.type === "wait" && <WaitField {...properties} />}
             {actions.length > 1 && (
               <div>
                 <Button
                   text="Remove"
-                  of={`action ${index + 1}`}
+                  of={`${noun} ${index + 1}`}
                   icon="remove"
                   look="quiet"
                   onClick={() => setActions(actions.toSpliced(index, 1))}
@@ -62,7 +87,7 @@ export function ActionFields({ devices, draft, onChange }: EditorProperties) {
       {actions.length < MAX_ACTIONS && (
         <div>
           <Button
-            text="Add an action"
+            text={`Add an ${noun}`}
             icon="plus"
             look="quiet"
             onClick={() => setActions([...actions, newAction((actions.at(-1)?.key ?? 0) + 1)])}
@@ -73,33 +98,78 @@ export function ActionFields({ devices, draft, onChange }: EditorProperties) {
   );
 }
 
-function SetFields({ action, devices, onChange, path }: Properties) {
+/** What the editor offers for a device. Without one, it offers a switch's commands. */
+function commandsFor(device: DeviceInfo | undefined, isKept: boolean): string[] {
+  const { keptWords = [], words = [] } = commandsOf(device ?? { kind: "switch" }) ?? {};
+  const usable = (isKept ? keptWords : words).filter(
+    (word) => word !== "auto" || device?.thermostat?.hasSchedule !== false,
+  );
+  return device?.channels[0]?.type === "gauge" ? [...usable, "number"] : usable;
+}
+
+/** A thermostat can be off or at a target for a while. Other outputs can be anything but off for a while. */
+function canBeTimed(device: DeviceInfo | undefined, command: string): boolean {
+  if (device?.kind === "thermostat") return command === "off" || command === "number";
+  return command !== "off" && (device === undefined || commandsOf(device)?.canBeTimed === true);
+}
+
+function SetFields({ action, devices, isKept, onChange, path }: Properties) {
   const field = fieldsOf(action, onChange);
-  const channel = devices.find(({ name }) => name === action.device)?.channels[0];
-  const takesNumber = channel?.type === "gauge" || action.command === "number";
+  const deviceOf = (name: string) => devices.find((each) => each.name === name);
+  const device = deviceOf(action.device);
+  const change = (name: string, wanted: string) => {
+    const offered = commandsFor(deviceOf(name), isKept);
+    const command = offered.includes(wanted) ? wanted : (offered[0] ?? wanted);
+    const forSeconds = canBeTimed(deviceOf(name), command) ? action.forSeconds : "";
+    onChange({ ...action, device: name, command, forSeconds });
+  };
+  const labels = isKept ? keptLabels : commandLabels;
+  const commands = new Set([...commandsFor(device, isKept), action.command]);
   return (
     <div class="field-grid">
       <DeviceField
         label="Device to set"
-        devices={devices.filter(({ kind }) => isOutput(kind))}
+        devices={devices.filter(
+          (each) => commandsOf(each) !== undefined && !(isKept && each.momentary === true),
+        )}
         {...field("device", `${path}.device`)}
+        onChange={(name) => change(name, action.command)}
       />
       <SelectField
-        label="Command"
-        choices={choicesOf(commands).filter(([each]) => takesNumber || each !== "number")}
-        {...field("command")}
+        label={isKept ? "Keep it" : "Command"}
+        name={action.command === "number" ? undefined : `${path}.value`}
+        value={action.command}
+        choices={[...commands].map((command) => [command, labels[command] ?? command])}
+        onChange={(command) => change(action.device, command)}
       />
       {action.command === "number" && (
-        <Field label={withUnit("Value", channel?.unit)} {...field("number", `${path}.value`)} />
+        <AmountFields
+          label="Value"
+          name={`${path}.value`}
+          unit={device?.channels[0]?.unit}
+          devices={devices}
+          value={action}
+          onChange={(amount) => onChange({ ...action, ...amount })}
+        />
       )}
-      {action.command !== "off" && (
+      {!isKept && (canBeTimed(device, action.command) || action.forSeconds !== "") && (
         <DurationField
-          label="Switch off after"
+          label={device?.kind === "thermostat" ? "Go back after" : "Switch off after"}
           hint="Optional"
           {...field("forSeconds", `${path}.forSeconds`)}
         />
       )}
     </div>
+  );
+}
+
+function WaitField({ action, onChange, path }: Properties) {
+  return (
+    <DurationField
+      label="Wait for"
+      hint="If the rule fires again meanwhile, it starts over."
+      {...fieldsOf(action, onChange)("forSeconds", `${path}.forSeconds`)}
+    />
   );
 }
 

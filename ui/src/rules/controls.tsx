@@ -1,10 +1,11 @@
 // The controls that the parts of the rule editor share.
-import type { DeviceInfo } from "@pi-controller/device-model";
+import { type Channel, type DeviceInfo, meansOn } from "@pi-controller/device-model";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { FieldFrame, type FieldProperties, SelectField } from "../forms/fields.tsx";
+import { Field, FieldFrame, type FieldProperties, SelectField } from "../forms/fields.tsx";
 import { numberIn } from "../forms/filled-in.ts";
 import { useNameOf, useNodes } from "../session/session-context.ts";
+import type { AmountDraft } from "./condition-draft.ts";
 import type { RuleDraft } from "./draft.ts";
 
 export interface EditorProperties {
@@ -81,6 +82,51 @@ export function NodeField(field: Omit<OptionsProperties, "options">) {
 
 export function withUnit(label: string, unit: string | undefined): string {
   return unit === undefined || unit === "" ? label : `${label} (${unit})`;
+}
+
+/** `on` or `off` for one of a channel's own words, such as `closed`, which a stored rule may use instead. */
+export function stateChoice(word: string, channel: Channel | undefined): string {
+  const isOn = meansOn(word, channel);
+  if (isOn === undefined) return word;
+  return isOn ? "on" : "off";
+}
+
+interface AmountProperties {
+  readonly label: string;
+  readonly name: string;
+  readonly unit: string | undefined;
+  readonly devices: readonly DeviceInfo[];
+  readonly value: AmountDraft;
+  readonly onChange: (value: AmountDraft) => void;
+}
+
+/** A number. If the mesh has number devices, one of them can stand for it. */
+export function AmountFields({ devices, label, name, onChange, unit, value }: AmountProperties) {
+  const { number, numberDevice } = value;
+  const numbers = devices.filter(({ kind }) => kind === "number");
+  const isTyped = numberDevice === "";
+  return (
+    <>
+      {(numbers.length > 0 || !isTyped) && (
+        <OptionField
+          label={`${label}: taken from`}
+          name={isTyped ? undefined : name}
+          none="A fixed number"
+          options={numbers.map((each) => [each.name, each.displayName])}
+          value={numberDevice}
+          onChange={(chosen) => onChange({ number, numberDevice: chosen })}
+        />
+      )}
+      {isTyped && (
+        <Field
+          label={withUnit(label, unit)}
+          name={name}
+          value={number}
+          onInput={(typed) => onChange({ number: typed, numberDevice })}
+        />
+      )}
+    </>
+  );
 }
 
 const UNITS = [

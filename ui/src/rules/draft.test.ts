@@ -1,7 +1,9 @@
 import { type DeviceInfo } from "@pi-controller/device-model";
 import { type RuleInput, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { expect, it } from "vitest";
-import { draftOf, newAction, newDraft, requestOf } from "./draft.ts";
+import { conditionDraft, conditionRequest, withType } from "./condition-draft.ts";
+import { draftOf, newAction, newDraft, requestOf, usesSun, withRuleType } from "./draft.ts";
+import { templates, withTemplate } from "./templates.ts";
 
 const actions: RuleInput["actions"] = [
   { type: "set", device: "lamp", value: 0 },
@@ -27,6 +29,36 @@ it.each<Omit<RuleInput, "name">>([
   {
     thermostat: { sensor: "air", output: "fridge", mode: "cool", target: -18, minOnSeconds: 0 },
     displayName: "Freezer",
+  },
+  { when: { type: "change", device: "door", to: "open" }, actions, node: "node-0002" },
+  {
+    when: { type: "time", at: "sunset-1h30m", timeZone: "Europe/Berlin" },
+    if: { not: { device: "soil", channel: "moisture", above: 1.125, hysteresis: 0 }, forSeconds: 90 },
+    actions: [
+      { type: "set", device: "climate", value: "off", forSeconds: 600 },
+      { type: "wait", forSeconds: 0.5 },
+      { type: "set", device: "climate", value: "auto" },
+      { type: "set", device: "lamp", value: "number" },
+    ],
+  },
+  {
+    while: {
+      all: [
+        { device: "air", above: -5, below: "limit", hysteresis: 0.5, forSeconds: 60 },
+        { any: [{ not: { device: "door", is: "closed" } }, { all: [{ device: "air", below: 0 }] }] },
+        { after: "sunrise+15m", before: "22:00", days: ["mon", "fri"] },
+        { before: "sunset" },
+        { days: ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] },
+      ],
+    },
+    keep: [
+      { device: "fan", value: "on" },
+      { device: "lamp", value: 0 },
+      { device: "climate", value: "comfort" },
+    ],
+    offDelaySeconds: 120,
+    onStale: "keep",
+    staleAfterSeconds: 300,
   },
 ])("saves a rule unchanged after opening it in the editor (%#)", (input) => {
   const spec = ruleSpecSchema.parse({ name: "rule", ...input });
@@ -55,4 +87,34 @@ it("accepts a target with the sensor's unit, and no other", () => {
   const air = { name: "air", channels: [{ name: "temperature", unit: "°C" }] } as unknown as DeviceInfo;
   const draft = { ...newDraft("thermostat"), device: "air", threshold: "21,5 °C", hysteresis: "2 °F" };
   expect(requestOf(draft, [air])).toMatchObject({ thermostat: { target: 21.5, hysteresis: "2 °F" } });
+});
+
+it("keeps a condition that is put into a group, and a list that changes from all to any", () => {
+  const door = { device: "door", is: "open", forSeconds: 5 };
+  const any = withType(withType(conditionDraft(door), "all"), "any");
+  expect(conditionRequest(withType(any, "not"), () => "")).toEqual({ not: { any: [door] } });
+});
+
+it("keeps the condition and the outputs of a rule that becomes a standing rule", () => {
+  const condition = { after: "sunset" };
+  const when = { type: "change", device: "door" };
+  const draft = draftOf(
+    ruleSpecSchema.parse({ name: "rule", when, if: condition, actions: [actions[0], actions[2]] }),
+  );
+  expect(ruleSpecSchema.parse(requestOf(withRuleType(draft, "while")))).toEqual(
+    ruleSpecSchema.parse({ name: "rule", while: condition, keep: [{ device: "lamp", value: 0 }] }),
+  );
+});
+
+it("needs a location only for sun times that the rule uses", () => {
+  const condition = conditionDraft({ not: { before: "sunrise" } });
+  expect(usesSun({ ...newDraft("change"), condition })).toBe(true);
+  expect(usesSun({ ...newDraft("time"), at: "sunset" })).toBe(true);
+  expect(usesSun({ ...newDraft("change"), at: "sunset" })).toBe(false);
+});
+
+it.each(Object.keys(templates))("leaves only the devices to choose in the template %s", (title) => {
+  const draft = { ...withTemplate({ ...newDraft("change"), name: "rule" }, title), timeZone: "UTC" };
+  const fields = ruleSpecSchema.safeParse(requestOf(draft)).error?.issues.map(({ path }) => path.at(-1));
+  expect(new Set(fields)).toEqual(new Set(["device"]));
 });

@@ -1,26 +1,42 @@
 // A rule while it is edited. Numbers are text, so that half-typed input survives and the schema can report it.
 
-import { type DeviceInfo } from "@pi-controller/device-model";
-import { isOutput } from "@pi-controller/devices/contract";
+import { commandsOf, type DeviceInfo } from "@pi-controller/device-model";
 import {
   type Action,
   type ActionOf,
+  conditionOf,
+  followsSun,
+  isCommandWord,
   type RuleSpec,
   type ThermostatSpec,
   type Trigger,
   weekdays,
 } from "@pi-controller/rules/contract";
 import { channelOf } from "@pi-controller/rules/describe";
-import { amountIn, filledIn, numberIn } from "../forms/filled-in.ts";
+import { amountIn, filledIn } from "../forms/filled-in.ts";
 import { typedSeconds } from "../forms/typed-duration.ts";
+import {
+  type AmountDraft,
+  amountDraft,
+  amountOf,
+  type ConditionDraft,
+  conditionDraft,
+  conditionRequest,
+  daysOf,
+  draftsIn,
+  newCondition,
+  textOf,
+  type UnitOf,
+} from "./condition-draft.ts";
 
-export interface ActionDraft {
+/** An action, or an entry of a standing rule's `keep`. */
+export interface ActionDraft extends AmountDraft {
   /** A stable key for rendering. */
   readonly key: number;
-  readonly type: Exclude<Action["type"], "wait">;
+  readonly type: Action["type"];
   readonly device: string;
+  /** A command word, or `number` for the amount. */
   readonly command: string;
-  readonly number: string;
   readonly forSeconds: string;
   readonly job: string;
   readonly title: string;
@@ -33,7 +49,7 @@ export interface RuleDraft {
   readonly name: string;
   readonly displayName: string;
   readonly enabled: boolean;
-  readonly type: Trigger["type"] | "thermostat";
+  readonly type: Trigger["type"] | "while" | "thermostat";
   /** The input, which for a thermostat is its sensor. */
   readonly device: string;
   readonly channel: string;
@@ -50,7 +66,10 @@ export interface RuleDraft {
   readonly days: readonly string[];
   /** Empty for the default. */
   readonly timeZone: string;
+  /** The `if` of a trigger, or the `while` of a standing rule. */
+  readonly condition: ConditionDraft | null;
   readonly actions: readonly ActionDraft[];
+  readonly offDelaySeconds: string;
   readonly output: string;
   readonly mode: ThermostatSpec["mode"];
   readonly minOnSeconds: string;
@@ -61,15 +80,13 @@ export interface RuleDraft {
   readonly node: string;
 }
 
-const textOf = (value: number | undefined): string => (value === undefined ? "" : String(value));
-
 export function newAction(key: number): ActionDraft {
   return {
     key,
     type: "set",
     device: "",
     command: "on",
-    number: "",
+    ...amountDraft(),
     forSeconds: "",
     job: "",
     title: "",
@@ -98,7 +115,9 @@ export function newDraft(type: RuleDraft["type"]): RuleDraft {
     at: "07:00",
     days: weekdays,
     timeZone: "",
+    condition: null,
     actions: [newAction(0)],
+    offDelaySeconds: "",
     output: "",
     mode: "heat",
     minOnSeconds: "60",
@@ -111,16 +130,39 @@ export function newDraft(type: RuleDraft["type"]): RuleDraft {
 }
 
 /** A new rule that sets this device if it is an output, and watches it otherwise. */
-export function draftFor({ kind, name }: DeviceInfo): RuleDraft {
-  if (isOutput(kind)) return { ...newDraft("change"), actions: [{ ...newAction(0), device: name }] };
-  return { ...newDraft(kind === "sensor" || kind === "counter" ? "reading" : "change"), device: name };
+export function draftFor(device: DeviceInfo): RuleDraft {
+  const { kind, name } = device;
+  const commands = commandsOf(device);
+  if (commands === undefined)
+    return { ...newDraft(kind === "sensor" || kind === "counter" ? "reading" : "change"), device: name };
+  const command = commands.words[0] ?? "number";
+  return { ...newDraft("change"), actions: [{ ...newAction(0), device: name, command }] };
 }
 
-/** @param rule one that `isBasicRule` accepts; the editor has no fields for anything else */
-export function draftOf(rule: RuleSpec): RuleDraft {
-  const { actions, displayName = "", enabled, name, node = "", onStale, thermostat, when } = rule;
+/** Changes the trigger, or turns the rule into a standing one. It keeps the condition and the actions that still apply. */
+export function withRuleType(draft: RuleDraft, type: RuleDraft["type"]): RuleDraft {
+  const changed = { ...draft, type, device: "", channel: "", to: "on", forSeconds: "" };
+  const { condition } = draft;
+  if (type !== "while") {
+    const isBlank = condition?.type === "state" && condition.device === "";
+    return { ...changed, condition: isBlank ? null : condition };
+  }
+  const settings = draft.actions
+    .filter((action) => action.type === "set")
+    .map((action) => ({ ...action, forSeconds: "" }));
   return {
-    ...newDraft(when?.type ?? "thermostat"),
+    ...changed,
+    condition: condition ?? newCondition(),
+    actions: settings.length > 0 ? settings : [newAction(0)],
+  };
+}
+
+export function draftOf(rule: RuleSpec): RuleDraft {
+  const { displayName = "", enabled, keep, name, node = "", onStale, thermostat, when } = rule;
+  const actions = rule.actions ?? keep?.map((entry): Action => ({ type: "set", ...entry }));
+  const condition = conditionOf(rule)?.condition;
+  return {
+    ...newDraft(when?.type ?? (thermostat === undefined ? "while" : "thermostat")),
     isNew: false,
     name,
     displayName,
@@ -128,8 +170,10 @@ export function draftOf(rule: RuleSpec): RuleDraft {
     node,
     onStale,
     staleAfterSeconds: textOf(rule.staleAfterSeconds),
+    offDelaySeconds: textOf(rule.offDelaySeconds),
+    ...(condition && { condition: conditionDraft(condition) }),
     ...(when && triggerDraft(when)),
-    ...(actions && { actions: actions.filter((action) => action.type !== "wait").map(actionDraft) }),
+    ...(actions && { actions: actions.map(actionDraft) }),
     ...(thermostat && thermostatDraft(thermostat)),
   };
 }
@@ -154,12 +198,13 @@ function triggerDraft(when: Trigger): Partial<RuleDraft> {
   }
 }
 
-function actionDraft(action: ActionOf<ActionDraft["type"]>, key: number): ActionDraft {
+function actionDraft(action: Action, key: number): ActionDraft {
   if (action.type === "job") return { ...newAction(key), ...action };
   if (action.type === "alert") return { ...newAction(key), ...action, text: action.text ?? "" };
+  if (action.type === "wait")
+    return { ...newAction(key), type: "wait", forSeconds: textOf(action.forSeconds) };
   const { device, forSeconds, value } = action;
-  const command =
-    typeof value === "number" ? ({ command: "number", number: String(value) } as const) : { command: value };
+  const command = isCommandWord(value) ? { command: value } : { command: "number", ...amountDraft(value) };
   return { ...newAction(key), device, forSeconds: textOf(forSeconds), ...command };
 }
 
@@ -181,41 +226,55 @@ export function hasOutputs({ actions, type }: RuleDraft): boolean {
   return type === "thermostat" || actions.some((action) => action.type === "set");
 }
 
-/** The request for a draft, not validated yet. It leaves out the fields that the editor does not show. */
-export function requestOf(typed: RuleDraft, devices: readonly DeviceInfo[] = []): object {
-  const draft = withoutUnits(typed, devices);
-  const { actions, displayName, enabled, name, node, onStale, type } = draft;
+/** Whether one of its times is relative to sunrise or sunset. */
+export function usesSun({ at, condition, type }: RuleDraft): boolean {
+  const edges = draftsIn(condition).flatMap(({ after, before }) => [after, before]);
+  return (type === "time" && followsSun(at)) || edges.some(followsSun);
+}
+
+/**
+ * The request for a draft, not validated yet. It leaves out the fields that the editor does not show.
+ *
+ * @param devices for their units, which may follow a number, as in `21 °C` or `50%`
+ */
+export function requestOf(draft: RuleDraft, devices: readonly DeviceInfo[] = []): object {
+  const { displayName, enabled, name, node, onStale, type } = draft;
+  const unitOf: UnitOf = (deviceName, channel) => {
+    const device = devices.find((each) => each.name === deviceName);
+    return channelOf(device, channel || undefined, type === "thermostat" ? type : "trigger")?.unit ?? "";
+  };
   return {
     ...filledIn({
       name: name.trim(),
       displayName: displayName.trim(),
-      node: hasOutputs(draft) ? "" : node,
+      node,
       staleAfterSeconds: typedSeconds(draft.staleAfterSeconds),
     }),
     enabled,
     onStale,
-    ...(type === "thermostat"
-      ? { thermostat: thermostatOf(draft) }
-      : { when: { type, ...triggerOf(draft, type) }, actions: actions.map(actionOf) }),
+    ...behaviourOf(draft, unitOf),
   };
 }
 
-/** A number may be followed by its device's unit, as in `21 °C` or `50%`. */
-function withoutUnits(draft: RuleDraft, devices: readonly DeviceInfo[]): RuleDraft {
-  const plain = (text: string, name: string, channel = ""): string => {
-    const device = devices.find((each) => each.name === name);
-    const use = draft.type === "thermostat" ? "thermostat" : "trigger";
-    return String(amountIn(text, channelOf(device, channel || undefined, use)?.unit ?? ""));
-  };
-  return {
-    ...draft,
-    threshold: plain(draft.threshold, draft.device, draft.channel),
-    hysteresis: plain(draft.hysteresis, draft.device, draft.channel),
-    actions: draft.actions.map((action) => ({ ...action, number: plain(action.number, action.device) })),
-  };
+function behaviourOf(draft: RuleDraft, unitOf: UnitOf): object {
+  const { actions, type } = draft;
+  const unit = unitOf(draft.device, draft.channel);
+  if (type === "thermostat") return { thermostat: thermostatOf(draft, unit) };
+  const condition = draft.condition && conditionRequest(draft.condition, unitOf);
+  if (type === "while")
+    return filledIn({
+      while: condition,
+      keep: actions.map((action) => settingOf(action, unitOf)),
+      offDelaySeconds: typedSeconds(draft.offDelaySeconds),
+    });
+  return filledIn({
+    when: { type, ...triggerOf(draft, type, unit) },
+    if: condition,
+    actions: actions.map((action) => actionOf(action, unitOf)),
+  });
 }
 
-function triggerOf(draft: RuleDraft, type: Trigger["type"]): object {
+function triggerOf(draft: RuleDraft, type: Trigger["type"], unit: string): object {
   const { at, channel, days, device, event, to } = draft;
   const forSeconds = typedSeconds(draft.forSeconds);
   switch (type) {
@@ -223,8 +282,8 @@ function triggerOf(draft: RuleDraft, type: Trigger["type"]): object {
       return filledIn({ device, to, forSeconds: to === "" ? "" : forSeconds });
     case "reading":
       return {
-        ...filledIn({ device, channel, hysteresis: numberIn(draft.hysteresis), forSeconds }),
-        [draft.side]: numberIn(draft.threshold),
+        ...filledIn({ device, channel, hysteresis: amountIn(draft.hysteresis, unit), forSeconds }),
+        [draft.side]: amountIn(draft.threshold, unit),
       };
     case "event":
       return filledIn({
@@ -233,35 +292,32 @@ function triggerOf(draft: RuleDraft, type: Trigger["type"]): object {
         job: event.startsWith("jobs.") ? draft.eventJob.trim() : "",
       });
     case "time":
-      return {
-        at,
-        timeZone: draft.timeZone,
-        ...(days.length < weekdays.length && { days: weekdays.filter((day) => days.includes(day)) }),
-      };
+      return { at, timeZone: draft.timeZone, ...filledIn({ days: daysOf(days) }) };
   }
 }
 
-function actionOf({ command, device, type, ...action }: ActionDraft): object {
+function actionOf(action: ActionDraft, unitOf: UnitOf): object {
+  const { type } = action;
   if (type === "job") return filledIn({ type, job: action.job });
   if (type === "alert")
     return filledIn({ type, title: action.title, text: action.text, severity: action.severity });
-  const value = command === "number" ? numberIn(action.number) : command;
-  return filledIn({
-    type,
-    device,
-    value,
-    forSeconds: command === "off" ? "" : typedSeconds(action.forSeconds),
-  });
+  const duration = filledIn({ forSeconds: typedSeconds(action.forSeconds) });
+  return { type, ...(type === "set" && settingOf(action, unitOf)), ...duration };
 }
 
-function thermostatOf(draft: RuleDraft): object {
+function settingOf(action: ActionDraft, unitOf: UnitOf): object {
+  const { command, device } = action;
+  return filledIn({ device, value: command === "number" ? amountOf(action, unitOf(device, "")) : command });
+}
+
+function thermostatOf(draft: RuleDraft, unit: string): object {
   return filledIn({
     sensor: draft.device,
     channel: draft.channel,
     output: draft.output,
     mode: draft.mode,
-    target: numberIn(draft.threshold),
-    hysteresis: numberIn(draft.hysteresis),
+    target: amountIn(draft.threshold, unit),
+    hysteresis: amountIn(draft.hysteresis, unit),
     minOnSeconds: typedSeconds(draft.minOnSeconds),
     minOffSeconds: typedSeconds(draft.minOffSeconds),
     overrideSeconds: typedSeconds(draft.overrideSeconds),

@@ -1,19 +1,33 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
+import { setLocation } from "@pi-controller/nodes/contract";
 import { createRule, ruleSpecSchema, updateRule } from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
 import { parseInput } from "@pi-controller/schema";
+import { Fragment } from "preact";
+import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
-import { choicesOf, Field, fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
+import { asChoices, choicesOf, Field, fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
+import { useMeshLocation } from "../location/use-location.ts";
 import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
 import { ActionFields } from "./action-fields.tsx";
-import { DurationField, type EditorProperties, NodeField, Part } from "./controls.tsx";
-import { hasOutputs, type RuleDraft, requestOf } from "./draft.ts";
+import { draftsIn } from "./condition-draft.ts";
+import { ConditionFields } from "./condition-fields.tsx";
+import { DurationField, type EditorProperties, NodeField, OptionField, Part } from "./controls.tsx";
+import { hasOutputs, type RuleDraft, requestOf, usesSun } from "./draft.ts";
+import { DraftExplanation } from "./explanation.tsx";
+import { SunLocation } from "./sun-location.tsx";
+import { templates, withTemplate } from "./templates.ts";
 import { ThermostatFields } from "./thermostat-fields.tsx";
 import { TriggerFields } from "./trigger-fields.tsx";
 
 const fallbacks = { off: "Switch off", on: "Switch on", keep: "Leave unchanged" } as const;
+const standingFallbacks = {
+  off: "Keep only what the rule keeps off",
+  on: "Keep only what the rule keeps on",
+  keep: "Leave unchanged",
+} as const;
 
 interface Properties extends DialogCallbacks {
   readonly initial: RuleDraft;
@@ -29,12 +43,22 @@ export function RuleDialog({ devices, initial, names, ...callbacks }: Properties
   const draft = { ...typed, timeZone: typed.timeZone || defaultTimeZone };
   const editor = { devices, draft, onChange: setDraft };
   const isThermostat = draft.type === "thermostat";
-  const preview = ruleSpecSchema.safeParse({ ...requestOf(draft, devices), name: "preview" }).data;
-  const save = async () =>
-    client.call(
-      draft.isNew ? createRule : updateRule,
-      parseInput(ruleSpecSchema, requestOf(draft, devices), "rule"),
-    );
+  const [template, setTemplate] = useState("");
+  const [location, setTypedLocation] = useState("");
+  const mesh = useMeshLocation();
+  const lacksLocation = usesSun(draft) && mesh.value?.location === null;
+  // An edited rule keeps its name, or the check for loops would count its stored version as another rule.
+  const name = draft.isNew ? "preview" : draft.name;
+  const preview = ruleSpecSchema.safeParse({ ...requestOf(draft, devices), name }).data;
+  const save = async () => {
+    const spec = parseInput(ruleSpecSchema, requestOf(draft, devices), "rule");
+    if (lacksLocation && location.trim() !== "") mesh.replace(await client.call(setLocation, { location }));
+    return client.call(draft.isNew ? createRule : updateRule, spec);
+  };
+  const startFrom = (title: string) => {
+    setTemplate(title);
+    setDraft(withTemplate(typed, title));
+  };
   return (
     <FormDialog
       {...callbacks}
@@ -55,18 +79,37 @@ export function RuleDialog({ devices, initial, names, ...callbacks }: Properties
           />
         )}
         <Field label="Display name" hint="Optional" {...field("displayName")} />
+        {draft.isNew && !isThermostat && (
+          <OptionField
+            label="Template"
+            none="None"
+            options={asChoices(Object.keys(templates))}
+            value={template}
+            onChange={startFrom}
+          />
+        )}
       </div>
       {isThermostat ? (
         <ThermostatFields {...editor} />
       ) : (
-        <>
+        <Fragment key={template}>
           <TriggerFields {...editor} />
+          <ConditionFields {...editor} />
           <ActionFields {...editor} />
-        </>
+          {draft.type === "while" && (
+            <DurationField
+              label="Off delay"
+              hint="Optional. How long the outputs stay that way after the condition has ended"
+              {...field("offDelaySeconds")}
+            />
+          )}
+        </Fragment>
       )}
-      {hasOutputs(draft) ? (
-        <FallbackFields {...editor} />
-      ) : (
+      {lacksLocation && mesh.value !== null && (
+        <SunLocation mesh={mesh.value} value={location} onChange={setTypedLocation} />
+      )}
+      <FallbackFields key={`fallback ${template}`} {...editor} />
+      {(!hasOutputs(draft) || draft.node !== "") && (
         <NodeField
           label="Runs on"
           none="Automatic"
@@ -79,18 +122,33 @@ export function RuleDialog({ devices, initial, names, ...callbacks }: Properties
           {describeRule(preview, names)} {describeFallback(preview, names)}
         </p>
       )}
+      {preview !== undefined && !lacksLocation && (draft.condition !== null || draft.type === "time") && (
+        <DraftExplanation spec={preview} />
+      )}
     </FormDialog>
   );
 }
 
 function FallbackFields({ devices, draft, onChange }: EditorProperties) {
-  if (draft.type === "time" || draft.type === "event") return null;
   const field = fieldsOf(draft, onChange);
+  const isStanding = draft.type === "while";
+  const hasFallback = hasOutputs(draft) && draft.type !== "time" && draft.type !== "event";
+  const inputs = [draft, ...draftsIn(draft.condition)].map(({ device }) => device);
+  const canGoStale =
+    draft.staleAfterSeconds !== "" ||
+    devices.some(({ kind, name }) => kind === "sensor" && inputs.includes(name));
+  if (!hasFallback && !canGoStale) return null;
   return (
-    <Part title="If the input fails or goes stale">
+    <Part title={isStanding ? "If the condition is unknown" : "If the input fails or goes stale"}>
       <div class="field-grid">
-        <SelectField label="Outputs" choices={choicesOf(fallbacks)} {...field("onStale")} />
-        {devices.find(({ name }) => name === draft.device)?.kind === "sensor" && (
+        {hasFallback && (
+          <SelectField
+            label="Outputs"
+            choices={choicesOf<RuleDraft["onStale"]>(isStanding ? standingFallbacks : fallbacks)}
+            {...field("onStale")}
+          />
+        )}
+        {canGoStale && (
           <DurationField
             label="Stale after"
             hint="By default, three missed readings"

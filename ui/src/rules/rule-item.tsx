@@ -1,4 +1,4 @@
-import { deleteRule, disableRule, enableRule, isBasicRule, type Rule } from "@pi-controller/rules/contract";
+import { deleteRule, disableRule, enableRule, type Rule } from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -6,6 +6,7 @@ import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { RuleExplanation } from "./explanation.tsx";
 
 const badges: Readonly<Record<Rule["status"], string>> = {
   active: "alive",
@@ -58,13 +59,16 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
           )}
           Runs on {names.node?.(rule.runsOn)} as {rule.author}
         </p>
+        {rule.thermostat === undefined && may("get", "rules", name) && (
+          <RuleExplanation name={name} title={title} />
+        )}
         <SubmissionError of={submission} />
       </div>
       <div class="rule-actions">
         {may("update", "rules", name) && (
           <>
             <Button text={isRunning ? "Disable" : "Enable"} of={title} onClick={toggle} />
-            {isBasicRule(rule) && <Button text="Edit" of={title} onClick={onEdit} />}
+            <Button text="Edit" of={title} onClick={onEdit} />
           </>
         )}
         {may("delete", "rules", name) && (

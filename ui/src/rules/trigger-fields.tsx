@@ -1,18 +1,7 @@
 import { manifests } from "@pi-controller/catalog/manifests";
-import { weekdays } from "@pi-controller/rules/contract";
 import { channelOf, describeChange } from "@pi-controller/rules/describe";
 import { eventTypesOf } from "@pi-controller/schema";
-import {
-  asChoices,
-  Checkbox,
-  choicesOf,
-  Field,
-  FieldFrame,
-  fieldsOf,
-  SelectField,
-  toggledIn,
-} from "../forms/fields.tsx";
-import { useProblems } from "../forms/submission.tsx";
+import { asChoices, choicesOf, Field, fieldsOf, SelectField } from "../forms/fields.tsx";
 import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
 import {
   ChannelField,
@@ -22,14 +11,18 @@ import {
   NodeField,
   OptionField,
   Part,
+  stateChoice,
   withUnit,
 } from "./controls.tsx";
+import { withRuleType } from "./draft.ts";
+import { DaysField, DayTimeFields } from "./time-fields.tsx";
 
 const triggers = {
   change: "A device changes",
   reading: "A reading crosses a threshold",
   time: "A time of day",
   event: "An event in the mesh",
+  while: "As long as a condition holds",
 } as const;
 
 export function TriggerFields(properties: EditorProperties) {
@@ -40,7 +33,7 @@ export function TriggerFields(properties: EditorProperties) {
         label="Trigger"
         value={draft.type}
         choices={choicesOf(triggers)}
-        onChange={(type) => onChange({ ...draft, type, device: "", channel: "", forSeconds: "" })}
+        onChange={(type) => onChange(withRuleType(draft, type))}
       />
       {draft.type === "change" && <ChangeFields {...properties} />}
       {draft.type === "reading" && <ReadingFields {...properties} />}
@@ -53,12 +46,14 @@ export function TriggerFields(properties: EditorProperties) {
 function ChangeFields({ devices, draft, onChange }: EditorProperties) {
   const field = fieldsOf(draft, onChange);
   const device = devices.find(({ name }) => name === draft.device);
+  const to = stateChoice(draft.to, device?.channels[0]);
   return (
     <div class="field-grid">
       <DeviceField
         label="Device to watch"
         devices={devices.filter((each) => each.kind !== "sensor")}
         {...field("device", "when.device")}
+        onChange={(name) => onChange({ ...draft, device: name, to })}
       />
       <SelectField
         label="Change"
@@ -68,6 +63,7 @@ function ChangeFields({ devices, draft, onChange }: EditorProperties) {
           ["", "any change"],
         ]}
         {...field("to", "when.to")}
+        value={to}
       />
       {draft.to !== "" && (
         <DurationField label="For at least" hint="Optional" {...field("forSeconds", "when.forSeconds")} />
@@ -108,37 +104,13 @@ function ReadingFields({ devices, draft, onChange }: EditorProperties) {
 
 function TimeFields({ draft, onChange }: EditorProperties) {
   const field = fieldsOf(draft, onChange);
-  const hasDaysProblem = useProblems("when.days").problemUnder("when.days") !== undefined;
   return (
     <>
       <div class="field-grid">
-        <FieldFrame label="Time" name="when.at">
-          {(attributes) => (
-            <input
-              {...attributes}
-              type="time"
-              value={draft.at}
-              onInput={(event) => onChange({ ...draft, at: event.currentTarget.value })}
-            />
-          )}
-        </FieldFrame>
+        <DayTimeFields label="At" clockLabel="Time" {...field("at", "when.at")} />
         <TimeZoneField {...field("timeZone", "when.timeZone")} />
       </div>
-      <fieldset data-problem={hasDaysProblem || undefined}>
-        <legend>Days</legend>
-        <div class="rule-days">
-          {weekdays.map((day) => (
-            <Checkbox
-              key={day}
-              value={draft.days.includes(day)}
-              onChange={() => onChange({ ...draft, days: toggledIn(draft.days, day) })}
-            >
-              {day.charAt(0).toUpperCase() + day.slice(1)}
-            </Checkbox>
-          ))}
-        </div>
-        {hasDaysProblem && <p class="problem">Choose at least one day</p>}
-      </fieldset>
+      <DaysField {...field("days", "when.days")} />
     </>
   );
 }

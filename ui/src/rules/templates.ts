@@ -1,0 +1,45 @@
+// Starting points for a new rule. They leave the devices for the user to choose.
+import type { RuleSpec } from "@pi-controller/rules/contract";
+import { draftOf, newDraft, type RuleDraft } from "./draft.ts";
+
+const device = "";
+
+export const templates: Readonly<Record<string, Partial<RuleSpec>>> = {
+  "Fan by day": {
+    while: {
+      all: [
+        { device, above: 28, hysteresis: 1 },
+        { after: "sunrise", before: "sunset" },
+      ],
+    },
+    keep: [{ device, value: "on" }],
+  },
+  "Watering at sunrise": {
+    when: { type: "time", at: "sunrise", timeZone: "" },
+    if: { device, below: 40 },
+    actions: [{ type: "set", device, value: "on", forSeconds: 600 }],
+  },
+  "Staircase light": {
+    when: { type: "change", device, to: "on" },
+    actions: [{ type: "set", device, value: "on", forSeconds: 180 }],
+  },
+  "Holiday lamps": {
+    while: {
+      all: [
+        { device, is: "on" },
+        { after: "sunset", before: "23:00" },
+      ],
+    },
+    keep: [{ device, value: "on" }],
+  },
+};
+
+/** Replaces all but the names of a new rule. A title without a template gives an empty rule. */
+export function withTemplate({ displayName, name }: RuleDraft, title: string): RuleDraft {
+  const template = templates[title];
+  const draft =
+    template === undefined
+      ? newDraft("change")
+      : draftOf({ name, enabled: true, onStale: "off", ...template });
+  return { ...draft, isNew: true, name, displayName };
+}

@@ -1,0 +1,113 @@
+// The controls that time triggers and time windows share.
+import { dayTimeSchema, parseDayTime, weekdays } from "@pi-controller/rules/contract";
+import { Checkbox, choicesOf, FieldFrame, SelectField, toggledIn } from "../forms/fields.tsx";
+import { useProblems } from "../forms/submission.tsx";
+
+/** Each key but `clock` is how such a time begins. */
+const forms = {
+  clock: "A fixed time",
+  sunrise: "Sunrise",
+  "sunrise-": "Before sunrise",
+  "sunrise+": "After sunrise",
+  sunset: "Sunset",
+  "sunset-": "Before sunset",
+  "sunset+": "After sunset",
+} as const;
+type TimeForm = keyof typeof forms;
+
+const OFFSET_FORMS: readonly TimeForm[] = ["sunrise-", "sunrise+", "sunset-", "sunset+"];
+const DEFAULT_OFFSET_MINUTES = 30;
+
+function formOf(time: string): TimeForm {
+  if (time === "sunrise" || time === "sunset") return time;
+  return OFFSET_FORMS.find((form) => time.startsWith(form)) ?? "clock";
+}
+
+/** The minutes of an offset, as they were typed if they are not valid. */
+function offsetOf(time: string): string {
+  return dayTimeSchema.safeParse(time).success
+    ? String(Math.abs(parseDayTime(time).minutes))
+    : time.slice(formOf(time).length, -1);
+}
+
+interface DayTimeProperties {
+  /** The label of the choice between a fixed time and the sun. */
+  readonly label: string;
+  /** The label of the fixed time. */
+  readonly clockLabel: string;
+  readonly clockHint?: string;
+  readonly name: string;
+  /** Such as `07:30` or `sunset-30m`. */
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+/** A fixed time, or sunrise or sunset with an optional offset. */
+export function DayTimeFields({ clockHint, clockLabel, label, name, onChange, value }: DayTimeProperties) {
+  const form = formOf(value);
+  const hasOffset = OFFSET_FORMS.includes(form);
+  const choose = (chosen: TimeForm) => {
+    if (!OFFSET_FORMS.includes(chosen)) return onChange(chosen === "clock" ? "" : chosen);
+    onChange(`${chosen}${hasOffset ? offsetOf(value) : DEFAULT_OFFSET_MINUTES}m`);
+  };
+  return (
+    <>
+      <SelectField
+        label={label}
+        name={form === "clock" || hasOffset ? undefined : name}
+        value={form}
+        choices={choicesOf(forms)}
+        onChange={choose}
+      />
+      {form === "clock" && (
+        <FieldFrame label={clockLabel} hint={clockHint} name={name}>
+          {(attributes) => (
+            <input
+              {...attributes}
+              type="time"
+              value={value}
+              onInput={(event) => onChange(event.currentTarget.value)}
+            />
+          )}
+        </FieldFrame>
+      )}
+      {hasOffset && (
+        <FieldFrame label={`Minutes ${forms[form].toLowerCase()}`} name={name}>
+          {(attributes) => (
+            <input
+              {...attributes}
+              type="text"
+              inputMode="numeric"
+              autoComplete="off"
+              value={offsetOf(value)}
+              onInput={(event) => onChange(`${form}${event.currentTarget.value.trim()}m`)}
+            />
+          )}
+        </FieldFrame>
+      )}
+    </>
+  );
+}
+
+interface DaysProperties {
+  readonly name: string;
+  readonly value: readonly string[];
+  readonly onChange: (days: readonly string[]) => void;
+}
+
+export function DaysField({ name, onChange, value }: DaysProperties) {
+  const hasProblem = useProblems(name).problemUnder(name) !== undefined;
+  return (
+    <fieldset data-problem={hasProblem || undefined}>
+      <legend>Days</legend>
+      <div class="rule-days">
+        {weekdays.map((day) => (
+          <Checkbox key={day} value={value.includes(day)} onChange={() => onChange(toggledIn(value, day))}>
+            {day.charAt(0).toUpperCase() + day.slice(1)}
+          </Checkbox>
+        ))}
+      </div>
+      {hasProblem && <p class="problem">Choose at least one day</p>}
+    </fieldset>
+  );
+}

@@ -32,7 +32,7 @@ export function valueText(channel: Channel, value: number): string {
   return capitalized(formatValue(channel, Number(value.toFixed(channel.decimals))));
 }
 
-function capitalized(text: string): string {
+export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -46,6 +46,11 @@ export function chosenValue(device: DeviceInfo, state: DeviceState): number | un
   return pendingOn(state)?.value ?? mainValue(device, state);
 }
 
+/** Whether a device is set in steps, with − and +. */
+export function hasStepper(kind: DeviceKind): boolean {
+  return kind === "number" || kind === "thermostat";
+}
+
 /** How a device's state is summarized. Only `active` and `idle` come with values. A `pending` output is about to go on. */
 export interface Summary {
   readonly look: "active" | "idle" | "pending" | "failed" | "stopped" | "unknown";
@@ -56,6 +61,8 @@ export function summaryOf(device: DeviceInfo, state: DeviceState): Summary {
   if (state.status === "failed") return { look: "failed", text: "Failed" };
   if (state.status === "stopped") return { look: "stopped", text: "Stopped" };
   if (pendingOn(state) !== undefined) return { look: "pending", text: "Starting…" };
+  if (state.status === "ok" && state.thermostat !== undefined)
+    return thermostatSummary(device, state, state.thermostat.activity);
   const [main] = device.channels;
   const value = mainValue(device, state);
   if (device.kind === "servo" && state.status === "ok" && value === undefined)
@@ -63,6 +70,14 @@ export function summaryOf(device: DeviceInfo, state: DeviceState): Summary {
   if (main === undefined || value === undefined) return { look: "unknown", text: "Unknown" };
   const text = device.kind === "dimmer" && value === 0 ? "Off" : valueText(main, value);
   return { look: isActive(device.kind, value) ? "active" : "idle", text };
+}
+
+function thermostatSummary({ channels }: DeviceInfo, { values }: DeviceState, activity: string): Summary {
+  const channel = channels.find(({ name }) => name === "temperature");
+  const { active, temperature } = values;
+  const reading =
+    channel === undefined || temperature === undefined ? "No reading" : valueText(channel, temperature);
+  return { look: active === 1 ? "active" : "idle", text: `${reading} · ${capitalized(activity)}` };
 }
 
 function isActive(kind: DeviceKind, value: number): boolean {
@@ -103,6 +118,7 @@ export type NotePart =
 export function noteOf(kind: DeviceKind, state: DeviceState, isBrief: boolean): readonly NotePart[] {
   const { at, changedAt, changedBy, problem, reason, status, until } = state;
   if (status === "failed" || status === "unknown") return [problem ?? "No current state"];
+  if (reason !== undefined && kind === "thermostat") return thermostatNote(reason, isBrief);
   if (reason !== undefined) return reasonNote(reason, state, isBrief);
   if (status === "stopped") return [actorText({ type: "stop" })];
   // For other kinds, `at` may only be when their node started.
@@ -111,6 +127,12 @@ export function noteOf(kind: DeviceKind, state: DeviceState, isBrief: boolean): 
   const start = label === undefined ? [] : [label, " · "];
   if (until !== undefined) return [...start, { time: "off-in", at: until }];
   return time === undefined ? start.slice(0, 1) : [...start, { time: "ago", at: time }];
+}
+
+/** The end of an override is no countdown to "off": the thermostat returns to its earlier target. */
+function thermostatNote({ overruled, text, until }: Reason, isBrief: boolean): readonly NotePart[] {
+  const parts: NotePart[] = until === undefined ? [text] : [text, " ", { time: "until", at: until }];
+  return overruled === undefined || isBrief ? parts : [...parts, `; ${overruled.text}`];
 }
 
 function reasonNote(reason: Reason, state: DeviceState, isBrief: boolean): readonly NotePart[] {

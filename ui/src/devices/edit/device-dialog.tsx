@@ -15,6 +15,7 @@ import { KindChoice } from "./kind-choice.tsx";
 import { NameFields } from "./name-fields.tsx";
 import { OptionFields } from "./option-fields.tsx";
 import { optionsOf } from "./options.ts";
+import { ThermostatFields } from "./thermostat-fields.tsx";
 import { type DeviceDraft, useDeviceDraft } from "./use-device-draft.ts";
 import { useDeviceUpdate } from "./use-device-update.tsx";
 import "./edit.css";
@@ -32,8 +33,8 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
   const store = useDeviceStore();
   const draft = useDeviceDraft(device, firstNode);
   const { notice, outcome, update } = useDeviceUpdate(device?.name, onClose);
-  const { kind, node, values } = draft;
-  const input = { name: draft.name.trim(), node, ...settingsOf(kind, values) };
+  const { hasWiring, kind, node, schedule, values } = draft;
+  const input = { name: draft.name.trim(), node, ...settingsOf(kind, values, schedule) };
   const add = async (): Promise<void> => {
     const added = await client.call(createDevice, parseInput(createDevice.input, input, "device"));
     store.include(added);
@@ -47,7 +48,7 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
     return update({ ...input, ...kept, startCount, replace: true }, "device");
   };
   // An existing counter has "Set count" instead.
-  const options = optionsOf(kind, values.pull).filter(
+  const options = optionsOf(kind, values).filter(
     ({ setting }) => device === undefined || setting !== "startCount",
   );
   if (outcome !== null) return outcome;
@@ -63,14 +64,16 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
     >
       {device === undefined && <KindChoice value={kind} onChange={draft.setKind} />}
       {notice}
-      <div class="device-form">
+      <div class={hasWiring ? "device-form" : "stack"}>
         <div class="stack">
           <NameFields draft={draft} isNew={device === undefined} />
-          <HardwareFields draft={draft} />
+          {kind === "thermostat" ? <ThermostatFields draft={draft} /> : <HardwareFields draft={draft} />}
         </div>
-        <div class="device-form-drawing">
-          <Drawing draft={draft} />
-        </div>
+        {hasWiring && (
+          <div class="device-form-drawing">
+            <Drawing draft={draft} />
+          </div>
+        )}
         <div class="stack">
           <OptionFields key={kind} options={options} values={values} onChange={draft.change}>
             <InterlockFields draft={draft} />

@@ -1,7 +1,7 @@
 import type { DeviceSettings } from "@pi-controller/devices/contract";
 import { describe, expect, it } from "vitest";
 import { derivedName } from "../../forms/derived-name.ts";
-import { onChip, settingsOf, valuesOf } from "./draft.ts";
+import { connectedTo, onChip, settingsOf, typedScheduleOf, valuesOf } from "./draft.ts";
 
 describe("a device's draft", () => {
   it.each<DeviceSettings>([
@@ -9,8 +9,47 @@ describe("a device's draft", () => {
     { kind: "dimmer", gpio: 12, interlock: "1", deadTimeMs: 0 },
     { kind: "counter", gpio: 5, unit: "10", unitsPerPulse: 0.001, pull: "none", ratePer: "hour" },
     { kind: "sensor", chip: "ina219", bus: 1, address: 0x40, shuntOhms: 0.01 },
+    { kind: "switch", virtual: true, afterRestart: "off", maxOnSeconds: 60 },
+    { kind: "switch", virtual: false, gpio: 4 },
+    { kind: "contact", expander: "mcp23017", bus: 3, address: 0x21, gpio: 0 },
+    { kind: "number", min: -5, max: 2.125, step: 0.125, unit: "kWh", initial: 0 },
+    {
+      kind: "thermostat",
+      sensor: "1",
+      channel: "humidity",
+      output: "2",
+      mode: "cool",
+      target: -18.5,
+      schedule: [
+        { at: "07:00", target: -20 },
+        { at: "00:30", days: ["sun", "mon"], target: 0 },
+      ],
+      hysteresis: 0.5,
+      minOnSeconds: 0,
+      minOffSeconds: 300,
+      overrideSeconds: 0,
+      onStale: "keep",
+      staleAfterSeconds: 90,
+      min: -30,
+      max: 0,
+    },
   ])("returns settings unchanged: %j", (settings) => {
-    expect(settingsOf(settings.kind, valuesOf(settings))).toEqual(settings);
+    expect(settingsOf(settings.kind, valuesOf(settings), typedScheduleOf(settings))).toEqual(settings);
+  });
+
+  it("reads a schedule as people type it", () => {
+    const { schedule } = settingsOf("thermostat", {}, [{ at: "7pm", target: "20,5" }]);
+    expect(schedule).toEqual([{ at: "19:00", target: 20.5 }]);
+  });
+
+  it("drops the wiring of a switch that becomes virtual", () => {
+    const values = { gpio: "17", activeLow: "true", powerMilliwatts: "5", ...connectedTo("virtual") };
+    expect(settingsOf("switch", values)).toEqual({ kind: "switch", virtual: true });
+  });
+
+  it("does not turn an expander's pin into a GPIO", () => {
+    const values = { expander: "pcf8574", address: "33", gpio: "3", ...connectedTo("header") };
+    expect(settingsOf("button", values)).toEqual({ kind: "button" });
   });
 
   it.each([

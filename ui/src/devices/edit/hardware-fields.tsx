@@ -4,6 +4,7 @@ import { useMay } from "../../context.ts";
 import { compareText, shownName } from "../../format/names.ts";
 import { Field, SelectField } from "../../forms/fields.tsx";
 import { useNodes } from "../../session/session-context.ts";
+import { ConnectionFields } from "./connection-fields.tsx";
 import { FoundSensors } from "./found-sensors.tsx";
 import { SensorFields } from "./sensor-fields.tsx";
 import type { DeviceDraft } from "./use-device-draft.ts";
@@ -33,7 +34,8 @@ export function HardwareFields({ draft }: Properties) {
       {nodes.length > 0 && (
         <SelectField label="Node" name="node" choices={nodes} value={node} onChange={draft.setNode} />
       )}
-      <Problem text={problem ?? pins?.problem} />
+      {draft.hasWiring && <Problem text={problem ?? pins?.problem} />}
+      <ConnectionFields draft={draft} />
       {chip !== undefined && mayScan && (
         <FoundSensors key={node} node={node} oneWireGpio={oneWireGpio} values={values} onChange={change} />
       )}

@@ -12,6 +12,8 @@ const examples: Readonly<Partial<Record<DeviceKind, string>>> = {
   button: "A push button or a doorbell.",
   counter: "A water, gas or energy meter, or a rain gauge.",
   sensor: "Temperature, humidity, pressure, light, current or voltage.",
+  number: "A value that people set and rules use, such as a limit.",
+  thermostat: "Switches a heater or cooler to keep a target, with an optional schedule.",
 };
 
 interface Properties {

@@ -5,6 +5,7 @@ import {
   type SettingName,
   settingsOfKind,
 } from "@pi-controller/devices/contract";
+import { type Values, WIRING_SETTINGS } from "./draft.ts";
 
 /** A setting as forms and pages present it. Values are text, as in the form's draft. */
 export interface Option {
@@ -22,25 +23,66 @@ export interface Option {
 /**
  * The options of a kind of device, apart from its names and wiring.
  *
- * @param pull an input's pull resistor, which decides its default polarity
+ * @param values an input's pull resistor decides its default polarity, and a virtual switch has fewer options
  */
-export function optionsOf(kind: DeviceKind, pull: string | undefined): readonly Option[] {
-  if (kind === "number" || kind === "thermostat") return [];
+export function optionsOf(kind: DeviceKind, { pull, virtual }: Values): readonly Option[] {
+  if (kind === "number") return numberOptions();
+  if (kind === "thermostat") return thermostatOptions();
+  const isVirtual = virtual === "true";
   const all = isOutput(kind)
-    ? outputOptions(kind)
+    ? outputOptions(kind, isVirtual)
     : kind === "sensor"
       ? [interval(kind)]
       : inputOptions(kind, pull);
-  return all.filter(({ setting }) => settingsOfKind[kind].includes(setting));
+  return all.filter(
+    ({ setting }) =>
+      settingsOfKind[kind].includes(setting) && !(isVirtual && WIRING_SETTINGS.includes(setting)),
+  );
 }
 
-function outputOptions(kind: DeviceKind): readonly Option[] {
+function numberOptions(): readonly Option[] {
+  const { min, max, step } = defaults.number;
+  return [
+    { setting: "min", label: "Lowest value", fallback: String(min) },
+    { setting: "max", label: "Highest value", fallback: String(max) },
+    { setting: "step", label: "Step", fallback: String(step) },
+    { setting: "unit", label: "Unit", fallback: "", hint: "Such as °C or min." },
+    { setting: "initial", label: "Initial value", fallback: "", hint: "By default, the lowest value." },
+  ];
+}
+
+function thermostatOptions(): readonly Option[] {
+  const { hysteresis, minOffSeconds, minOnSeconds, onStale, overrideSeconds } = defaults.thermostat;
+  const automatic = "Leave it empty for a default that suits the sensor.";
+  return [
+    { ...advanced("hysteresis", "Hysteresis", hysteresis), hint: "The width of the band around the target." },
+    advanced("minOnSeconds", "Shortest time on", minOnSeconds, "s"),
+    advanced("minOffSeconds", "Shortest time off", minOffSeconds, "s"),
+    {
+      ...advanced("overrideSeconds", "Manual override", overrideSeconds, "s"),
+      hint: "How long it pauses after someone switches its output by hand.",
+    },
+    {
+      ...advanced("onStale", "Without readings", onStale),
+      choices: [
+        ["off", "Switch off"],
+        ["on", "Switch on"],
+        ["keep", "Stay as it is"],
+      ],
+    },
+    { ...advanced("staleAfterSeconds", "Readings expire after", "", "s"), hint: automatic },
+    { ...advanced("min", "Lowest target", ""), hint: automatic },
+    { ...advanced("max", "Highest target", ""), hint: automatic },
+  ];
+}
+
+function outputOptions(kind: DeviceKind, isVirtual: boolean): readonly Option[] {
   const isServo = kind === "servo";
   return [
     {
       setting: "afterRestart",
       label: "After a restart",
-      fallback: defaults.afterRestart,
+      fallback: isVirtual ? "last" : defaults.afterRestart,
       choices: [
         ["off", isServo ? "Not driven" : "Off"],
         ["on", isServo ? "At its largest angle" : "On"],

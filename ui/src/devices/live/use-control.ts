@@ -1,4 +1,4 @@
-import { isOutput, operating } from "@pi-controller/devices/contract";
+import { commandsOf, operating } from "@pi-controller/devices/contract";
 import { MeshError, rulesAllow } from "@pi-controller/schema";
 import { useMemo, useState } from "preact/hooks";
 import { usePrincipal } from "../../context.ts";
@@ -7,7 +7,7 @@ import type { Command, ListedDevice } from "./device-store.ts";
 import { useDeviceStore } from "./use-devices.ts";
 
 export interface Control {
-  /** Whether the device is an output that the user may operate. */
+  /** Whether the device takes commands, and the user may operate it. */
   readonly allowed: boolean;
   readonly busy: boolean;
   /** Why the last command failed. */
@@ -16,7 +16,7 @@ export interface Control {
   readonly send: (command: Command) => Promise<void>;
 }
 
-/** Sends commands to an output, one at a time, so that they cannot overtake each other. */
+/** Sends commands to a device, one at a time, so that they cannot overtake each other. */
 export function useControl({ name, kind }: ListedDevice): Control {
   const store = useDeviceStore();
   const { rules } = usePrincipal();
@@ -44,5 +44,10 @@ export function useControl({ name, kind }: ListedDevice): Control {
     await write(command);
     setBusy(false);
   };
-  return { allowed: isOutput(kind) && rulesAllow(rules, operating(name)), busy, problem, send };
+  return {
+    allowed: commandsOf({ kind }) !== undefined && rulesAllow(rules, operating(name)),
+    busy,
+    problem,
+    send,
+  };
 }

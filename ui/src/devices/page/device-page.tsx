@@ -11,8 +11,10 @@ import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";
 import { DEVICES_PATH } from "../paths.ts";
 import { useFavourites } from "../tiles/favourites.ts";
+import { isWired } from "../wiring/connection.ts";
 import { CalibrationDialog } from "./calibration-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
+import { SchedulePanel } from "./schedule-panel.tsx";
 import { SetCountDialog } from "./set-count-dialog.tsx";
 import { SettingsPanel, WiringPanel } from "./setup-panels.tsx";
 import { StatePanel } from "./state-panel.tsx";
@@ -44,9 +46,9 @@ function NotFound({ name }: { readonly name: string }) {
 }
 
 function DeviceDetails({ device }: { readonly device: ListedDevice }) {
-  const { name, displayName, room, kind } = device;
+  const { name, displayName, room, kind, definedByRule } = device;
   const may = useMay();
-  const mayEdit = may("update", "devices", name);
+  const mayEdit = definedByRule === undefined && may("update", "devices", name);
   const [favourites, toggleFavourite] = useFavourites();
   const [open, setOpen] = useState<"edit" | "calibrate" | "count" | "delete" | null>(null);
   const close = () => setOpen(null);
@@ -70,15 +72,17 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       </div>
       <DuplicatesWarning device={device} />
       <StatePanel device={device} />
+      {definedByRule !== undefined && <RuleNotice rule={definedByRule} />}
+      <SchedulePanel device={device} />
       <HistoryChart device={device} />
       <DeviceRules device={device} />
       {(mayEdit || may("list", "nodes")) && (
         <div class="columns">
           <SettingsPanel device={device} />
-          <WiringPanel device={device} />
+          {isWired(device.settings) && <WiringPanel device={device} />}
         </div>
       )}
-      {may("delete", "devices", name) && (
+      {definedByRule === undefined && may("delete", "devices", name) && (
         <div>
           <Button text="Delete" icon="remove" look="danger" onClick={() => setOpen("delete")} />
         </div>
@@ -88,6 +92,16 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       {open === "count" && <SetCountDialog device={device} onClose={close} />}
       {open === "delete" && <DeleteDialog device={device} onClose={close} />}
     </>
+  );
+}
+
+function RuleNotice({ rule }: { readonly rule: string }) {
+  const mayListRules = useMay()("list", "rules");
+  return (
+    <p class="notice">
+      The rule <code>{rule}</code> defines this thermostat. To change its settings or delete it, go to{" "}
+      {mayListRules ? <a href="rules">the rules</a> : "the rules"}.
+    </p>
   );
 }
 

@@ -6,6 +6,7 @@ import { nodePath } from "../../nodes/paths.ts";
 import { valuesOf } from "../edit/draft.ts";
 import { optionsOf, optionText } from "../edit/options.ts";
 import type { ListedDevice } from "../live/device-store.ts";
+import { devicePath } from "../paths.ts";
 import { channelTitle, kindNames } from "../texts.ts";
 import { connectionOf, connectionText } from "../wiring/connection.ts";
 import { useHardware } from "../wiring/use-hardware.ts";
@@ -15,10 +16,10 @@ interface Properties {
   readonly device: ListedDevice;
 }
 
-export function SettingsPanel({ device: { name, kind, node, nodeName, settings } }: Properties) {
+export function SettingsPanel({ device: { name, kind, node, nodeName, settings, thermostat } }: Properties) {
   const values = valuesOf(settings);
   const nodeText = <NodeName id={node} name={nodeName} />;
-  const options = optionsOf(kind, settings.pull).map((option): Fact => {
+  const options = optionsOf(kind, values).map((option): Fact => {
     const text = optionText(option, values[option.setting]);
     return text !== "" && [option.label, text];
   });
@@ -44,13 +45,23 @@ export function SettingsPanel({ device: { name, kind, node, nodeName, settings }
               nodeText
             ),
           ],
-          ["Wiring", connectionText(settings)],
+          ...(thermostat === undefined
+            ? [["Wiring", connectionText(settings)] satisfies Fact]
+            : thermostatFacts(thermostat)),
           ...options,
           ...corrections,
         ]}
       />
     </Panel>
   );
+}
+
+function thermostatFacts({ mode, output, sensor }: NonNullable<ListedDevice["thermostat"]>): readonly Fact[] {
+  const link = (name: string) => <a href={devicePath(name)}>{name}</a>;
+  return [
+    ["Sensor", link(sensor)],
+    [mode === "heat" ? "Heater" : "Cooler", link(output)],
+  ];
 }
 
 /** Renders nothing while the node's header is not known. */

@@ -2,11 +2,12 @@ import type { DeviceState } from "@pi-controller/device-model";
 import { Facts } from "../../components/panel.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
-import { channelTitle, chosenValue, summaryOf, valueText } from "../texts.ts";
+import { channelTitle, chosenValue, hasStepper, summaryOf, valueText } from "../texts.ts";
 import { DeviceIcon } from "../tiles/device-icon.tsx";
 import { StateNote } from "../tiles/state-note.tsx";
 import { InterlockNote } from "./interlock-note.tsx";
 import { OutputControls } from "./output-controls.tsx";
+import { ValueControls } from "./value-controls.tsx";
 
 /** A device's state, with all its readings or its controls. */
 export function StatePanel({ device }: { readonly device: ListedDevice }) {
@@ -25,8 +26,12 @@ export function StatePanel({ device }: { readonly device: ListedDevice }) {
       </div>
       {state.status === "stopped" && <p class="muted">{state.problem}</p>}
       {state.warning !== undefined && <p class="warning">{state.warning}</p>}
-      <Readings device={device} state={state} />
-      <OutputControls device={device} status={state.status} value={chosenValue(device, state)} />
+      {device.kind !== "thermostat" && <Readings device={device} state={state} />}
+      {hasStepper(device.kind) ? (
+        <ValueControls device={device} state={state} />
+      ) : (
+        <OutputControls device={device} status={state.status} value={chosenValue(device, state)} />
+      )}
       <InterlockNote device={device} />
     </section>
   );

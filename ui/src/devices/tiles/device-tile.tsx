@@ -5,10 +5,11 @@ import type { ListedDevice } from "../live/device-store.ts";
 import { useControl } from "../live/use-control.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
 import { devicePath } from "../paths.ts";
-import { channelTitle, chosenValue, summaryOf, valueText } from "../texts.ts";
+import { channelTitle, chosenValue, hasStepper, summaryOf, valueText } from "../texts.ts";
 import { DeviceIcon } from "./device-icon.tsx";
 import { LevelSlider } from "./level-slider.tsx";
 import { StateNote } from "./state-note.tsx";
+import { Stepper } from "./stepper.tsx";
 import "./tiles.css";
 
 /** An ADC has eight channels, which are left to the device's page. */
@@ -35,11 +36,12 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
   // A second tap cancels a command that is still waiting.
   const isOn = look === "active" || look === "pending";
   const operable = control.allowed && (isOn || look === "idle");
+  const steps = operable && hasStepper(kind);
   const toggle = () => void control.send({ value: isOn && !momentary ? "off" : "on" });
   return (
     <li class={`device-tile device-${look}`} aria-busy={control.busy}>
       <DeviceIcon kind={kind} look={look} />
-      {operable && kind !== "servo" ? (
+      {operable && (kind === "switch" || kind === "dimmer") ? (
         <>
           <button
             type="button"
@@ -58,9 +60,17 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
           {displayName}
         </a>
       )}
-      <p class="device-value">{text}</p>
-      <OtherReadings device={device} state={state} />
-      {operable && kind !== "switch" && channel !== undefined && (
+      {!(steps && kind === "number") && <p class="device-value">{text}</p>}
+      {kind !== "thermostat" && <OtherReadings device={device} state={state} />}
+      {steps && channel !== undefined && value !== undefined && (
+        <Stepper
+          label={`${channelTitle(channel)} of ${displayName}`}
+          channel={channel}
+          value={value}
+          onChoose={(chosen) => control.send({ value: chosen })}
+        />
+      )}
+      {operable && (kind === "dimmer" || kind === "servo") && channel !== undefined && (
         <LevelSlider
           label={`${channelTitle(channel)} of ${displayName}`}
           channel={channel}

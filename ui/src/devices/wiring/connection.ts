@@ -7,8 +7,14 @@ import type { Connection } from "./wires.ts";
 /** The settings that decide where the wires go. */
 export type Wiring = Pick<DeviceSettings, "kind" | "expander" | "gpio" | "pull" | "bus" | "chipSelect">;
 
+export function isWired({ kind, virtual }: Pick<DeviceSettings, "kind" | "virtual">): boolean {
+  return kind !== "number" && kind !== "thermostat" && virtual !== true;
+}
+
 /** A device's pin or chip in a few words, such as `GPIO17` or `BME280 at 0x76`. */
-export function connectionText({ chip, expander, gpio, address, serial }: DeviceSettings): string {
+export function connectionText(settings: DeviceSettings): string {
+  const { chip, expander, gpio, address, serial } = settings;
+  if (!isWired(settings)) return "None";
   if (expander !== undefined) {
     return `Pin ${gpio} of ${expander.toUpperCase()}${address === undefined ? "" : ` at ${hexByte(address)}`}`;
   }
@@ -50,7 +56,7 @@ export function connectionOf(
   const { kind, gpio, pull } = wiring;
   const signals = (terminal: string) => (gpio === undefined ? [] : [{ gpio, terminal }]);
   if (wiring.expander !== undefined) {
-    const advice = `Connect it to pin ${gpio} of the ${wiring.expander.toUpperCase()}, and that board to the I2C pins.`;
+    const advice = `Connect it to ${gpio === undefined ? "a pin" : `pin ${gpio}`} of the ${wiring.expander.toUpperCase()}, and that board to the I2C pins.`;
     return { signals: [], power: "3v3", ground: true, advice };
   }
   if (kind === "sensor") return sensorConnection(header, wiring, chip);

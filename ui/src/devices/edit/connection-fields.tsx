@@ -1,0 +1,54 @@
+import { settingsOfKind } from "@pi-controller/devices/contract";
+import { expanderChipSchema, expanderModels, hexByte } from "@pi-controller/pins/contract";
+import { SelectField } from "../../forms/fields.tsx";
+import { connectedTo } from "./draft.ts";
+import { OptionFields } from "./option-fields.tsx";
+import type { Option } from "./options.ts";
+import type { DeviceDraft } from "./use-device-draft.ts";
+
+/** Three jumpers set a board's address. */
+const ADDRESS_COUNT = 8;
+
+/** Whether a device is on the header, on an expander or virtual. Renders nothing for kinds that have no such choice. */
+export function ConnectionFields({ draft: { change, kind, values } }: { readonly draft: DeviceDraft }) {
+  const accepted = settingsOfKind[kind];
+  if (!accepted.includes("expander")) return null;
+  const chip = expanderChipSchema.safeParse(values.expander).data;
+  return (
+    <>
+      <SelectField<string>
+        label="Connected to"
+        name="expander"
+        choices={[
+          ["header", "The Pi’s header"],
+          ...expanderChipSchema.options.map((each) => [each, `${each.toUpperCase()} expander`] as const),
+          ...(accepted.includes("virtual") ? [["virtual", "Nothing: a virtual switch"] as const] : []),
+        ]}
+        value={values.virtual === "true" ? "virtual" : (chip ?? "header")}
+        onChange={(choice) => change(connectedTo(choice))}
+      />
+      {chip !== undefined && (
+        <OptionFields options={expanderOptions(chip)} values={values} onChange={change} />
+      )}
+    </>
+  );
+}
+
+function expanderOptions(chip: keyof typeof expanderModels): readonly Option[] {
+  const { family, firstAddress, pins } = expanderModels[chip];
+  const addresses = Array.from({ length: ADDRESS_COUNT }, (_, index) => firstAddress + index);
+  const pinChoices = Array.from({ length: pins }, (_, pin) => {
+    const printed = family === "mcp" && pins > 8 ? ` (${pin < 8 ? "A" : "B"}${pin % 8})` : "";
+    return [String(pin), `${pin}${printed}`] as const;
+  });
+  return [
+    { setting: "bus", label: "Bus", fallback: "1" },
+    {
+      setting: "address",
+      label: "Address",
+      fallback: String(firstAddress),
+      choices: addresses.map((address) => [String(address), hexByte(address)]),
+    },
+    { setting: "gpio", label: "Expander pin", fallback: "", choices: [["", "Choose…"], ...pinChoices] },
+  ];
+}

@@ -125,3 +125,26 @@ describe("rooms", () => {
     expect(matching(devices, search).map(({ name }) => name)).toEqual(names);
   });
 });
+
+describe("a thermostat's texts", () => {
+  const channels = [{ name: "temperature", type: "gauge", unit: "°C", decimals: 1 } as const];
+  const climate = device("climate", { kind: "thermostat", channels });
+
+  it.each([
+    [{ temperature: 17.2, active: 1 }, "heating", { look: "active", text: "17.2 °C · Heating" }],
+    [{ active: 0 }, "idle", { look: "idle", text: "No reading · Idle" }],
+  ] as const)("summarizes %j while %s", (values, activity, summary) => {
+    const thermostat = { mode: "auto", activity } as const;
+    expect(summaryOf(climate, { status: "ok", values, thermostat })).toEqual(summary);
+  });
+
+  it("says when an override ends, and not that it goes off", () => {
+    const until = new Date(1_000).toISOString();
+    const reason = { source: "override", text: "set by ann", until };
+    expect(noteOf("thermostat", { status: "ok", values: {}, until, reason }, true)).toEqual([
+      "set by ann",
+      " ",
+      { time: "until", at: until },
+    ]);
+  });
+});

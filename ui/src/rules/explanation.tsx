@@ -9,9 +9,10 @@ import {
 import { useEffect, useState } from "preact/hooks";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Ago, FromNow } from "../components/time.tsx";
-import { formatMoment } from "../format/time.ts";
+import { formatZonedMoment } from "../format/time.ts";
 import { useChanges } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
+import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
 
 const TYPING_MS = 500;
 const POLL_EVERY_REFRESHES = 3;
@@ -70,8 +71,10 @@ function PresentState({ explanation }: { readonly explanation: Explanation }) {
   return (
     <>
       {condition.length > 0 && <Parts parts={condition} label="The condition now" />}
-      <NextTime label="Next due" timestamp={nextFiringAt} />
-      <NextTime label="A time window next opens or closes" timestamp={nextWindowChangeAt} />
+      {nextFiringAt !== null && <NextTime label="Next due" timestamp={nextFiringAt} />}
+      {nextWindowChangeAt !== null && (
+        <NextTime label="A time window next opens or closes" timestamp={nextWindowChangeAt} />
+      )}
     </>
   );
 }
@@ -98,11 +101,12 @@ function Parts({ label, parts }: { readonly label?: string; readonly parts: read
   );
 }
 
-function NextTime({ label, timestamp }: { readonly label: string; readonly timestamp: string | null }) {
-  if (timestamp === null) return null;
+function NextTime({ label, timestamp }: { readonly label: string; readonly timestamp: string }) {
+  const timeZone = useDefaultTimeZone();
+  if (timeZone === "") return null;
   return (
     <p>
-      {label}: {formatMoment(timestamp)} (<FromNow timestamp={timestamp} />)
+      {label}: {formatZonedMoment(timestamp, timeZone)} (<FromNow timestamp={timestamp} />)
     </p>
   );
 }

@@ -226,5 +226,7 @@ export class ChangeLog implements Service {
 
 /** Entries are ordered and paged by time, so those of one millisecond are spread out. A larger step back is the clock's. */
 function distinctTime(atMs: number, lastMs: number | undefined): number {
-  return lastMs !== undefined && atMs <= lastMs && lastMs - atMs < MAX_SPREAD_MS ? lastMs + 1 : Math.round(atMs);
+  return lastMs !== undefined && atMs <= lastMs && lastMs - atMs < MAX_SPREAD_MS
+    ? lastMs + 1
+    : Math.round(atMs);
 }

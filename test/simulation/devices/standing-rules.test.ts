@@ -30,6 +30,12 @@ async function isOnAt(home: Home, ...temperatures: number[]): Promise<boolean[]>
   return states;
 }
 
+/** Unplugs the sensor until its last reading is stale. */
+async function loseSensor(home: Home): Promise<void> {
+  home.setTemperature("unplugged");
+  await home.run(30_000);
+}
+
 describe("an output that a rule keeps on", () => {
   it("stays on afterwards if it was switched on by hand", async () => {
     const home = await homeWith({ hot: keep("on") });
@@ -79,6 +85,49 @@ it("keeps a thermostat's output off while the condition holds", async () => {
   const thermostat = { sensor: "air", output: "fan", target: 50, minOnSeconds: 600, minOffSeconds: 0 };
   const home = await homeWith({ heating: { thermostat }, hot: keep("off") });
   expect(await isOnAt(home, 20, 30, 20)).toEqual([true, false, true]);
+});
+
+it("ends a command to be on when a lost sensor returns with a reading that keeps the output off", async () => {
+  const home = await homeWith({ hot: keep("off") });
+  await loseSensor(home);
+  await home.set("fan", "on");
+  expect(isOn(home)).toBe(true);
+  expect(await isOnAt(home, 30, 20)).toEqual([false, false]);
+});
+
+describe("a rule that keeps the output of a thermostat without a sensor on", () => {
+  async function boostedHome(onStale: "off" | "keep"): Promise<Home> {
+    const home = await homeWith({});
+    const settings = { sensor: "air", output: "fan", target: 10, minOnSeconds: 0, minOffSeconds: 0 };
+    await home.add("climate", { kind: "thermostat", ...settings, onStale });
+    await home.add("boost", { kind: "switch", virtual: true });
+    await home.addRule("boost", { ...keep("on"), while: { device: "boost", is: "on" } });
+    await loseSensor(home);
+    await home.set("boost", "on");
+    await home.run(1_000);
+    return home;
+  }
+
+  it.each(["off", "keep"] as const)("has no effect with onStale: %s", async (onStale) => {
+    const home = await boostedHome(onStale);
+    expect(isOn(home)).toBe(false);
+    expect(await isOnAt(home, 20)).toEqual([true]);
+  });
+
+  it("has no effect after the thermostat is switched off", async () => {
+    const home = await boostedHome("off");
+    await home.set("climate", "off");
+    await home.run(1_000);
+    expect(isOn(home)).toBe(false);
+  });
+});
+
+it("keeps a thermostat's output off without a glitch when the rule's lost sensor returns", async () => {
+  const thermostat = { sensor: "air", output: "fan", target: 50, minOnSeconds: 0, minOffSeconds: 0 };
+  const home = await homeWith({ heating: { thermostat, onStale: "on" }, hot: keep("off") });
+  await loseSensor(home);
+  const switching = home.recordSwitching();
+  expect([await isOnAt(home, 30), switching]).toEqual([[false], []]);
 });
 
 describe("with a thermostat device, a virtual switch and a number", () => {
@@ -160,6 +209,14 @@ describe("a sequence of actions", () => {
     expect(await isOnAt(home, 30, 20)).toEqual([true, true]);
     await home.crash();
     expect(await isOnAt(home, 20)).toEqual([false]);
+  });
+
+  it("ends when its sensor is lost", async () => {
+    const home = await homeWith({ late: { when, actions: [wait, set("on")] } });
+    await isOnAt(home, 30);
+    await loseSensor(home);
+    await home.run(60_000);
+    expect(isOn(home)).toBe(false);
   });
 
   it("ends with an emergency stop", async () => {

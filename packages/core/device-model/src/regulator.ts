@@ -118,9 +118,9 @@ export class Regulator implements Regulation {
     const { minOffSeconds, minOnSeconds, onStale, overrideSeconds } = this.#options;
     const common = { type: "thermostat", minOnSeconds, minOffSeconds, overrideSeconds } as const;
     if (this.#target === "suspended") return SUSPENDED;
-    // Whoever switches a heater off expects that to happen at once.
-    if (this.#target === "off") return { ...common, value: "off", minOnSeconds: 0 };
     const { problem, value: reading } = this.#input;
+    // A user who switches the heating off expects that to happen at once.
+    if (this.#target === "off") return { ...common, value: "off", minOnSeconds: 0, problem };
     const withoutReading = problem === undefined ? "keep" : onStale;
     const value = reading === undefined ? withoutReading : valueAt(this.#options, this.#target, reading);
     return { ...common, value, problem };

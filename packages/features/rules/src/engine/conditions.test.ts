@@ -102,6 +102,14 @@ describe("a standing rule", () => {
     expect(home.wanted("lamp")).toBe("on");
   });
 
+  it("reports a time zone that its node does not know", async () => {
+    const home = await homeWith(keepLamp({ after: "00:30", before: "06:00" }));
+    home.node("house").setPlace({ location: berlin, timeZone: "Europe/Atlantis" });
+    await home.clock.advance(MINUTE);
+    expect(home.wanted("lamp")).toBeUndefined();
+    expect((await home.rule()).problem).toContain("does not know the time zone Europe/Atlantis");
+  });
+
   it("compares with the current value of another device", async () => {
     const home = await homeWith();
     const channels = [{ name: "value", type: "gauge", unit: "°C", decimals: 0 } as const];
@@ -148,6 +156,13 @@ describe("a triggered rule with an if", () => {
     const home = await homeWith(unlessHot);
     await home.feed("door", 1);
     await home.clock.advance(MINUTE);
+    await home.feed("air", 20);
+    expect(home.isOn("lamp")).toBe(false);
+  });
+
+  it("skips its outputs if its contact changes back before the first reading", async () => {
+    const home = await homeWith(unlessHot);
+    await home.feed("door", 1, 0);
     await home.feed("air", 20);
     expect(home.isOn("lamp")).toBe(false);
   });

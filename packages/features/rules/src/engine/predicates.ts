@@ -1,7 +1,7 @@
 // The simple parts of a condition: a comparison of a device, and a time window.
 import { channelOf, meansOn, stateWordsOf } from "@pi-controller/device-model";
 import type { Input } from "@pi-controller/device-model/input";
-import { wallClockText } from "@pi-controller/runtime";
+import { isTimeZone, wallClockText } from "@pi-controller/runtime";
 import { type Condition, followsSun, thresholdDevicesOf } from "../contract/index.ts";
 import type { RulesContext } from "../ports.ts";
 import { type WindowState, windowAt } from "./calendar.ts";
@@ -65,6 +65,7 @@ export class WindowPredicate implements Predicate {
   readonly #components: WindowComponents;
   readonly #condition: Condition;
   #known: (WindowState & { readonly fromMs: number; readonly place: string }) | undefined;
+  #checkedZone: string | undefined;
   #problem: string | undefined;
 
   constructor(components: WindowComponents, condition: Condition) {
@@ -92,6 +93,9 @@ export class WindowPredicate implements Predicate {
     if (this.#components.trust.clock.status().basis === "unknown")
       return this.#unknown("The node's clock is not set");
     if (timeZone === undefined) return this.#unknown("The mesh has no time zone");
+    if (timeZone !== this.#checkedZone && !isTimeZone(timeZone))
+      return this.#unknown(`The node does not know the time zone ${timeZone}`);
+    this.#checkedZone = timeZone;
     if (location === undefined && (followsSun(after) || followsSun(before)))
       return this.#unknown("The mesh has no location");
     const place = `${timeZone} ${location?.latitude} ${location?.longitude}`;

@@ -79,6 +79,7 @@ export class StandingRule implements RunningRule {
     const before = this.#phase;
     this.#offDelay.cancel();
     this.#phase = phase;
+    if (before === "stale" && phase === "holding") this.#withdrawOffDemands();
     if (!this.#demand() && phase === before) return;
     if (phase === "stale") {
       onOutcome("interrupted", this.condition.reason());
@@ -90,6 +91,15 @@ export class StandingRule implements RunningRule {
     }
     const verdict = this.#guard.judge(true, clock.monotonic());
     if (verdict.kind === "suspend") onRunaway(verdict.reason);
+  }
+
+  /** Only a new demand ends a command, such as one that started a pump while its tank's level was unknown. */
+  #withdrawOffDemands(): void {
+    for (const [device, value] of this.#demanded) {
+      if (value === undefined || !isOff(value)) continue;
+      this.#demanded.delete(device);
+      this.#components.devices.demand(device, this.#spec.name, undefined);
+    }
   }
 
   /** @returns whether a demand has changed */

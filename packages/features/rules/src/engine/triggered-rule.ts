@@ -183,6 +183,9 @@ export class TriggeredRule implements RunningRule {
         onReset: () => trigger.reset(),
         onLost: () => {
           trigger.interrupt();
+          this.#dropDeferred();
+          // A later action would override the fallback, and switch on an output that nothing watches.
+          if (this.#record.spec.onStale === "off") this.#abort("It lost its input before the last action");
           this.#demand();
         },
       },
@@ -245,11 +248,23 @@ export class TriggeredRule implements RunningRule {
   }
 
   #onConditionUpdate(): void {
-    // A reading that has gone back meanwhile must not undo the rule for the opposite threshold.
-    if (this.#record.spec.when?.type === "reading" && this.#trigger?.isHolding !== true)
-      this.#deferred = undefined;
+    if (this.#deferred !== undefined && this.#hasTriggerEnded()) this.#dropDeferred();
     if (this.#deferred !== undefined) this.#onTrigger(this.#deferred);
     this.#demand();
+  }
+
+  /** Whether a late firing could undo the rule for the opposite state. A press of a button still counts after its release. */
+  #hasTriggerEnded(): boolean {
+    const { when } = this.#record.spec;
+    if (this.#trigger?.isHolding !== false) return false;
+    if (when?.type !== "change") return true;
+    return when.to !== undefined && this.#outputs.length > 0 && this.#input?.info?.kind !== "button";
+  }
+
+  #dropDeferred(): void {
+    if (this.#deferred === undefined) return;
+    this.#deferred = undefined;
+    this.#components.onOutcome("skipped", "Its trigger ended before its condition was known");
   }
 
   #fire({ detail, isChained }: Firing): void {

@@ -169,8 +169,8 @@ function byStanding(facts: Facts): Decision | undefined {
 
 function standingWishOf({ maxValue, standing, thermostat }: Facts): Decision | undefined {
   if (standing === undefined) return undefined;
-  // A thermostat that is off for lack of a sensor is a safety measure.
-  if (isOn(standing) && thermostat?.problem !== undefined && thermostat.value === "off") return undefined;
+  // Without its sensor, only the thermostat's own `onStale` may switch the output on.
+  if (isOn(standing) && thermostat?.problem !== undefined && thermostat.value !== "on") return undefined;
   const by = { type: "rule", name: standing.rule } as const;
   const text = `${describeActor(by)} keeps it ${isOn(standing) ? "on" : "off"}`;
   return { value: Math.min(standing.value, maxValue), by, source: "standing", text };

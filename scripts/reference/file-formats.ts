@@ -130,7 +130,7 @@ function typeOf(shape: Shape): string {
     case "map":
       return `map of ${typeOf(shape.of)}`;
     case "either":
-      return shape.options.map(typeOf).join(" or ");
+      return [...new Set(shape.options.map(typeOf))].join(" or ");
     case "object":
       // The members of a union need only the value that tells them apart.
       return `[${shape.title.replace(/^.*: /, "")}](#${idOf(shape)})`;

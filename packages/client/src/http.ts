@@ -1,3 +1,4 @@
+import { EXTENDED_JSON } from "@pi-controller/procedures/contract";
 import {
   FUNCTION_STATUS_HEADER,
   type OutgoingRelayRequest,
@@ -26,6 +27,8 @@ export interface HttpRequest {
   readonly bearer?: string;
   /** Media type of a text response; JSON by default. */
   readonly accept?: string | undefined;
+  /** Asks for JSON that includes the newer kinds of devices and rules. */
+  readonly acceptsExtended?: boolean;
   /** Statuses besides 2xx that do not count as errors. */
   readonly alsoAccept?: readonly number[];
 }
@@ -209,7 +212,8 @@ async function readAllBytes({ body }: ClientResponse): Promise<Uint8Array> {
 function headersOf(request: AnyRequest, authorization: string | undefined): Record<string, string> {
   if (request.headers !== undefined)
     return { ...request.headers, ...(authorization !== undefined && { authorization }) };
-  const headers: Record<string, string> = { accept: request.accept ?? "application/json" };
+  const json = request.acceptsExtended === true ? `${EXTENDED_JSON}, application/json` : "application/json";
+  const headers: Record<string, string> = { accept: request.accept ?? json };
   if (request.body !== undefined) headers["content-type"] = "application/json";
   if (request.file !== undefined) headers["content-type"] = "application/octet-stream";
   if (request.ifMatch !== undefined) headers["if-match"] = `"${request.ifMatch}"`;

@@ -75,16 +75,7 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
     definition,
     input,
     { idempotencyKey, ifMatch, ...options } = {},
-  ) => {
-    const send = (fields: Readonly<Record<string, unknown>>) =>
-      http.send({ ...requestOf(definition, fields), idempotencyKey, ifMatch }, definition.output, options);
-    const optIn = definition.http?.optIn;
-    if (optIn === undefined) return send(input);
-    return send({ ...optIn, ...input }).catch((error: unknown) => {
-      if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return send(input);
-      throw error;
-    });
-  };
+  ) => http.send({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
   return {
     callWithResponse,
     call: async (definition, input, options) => (await callWithResponse(definition, input, options)).body,
@@ -112,10 +103,10 @@ function requestOf(
   input: Readonly<Record<string, unknown>>,
 ): HttpRequest {
   if (http === undefined) throw new MeshError("UNIMPLEMENTED", `${name} is not available over HTTP`);
-  const { method, mediaType } = http;
+  const { basic, method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
   const fields = method === "POST" || method === "PUT" ? { body: others } : { query: others };
-  return { method, path, ...fields, accept: mediaType };
+  return { method, path, ...fields, accept: mediaType, acceptsExtended: basic !== undefined };
 }
 
 /** @returns the path with its fields filled in, and the remaining fields */

@@ -31,8 +31,7 @@ describe("the generated client methods", () => {
       const file = "maxBytes" in definition ? new Blob(["content"]) : undefined;
       const answer = (mesh as unknown as AnyMethods)[noun]?.[verb]?.(input, file);
       await expect(answer).rejects.toMatchObject({ code: "NOT_FOUND" });
-      const query = name === "devices.list" ? "?kinds=all" : "";
-      expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}${query}`]);
+      expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}`]);
     },
   );
 

@@ -261,7 +261,7 @@ describe("the device of a thermostat rule", () => {
     await home.add("heater-thermostat", { kind: "contact", gpio: 4 });
     await home.addRule("heater", rule);
     await home.run(1_000);
-    const { items } = await home.call(listDevices, { kinds: "all" }, { at: 1 });
+    const { items } = await home.call(listDevices, {}, { at: 1 });
     expect(items.at(-1)).toMatchObject({ name: "heater-thermostat-2", definedByRule: "heater" });
   });
 

@@ -1,4 +1,4 @@
-import { deleteDevice, listDevices, updateDevice } from "@pi-controller/devices/contract";
+import { deleteDevice, updateDevice, watchDevices } from "@pi-controller/devices/contract";
 import { stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
@@ -75,15 +75,23 @@ describe("virtual devices", () => {
     expect((await home.state("level")).values).toEqual({ value: 600 });
   });
 
-  it("are hidden from released clients, and unreadable to a released node", async () => {
+  it("are stored in a form that a released node does not run", async () => {
     const home = await Home.start();
     await home.add("holiday", holiday);
     await home.add("away", away);
-    expect(await home.names()).toEqual([]);
-    expect((await home.call(listDevices, { kinds: "all" })).items).toHaveLength(2);
+    expect(await home.names()).toEqual(["away", "holiday"]);
     await home.call(deleteDevice, { name: "away" });
     expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({
       devices: [{ guarded: expect.objectContaining({ name: "holiday" }) }],
     });
   });
+});
+
+it("leaves virtual devices out of the stream unless it is asked for all kinds", async () => {
+  const home = await Home.start();
+  await home.add("holiday", holiday);
+  const watched = async (filter: { kinds?: "all" }) =>
+    (await home.call(watchDevices, filter)).changes[0]?.devices;
+  expect(await watched({})).toEqual([]);
+  expect(await watched({ kinds: "all" })).toMatchObject([{ name: "holiday" }]);
 });

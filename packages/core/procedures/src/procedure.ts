@@ -36,6 +36,9 @@ export interface CallFacts {
   readonly refusal?: MeshError | undefined;
 }
 
+/** The media type of JSON responses that may have kinds of devices and rules which released clients reject. */
+export const EXTENDED_JSON = "application/vnd.pi-controller.v2+json";
+
 export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   /**
@@ -43,9 +46,15 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
    * body for POST and PUT.
    */
   readonly path: string;
+  /** What released clients can read of an output that has gained new values. The whole output is sent as `EXTENDED_JSON`. */
+  readonly basic?: {
+    readonly output: z.ZodType;
+    /** @returns the part that fits `output`, or undefined if there is none */
+    narrow(output: z.output<Output>): unknown;
+  };
   /**
-   * Input that asks for results which released clients cannot read. This version's client adds it, and asks again without it if
-   * the peer is too old to know it. Only for reads.
+   * For a WebSocket, which has no `Accept` header: input that asks for what released clients cannot read. The client adds it, and
+   * connects again without it if the peer is too old to know it.
    */
   readonly optIn?: Readonly<Record<string, string>>;
   /** Schema of the body, if it has a name or rules of its own. */

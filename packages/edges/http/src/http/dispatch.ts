@@ -183,7 +183,7 @@ function send(ctx: Context, route: Route, { status, body, headers = {} }: RouteA
     ctx.set("content-type", headers["content-type"] ?? kind);
   } else {
     ctx.body = JSON.stringify(body);
-    ctx.set("content-type", "application/json; charset=utf-8");
+    ctx.set("content-type", headers["content-type"] ?? "application/json; charset=utf-8");
   }
 }
 

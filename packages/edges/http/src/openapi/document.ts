@@ -1,4 +1,5 @@
 import { STATUS_CODES } from "node:http";
+import { EXTENDED_JSON } from "@pi-controller/procedures/contract";
 import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
 import type * as z from "zod";
 import { accessText } from "../access/route-access.ts";
@@ -147,15 +148,16 @@ function responseOf(answer: AnswerSpec): JsonSchema {
   return {
     description: answer.description,
     headers: Object.fromEntries(names.map((name) => [name, headers[name]])),
-    ...contentOf(answer.body),
+    ...contentOf(answer),
   };
 }
 
-function contentOf(body: AnswerSpec["body"]): JsonSchema {
+function contentOf({ body, extendedBody }: AnswerSpec): JsonSchema {
   if (body === null) return {};
-  return typeof body === "string"
-    ? { content: { [body]: { schema: { type: "string" } } } }
-    : { content: { "application/json": { schema: schemaOrReference(body, "output") } } };
+  if (typeof body === "string") return { content: { [body]: { schema: { type: "string" } } } };
+  const json = (schema: z.ZodType) => ({ schema: schemaOrReference(schema, "output") });
+  const extended = extendedBody && { [EXTENDED_JSON]: json(extendedBody) };
+  return { content: { "application/json": json(body), ...extended } };
 }
 
 function problemResponses(route: RouteSpec): JsonSchema {

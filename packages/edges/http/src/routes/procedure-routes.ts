@@ -8,6 +8,7 @@ import {
   pathFields,
   takesKey,
 } from "@pi-controller/procedures";
+import { EXTENDED_JSON } from "@pi-controller/procedures/contract";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
@@ -63,7 +64,8 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
           if (told.target !== undefined) request.nameTarget(told.target);
         },
       });
-      return answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
+      const answer = answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
+      return negotiated(answer, http, request.rawHeaders.accept);
     },
   };
 }
@@ -99,6 +101,16 @@ function answerOf(
     },
     ...(refusal === undefined ? {} : { failure: refusal }),
   };
+}
+
+/** Plain JSON has only what released clients can read. An item that they cannot read is sent as `EXTENDED_JSON` to any client. */
+function negotiated(answer: RouteAnswer, { basic }: HttpBinding, accept = ""): RouteAnswer {
+  if (basic === undefined || answer.body === undefined) return answer;
+  const body = accept.toLowerCase().includes(EXTENDED_JSON) ? undefined : basic.narrow(answer.body);
+  const headers = { ...answer.headers, vary: "Accept" };
+  return body === undefined
+    ? { ...answer, headers: { ...headers, "content-type": EXTENDED_JSON } }
+    : { ...answer, body, headers };
 }
 
 function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
@@ -143,13 +155,14 @@ function answersOf(
   { output, isRevised, returns }: ProcedureDefinition,
   http: HttpBinding,
 ): RouteSpec["answers"] {
-  const { isLocated, mediaType, method, otherwise } = http;
+  const { basic, isLocated, mediaType, method, otherwise } = http;
   const isEmpty = output instanceof z.ZodNull;
   const etag = isRevised === true && !isEmpty ? (["ETag"] as const) : [];
   const success = successOf(output, http);
   const answer = (description: string): AnswerSpec => ({
     description,
-    body: isEmpty ? null : (mediaType ?? output),
+    body: isEmpty ? null : (mediaType ?? basic?.output ?? output),
+    ...(basic && { extendedBody: output }),
     headers: [...etag, ...(isLocated === true ? (["Location"] as const) : [])],
   });
   return {

@@ -18,6 +18,8 @@ export interface AnswerSpec {
   readonly description: string;
   /** The schema of a JSON body, the media type of another body, or null for none. */
   readonly body: z.ZodType | string | null;
+  /** The schema of a body of the type `EXTENDED_JSON`. */
+  readonly extendedBody?: z.ZodType;
   readonly headers?: readonly ("ETag" | "Location" | "Set-Cookie")[];
 }
 

@@ -4,7 +4,7 @@ import { type Service, sleepUntilWoken } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry, Namesakes } from "../catalog.ts";
-import { needsNewerNode } from "../compatibility.ts";
+import { needsNewerNode } from "../contract/compatibility.ts";
 import type * as contract from "../contract/index.ts";
 import { rightsToDelete } from "../contract/rights.ts";
 import { requestDeletion } from "../deletions.ts";
@@ -50,7 +50,8 @@ export class DevicesApi implements Service {
     { requester }: CallContext,
   ): Promise<{ items: contract.Device[] }> {
     const { catalog } = this.#components;
-    return { items: await this.#withStates(visibleDevices(catalog, filter, { requester, verb: "list" })) };
+    const visible = visibleDevices(catalog, { ...filter, kinds: "all" }, { requester, verb: "list" });
+    return { items: await this.#withStates(visible) };
   }
 
   async get(name: string): Promise<contract.Device> {

@@ -1,7 +1,7 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import type { MeshNodes, Requester } from "@pi-controller/procedures";
 import type { DeviceCatalog, Namesakes } from "../catalog.ts";
-import { needsNewerClient } from "../compatibility.ts";
+import { needsNewerClient } from "../contract/compatibility.ts";
 import type { Device, DeviceFilter } from "../contract/index.ts";
 
 export function viewOf(
@@ -29,7 +29,7 @@ export function visibleDevices(
     wanted === undefined || wanted === actual;
   return [...catalog.all().values()].filter(
     ([{ info, record }]) =>
-      (filter.kinds === "all" || filter.name !== undefined || !needsNewerClient(record.settings)) &&
+      (filter.kinds === "all" || !needsNewerClient(record.settings)) &&
       matches(filter.name, info.name) &&
       matches(filter.node, info.node) &&
       matches(filter.room, info.room) &&

@@ -2,6 +2,7 @@ import { deviceInfoSchema, deviceNameSchema, deviceStateSchema } from "@pi-contr
 import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/contract";
 import { displayNameSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { needsNewerClient, RELEASED_KINDS } from "./compatibility.ts";
 import { deviceSettingsSchema, durationSecondsSchema } from "./settings.ts";
 
 export { commandsOf } from "@pi-controller/device-model";
@@ -44,6 +45,8 @@ const deviceFilterSchema = z.strictObject({
   node: nodeIdSchema.optional().describe("Only the devices of this node"),
   room: displayNameSchema.optional().describe("Only the devices in this room"),
   name: deviceNameSchema.optional().describe("Only the device of this name"),
+});
+const watchFilterSchema = deviceFilterSchema.extend({
   kinds: z
     .enum(["all", "basic"])
     .optional()
@@ -51,7 +54,18 @@ const deviceFilterSchema = z.strictObject({
       "Basic leaves out what older clients cannot read, such as thermostats; the SDK and pictl ask for all",
     ),
 });
-export type DeviceFilter = z.infer<typeof deviceFilterSchema>;
+export type DeviceFilter = z.infer<typeof watchFilterSchema>;
+
+const isBasic = ({ settings }: Device): boolean => !needsNewerClient(settings);
+// Lazy, because only the OpenAPI document needs it.
+const basicDeviceSchema = z.lazy(() => {
+  const kind = z.enum(RELEASED_KINDS);
+  return deviceSchema.extend({ kind, settings: deviceSchema.shape.settings.extend({ kind }) });
+});
+const basic = {
+  output: basicDeviceSchema,
+  narrow: (device: Device) => (isBasic(device) ? device : undefined),
+};
 
 export const listDevices = procedure({
   name: "devices.list",
@@ -59,7 +73,14 @@ export const listDevices = procedure({
   input: deviceFilterSchema,
   output: z.object({ items: z.array(deviceSchema) }),
   right: { verb: "list", resource: "devices", anyName: true },
-  http: { method: "GET", path, optIn: { kinds: "all" } },
+  http: {
+    method: "GET",
+    path,
+    basic: {
+      output: z.object({ items: z.array(basicDeviceSchema) }),
+      narrow: ({ items }) => ({ items: items.filter(isBasic) }),
+    },
+  },
 });
 
 export const getDevice = procedure({
@@ -69,7 +90,7 @@ export const getDevice = procedure({
   output: deviceSchema,
   right: { verb: "get", resource: "devices", name: "name" },
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}` },
+  http: { method: "GET", path: `${path}/{name}`, basic },
 });
 
 export const createDevice = procedure({
@@ -86,7 +107,7 @@ export const createDevice = procedure({
   output: deviceSchema,
   right: { verb: "create", resource: "devices" },
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 201 },
+  http: { method: "POST", path, status: 201, basic },
 });
 export type NewDevice = z.infer<typeof createDevice.input>;
 
@@ -104,7 +125,7 @@ export const updateDevice = procedure({
   output: deviceSchema,
   right: { verb: "update", resource: "devices", name: "name" },
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "PUT", path: `${path}/{name}` },
+  http: { method: "PUT", path: `${path}/{name}`, basic },
 });
 export type DeviceUpdate = z.infer<typeof updateDevice.input>;
 
@@ -150,7 +171,7 @@ export const watchDevices = procedure({
   name: "devices.watch",
   summary: "Watch devices and their states, over a WebSocket",
   description: "It sends the whole list first, and then the states that change.",
-  input: deviceFilterSchema.extend(pollSchema.shape),
+  input: watchFilterSchema.extend(pollSchema.shape),
   output: batchSchema(deviceChangeSchema),
   right: { verb: "watch", resource: "devices", anyName: true },
   yields: true,

@@ -1,7 +1,7 @@
 import { errorCode, errorMessage } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { needsNewerNode } from "../compatibility.ts";
+import { needsNewerNode } from "../contract/compatibility.ts";
 import { deviceSettingsSchema } from "../contract/index.ts";
 import { NO_RESOURCE } from "../kinds/kind.ts";
 import type { TextFile } from "../ports.ts";

@@ -19,9 +19,12 @@ export const stateWordSchema = z
 const DAY_TIME =
   /^(?:([01]\d|2[0-3]):([0-5]\d)|(sunrise|sunset)(?:([+-])(?=\d)(?:(\d{1,2})h)?(?:(\d{1,3})m)?)?)$/;
 
-export const dayTimeSchema = z
-  .string()
-  .regex(DAY_TIME, "must be a time of day such as 07:30, sunrise or sunset-30m");
+const DAY_TIME_FORM = "must be a time of day such as 07:30, sunrise or sunset-30m";
+
+export const dayTimeSchema = z.string().regex(DAY_TIME, DAY_TIME_FORM);
+export const clockTimeSchema = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, DAY_TIME_FORM);
+/** Equal to `dayTimeSchema`, but keeps the released pattern in the OpenAPI document. */
+export const triggerTimeSchema = z.union([clockTimeSchema, dayTimeSchema], DAY_TIME_FORM);
 
 export interface DayTime {
   readonly from: "midnight" | "sunrise" | "sunset";

@@ -2,7 +2,8 @@ import { deviceNameSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import { explanationSchema } from "./explanation.ts";
-import { ruleRequestSchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
+import { basicRuleSchema, type Rule, ruleRequestSchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
+import { isBasicRule } from "./uses.ts";
 
 export * from "./conditions.ts";
 export * from "./explanation.ts";
@@ -12,6 +13,7 @@ export * from "./uses.ts";
 const path = "/api/v1/rules";
 const byName = z.strictObject({ name: ruleSpecSchema.shape.name });
 const mayUpdate = { verb: "update", resource: "rules", name: "name" } as const;
+const basic = { output: basicRuleSchema, narrow: (rule: Rule) => (isBasicRule(rule) ? rule : undefined) };
 
 export const listRules = procedure({
   name: "rules.list",
@@ -21,7 +23,14 @@ export const listRules = procedure({
   }),
   output: z.object({ items: z.array(ruleSchema) }),
   right: { verb: "list", resource: "rules" },
-  http: { method: "GET", path },
+  http: {
+    method: "GET",
+    path,
+    basic: {
+      output: z.object({ items: z.array(basicRuleSchema) }),
+      narrow: ({ items }) => ({ items: items.filter(isBasicRule) }),
+    },
+  },
 });
 
 export const getRule = procedure({
@@ -31,7 +40,7 @@ export const getRule = procedure({
   output: ruleSchema,
   right: { verb: "get", resource: "rules", name: "name" },
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}` },
+  http: { method: "GET", path: `${path}/{name}`, basic },
 });
 
 export const explainRule = procedure({
@@ -67,7 +76,7 @@ export const createRule = procedure({
   output: ruleSchema,
   right: { verb: "create", resource: "rules" },
   errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 201 },
+  http: { method: "POST", path, status: 201, basic },
 });
 
 export const updateRule = procedure({
@@ -79,7 +88,7 @@ export const updateRule = procedure({
   output: ruleSchema,
   right: mayUpdate,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "PUT", path: `${path}/{name}` },
+  http: { method: "PUT", path: `${path}/{name}`, basic },
 });
 
 export const enableRule = procedure({
@@ -90,7 +99,7 @@ export const enableRule = procedure({
   output: ruleSchema,
   right: mayUpdate,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${path}/{name}/enable` },
+  http: { method: "POST", path: `${path}/{name}/enable`, basic },
 });
 
 export const disableRule = procedure({
@@ -101,7 +110,7 @@ export const disableRule = procedure({
   output: ruleSchema,
   right: mayUpdate,
   errors: ["NOT_FOUND"],
-  http: { method: "POST", path: `${path}/{name}/disable` },
+  http: { method: "POST", path: `${path}/{name}/disable`, basic },
 });
 
 export const deleteRule = procedure({

@@ -8,11 +8,12 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import {
+  clockTimeSchema,
   conditionSchema,
   daysSchema,
-  dayTimeSchema,
   durationSchema as duration,
   stateWordSchema,
+  triggerTimeSchema,
   WEEK_SECONDS,
 } from "./conditions.ts";
 
@@ -49,7 +50,7 @@ export const triggerSchema = z.discriminatedUnion("type", [
   }),
   z.strictObject({
     type: z.literal("time"),
-    at: dayTimeSchema.describe("Such as 07:30, sunrise or sunset-30m"),
+    at: triggerTimeSchema.describe("Such as 07:30, sunrise or sunset-30m"),
     days: daysSchema.optional().describe("By default, every day"),
     timeZone: z.string().max(64).describe("An IANA time zone such as Europe/Berlin"),
   }),
@@ -191,6 +192,22 @@ export const ruleSchema = z.object({
   lastFiredAt: timestampSchema.nullable(),
 });
 export type Rule = z.infer<typeof ruleSchema>;
+
+/** A rule as released clients know it; see `isBasicRule`. Lazy, because only the OpenAPI document needs it. */
+export const basicRuleSchema = z.lazy(() => {
+  const [set, job, alert] = actionSchema.options;
+  const when = z.discriminatedUnion("type", [
+    changeTrigger.extend({ to: z.enum(["on", "off"]).optional() }),
+    readingTrigger,
+    eventTrigger,
+    timeTrigger.extend({ at: clockTimeSchema }),
+  ]);
+  const value = z.union([z.enum(["on", "off", "toggle"]), z.number()]);
+  const action = z.discriminatedUnion("type", [set.extend({ value }), job, alert]);
+  return ruleSchema
+    .omit({ if: true, while: true, keep: true, offDelaySeconds: true })
+    .extend({ when: when.optional(), actions: z.array(action).min(1).max(MAX_ACTIONS).optional() });
+});
 
 /** The part of a rule that `rules.create` and `rules.update` accept. */
 export function specOf(rule: Rule): RuleSpec {

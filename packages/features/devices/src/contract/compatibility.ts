@@ -1,8 +1,7 @@
 // What release ca314f6b can safely do with a device. It refuses kinds that it does not know, but strips unknown settings.
-import type { DeviceKind } from "@pi-controller/device-model";
-import type { DeviceSettings, SettingName } from "./contract/index.ts";
+import type { DeviceSettings, SettingName } from "./settings.ts";
 
-const RELEASED_KINDS: readonly DeviceKind[] = [
+export const RELEASED_KINDS = [
   "switch",
   "dimmer",
   "servo",
@@ -10,7 +9,7 @@ const RELEASED_KINDS: readonly DeviceKind[] = [
   "button",
   "counter",
   "sensor",
-];
+] as const;
 
 /** Without one of these settings, a device would be a different device. */
 const DEFINING_SETTINGS: readonly SettingName[] = ["virtual", "expander"];
@@ -20,7 +19,7 @@ const SAFETY_SETTINGS: readonly SettingName[] = ["interlock"];
 
 /** Whether released clients would fail on the device, or export it wrongly. They are not shown it. */
 export function needsNewerClient(settings: DeviceSettings): boolean {
-  return !RELEASED_KINDS.includes(settings.kind) || hasAny(settings, DEFINING_SETTINGS);
+  return !RELEASED_KINDS.some((kind) => kind === settings.kind) || hasAny(settings, DEFINING_SETTINGS);
 }
 
 /** Whether a node must not run the device after a downgrade. It is stored in a form that the release keeps but cannot read. */

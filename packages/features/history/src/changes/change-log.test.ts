@@ -200,7 +200,7 @@ describe("restarts", () => {
 });
 
 describe("faults", () => {
-  it("cost only the torn page", async () => {
+  it("lose only the changes in a torn page", async () => {
     const node = await move(await started(), [1, 0, 1]);
     await node.restart();
     writeFileSync(
@@ -284,7 +284,7 @@ describe("limits", () => {
     expect(counted).toBe(36_000);
   });
 
-  it("take more pages for hundreds of devices", () => {
+  it("allow hundreds of devices, on several pages", () => {
     const entries = [{ atMs: START_MS, snapshot: { status: "offline", values: {} } } as const];
     const names = Array.from({ length: 200 }, (_, index) => `a-device-with-a-long-name-${index}`);
     expect(packPages(new Map(names.map((name) => [name, entries])))).toHaveLength(2);
@@ -316,4 +316,14 @@ it("erases one device's changes from the disk, and keeps the others", async () =
   await node.restart();
   expect(readFileSync(node.changesPath).includes("door")).toBe(false);
   expect(await texts(node, lamp)).toEqual(["Recording started: on", "Node off"]);
+});
+
+it("lists a device that is unknown because of a problem as failed", async () => {
+  const node = await move(await started(), [1]);
+  node.changes.record(door, { status: "unknown", values: {}, problem: "Its rule is suspended" });
+  await node.clock.advance(2 * MINUTE_MS);
+  expect((await query(node, door)).items[0]).toMatchObject({
+    status: "failed",
+    cause: "Its rule is suspended",
+  });
 });

@@ -48,7 +48,7 @@ export class ChangeLog implements Service {
   readonly #checked = new Set<string>();
   #store: ChangeStore | undefined;
   #startedMs = 0;
-  /** When the pages written so far are paid for, on the monotonic clock. */
+  /** The monotonic time at which the write budget is fully restored. */
   #paidUntilMs = Number.NEGATIVE_INFINITY;
   #isRunning = false;
   #isScheduled = false;
@@ -224,7 +224,7 @@ export class ChangeLog implements Service {
   }
 }
 
-/** Entries are ordered and paged by time, so those of one millisecond are spread out. A larger step back is the clock's. */
+/** Entries are ordered and paged by time, so those of one millisecond are spread out. A larger step back is a clock correction. */
 function distinctTime(atMs: number, lastMs: number | undefined): number {
   return lastMs !== undefined && atMs <= lastMs && lastMs - atMs < MAX_SPREAD_MS
     ? lastMs + 1

@@ -1,11 +1,10 @@
 import type { Actor, DeviceInfo, DeviceState } from "@pi-controller/device-model";
 
-/** What is kept of a device's state when it changes. */
+/** The part of a device's state that its list of changes stores. */
 export interface Snapshot {
   readonly status: "ok" | "failed" | "stopped" | "offline" | "removed";
   readonly values: Readonly<Record<string, number>>;
   readonly mode?: string | undefined;
-  readonly motion?: string | undefined;
   readonly by?: Actor | undefined;
   /** The problem, or the reason for a change that has no actor. */
   readonly note?: string | undefined;
@@ -41,12 +40,13 @@ export function snapshotOf(
   state: DeviceState,
   before: DeviceState | undefined,
 ): Snapshot | undefined {
-  const { status } = state;
-  // A device is unknown only while it starts or is reconfigured.
-  if (status === "unknown") return undefined;
+  // Without a problem, it is only starting or being reconfigured.
+  if (state.status === "unknown" && state.problem === undefined) return undefined;
+  const status = state.status === "unknown" ? "failed" : state.status;
   const tracked = trackedPart(device, state);
   const earlier = before && trackedPart(device, before);
-  if (status === before?.status && JSON.stringify(tracked) === JSON.stringify(earlier)) return undefined;
+  if (state.status === before?.status && JSON.stringify(tracked) === JSON.stringify(earlier))
+    return undefined;
   if (status !== "ok") return { status, ...tracked, note: state.problem?.slice(0, MAX_NOTE_LENGTH) };
   const by = actorOf(state, before);
   const main = device.channels[0]?.name ?? "";
@@ -56,10 +56,7 @@ export function snapshotOf(
   return { status, ...tracked, by, note };
 }
 
-function trackedPart(
-  { channels, kind }: DeviceInfo,
-  state: DeviceState & { readonly thermostat?: { readonly mode: string } | undefined },
-): Pick<Snapshot, "values" | "mode" | "motion"> {
+function trackedPart({ channels, kind }: DeviceInfo, state: DeviceState): Pick<Snapshot, "values" | "mode"> {
   const measures = kind === "sensor" || kind === "counter";
   const values = channels.flatMap(({ name, type }, index) => {
     const value = state.values[name];

@@ -61,7 +61,7 @@ interface Neighbours {
 function changeOf(entry: Entry, neighbours: Neighbours, subject: Subject): Change {
   const { atMs, snapshot } = entry;
   const { after, before } = neighbours;
-  const { by, mode, motion, skipped, status, values } = snapshot;
+  const { by, mode, skipped, status, values } = snapshot;
   const cause = causeText(snapshot, subject.wording);
   return {
     at: new Date(atMs).toISOString(),
@@ -70,7 +70,6 @@ function changeOf(entry: Entry, neighbours: Neighbours, subject: Subject): Chang
     status,
     values,
     ...(mode && { mode }),
-    ...(motion && { motion }),
     text: changeText(snapshot, before?.snapshot, subject),
     ...(by && { by }),
     ...(cause && { cause }),
@@ -86,7 +85,7 @@ function isEndSeen({ snapshot }: Entry, { after, before }: Neighbours): boolean 
   if (after.snapshot.status === "failed" || after.snapshot.status === "removed") return false;
   const ended = differences(snapshot, after.snapshot);
   const begun = differences(snapshot, before.snapshot);
-  return begun.includes("motion") ? ended.includes("motion") : begun.every((each) => ended.includes(each));
+  return begun.every((each) => ended.includes(each));
 }
 
 /** A file of the newest changes of a period, oldest first. @param read gets one page @throws as `read` */

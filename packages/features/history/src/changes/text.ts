@@ -34,11 +34,11 @@ const RESUMED_TEXTS = {
 /** States whose word does not read as an event. */
 const EVENT_WORDS: Readonly<Record<string, string>> = { open: "opened", clear: "cleared" };
 
-/** The names of the channels that differ, and `mode` or `motion` if those do. */
+/** The names of the channels that differ, and `mode` if that does. */
 export function differences(one: Snapshot, other: Snapshot): string[] {
   const channels = Object.keys({ ...one.values, ...other.values });
   return [
-    ...(["mode", "motion"] as const).filter((field) => one[field] !== other[field]),
+    ...(one.mode === other.mode ? [] : ["mode"]),
     ...channels.filter((name) => one.values[name] !== other.values[name]),
   ];
 }
@@ -63,10 +63,9 @@ export function causeText({ by, note }: Snapshot, { describeActor }: Wording): s
   return by.type === "restart" ? "after a restart" : `by ${describeActor(by)}`;
 }
 
-function partsOf({ mode, motion, values }: Snapshot, { channels, wording }: Subject): Map<string, string> {
+function partsOf({ mode, values }: Snapshot, { channels, wording }: Subject): Map<string, string> {
   const parts = new Map<string, string>();
   if (mode !== undefined) parts.set("mode", `mode ${mode}`);
-  if (motion !== undefined) parts.set("motion", motion);
   for (const [name, value] of Object.entries(values)) {
     const channel = channels.find((each) => each.name === name);
     const text = channel === undefined ? String(value) : wording.formatValue(channel, value);

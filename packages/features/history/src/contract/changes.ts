@@ -43,8 +43,6 @@ export const changeSchema = z.object({
   values: z.record(channelNameSchema, z.number()),
   /** A thermostat's mode. */
   mode: z.string().max(32).optional(),
-  /** A cover's movement. */
-  motion: z.string().max(32).optional(),
   /** What happened, such as `Opened` or `Target 18.0 °C`. */
   text: z.string(),
   by: actorSchema.optional(),

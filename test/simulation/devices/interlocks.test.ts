@@ -295,6 +295,14 @@ describe("an interlock", () => {
     expect((await home.rule("up")).activity).toContain("up is held off: interlocked with down, which is on");
   });
 
+  it("runs outputs that are stored under the earlier key", async () => {
+    const home = await shutter();
+    const { definitionsFile } = home.machine();
+    definitionsFile.text = definitionsFile.text?.replaceAll('"guarded"', '"interlocked"');
+    await home.crash();
+    expect(await home.names()).toEqual(["down", "up"]);
+  });
+
   it("is stored in a form that earlier releases do not run", async () => {
     const home = await shutter();
     expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({

@@ -8,7 +8,7 @@ import type { DeviceRecord } from "../records.ts";
 export type DevicePlan = Omit<DeviceRecord, "id" | "name" | "revision">;
 export type PinTerms = Pick<ReservationRequest, "mode" | "onExpire" | "powerMilliwatts" | "resource">;
 
-/** What a plan may depend on, apart from the settings. */
+/** What a kind needs, besides the settings, to validate a device and work out its channels. */
 export interface Surroundings {
   readonly sensors: Pick<Sensors, "describe">;
   /** The device's name and node. */

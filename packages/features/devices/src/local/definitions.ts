@@ -14,6 +14,8 @@ const fileSchema = z.object({ devices: z.array(z.unknown()) });
  * release does the same with those of later ones.
  */
 const guardedSchema = z.object({ guarded: deviceRecordSchema.extend({ settings: deviceSettingsSchema }) });
+/** The earlier key of that form, from when only interlocked outputs needed it. */
+const interlockedSchema = z.object({ interlocked: deviceRecordSchema });
 
 /** Likewise, earlier releases would run a device that is only listed. */
 const missingSchema = z.object({ missing: deviceRecordSchema });
@@ -56,7 +58,9 @@ export class Definitions {
     const entries = stored.devices.map((device) => ({
       device,
       plain: deviceRecordSchema.safeParse(device).data,
-      guarded: guardedSchema.safeParse(device).data?.guarded,
+      guarded:
+        guardedSchema.safeParse(device).data?.guarded ??
+        interlockedSchema.safeParse(device).data?.interlocked,
       missing: missingSchema.safeParse(device).data?.missing,
     }));
     // A user who missed a guarded device under an earlier release may have added it again.

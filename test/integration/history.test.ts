@@ -149,8 +149,10 @@ describe.skipIf(skipWithout(capabilities.browser))("in a browser", () => {
     const panel = page.getByRole("region", { name: "History", exact: true });
     await panel.getByRole("combobox", { name: "Show" }).selectOption("1 year");
     await panel.getByRole("img", { name: new RegExp(`^Temperature, mean .* °C, ${GAPS}$`) }).waitFor();
-    await panel.getByText(/Highest 36\.0 °C, /).waitFor();
+    await panel.getByText(/Lowest -?\d+\.\d °C, .* Highest 36\.0 °C, /).waitFor();
     await panel.getByRole("img", { name: /^Rain per month, \d+ l in total$/ }).waitFor();
+    await panel.getByRole("combobox", { name: "Bars" }).selectOption("1d");
+    await panel.getByRole("img", { name: /^Rain per day, \d+ l in total, 1 gap$/ }).waitFor();
     await expectFits(page, "a device's history");
     await expectAccessible(page, "a device's history");
     const [download] = await Promise.all([

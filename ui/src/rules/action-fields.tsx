@@ -98,7 +98,7 @@ export function ActionFields({ devices, draft, onChange }: EditorProperties) {
   );
 }
 
-/** What the editor offers for a device. Without one, it offers a switch's commands. */
+/** The commands to choose from for a device. Until one is selected, they are a switch's. */
 function commandsFor(device: DeviceInfo | undefined, isKept: boolean): string[] {
   const { keptWords = [], words = [] } = commandsOf(device ?? { kind: "switch" }) ?? {};
   const usable = (isKept ? keptWords : words).filter(

@@ -41,7 +41,7 @@ export function sunTimes(date: string, location: Coordinates, timeZone: string):
 }
 
 /** Whether the sun is above the horizon at a Unix time in ms. */
-export function isSunUp(timeMs: number, { latitude, longitude }: Coordinates): boolean {
+function isSunUp(timeMs: number, { latitude, longitude }: Coordinates): boolean {
   const { declination, hourAngle } = sunPosition(timeMs, longitude);
   const sinAltitude = sin(latitude) * sin(declination) + cos(latitude) * cos(declination) * cos(hourAngle);
   return sinAltitude > sin(HORIZON_DEGREES);

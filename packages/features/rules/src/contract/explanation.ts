@@ -16,7 +16,7 @@ export const outcomeSchema = z.object({
 });
 export type Outcome = z.infer<typeof outcomeSchema>;
 
-export const explainedPartSchema = z.object({
+const explainedPartSchema = z.object({
   /** Its field in the rule, such as `if.all[0]`. */
   field: z.string(),
   /** 0 for the whole condition. A part belongs to the last one before it with a lower depth. */

@@ -16,24 +16,24 @@ import { type ActionDraft, newAction } from "./draft.ts";
 
 const types = { set: "Set a device", job: "Run a job", alert: "Send an alert", wait: "Wait" } as const;
 
-const commandLabels: Readonly<Record<string, string>> = {
-  on: "Switch on",
-  off: "Switch off",
-  toggle: "Toggle",
-  auto: "Follow the schedule",
-  manual: "Hold the target",
-  open: "Open",
-  close: "Close",
-  stop: "Stop",
-  number: "Set to a value",
-};
-const keptLabels: Readonly<Record<string, string>> = {
-  on: "On",
-  off: "Off",
-  open: "Open",
-  close: "Closed",
-  number: "At a value",
-};
+const commandLabels = new Map([
+  ["on", "Switch on"],
+  ["off", "Switch off"],
+  ["toggle", "Toggle"],
+  ["auto", "Follow the schedule"],
+  ["manual", "Hold the target"],
+  ["open", "Open"],
+  ["close", "Close"],
+  ["stop", "Stop"],
+  ["number", "Set to a value"],
+]);
+const keptLabels = new Map([
+  ["on", "On"],
+  ["off", "Off"],
+  ["open", "Open"],
+  ["close", "Closed"],
+  ["number", "At a value"],
+]);
 
 interface Properties {
   readonly action: ActionDraft;
@@ -139,7 +139,7 @@ function SetFields({ action, devices, isKept, onChange, path }: Properties) {
         label={isKept ? "Keep it" : "Command"}
         name={action.command === "number" ? undefined : `${path}.value`}
         value={action.command}
-        choices={[...commands].map((command) => [command, labels[command] ?? command])}
+        choices={[...commands].map((command) => [command, labels.get(command) ?? command])}
         onChange={(command) => change(action.device, command)}
       />
       {action.command === "number" && (

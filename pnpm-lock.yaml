@@ -94,6 +94,9 @@ importers:
       '@pi-controller/alerts':
         specifier: workspace:*
         version: link:../features/alerts
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../features/apps
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../features/backups
@@ -974,6 +977,27 @@ importers:
       '@types/nodemailer':
         specifier: 8.0.2
         version: 8.0.2
+
+  packages/features/apps:
+    dependencies:
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/operations':
+        specifier: workspace:*
+        version: link:../../core/operations
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/features/backups:
     dependencies:

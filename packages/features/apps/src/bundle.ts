@@ -1,0 +1,23 @@
+import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
+import * as z from "zod";
+import { appFilesSchema, pemSchema, projectSchema } from "./contract/index.ts";
+
+const keyPairSchema = z.object({ certificate: pemSchema, key: pemSchema });
+
+/** The secret part of a revision. It is stored only on the app's nodes and in its backups. */
+export const bundleSchema = projectSchema.extend({
+  /** Random, so that the digest cannot be used to guess a password in the files. */
+  salt: z.string().regex(/^[0-9a-f]{32}$/),
+  files: appFilesSchema,
+  /** The CA for `NAME.local`; null until an admin has certified the name. */
+  authority: keyPairSchema.nullable(),
+  /** The user's certificate for their own domain. */
+  domain: keyPairSchema.nullable(),
+});
+export type Bundle = z.infer<typeof bundleSchema>;
+
+/** The SHA-256 that ties a bundle to a signed record, in hexadecimal. */
+export function bundleDigest(bundle: Bundle): string {
+  return hash("sha256", canonicalJson({ ...bundle, kind: "app bundle" }));
+}

@@ -1,0 +1,73 @@
+import { operationViewSchema } from "@pi-controller/operations/contract";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { appPath, instanceSchema, namedSchema } from "./named.ts";
+import { snapshotIdSchema } from "./settings.ts";
+import { appBackupSchema } from "./views.ts";
+
+const relocationSchema = namedSchema.extend({
+  node: nodeIdSchema.describe("The node that is to run the app"),
+  withoutHostData: z
+    .boolean()
+    .default(false)
+    .describe("Go ahead although the app mounts host folders or external volumes, which are not copied"),
+});
+
+export const listAppBackups = procedure({
+  name: "apps.backups",
+  summary: "List an app's backups",
+  input: namedSchema,
+  output: z.object({ items: z.array(appBackupSchema) }),
+  right: { verb: "get", resource: "apps", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${appPath}/backups` },
+});
+
+export const backUpApp = procedure({
+  name: "apps.backup",
+  summary: "Back up an app now",
+  description: "The app is stopped briefly, so that its data is consistent.",
+  input: instanceSchema.extend({ test: z.boolean().default(false).describe("Also run a trial restore") }),
+  output: operationViewSchema,
+  right: { verb: "update", resource: "apps", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/backups`, status: 202 },
+});
+
+export const moveApp = procedure({
+  name: "apps.move",
+  summary: "Move an app to another node, with its data",
+  input: relocationSchema,
+  output: operationViewSchema,
+  right: { verb: "create", resource: "apps" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/move`, status: 202 },
+});
+
+export const restoreApp = procedure({
+  name: "apps.restore",
+  summary: "Restore an app from a backup",
+  description: "The old copy keeps its data, and stops as soon as its node hears of the restore.",
+  input: relocationSchema.extend({
+    backup: snapshotIdSchema.optional().describe("The backup to restore; by default the newest"),
+    kept: ulidSchema.optional().describe("Use data that this node has set aside, instead of a backup"),
+    target: z
+      .string()
+      .max(64)
+      .optional()
+      .describe("The backup target to look in, if the mesh no longer knows the backup"),
+    key: z
+      .string()
+      .max(4_096)
+      .optional()
+      .describe("The emergency kit's key, if no node has the backup's password"),
+  }),
+  output: operationViewSchema,
+  right: { verb: "create", resource: "apps" },
+  effect: "destructive",
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/restore`, status: 202 },
+});

@@ -1,0 +1,5 @@
+export * from "./data.ts";
+export * from "./lifecycle.ts";
+export * from "./running.ts";
+export * from "./settings.ts";
+export * from "./views.ts";

@@ -1,0 +1,139 @@
+import { operationViewSchema } from "@pi-controller/operations/contract";
+import { procedure } from "@pi-controller/procedures/contract";
+import { passwordSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { appPath, namedSchema } from "./named.ts";
+import { appFilesSchema, appPathSchema, appRequestSchema, projectSchema } from "./settings.ts";
+import { appPlanSchema, appSummarySchema, appViewSchema } from "./views.ts";
+
+export const listApps = procedure({
+  name: "apps.list",
+  summary: "List the apps on nodes and in clusters",
+  input: z.strictObject({}),
+  output: z.object({ items: z.array(appSummarySchema) }),
+  right: { verb: "list", resource: "apps" },
+  http: { method: "GET", path: "/api/v1/apps" },
+});
+
+export const getApp = procedure({
+  name: "apps.get",
+  summary: "Show an app and the health of its services",
+  input: namedSchema,
+  output: appViewSchema,
+  right: { verb: "get", resource: "apps", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: appPath },
+});
+
+export const getAppFiles = procedure({
+  name: "apps.files",
+  summary: "Show an app's files, except those with secrets",
+  input: namedSchema,
+  output: projectSchema.extend({
+    files: appFilesSchema,
+    secretFiles: z.array(appPathSchema).describe("The files that were left out, such as .env"),
+  }),
+  right: { verb: "get", resource: "app-contents", name: "name" },
+  isSecret: true,
+  errors: ["NOT_FOUND", "UNAVAILABLE"],
+  http: { method: "GET", path: `${appPath}/files` },
+});
+
+export const planApp = procedure({
+  name: "apps.plan",
+  summary: "Show what deploying a Compose file would do",
+  input: appRequestSchema,
+  output: appPlanSchema,
+  right: { verb: "create", resource: "apps" },
+  effect: "read",
+  isUntimed: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "POST", path: `${appPath}/plan` },
+});
+
+export const deployApp = procedure({
+  name: "apps.up",
+  summary: "Deploy a Compose file, or change an app",
+  description:
+    "Nothing changes if the plan has a refusal. A change saves the data first, and is rolled back if the app does not become healthy.",
+  input: appRequestSchema.extend({
+    password: passwordSchema
+      .optional()
+      .describe("An admin's password, to get a certificate for a new app's name"),
+  }),
+  output: operationViewSchema,
+  right: { verb: "create", resource: "apps" },
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "PUT", path: appPath, status: 202 },
+});
+
+export const updateApp = procedure({
+  name: "apps.update",
+  summary: "Update an app to the newest images of its tags",
+  description: "Saves the data first, and rolls back if the app does not become healthy.",
+  input: namedSchema,
+  output: operationViewSchema,
+  right: { verb: "create", resource: "apps" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/update`, status: 202 },
+});
+
+export const undoApp = procedure({
+  name: "apps.undo",
+  summary: "Return an app to its previous revision and data",
+  input: namedSchema.extend({
+    keepData: z.boolean().default(false).describe("Keep using the current data, instead of setting it aside"),
+  }),
+  output: operationViewSchema,
+  right: { verb: "create", resource: "apps" },
+  effect: "destructive",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/undo`, status: 202 },
+});
+
+export const certifyApp = procedure({
+  name: "apps.certify",
+  summary: "Get a certificate for an app's name from the mesh's authority",
+  input: namedSchema.extend({ password: passwordSchema }),
+  output: operationViewSchema,
+  right: { verb: "create", resource: "apps" },
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/certify`, status: 202 },
+});
+
+export const startApp = procedure({
+  name: "apps.start",
+  summary: "Start a stopped app",
+  input: namedSchema,
+  output: appViewSchema,
+  right: { verb: "update", resource: "apps", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/start` },
+});
+
+export const stopApp = procedure({
+  name: "apps.stop",
+  summary: "Stop an app until it is started again",
+  input: namedSchema,
+  output: appViewSchema,
+  right: { verb: "update", resource: "apps", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${appPath}/stop` },
+});
+
+export const deleteApp = procedure({
+  name: "apps.delete",
+  summary: "Delete an app, and keep its data",
+  input: namedSchema.extend({
+    deleteData: z.boolean().default(false).describe("Also delete its volumes and folders. Backups stay"),
+  }),
+  output: operationViewSchema,
+  right: { verb: "delete", resource: "apps", name: "name" },
+  effect: "destructive",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "DELETE", path: appPath, status: 202 },
+});

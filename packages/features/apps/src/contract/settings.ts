@@ -1,0 +1,130 @@
+// What users say about an app.
+import { dnsLabelSchema, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const MAX_APP_FILES = 64;
+/** In base64, one file fits into a request to the root helper. */
+export const MAX_APP_FILE_BYTES = 64 * 1_024;
+/** In base64, all files fit into one call between peers. */
+export const MAX_APP_BYTES = 144 * 1_024;
+
+export const appNameSchema = dnsLabelSchema.describe("The name of the app");
+export const serviceNameSchema = z
+  .string()
+  .regex(/^\w[\w.-]{0,62}$/, "must be the name of a Compose service");
+export const portSchema = z.int().min(1).max(65_535);
+export const snapshotIdSchema = z.string().regex(/^[0-9a-f]{8,64}$/, "must be the id of a backup");
+export const pemSchema = z.string().startsWith("-----BEGIN ", "must be in PEM format").max(12_288);
+
+export const hostNameSchema = z
+  .string()
+  .max(253)
+  .refine(
+    (name) => name.includes(".") && name.split(".").every((label) => dnsLabelSchema.safeParse(label).success),
+    "must be a host name in lower case, such as wiki.example.com",
+  );
+
+export const appPathSchema = z
+  .string()
+  .max(200)
+  .refine(
+    (path) => path.split("/").every((part) => /^(?!-|\.\.?$)[^\p{Cc}\\]+$/u.test(part)),
+    "must be a path inside the app's folder, such as config/app.conf",
+  );
+
+/** The number of bytes that a base64 text encodes. */
+const decodedBytes = (text: string): number => Math.floor((text.replace(/={1,2}$/, "").length * 3) / 4);
+
+export const appFileSchema = z.strictObject({
+  path: appPathSchema.describe("Relative to the Compose file"),
+  content: z
+    .base64()
+    .refine(
+      (text) => decodedBytes(text) <= MAX_APP_FILE_BYTES,
+      `must be at most ${MAX_APP_FILE_BYTES / 1_024} KiB`,
+    )
+    .describe("The content, in base64"),
+  isExecutable: z.boolean().default(false).describe("Whether the file is a program"),
+});
+export type AppFile = z.infer<typeof appFileSchema>;
+
+export const appFilesSchema = z
+  .array(appFileSchema)
+  .max(MAX_APP_FILES)
+  .refine((files) => new Set(files.map(({ path }) => path)).size === files.length, "must not repeat a path")
+  .refine(
+    (files) => files.reduce((sum, { content }) => sum + decodedBytes(content), 0) <= MAX_APP_BYTES,
+    `must be at most ${MAX_APP_BYTES / 1_024} KiB in total`,
+  );
+
+/** The arguments of Compose's `--file` and `--profile`. */
+export const projectSchema = z.object({
+  composeFiles: z
+    .array(appPathSchema)
+    .min(1)
+    .max(8)
+    .describe("The Compose files, in the order in which they are merged"),
+  profiles: z
+    .array(z.string().regex(/^\w[\w.-]{0,62}$/, "must be the name of a profile"))
+    .max(16)
+    .describe("The Compose profiles to enable"),
+});
+
+export const webSchema = z.object({
+  service: serviceNameSchema.describe("The service that the app's name leads to"),
+  port: portSchema.describe("The port inside its container"),
+  scheme: z.enum(["http", "https"]).default("http").describe("The protocol on that port"),
+});
+
+export const backupPolicySchema = z.object({
+  keeper: nodeIdSchema.describe("The node that stores the backups, or has the target's credentials"),
+  target: z.string().max(64).nullable().describe("The id of a backup target; null for the keeper's own disk"),
+  everyHours: z.int().min(1).max(720).describe("Hours between backups"),
+  keep: z.int().min(1).max(365).describe("How many backups to keep"),
+});
+
+/** An omitted field keeps its value, or gets its default in a new app. */
+export const appRequestSchema = z.strictObject({
+  name: appNameSchema,
+  files: appFilesSchema.optional().describe("The Compose file, its .env, and the small files beside them"),
+  keepFiles: z
+    .array(appPathSchema)
+    .max(MAX_APP_FILES)
+    .optional()
+    .describe("Files to take over from the current revision, such as .env"),
+  ...projectSchema.partial().shape,
+  node: nodeIdSchema.optional().describe("Run on this node. By default, a new app runs where it fits"),
+  labels: z
+    .string()
+    .min(1)
+    .max(1_024)
+    .optional()
+    .describe("Run on each node that has these labels, such as room=garden"),
+  web: webSchema
+    .strict()
+    .nullable()
+    .optional()
+    .describe("What the app's name leads to; null for nothing. By default, the likeliest web port"),
+  domain: z
+    .strictObject({
+      host: hostNameSchema.describe("Your own host name for the app"),
+      certificate: pemSchema.describe("Its certificate chain"),
+      key: pemSchema.describe("The certificate's private key"),
+    })
+    .nullable()
+    .optional()
+    .describe("A name besides NAME.local; null removes it"),
+  backup: backupPolicySchema
+    .partial()
+    .strict()
+    .nullable()
+    .optional()
+    .describe("Null turns backups off. By default, 14 daily backups are kept on another node"),
+  waitSeconds: z
+    .int()
+    .min(5)
+    .max(3_600)
+    .optional()
+    .describe("How long the app may take to become healthy; 300 by default"),
+});
+export type AppRequest = z.infer<typeof appRequestSchema>;

@@ -1,0 +1,158 @@
+// What the API says about apps. Any text in here may come from a Compose file or a container, and must be shown as text.
+import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { appNameSchema, backupPolicySchema, portSchema, snapshotIdSchema, webSchema } from "./settings.ts";
+
+const text = z.string().max(1_024);
+const bytes = z.int().nonnegative();
+
+export const publishedPortSchema = z.object({
+  address: text.describe("The node's address; empty for all"),
+  published: portSchema.nullable().describe("Null if Docker chooses it"),
+  target: portSchema,
+  protocol: z.enum(["tcp", "udp", "sctp"]),
+});
+export type PublishedPort = z.infer<typeof publishedPortSchema>;
+
+const plannedServiceSchema = z.object({
+  name: text,
+  change: z.enum(["add", "change", "keep", "remove"]),
+  image: text,
+  ports: z.array(publishedPortSchema),
+  volumes: z.array(
+    z.object({
+      kind: z
+        .enum(["volume", "folder", "host", "external"])
+        .describe("Only volumes and the app's own folders are backed up and moved"),
+      source: text,
+      target: text,
+      isReadOnly: z.boolean(),
+    }),
+  ),
+  devices: z.array(text),
+  rootGrants: z.array(text).describe("What gives the service root on its node, such as Docker's socket"),
+});
+
+export const nodePlanSchema = z.object({
+  node: nodeIdSchema,
+  services: z.array(plannedServiceSchema),
+  refusals: z.array(
+    z.object({
+      cause: z.enum(["node", "file", "name", "port", "image", "architecture", "device", "memory", "disk"]),
+      message: text,
+    }),
+  ),
+  remarks: z.array(text),
+});
+export type NodePlan = z.infer<typeof nodePlanSchema>;
+
+export const appPlanSchema = z.object({
+  name: appNameSchema,
+  isAccepted: z.boolean(),
+  nodes: z.array(nodePlanSchema).describe("The chosen nodes; if the app fits nowhere, those that were tried"),
+  web: webSchema.nullable(),
+  urls: z.array(text),
+  backup: backupPolicySchema.nullable(),
+  needsPassword: z
+    .boolean()
+    .describe("Whether the app's name still needs a certificate from the mesh's authority"),
+  remarks: z.array(text),
+});
+export type AppPlan = z.infer<typeof appPlanSchema>;
+
+export const appStateSchema = z.enum([
+  "pending",
+  "starting",
+  "running",
+  "unhealthy",
+  "crashing",
+  "stopped",
+  "unknown",
+]);
+export type AppState = z.infer<typeof appStateSchema>;
+
+export const serviceStatusSchema = z.object({
+  name: text,
+  image: text,
+  state: z.enum(["created", "running", "restarting", "paused", "exited", "missing"]),
+  health: z.enum(["none", "starting", "healthy", "unhealthy"]),
+  exitCode: z.int().nullable(),
+  ports: z.array(publishedPortSchema).max(256),
+  hasNewerImage: z.boolean(),
+});
+
+export const keptDataSchema = z.object({
+  id: ulidSchema,
+  app: appNameSchema,
+  reason: z.enum(["update", "rollback", "undo", "move", "restore", "delete"]),
+  at: timestampSchema,
+  bytes,
+});
+
+export const appBackupSchema = z.object({
+  id: snapshotIdSchema,
+  repository: ulidSchema,
+  node: nodeIdSchema.describe("The node whose data it has"),
+  revision: z.int(),
+  at: timestampSchema,
+  bytes,
+  testedAt: timestampSchema.nullable().describe("When a trial restore last succeeded"),
+});
+
+export const appSummarySchema = z.object({
+  name: text,
+  kind: z.enum(["compose", "cluster"]),
+  state: appStateSchema,
+  problem: text.nullable(),
+  nodes: z.array(nodeIdSchema),
+  clusters: z.array(text),
+  urls: z.array(text),
+  hasNewerImage: z.boolean(),
+  backedUpAt: timestampSchema.nullable(),
+});
+export type AppSummary = z.infer<typeof appSummarySchema>;
+
+const usage = {
+  restarts: z.int().nullable(),
+  cpuPercent: z.number().nullable().describe("100 is one core; null if the node does not answer"),
+  memoryBytes: bytes.nullable(),
+};
+
+export const appViewSchema = appSummarySchema.extend({
+  revision: z.int(),
+  labels: text.nullable(),
+  web: webSchema.nullable(),
+  isCertified: z.boolean().describe("Whether NAME.local has a certificate from the mesh's authority"),
+  backup: backupPolicySchema.nullable(),
+  operation: ulidSchema.nullable().describe("The operation that is changing the app"),
+  instances: z.array(
+    z.object({
+      node: nodeIdSchema,
+      state: appStateSchema,
+      problem: text.nullable(),
+      services: z.array(serviceStatusSchema.extend(usage)),
+    }),
+  ),
+});
+export type AppView = z.infer<typeof appViewSchema>;
+
+export const appNodeSchema = z.object({
+  node: nodeIdSchema,
+  isAllowed: z.boolean().describe("Whether the node's owner allows apps"),
+  problem: text.nullable().describe("Why it cannot run apps, and what to do"),
+  versions: z.record(z.enum(["docker", "compose", "caddy", "restic"]), text.nullable()),
+  otherContainers: z
+    .array(z.object({ name: text, image: text, state: text, ports: z.array(publishedPortSchema) }))
+    .describe("Containers that belong to no app, and are never touched"),
+  keptData: z.array(keptDataSchema),
+});
+export type AppNode = z.infer<typeof appNodeSchema>;
+
+export const appLogLineSchema = z.object({
+  at: timestampSchema,
+  node: nodeIdSchema,
+  service: text,
+  stream: z.enum(["stdout", "stderr"]),
+  text: z.string().max(8_192),
+});
+export type AppLogLine = z.infer<typeof appLogLineSchema>;

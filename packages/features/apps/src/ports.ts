@@ -1,0 +1,82 @@
+// This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
+import type { CallContext } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { AppSummary } from "./contract/index.ts";
+
+export interface AppsPorts {
+  readonly names: NamesPort;
+  readonly images: ImagesPort;
+  readonly backups: BackupsPort;
+  readonly clusters: ClustersPort;
+  readonly terminals: TerminalsPort;
+}
+
+export interface NamesPort {
+  /** Why an app cannot have this host name, such as that a node has it; undefined if it can. */
+  refusalOf(host: string): string | undefined;
+  /**
+   * Creates a CA that can sign server certificates for this host only.
+   *
+   * @returns its certificate and private key, in PEM
+   * @throws MeshError if the caller is not an admin, or the password is wrong
+   */
+  certify(host: string, password: string, call: CallContext): Promise<{ certificate: string; key: string }>;
+  /** Answers mDNS queries for the host with this node's addresses, until the returned function is called. */
+  announce(host: string): Unsubscribe;
+}
+
+export interface UploadedImage {
+  readonly digest: string;
+  /** Such as `linux/arm64`. */
+  readonly platforms: readonly string[];
+}
+
+export interface ImagesPort {
+  /** @returns undefined if no validly signed upload has this name */
+  find(reference: string): Promise<UploadedImage | undefined>;
+  /** Downloads an upload to this node. @returns the path of its archive. @throws MeshError if no live node has it */
+  fetch(digest: string, signal: AbortSignal): Promise<string>;
+}
+
+/** The files of a restic repository. Paths are relative to it, such as `data/3f/3f09…`. Methods throw MeshError. */
+export interface RepositoryStorage {
+  /** Includes subfolders. A folder that does not exist is empty. */
+  list(folder: string): Promise<readonly { readonly path: string; readonly bytes: number }[]>;
+  /** @returns undefined if the file does not exist */
+  sizeOf(path: string): Promise<number | undefined>;
+  read(path: string, range?: { readonly offset: number; readonly bytes: number }): AsyncIterable<Uint8Array>;
+  /** Atomic, and durable when it resolves. */
+  write(path: string, content: AsyncIterable<Uint8Array>, bytes: number): Promise<void>;
+  /** Succeeds if the file does not exist. */
+  remove(path: string): Promise<void>;
+  close(): void;
+}
+
+export interface BackupsPort {
+  /** The public key of the validly signed emergency kit; undefined if there is none. */
+  kitRecipient(): Promise<string | undefined>;
+  /** Encrypts with age. */
+  encrypt(content: Uint8Array, recipient: string): Promise<Uint8Array>;
+  /** @throws MeshError if it is not the right kit's key */
+  decrypt(content: Uint8Array, key: string): Promise<Uint8Array>;
+  /** The node that has a target's credentials; undefined for an unknown target. */
+  nodeOfTarget(target: string): NodeId | undefined;
+  /** Opens a folder in one of this node's targets. @throws MeshError NOT_FOUND */
+  openTarget(target: string, folder: string): Promise<RepositoryStorage>;
+}
+
+export interface ClustersPort {
+  /** The apps in clusters that the caller may see. */
+  listApps(call: CallContext): Promise<readonly AppSummary[]>;
+  /** What this node's cluster uses. Traefik's ports are forwarded, so no listening socket reveals them. */
+  reserved(): { readonly tcpPorts: readonly number[]; readonly networks: readonly string[] };
+}
+
+export interface TerminalsPort {
+  /** Opens a terminal whose program is a shell in an app's container. @throws MeshError as `terminals.open` does */
+  openInContainer(
+    request: { node: NodeId; app: string; service: string; columns: number; rows: number },
+    call: CallContext,
+  ): Promise<{ node: NodeId; id: string; key: string }>;
+}

@@ -1,0 +1,86 @@
+// What apps store in the documents. Every member can read it, so it has no file's content and no secret.
+import { hash } from "node:crypto";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
+import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import {
+  appBackupSchema,
+  appNameSchema,
+  appStateSchema,
+  backupPolicySchema,
+  hostNameSchema,
+  portSchema,
+  serviceStatusSchema,
+  webSchema,
+} from "./contract/index.ts";
+
+const problemSchema = z.string().max(1_024).nullable();
+
+const revisionSchema = z.object({
+  number: z.int().positive(),
+  /** See `bundleDigest`. */
+  digest: sha256Schema,
+  at: timestampSchema,
+  web: webSchema.nullable(),
+  domain: hostNameSchema.nullable(),
+  isCertified: z.boolean(),
+});
+
+const appRecordSchema = z.object({
+  name: appNameSchema,
+  version: z.int().nonnegative(),
+  /** A deleted app keeps its record, so that a node that returns stops its copy. */
+  state: z.enum(["running", "stopped", "deleted"]),
+  revision: revisionSchema,
+  /** What an undo returns to. */
+  previous: revisionSchema.nullable(),
+  /** The selector from which the instances were chosen. It grants nothing, because any member can write labels. */
+  labels: z.string().max(1_024).nullable(),
+  /** A move or restore makes a new copy, so older data on the same node never counts as current. */
+  instances: z.array(z.object({ node: nodeIdSchema, copy: ulidSchema })).max(500),
+  backup: backupPolicySchema.nullable(),
+  waitSeconds: z.int().positive(),
+  signature: z.string().max(8_192),
+});
+export type AppRecord = z.infer<typeof appRecordSchema>;
+
+/** In the mesh document, by name. */
+export const appsCollection = defineCollection({ name: "apps", schema: appRecordSchema });
+
+/** The SHA-256 that the user signs, in hexadecimal. It ignores a `signature` field. */
+export function appDigest(record: Omit<AppRecord, "signature">): string {
+  return hash("sha256", canonicalJson({ ...record, kind: "app", signature: null }));
+}
+
+const instanceReportSchema = z.object({
+  copy: ulidSchema,
+  revision: z.int(),
+  state: appStateSchema,
+  problem: problemSchema,
+  services: z.array(serviceStatusSchema).max(100),
+  /** Caddy's HTTPS port; null while it does not serve the app. */
+  proxyPort: portSchema.nullable(),
+  backupProblem: problemSchema,
+});
+export type InstanceReport = z.infer<typeof instanceReportSchema>;
+
+/** In the document of the app's node, by name. CPU and memory are asked for instead, to spare the card. */
+export const instanceReportsCollection = defineCollection({
+  name: "app-instances",
+  schema: instanceReportSchema,
+});
+
+const repositoryReportSchema = z.object({
+  app: appNameSchema,
+  target: backupPolicySchema.shape.target,
+  /** The public key for which `password.age` is encrypted; null while the mesh has no emergency kit. */
+  kitRecipient: z.string().max(128).nullable(),
+  backups: z.array(appBackupSchema).max(400),
+});
+export type RepositoryReport = z.infer<typeof repositoryReportSchema>;
+
+/** In the keeper's document, by the repository's id, so that it is known when the app's node is down. */
+export const repositoriesCollection = defineCollection({
+  name: "app-repositories",
+  schema: repositoryReportSchema,
+});

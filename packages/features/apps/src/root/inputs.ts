@@ -1,0 +1,100 @@
+// The arguments of the root actions. The helper derives every path from an app's name or an id.
+import { sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import {
+  appFileSchema,
+  appNameSchema,
+  hostNameSchema,
+  keptDataSchema,
+  MAX_APP_FILES,
+  pemSchema,
+  portSchema,
+  projectSchema,
+  serviceNameSchema,
+  snapshotIdSchema,
+  webSchema,
+} from "../contract/index.ts";
+
+const app = z.strictObject({ app: appNameSchema });
+const revision = app.extend({ digest: sha256Schema });
+const imageSchema = z.string().regex(/^[a-z0-9][\w.:/@-]{0,510}$/i, "must be the name of an image");
+const tokenSchema = z.string().regex(/^[\w-]{43}$/, "must be 32 bytes in base64url");
+
+/** `stageAppFiles`: stores files outside the project's folder. A revision may take several requests. */
+export const stageInput = revision.extend({ files: z.array(appFileSchema).max(MAX_APP_FILES) });
+
+/** `resolveApp`: runs `docker compose config` on staged files, in the sandbox. Its result contains secrets. */
+export const resolveInput = revision.extend(projectSchema.shape);
+
+/**
+ * `setAppMode`: stored on disk, so that the boot unit obeys it. Only an `active` copy has an open gate. A `held` one waits
+ * for an operation, and a `fenced` one has lost its place.
+ */
+export const modeInput = app.extend({
+  copy: ulidSchema,
+  mode: z.enum(["active", "stopped", "held", "fenced"]),
+});
+
+/** `readAppLogs` */
+export const logsInput = app.extend({
+  service: serviceNameSchema.optional(),
+  since: timestampSchema.optional(),
+  limit: z.int().min(1).max(1_000),
+});
+
+/** `setAppRoute`: adds an app to Caddy, or removes it if it has no hosts. */
+export const routeInput = app.extend({
+  httpsPort: portSchema,
+  redirectsHttp: z.boolean(),
+  upstream: z.strictObject({ loopbackPort: portSchema, scheme: webSchema.shape.scheme }),
+  hosts: z.array(z.strictObject({ host: hostNameSchema, certificate: pemSchema, key: pemSchema })).max(2),
+});
+
+/** A repository at a keeper's transfer port. */
+const repositorySchema = z.strictObject({
+  id: ulidSchema,
+  address: z.union([z.ipv4(), z.ipv6()]),
+  port: portSchema,
+  certificate: pemSchema,
+  token: tokenSchema,
+  password: tokenSchema,
+});
+const withRepository = app.extend({ repository: repositorySchema });
+const kind = <Kind extends string>(name: Kind) => ({ kind: z.literal(name) });
+
+const taskSchema = z.discriminatedUnion("kind", [
+  z.strictObject(kind("setup")),
+  z.strictObject({ ...kind("pull"), images: z.array(imageSchema).max(100) }),
+  // Writes a staged revision and its override into the project's folder, and starts nothing.
+  resolveInput.extend({
+    ...kind("install"),
+    copy: ulidSchema,
+    images: z.record(serviceNameSchema, imageSchema),
+    web: webSchema.extend({ loopbackPort: portSchema }).nullable(),
+    avoidNetworks: z.array(z.cidrv4()).max(64),
+  }),
+  app.extend({ ...kind("up"), waitSeconds: z.int().min(0).max(3_600) }),
+  app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
+  app.extend({ ...kind("remove"), deleteData: z.boolean() }),
+  z.strictObject(kind("prune-images")),
+  // Copies the stopped app's data to `kept/`.
+  app.extend({ ...kind("save"), kept: ulidSchema, reason: keptDataSchema.shape.reason }),
+  // Makes kept, received or restored data current, after setting the current data aside.
+  app.extend({
+    ...kind("activate"),
+    kept: ulidSchema,
+    setAsideAs: ulidSchema,
+    reason: keptDataSchema.shape.reason,
+  }),
+  app.extend({ ...kind("discard"), kept: ulidSchema }),
+  // These two write and read a tar stream, through a pipe that is named after the task.
+  app.extend(kind("export")),
+  app.extend({ ...kind("import"), kept: ulidSchema }),
+  withRepository.extend({ ...kind("backup"), keep: z.int().min(1).max(365), record: z.string().max(65_536) }),
+  withRepository.extend({ ...kind("trial"), snapshot: snapshotIdSchema }),
+  withRepository.extend({ ...kind("restore"), snapshot: snapshotIdSchema, kept: ulidSchema }),
+]);
+export type AppTask = z.infer<typeof taskSchema>;
+
+/** `startAppTask`: does nothing if a task with this id is running or has succeeded. `readAppTask` and `cancelAppTask` take the id. */
+export const taskInput = z.strictObject({ id: ulidSchema, task: taskSchema });

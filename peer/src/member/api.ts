@@ -73,6 +73,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
     },
     {
       ...apiOptions(config, { version, hostNames: () => security.hostNames() }),
+      reservedHostNames: security.names.reservedHostNames,
       limits: memory.apiLimits,
       userSocket: userSocketOf(config, env["RUNTIME_DIRECTORY"], log.component("api")),
     },

@@ -115,7 +115,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
 ): MemberCore<Security, Each> {
   const { component, gossip, network, trust } = components;
   const { self } = network;
-  const state = createMeshState(components, options);
+  const state = createMeshState(components, options, () => features);
   const { connector, documents, events, membership, metrics, news, nodes, roster, watch } = state;
   const parts: CoreParts = { membership, documents, events, roster, news, nodes };
   const security = components.security(parts);

@@ -7,6 +7,7 @@ import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
 import type { RecentLines } from "@pi-controller/logs/recent-lines";
+import type { Mdns } from "@pi-controller/mesh";
 import type { Manifest } from "@pi-controller/schema";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
@@ -30,6 +31,8 @@ export interface Member extends FeatureParts<MemberSecurity> {
   readonly gateway: Gateway;
   readonly host: OwnHost;
   readonly wear: WearWatch;
+  /** Undefined when mDNS is turned off. */
+  readonly multicast: Pick<Mdns, "speak"> | undefined;
   /** The latest lines of this peer's log. */
   readonly recentLog: RecentLines;
   /** Restarts this member, or makes it forget its mesh, once an admin has resolved a duplicate identity. */

@@ -1,5 +1,6 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import { Documents, type Store } from "@pi-controller/document";
+import type { Feature } from "@pi-controller/feature";
 import {
   type AddressBook,
   type ConnectionGater,
@@ -98,7 +99,11 @@ export interface MeshState extends Replication {
 }
 
 /** Creates everything through which a member knows the mesh and stays connected to it. Starts nothing. */
-export function createMeshState(components: MeshStateComponents, options: MeshStateOptions): MeshState {
+export function createMeshState(
+  components: MeshStateComponents,
+  options: MeshStateOptions,
+  features: () => readonly Feature[],
+): MeshState {
   const { addressBook, component, discovery, gater, network, trust } = components;
   const { isPending, machinesOf, toMultiaddrs, unknownTo } = components;
   const { bootEpoch, name, startedAtMs, version } = options;
@@ -137,6 +142,7 @@ export function createMeshState(components: MeshStateComponents, options: MeshSt
       metrics,
       events,
       isPending,
+      reservedHostNames: () => features().flatMap((feature) => feature.reservedHostNames?.() ?? []),
       clockBehindByMs: (id) => (id === self ? trust.clock.status().behindByMs : trust.clock.behindByMsOf(id)),
       partition: () => watch.partition(),
       machinesOf,

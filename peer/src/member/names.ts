@@ -25,6 +25,8 @@ export interface MemberNames extends NodeNames {
   readonly reachableDnsNames: () => readonly string[];
   /** Virtual IP addresses that any member may hold. */
   readonly sharedAddresses: () => readonly string[];
+  /** The host names of apps. */
+  readonly reservedHostNames: () => readonly string[];
 }
 
 export function createMemberNames(
@@ -41,6 +43,7 @@ export function createMemberNames(
     watch,
     nodeName,
     sharedAddresses,
+    reservedHostNames: () => features().flatMap((feature) => feature.reservedHostNames?.() ?? []),
     reachableDnsNames: () => reachable().dnsNames,
     certificateNames() {
       const { dnsNames, ipAddresses } = reachable();

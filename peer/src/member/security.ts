@@ -27,6 +27,7 @@ import {
   waitingRequests,
   withAuthority,
 } from "@pi-controller/trust";
+import type { CertifiedKey, createAppAuthority } from "@pi-controller/trust/app-certificates";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../context.ts";
 import { joinOriginsOf } from "../network/addresses.ts";
@@ -37,7 +38,7 @@ import { createAuthentication } from "./authentication.ts";
 import type { CoreParts, CoreSecurity } from "./core.ts";
 import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
 import { entryNodes } from "./entry-nodes.ts";
-import { createMemberNames } from "./names.ts";
+import { createMemberNames, type MemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
 import { callAudit, jobRunsOf, userEvidence } from "./user-evidence.ts";
 import { signedDigests, userSignatures, validSignatures } from "./user-signatures.ts";
@@ -60,7 +61,7 @@ export interface MemberSecurityComponents
 export interface MemberSecurity extends CoreSecurity {
   readonly useCases: SecurityUseCases;
   readonly signatures: UserSignatures;
-  readonly names: NodeNames;
+  readonly names: MemberNames;
   /** Every host name that this node answers for. */
   hostNames(): readonly string[];
   /** The host names that no other node answers for. */
@@ -75,6 +76,8 @@ export interface MemberSecurity extends CoreSecurity {
   signAsUser(bytes: Uint8Array, password: string, context: CallContext): Promise<Uint8Array>;
   /** Signs with the mesh's authority key, for an admin. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
   signAsMesh(bytes: Uint8Array, password: string, context: CallContext): Promise<Uint8Array>;
+  /** Creates the CA of an app's name, for an admin. @throws MeshError like `signAsMesh` and `createAppAuthority` */
+  certifyAppHost(host: string, password: string, context: CallContext): Promise<CertifiedKey>;
 }
 
 /** Assembles a member's authentication, authorisation, certificates, enrolment and audit log. Starts nothing. */
@@ -85,8 +88,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const nameOf = (id: NodeId) => roster.nameOf(id);
   const names = createMemberNames(config, { ...components, component }, node);
   const certificates = createCertificates(config, components, names);
-  const { sharedAddresses } = names;
-  const certifier = { ...component("certificates"), trust, nodeName: nameOf, sharedAddresses };
+  const certifier = { ...component("certificates"), ...names, trust, nodeName: nameOf };
   const signCertificates = (key: AuthorityKey) => certifyWaiting(certifier, key);
   const authentication = createAuthentication(config, {
     ...components,
@@ -162,12 +164,17 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     signAsUser: (bytes, password, call) => signAsUser(keyring, actingUser(call), password, bytes),
     signAsMesh: (bytes, password, call) =>
       withAuthority(keyring, actingUser(call), password, async (authority) => authority.sign(bytes)),
+    certifyAppHost: (host, password, call) =>
+      withAuthority(keyring, actingUser(call), password, (key) => certifyAppHost(certifier, key, host)),
     // Finding the machine's names over mDNS takes a second. That comes after the pins, which float until they are driven,
     // and before the certificates, which need the names.
     early: [names.watch, accepted, auditLog, authentication.sessionStore, certificates],
     late: [authentication.sessions, enrolment, inquiry],
   };
 }
+
+const certifyAppHost: typeof createAppAuthority = async (...args) =>
+  (await import("@pi-controller/trust/app-certificates")).createAppAuthority(...args);
 
 function createCertificates(
   config: Config,

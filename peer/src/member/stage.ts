@@ -270,6 +270,7 @@ export class MemberStage implements Stage {
       gateway: this.#gatewayOf(parts),
       host: this.#hardware.host,
       wear: this.#monitors.wear,
+      multicast: this.#networking.multicast,
       onIdentitySettled: (outcome) => void this.#onIdentitySettled(outcome),
       expectedApiUrls: () => this.#expectedApiUrls(),
       recentLog: this.#context.log.recent,

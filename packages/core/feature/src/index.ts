@@ -86,6 +86,8 @@ export interface Feature {
   readonly jobRuns?: JobRuns;
   /** Virtual IP addresses that any node may hold. They go into each node's certificate. */
   readonly sharedAddresses?: () => readonly string[];
+  /** The host names of apps, in lower case. No node is certified for them, or serves its API under them. Called for every request. */
+  readonly reservedHostNames?: () => readonly string[];
   /** Supplies `MeshContext.timeZone`. Only one feature has it. */
   readonly timeZone?: () => string | undefined;
   /** Supplies `MeshContext.location`. Only one feature has it. */

@@ -39,6 +39,8 @@ export interface NodeRegistryComponents {
   readonly logger: Logger;
   /** Resolves a host name or address, as a user typed it, to multiaddrs. */
   readonly toMultiaddrs: (address: string) => Promise<readonly string[]>;
+  /** The host names of apps, which no node may be named after. Defaults to none. */
+  readonly reservedHostNames?: (() => readonly string[]) | undefined;
 }
 
 export interface RequestContext {
@@ -81,6 +83,7 @@ export class NodeRegistry {
   ): Promise<{ readonly record: NodeRecord; readonly created: boolean }> {
     const { documents, events, isPending } = this.#components;
     requireFreeName(this.#nodes().all(), registration.name);
+    this.#requireUnreserved(registration.name);
     const dialled = await this.#dial(registration.address);
     if (dialled !== undefined) return this.#adopt(dialled, registration, context);
     if (await isPending(registration.address)) {
@@ -115,6 +118,7 @@ export class NodeRegistry {
       const before = this.#requireListed(transaction.get(nodesCollection, id), id);
       requireRevision(transaction, before, ifMatch);
       requireFreeName(transaction.all(nodesCollection), change.name, id);
+      if (change.name !== before.name) this.#requireUnreserved(change.name);
       const display = transaction.get(displayNamesCollection, id);
       const typed = change.labels ?? { ...before.labels, ...display?.labels };
       const { labels, texts } = splitLabels(typed, display?.labels);
@@ -318,6 +322,13 @@ export class NodeRegistry {
     transaction.put(nodesCollection, id, record);
     putDisplayNames(transaction, id, { labels: texts });
     return { record, created: true };
+  }
+
+  #requireUnreserved(name: string | undefined): void {
+    if (name === undefined || !this.#components.reservedHostNames?.().includes(`${name}.local`)) return;
+    throw new MeshError("ALREADY_EXISTS", `The name ${name} belongs to an app`, {
+      fields: [{ field: "name", message: "an app has this name" }],
+    });
   }
 
   #nodes() {

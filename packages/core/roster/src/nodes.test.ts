@@ -205,6 +205,15 @@ describe("registering a node manually", () => {
     expect(one.names()).toEqual(["pi-0"]);
   });
 
+  it("rejects the name of an app", async () => {
+    const { fixture, one } = await mesh(1);
+    await fixture.run(ALONE_MS);
+    const refused = fixture.finish(
+      one.nodes.register({ address: "192.168.1.50", name: "some-app" }, context),
+    );
+    await expect(refused).rejects.toThrow("The name some-app belongs to an app");
+  });
+
   it("rejects a name that is taken, and writes nothing", async () => {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);

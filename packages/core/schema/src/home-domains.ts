@@ -25,3 +25,18 @@ export function homeLabelOf(name: string): string | undefined {
   const dot = name.indexOf(".");
   return dot > 0 && homeDomains.includes(name.slice(dot + 1)) ? name.slice(0, dot) : undefined;
 }
+
+/**
+ * Whether two names may be the same machine's, such as `pi-a.local` and `pi-a-2.local`. mDNS and routers add and remove such
+ * numbers for duplicate host names without telling the machine. These names can only be claimed on the local network.
+ *
+ * @param one in lower case, like `other`
+ */
+export function isSameHost(one: string, other: string): boolean {
+  return one === other || one === withoutNumber(other) || withoutNumber(one) === other;
+}
+
+function withoutNumber(name: string): string {
+  const label = homeLabelOf(name);
+  return label === undefined ? name : `${label.replace(/-\d{1,3}$/, "")}${name.slice(label.length)}`;
+}

@@ -71,6 +71,8 @@ export interface ApiOptions {
   readonly portOption?: string;
   /** Host names that are accepted besides `host` and those of loopback. */
   readonly hostNames?: readonly string[] | (() => readonly string[]);
+  /** Host names that are refused even if they match `hostNames`, in lower case. */
+  readonly reservedHostNames?: () => readonly string[];
   /** Defaults to `loopback`. All other requests are redirected to TLS. */
   readonly plainHttp?: PlainHttp;
   /** Tells browsers to use only TLS from now on. Enable it only once they trust the mesh's root. */

@@ -67,7 +67,8 @@ function overIpv6({ name, infos }: Named): LocalInterface[] {
   ];
 }
 
-function isLinkLocal(address: string): boolean {
+/** For IPv6 only. */
+export function isLinkLocal(address: string): boolean {
   return /^fe[89ab][0-9a-f]:/i.test(address);
 }
 

@@ -128,6 +128,7 @@ async function startPeer(
       documents,
       members,
       isPending: async (address) => address === PENDING_ADDRESS,
+      reservedHostNames: () => ["some-app.local"],
       membership,
       metrics,
       events,

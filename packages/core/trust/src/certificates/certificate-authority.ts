@@ -22,6 +22,8 @@ export interface AuthorityComponents {
   readonly nodeName: (node: NodeId) => string | undefined;
   /** Virtual addresses that any node may serve. Defaults to none. */
   readonly sharedAddresses?: () => readonly string[];
+  /** The host names of apps, which no node gets. Defaults to none. */
+  readonly reservedHostNames?: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -74,12 +76,13 @@ export async function certifyWaiting(
   components: AuthorityComponents,
   authority: AuthorityKey,
 ): Promise<void> {
-  const { trust, logger, nodeName, sharedAddresses } = components;
+  const { trust, logger, nodeName, reservedHostNames, sharedAddresses } = components;
   const { view } = trust;
   const waiting = waitingRequests(view);
   if (waiting.length === 0) return;
   const claims = claimsOf(view, nodeName);
-  const certifier = { root: rootIssuer(view, authority), policy: ownPolicy(sharedAddresses?.()), logger };
+  const policy = { ...ownPolicy(sharedAddresses?.()), reserved: reservedHostNames?.() ?? [] };
+  const certifier = { root: rootIssuer(view, authority), policy, logger };
   const envelopes: Envelope[] = [];
   for (const request of waiting) {
     const claim = claims.find(({ node }) => node === request.node);

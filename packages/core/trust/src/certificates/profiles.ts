@@ -11,6 +11,8 @@ const ROOT_LIFE_DAYS = 3_652;
 const LEAF_LIFE_MS = 30 * DAY_MS;
 /** Cannot be renewed, so it has to last until an admin logs in. Apple's systems reject more than 825 days. */
 const PROVISIONAL_LIFE_MS = 365 * DAY_MS;
+/** Long, because a renewal reloads the proxy, and apps must keep working while the peer is stopped. */
+const APP_LEAF_LIFE_MS = 365 * DAY_MS;
 const TOKEN_AUTHORITY_PREFIX = "Join token ";
 
 export const rootCommonName = (meshName: string) => `${meshName.slice(0, 45)} Pi-Controller root`;
@@ -101,6 +103,43 @@ export function provisionalLeafTemplate(
 ): CertificateTemplate {
   const notAfterMs = Math.min(nowMs + PROVISIONAL_LIFE_MS, authority.notAfterMs);
   return { ...leafTemplate(leaf, nowMs), notAfterMs };
+}
+
+interface AppSubject {
+  /** One label and `.local`. */
+  readonly host: string;
+  readonly key: KeyObject;
+}
+
+/** An app's CA. Addresses are excluded, because a kind of name without a constraint is permitted (RFC 5280 section 4.2.1.10). */
+export function appAuthorityTemplate(
+  { host, key }: AppSubject,
+  root: { readonly notAfterMs: number },
+): CertificateTemplate {
+  return {
+    commonName: `${host.slice(0, 50)} app authority`,
+    subjectKey: key,
+    notBeforeMs: AUTHORITIES_BEGIN_MS,
+    notAfterMs: root.notAfterMs,
+    authority: {
+      pathLength: 0,
+      permitted: { dnsNames: [host], ipAddresses: [] },
+      excluded: { dnsNames: [], ipAddresses: ["0.0.0.0/0", "::/0"] },
+    },
+    usage: "server",
+  };
+}
+
+/** The template of an app's server certificate, which may be self-signed. */
+export function appLeafTemplate({ host, key }: AppSubject, nowMs: number): CertificateTemplate {
+  return {
+    commonName: host.slice(0, host.indexOf(".")),
+    subjectKey: key,
+    notBeforeMs: nowMs - BACKDATE_MS,
+    notAfterMs: nowMs + APP_LEAF_LIFE_MS,
+    usage: "server",
+    names: { dnsNames: [host], ipAddresses: [] },
+  };
 }
 
 /** The template of a client certificate. It expires no later than the root. */

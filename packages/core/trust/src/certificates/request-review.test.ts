@@ -23,6 +23,12 @@ function review(one: Claim, ...others: readonly Claim[]) {
 }
 
 describe("reviewRequest", () => {
+  it("does not give a node the name of an app", () => {
+    const node = claim("wiki", { dnsNames: ["wiki.lan", "wiki.local"] });
+    const { granted } = reviewRequest(node, [], { ...policy, reserved: ["wiki.local"] });
+    expect(granted.dnsNames).toEqual(["wiki.lan"]);
+  });
+
   it("grants a node its own name, what is below it, and names in the configured domains", () => {
     const dnsNames = ["door-1", "door-1.local", "api.door-1", "api.door-1.local", "x.home.example"];
     expect(review(claim("door-1", { dnsNames }))).toEqual({ granted: [...dnsNames].sort(), refused: [] });

@@ -19,6 +19,8 @@ export interface ReviewPolicy {
   readonly allowsAddress: (address: string) => boolean;
   /** Virtual addresses that any node may serve, as configured by an authorized user. */
   readonly shared?: readonly string[];
+  /** The host names of apps. */
+  readonly reserved?: readonly string[];
 }
 
 export interface Review {
@@ -69,6 +71,7 @@ export function reviewRequest(claim: Claim, others: readonly Claim[], policy: Re
 
 function reasonAgainstDns(name: string, claim: Claim, policy: ReviewPolicy): string | undefined {
   if (!isDnsName(name)) return "it is not a valid host name";
+  if (policy.reserved?.includes(name)) return "it is the name of an app";
   if (homeLabelOf(name) !== undefined) return undefined;
   const own = claim.name === undefined ? [] : ownDomains(claim.name);
   if (name === claim.name && !own.includes(name))

@@ -28,19 +28,19 @@ interface JoiningNode {
 const MAX_LENGTH = 24_000;
 
 /**
- * Creates the CA of a new join token. It covers home domains and private addresses, except those of current members.
+ * Creates the CA of a new join token. It covers home domains and private addresses, except those of current members and apps.
  * Its key is sealed with the token, and only members get the sealed key, so neither a card nor a spent token reveals it.
  *
  * @returns undefined if the members have too many names to exclude
  */
 export async function createTokenAuthority(
-  { logger, nodeName, sharedAddresses, trust }: AuthorityComponents,
+  { logger, nodeName, reservedHostNames, sharedAddresses, trust }: AuthorityComponents,
   authority: AuthorityKey,
   token: ExpiringToken,
 ): Promise<TokenAuthority | undefined> {
   const { buildCertificate } = await import("./x509-builder.ts");
   const shared = [...(sharedAddresses?.() ?? [])];
-  const excluded = takenNames(claimsOf(trust.view, nodeName), shared);
+  const excluded = takenNames(claimsOf(trust.view, nodeName), shared, reservedHostNames?.() ?? []);
   const permitted = { dnsNames: homeDomains, ipAddresses: [...privateNetworks, ...shared] };
   const { privateKey, publicKey } = newKeyPair();
   const root = rootIssuer(trust.view, authority);
@@ -97,10 +97,15 @@ function sealingKey({ seed }: JoinTokenSecret): Uint8Array {
   return deriveKey(seed, "join token authority");
 }
 
-/** The names that members have or have requested, other than those that all nodes serve. */
-function takenNames(claims: readonly Claim[], shared: readonly string[]): CertificateNames {
+/** The names that members and apps have or have requested, other than those that all nodes serve. */
+function takenNames(
+  claims: readonly Claim[],
+  shared: readonly string[],
+  reserved: readonly string[],
+): CertificateNames {
   const held = claims.flatMap(({ certified, requested }) => [certified, requested]);
   const dnsNames = new Set([
+    ...reserved,
     ...claims.flatMap(({ name }) => (name === undefined ? [] : [`${name}.local`])),
     ...held.flatMap((names) => names.dnsNames),
   ]);

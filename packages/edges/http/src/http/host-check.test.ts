@@ -5,6 +5,15 @@ describe("createHostCheck", () => {
   let names = ["Pi-Door.local"];
   const isOurs = createHostCheck(["10.1.2.3", "fd00::7"], () => names);
 
+  it("refuses an app's name, although it resembles the peer's", () => {
+    const check = createHostCheck(
+      [],
+      () => ["wiki-2.local"],
+      () => ["wiki.local"],
+    );
+    expect([check("Wiki.local:8080", "10.1.2.3"), check("wiki-2.local", "10.1.2.3")]).toEqual([false, true]);
+  });
+
   it.each([
     "localhost",
     "LOCALHOST:8080",

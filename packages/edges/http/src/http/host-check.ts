@@ -1,6 +1,6 @@
 import { isIPv6 } from "node:net";
 import { urlHost } from "@pi-controller/runtime";
-import { homeLabelOf } from "@pi-controller/schema";
+import { isSameHost } from "@pi-controller/schema";
 import { normalAddress } from "./connection-info.ts";
 
 const LOOPBACK_NAMES = ["localhost", "127.0.0.1", "[::1]"];
@@ -15,27 +15,20 @@ export type HostCheck = (hostHeader: string | undefined, localAddress: string) =
  *
  * @param hosts the addresses that the API listens on
  * @param hostNames this peer's other names; called for every request
+ * @param reserved the names of apps, which would receive the cookies of a login under that name
  */
-export function createHostCheck(hosts: readonly string[], hostNames: () => readonly string[]): HostCheck {
+export function createHostCheck(
+  hosts: readonly string[],
+  hostNames: () => readonly string[],
+  reserved: () => readonly string[] = () => [],
+): HostCheck {
   const known = new Set([...LOOPBACK_NAMES, ...hosts.map(urlHost)].map((name) => name.toLowerCase()));
   return (hostHeader, localAddress) => {
     if (hostHeader === undefined) return false;
     const name = hostNameOf(hostHeader);
     if (known.has(name) || name === urlHost(localAddress)) return true;
-    return hostNames().some((each) => {
-      const own = each.toLowerCase();
-      return own === name || own === withoutNumber(name) || withoutNumber(own) === name;
-    });
+    return hostNames().some((own) => isSameHost(own.toLowerCase(), name)) && !reserved().includes(name);
   };
-}
-
-/**
- * Maps `pi-a-2.local` to `pi-a.local`. mDNS and routers add and remove such numbers for duplicate host names without telling
- * the machine. These names can only be claimed on the local network.
- */
-function withoutNumber(name: string): string {
-  const label = homeLabelOf(name);
-  return label === undefined ? name : `${label.replace(/-\d{1,3}$/, "")}${name.slice(label.length)}`;
 }
 
 /** Strips the port from `name:8080` or `[::1]:8080`, and normalizes an IPv6 address. */

@@ -5,7 +5,10 @@ import type { ApiSettings } from "../options.ts";
 import { clientFilter, connectionInfo, proxyFilter, type RequestHead } from "./connection-info.ts";
 import { createHostCheck, isSameOrigin } from "./host-check.ts";
 
-type Options = Pick<ApiSettings, "hosts" | "hostNames" | "allowedNetworks" | "trustedProxies" | "limits">;
+type Options = Pick<
+  ApiSettings,
+  "hosts" | "hostNames" | "reservedHostNames" | "allowedNetworks" | "trustedProxies" | "limits"
+>;
 
 const BUSY_RETRY_MS = 1_000;
 
@@ -21,7 +24,7 @@ export type RequestFilter = ReturnType<typeof createRequestFilter>;
  */
 export function createRequestFilter({ clock }: { readonly clock: Clock }, options: Options) {
   const { maxRateLimitedAddresses: maxSenders, requestBurst: burst, requestsPerSecond } = options.limits;
-  const isOurHost = createHostCheck(options.hosts, options.hostNames);
+  const isOurHost = createHostCheck(options.hosts, options.hostNames, options.reservedHostNames);
   const isAllowed = clientFilter(options.allowedNetworks ?? []);
   const isProxy = proxyFilter(options.trustedProxies ?? []);
   const { maxRelaysInFlight, maxRequestsInFlight, relaysPerSecond } = options.limits;

@@ -1,4 +1,9 @@
-import { listFirewalls, type NodeFirewall, removeFirewall } from "@pi-controller/firewall/contract";
+import {
+  firewallNote,
+  listFirewalls,
+  type NodeFirewall,
+  removeFirewall,
+} from "@pi-controller/firewall/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { HelpLink } from "../components/help-link.tsx";
@@ -44,6 +49,7 @@ function Firewalls({ items, everywhere, reload }: Properties) {
   const self = nodes.value?.value.find((node) => node.self)?.id;
   const example = items.find(({ id }) => id === self) ?? items[0];
   if (example === undefined) return null;
+  const note = firewallNote(example);
   const isOn = items.some(({ state }) => state === "on");
   const isDisabled = lost.value || submission.busy || (!everywhere && example.obstacle !== null);
   const turnOff = () =>
@@ -73,7 +79,7 @@ function Firewalls({ items, everywhere, reload }: Properties) {
           columns={[
             { label: "Node", cell: ({ id, name }) => <NodeName id={id} name={name} /> },
             { label: "Firewall", cell: stateText },
-            { label: "Note", cell: ({ obstacle }) => obstacle },
+            { label: "Note", cell: firewallNote },
           ]}
           rows={items}
           keyOf={({ id }) => id}
@@ -82,7 +88,7 @@ function Firewalls({ items, everywhere, reload }: Properties) {
       ) : (
         <p>
           {stateText(example)}
-          {example.obstacle !== null && `. ${example.obstacle}`}
+          {note !== null && `. ${note}`}
         </p>
       )}
       {isOpen && (

@@ -14,7 +14,7 @@ import { firewallsCollection, LocalFirewall } from "./local-firewall.ts";
 import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
 import { firewallActions } from "./root/index.ts";
-import type { ClusterPlace, UsedNetwork } from "./rules.ts";
+import type { AppPorts, ClusterPlace, UsedNetwork } from "./rules.ts";
 
 /** The network use of the peer and its other features. */
 export interface FirewallPorts {
@@ -31,6 +31,12 @@ export interface FirewallPorts {
       }
     | undefined;
   readonly addressPeers: () => UsedNetwork["addressPeers"];
+  readonly apps?: {
+    /** What this node needs for apps. */
+    ownPorts(): AppPorts;
+    /** The ports that a node's apps publish to other machines, such as `8080/tcp`. */
+    publishedPorts(node: NodeId): readonly string[];
+  };
 }
 
 const OFFLINE = "This node is down: change its firewall when it is back";
@@ -42,6 +48,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     ...ports.ownPorts(),
     cluster: clusterPlace(components, ports),
     addressPeers: ports.addressPeers(),
+    apps: ports.apps?.ownPorts(),
   });
   const root = components.rootClient(firewallActions);
   const own = new LocalFirewall({ ...components, network, root }, nodes.self);
@@ -112,11 +119,13 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
   function viewOf(id: NodeId): NodeFirewall {
     const record = documents.node(id).collection(firewallsCollection).get(id);
     const settings = record?.settings ?? null;
+    const dockerPorts = [...(ports.apps?.publishedPorts(id) ?? [])];
     return {
       ...describe(id),
       state: record === undefined ? "unknown" : settings === null ? "off" : "on",
       settings,
       obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : OFFLINE,
+      ...(dockerPorts.length > 0 && { dockerPorts }),
     };
   }
 }

@@ -28,6 +28,19 @@ const opened = (network: UsedNetwork, settings = none, sshPorts: readonly number
   );
 
 describe("a node's firewall rules", () => {
+  it("open the ports of the apps' proxy and transfers", () => {
+    const added = opened({ ...alone, apps: { proxy: [8_443, 80], transfer: 4_180 } }).slice(
+      opened(alone).length,
+    );
+    expect(added).toEqual(["tcp 8443-8443 all", "tcp 80-80 all", "tcp 4180-4180 all"]);
+  });
+
+  it("are not said to block the ports that Docker publishes", () => {
+    const api = { protocol: "tcp", port: 2_375, program: "dockerd" } as const;
+    const listeners = [api, { ...api, port: 1_880 }, { ...api, port: 3_001, program: "docker-proxy" }];
+    expect(closedBy(rulesFor(none, alone, []), listeners)).toEqual([api]);
+  });
+
   it("allow the web UI, mesh, discovery and SSH on their actual ports", () => {
     expect(opened(alone)).toEqual([
       "tcp 443-443 all",

@@ -11,6 +11,15 @@ export interface UsedNetwork {
   readonly cluster: ClusterPlace | null;
   /** Addresses of the nodes with which it shares a virtual address (VRRP). */
   readonly addressPeers: readonly string[];
+  readonly apps?: AppPorts | undefined;
+}
+
+/** The TCP ports of Compose apps that Docker does not forward. */
+export interface AppPorts {
+  /** Those of the reverse proxy that serves their names. */
+  readonly proxy: readonly number[];
+  /** For backups and moves; null in a mesh without apps. */
+  readonly transfer: number | null;
 }
 
 export interface ClusterPlace {
@@ -22,6 +31,8 @@ export interface ClusterPlace {
 }
 
 const SSH = 22;
+/** The API and swarm ports of Docker's daemon, which the rules do cover. */
+const DOCKER_OWN_PORTS: readonly number[] = [2_375, 2_376, 2_377, 7_946];
 
 /** Derives a node's rules from its settings and its network use. @param sshPorts the ports on which sshd listens */
 export function rulesFor(
@@ -29,7 +40,7 @@ export function rulesFor(
   network: UsedNetwork,
   sshPorts: readonly number[],
 ): FirewallRules {
-  const { addressPeers, cluster, mdns, meshPort, page } = network;
+  const { addressPeers, apps, cluster, mdns, meshPort, page } = network;
   return {
     settings,
     openings: [
@@ -48,6 +59,7 @@ export function rulesFor(
             } as const,
           ]),
       ...(cluster === null ? [] : clusterOpenings(cluster, settings)),
+      ...(apps === undefined ? [] : appOpenings(apps)),
       ...settings.ports.map((added): Opening => {
         const protocol = added.endsWith("udp") ? "udp" : "tcp";
         return { what: "Added by an admin", protocol, ports: portsOf(added), from: null };
@@ -55,6 +67,13 @@ export function rulesFor(
     ],
     pods: cluster === null ? [] : [cluster.podCidr],
   };
+}
+
+function appOpenings({ proxy, transfer }: AppPorts): readonly Opening[] {
+  return [
+    ...proxy.map((port) => open("Apps by name", "tcp", port)),
+    ...(transfer === null ? [] : [open("Backups and moves of apps", "tcp", transfer)]),
+  ];
 }
 
 /** From K3s' documentation, "Inbound Rules for K3s Nodes". */
@@ -102,14 +121,24 @@ function sorted(addresses: readonly string[]): string[] {
   return [...new Set(addresses)].sort();
 }
 
+/**
+ * Whether a listener holds a port that Docker publishes. Docker forwards such traffic to the container, so it never reaches our
+ * rules. Without its userland proxy, the daemon holds the port itself.
+ */
+export function isPublishedByDocker({ port, program }: Listener): boolean {
+  return program === "docker-proxy" || (program === "dockerd" && !DOCKER_OWN_PORTS.includes(port));
+}
+
 /** The listeners that the rules would block. DHCP is always allowed. */
 export function closedBy({ openings }: FirewallRules, listeners: readonly Listener[]): readonly Listener[] {
-  return listeners.filter(
-    ({ port, protocol }) =>
-      !(protocol === "udp" && (port === 68 || port === 546)) &&
-      !openings.some(
-        ({ ports, protocol: opened }) =>
-          opened === protocol && ports !== null && ports[0] <= port && port <= ports[1],
-      ),
-  );
+  return listeners
+    .filter((listener) => !isPublishedByDocker(listener))
+    .filter(
+      ({ port, protocol }) =>
+        !(protocol === "udp" && (port === 68 || port === 546)) &&
+        !openings.some(
+          ({ ports, protocol: opened }) =>
+            opened === protocol && ports !== null && ports[0] <= port && port <= ports[1],
+        ),
+    );
 }

@@ -1,5 +1,11 @@
 import { command, type FeatureCli, marked } from "@pi-controller/cli-kit";
-import { confirmFirewall, listFirewalls, removeFirewall, tryFirewall } from "../contract/index.ts";
+import {
+  confirmFirewall,
+  firewallNote,
+  listFirewalls,
+  removeFirewall,
+  tryFirewall,
+} from "../contract/index.ts";
 
 export const cli: FeatureCli = {
   commands: [
@@ -9,7 +15,7 @@ export const cli: FeatureCli = {
         { title: "Name", of: ({ name }) => name },
         { title: "Firewall", of: ({ simulated, state }) => marked(state, simulated) },
         { title: "Extra ports", of: ({ settings }) => settings?.ports.join(", ") ?? null },
-        { title: "Note", of: ({ obstacle }) => obstacle },
+        { title: "Note", of: firewallNote },
       ],
     }),
     command([tryFirewall, confirmFirewall, removeFirewall], {

@@ -19,6 +19,9 @@ const nodes = z
 /** Whether the node's machine is simulated: its firewall filters nothing. */
 const simulated = z.boolean().default(false);
 
+/** Ports such as `8080/tcp` that Docker publishes, and that the firewall cannot close. Omitted if there are none. */
+const dockerPorts = z.array(z.string()).optional();
+
 /** The state of a node's firewall. */
 export const nodeFirewallSchema = z.object({
   id: nodeIdSchema,
@@ -28,9 +31,17 @@ export const nodeFirewallSchema = z.object({
   settings: firewallSettingsSchema.nullable(),
   /** Why it cannot be changed now; null when it can. */
   obstacle: z.string().nullable(),
+  /** Those of apps. A preview also has those of other containers. */
+  dockerPorts,
   simulated,
 });
 export type NodeFirewall = z.infer<typeof nodeFirewallSchema>;
+
+/** What to tell users beside the state of a node's firewall; null if nothing. */
+export function firewallNote({ dockerPorts, obstacle }: NodeFirewall): string | null {
+  const bypass = dockerPorts && `Docker publishes ${dockerPorts.join(", ")}, which the firewall cannot close`;
+  return [obstacle, bypass].filter(Boolean).join(". ") || null;
+}
 
 /** The outcome of a request on one node. */
 export const firewallResultSchema = z.object({
@@ -52,6 +63,7 @@ export const firewallPreviewSchema = z.object({
   closes: z.array(
     z.object({ protocol: z.enum(["tcp", "udp"]), port: z.int(), program: z.string().nullable() }),
   ),
+  dockerPorts,
   /** The rules in the syntax of nft(8). */
   rules: z.string(),
 });

@@ -4,8 +4,7 @@ const ADVICE: Readonly<Record<FileKind, string>> = {
   app: "an app file. Apply it with: pictl deployments apply FILE",
   home: "a home file. Apply it with: pictl apply -f FILE",
   job: "a job file. Run it with: pictl run -f FILE",
-  compose:
-    "a Compose file, which is not supported. Run each of its containers with: pictl run --service --name NAME --image IMAGE",
+  compose: "a Compose file. Deploy it with: pictl apps up FILE",
   kubernetes:
     "a Kubernetes manifest. Apply it with kubectl; for access, run: pictl clusters kubeconfig CLUSTER",
 };

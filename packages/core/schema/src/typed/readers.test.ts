@@ -136,6 +136,9 @@ it("withNameSuggestion suggests a name only where the characters were refused", 
 describe("wrongFileKind", () => {
   it.each([
     ["version services", "job", "a Compose file"],
+    ["name services volumes", "app", "pictl apps up"],
+    ["name image port", "compose", "pictl deployments apply"],
+    ["devices rules", "compose", "pictl apply -f"],
     ["apiVersion kind metadata", "app", "a Kubernetes manifest"],
     ["devices rules", "app", "pictl apply -f"],
     ["name image port", "job", "pictl deployments apply"],

@@ -1,0 +1,141 @@
+import { MeshError } from "@pi-controller/schema";
+import {
+  type AppFile,
+  appPathSchema,
+  MAX_APP_BYTES,
+  MAX_APP_FILE_BYTES,
+  MAX_APP_FILES,
+} from "../contract/index.ts";
+import { appFile } from "./content.ts";
+import { resolvePath } from "./paths.ts";
+import { findReferences, type Reference } from "./references.ts";
+
+export type SourceEntry =
+  | { readonly kind: "file"; readonly bytes: number; readonly isExecutable: boolean }
+  | { readonly kind: "folder"; readonly names: readonly string[] };
+
+/** The folder of a Compose file on the user's computer. Paths are relative to it, and it is the empty string. */
+export interface FileSource {
+  /** @returns undefined if there is neither a regular file nor a folder. @throws MeshError if it cannot be read */
+  inspect(path: string): Promise<SourceEntry | undefined>;
+  /** @throws MeshError if it cannot be read */
+  read(path: string): Promise<Uint8Array>;
+}
+
+export interface CollectedFiles {
+  readonly files: AppFile[];
+  /** What was left out, for the user. */
+  readonly remarks: string[];
+}
+
+/** In Compose's order of preference. */
+const COMPOSE_NAMES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+const OVERRIDE_NAMES = ["compose", "docker-compose"].flatMap((stem) => [
+  `${stem}.override.yml`,
+  `${stem}.override.yaml`,
+]);
+const TOTAL_LIMIT = `an app's files are limited to ${MAX_APP_FILES} files and ${MAX_APP_BYTES / 1_024} KiB`;
+
+/** The files that Compose would use in a folder with these names: the main file and its override. Empty if there is none. */
+export function defaultComposeFiles(names: readonly string[]): string[] {
+  const [main, override] = [COMPOSE_NAMES, OVERRIDE_NAMES].map((known) =>
+    known.find((name) => names.includes(name)),
+  );
+  return main === undefined ? [] : override === undefined ? [main] : [main, override];
+}
+
+/**
+ * Reads the Compose files and the files that they mention. A mentioned file that does not exist is left for the plan to judge.
+ * A mounted folder is sent whole or not at all, because half of a database is worse than none.
+ *
+ * @throws MeshError INVALID_ARGUMENT if a Compose file is missing, or a file that is named exceeds a limit
+ */
+export async function collectFiles(
+  source: FileSource,
+  composeFiles: readonly string[],
+): Promise<CollectedFiles> {
+  const selection = new Selection(source);
+  const folders: string[] = [];
+  const seen = new Set<string>();
+  for (const path of composeFiles) {
+    if ((await source.inspect(path))?.kind !== "file")
+      throw new MeshError("INVALID_ARGUMENT", `The Compose file ${path} does not exist.`);
+  }
+  // A `.env` or Compose file can reveal more paths, or change them, so mounts wait until all of those are read.
+  for (;;) {
+    const unseen = findReferences(composeFiles, selection.files).filter(
+      ({ place, path, unset }) => place === "app" && unset.length === 0 && !seen.has(path),
+    );
+    const decisive = unseen.filter(({ use }) => use === "compose" || use === "variables");
+    if (unseen.length === 0) break;
+    for (const { path } of decisive.length > 0 ? decisive : unseen) {
+      if (seen.has(path)) continue;
+      seen.add(path);
+      const entry = await source.inspect(path);
+      if (entry?.kind === "file") await selection.addFile(path, entry);
+      else if (entry !== undefined && unseen.some((other) => isMountOf(other, path))) folders.push(path);
+    }
+  }
+  const remarks: string[] = [];
+  for (const folder of folders) {
+    const problem = await selection.addFolder(folder);
+    if (problem !== undefined)
+      remarks.push(`The contents of ./${folder} are not sent to the node: ${problem.replace(/\.$/, "")}.`);
+  }
+  return { files: selection.files.toSorted((one, other) => (one.path < other.path ? -1 : 1)), remarks };
+}
+
+const isMountOf = (reference: Reference, path: string): boolean =>
+  reference.use === "mount" && reference.path === path;
+
+/** The files to send, kept within the limits. */
+class Selection {
+  readonly files: AppFile[] = [];
+  readonly #source: FileSource;
+  #bytes = 0;
+
+  constructor(source: FileSource) {
+    this.#source = source;
+  }
+
+  /** @throws MeshError if it does not fit */
+  async addFile(path: string, { bytes, isExecutable }: SourceEntry & { kind: "file" }): Promise<void> {
+    if (this.files.some((file) => file.path === path)) return;
+    const problem = this.#problemOf(path, bytes);
+    if (problem !== undefined) throw new MeshError("INVALID_ARGUMENT", problem);
+    this.files.push(appFile(path, await this.#source.read(path), isExecutable));
+    this.#bytes += bytes;
+  }
+
+  /** @returns why nothing was added; undefined on success */
+  async addFolder(folder: string): Promise<string | undefined> {
+    const before = { count: this.files.length, bytes: this.#bytes };
+    try {
+      const paths = [folder];
+      for (const path of paths) {
+        // This also ends a loop of links.
+        if (paths.length > 16 * MAX_APP_FILES) throw new MeshError("INVALID_ARGUMENT", TOTAL_LIMIT);
+        const entry = await this.#source.inspect(path);
+        if (entry?.kind === "file") await this.addFile(path, entry);
+        else for (const name of entry?.names ?? []) if (name !== ".git") paths.push(resolvePath(path, name));
+      }
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      this.files.length = before.count;
+      this.#bytes = before.bytes;
+      return error.message;
+    }
+  }
+
+  #problemOf(path: string, bytes: number): string | undefined {
+    const advice = "Copy it to the node, and mount it by its absolute path.";
+    if (!appPathSchema.safeParse(path).success)
+      return `${JSON.stringify(path)} is not allowed as a file name.`;
+    if (bytes > MAX_APP_FILE_BYTES)
+      return `${path} is larger than ${MAX_APP_FILE_BYTES / 1_024} KiB. ${advice}`;
+    if (this.files.length >= MAX_APP_FILES || this.#bytes + bytes > MAX_APP_BYTES)
+      return `${path} does not fit, because ${TOTAL_LIMIT}. ${advice}`;
+    return undefined;
+  }
+}

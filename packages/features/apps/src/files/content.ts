@@ -1,0 +1,17 @@
+// This folder also runs in browsers, so it does not use Buffer.
+import type { AppFile } from "../contract/index.ts";
+
+/** Decodes a file as UTF-8, without its byte order mark. */
+export function textOf({ content }: Pick<AppFile, "content">): string {
+  return new TextDecoder().decode(Uint8Array.from(atob(content), (character) => character.charCodeAt(0)));
+}
+
+/** Makes an app's file from its text or bytes. It checks no limit. */
+export function appFile(path: string, content: string | Uint8Array, isExecutable = false): AppFile {
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  return {
+    path,
+    isExecutable,
+    content: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")),
+  };
+}

@@ -1,0 +1,29 @@
+// Not in this folder's index, which browsers load.
+import { readdir, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { MeshError } from "@pi-controller/schema";
+import type { FileSource } from "./collect.ts";
+
+/** A folder on this computer. Links are followed, as Compose and Docker follow them. */
+export function diskSource(folder: string): FileSource {
+  return {
+    async inspect(path) {
+      try {
+        const status = await stat(join(folder, path));
+        if (status.isDirectory())
+          return { kind: "folder", names: (await readdir(join(folder, path))).sort() };
+        if (!status.isFile()) return undefined;
+        return { kind: "file", bytes: status.size, isExecutable: (status.mode & 0o100) !== 0 };
+      } catch (error) {
+        return ["ENOENT", "ENOTDIR"].includes(codeOf(error)) ? undefined : unreadable(path, error);
+      }
+    },
+    read: (path) => readFile(join(folder, path)).catch((error: unknown) => unreadable(path, error)),
+  };
+}
+
+const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? "unknown error";
+
+function unreadable(path: string, cause: unknown): never {
+  throw new MeshError("INVALID_ARGUMENT", `${path} cannot be read (${codeOf(cause)}).`, { cause });
+}

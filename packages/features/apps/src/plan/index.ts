@@ -1,0 +1,10 @@
+export {
+  type ComposeConfig,
+  type ComposeOutput,
+  type Resolution,
+  readComposeOutput,
+} from "./compose-config.ts";
+export type { ImageFacts, Images, NodeFacts, UsedPort } from "./facts.ts";
+export { createMask, type Mask } from "./masking.ts";
+export { needsOf, type PlanInput, planOnNode, type Revision, refusedPlan } from "./node-plan.ts";
+export { type Candidates, choosePlans, findCandidates, type Offer } from "./placement.ts";

@@ -1,0 +1,112 @@
+import { posix } from "node:path";
+import type { NodePlan } from "../contract/index.ts";
+import { isWithin } from "../files/index.ts";
+import type { ComposeMount, ComposeService } from "./compose-config.ts";
+import { type ComposeApp, type Finding, listed, type NodeFacts, refusal, remark } from "./facts.ts";
+
+export type Mount = NodePlan["services"][number]["volumes"][number] & {
+  /** The absolute path on the node, for a `folder` or `host` mount. */
+  readonly path?: string;
+  /** Set if Docker does not create a missing path. */
+  readonly mustExist?: boolean;
+};
+
+/** Docker creates a folder in place of a missing source, which breaks a program that expects a file. */
+const FILE_NAME =
+  /(?:\.(?:conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|properties|txt|sh|py|js|php|sql|html|pem|crt|key)|\/(?:Caddy|Core)file)$/i;
+/** Mounted to tell the time, or to talk to the node. They hold no data. */
+const SYSTEM_PATH =
+  /^\/(?:etc\/(?:localtime|timezone|machine-id)$|(?:dev|proc|sys|run|var\/run|lib\/modules)(?:\/|$)|$)/;
+
+/** A service's volumes, bind mounts, and the files of its secrets and configs. */
+export function mountsOf(app: ComposeApp, service: ComposeService): Mount[] {
+  const files = (["secrets", "configs"] as const).flatMap((kind) =>
+    service[kind].flatMap(({ source, target }): Mount[] => {
+      const file = app.config[kind][source]?.file;
+      if (file === undefined) return [];
+      const folder = kind === "secrets" ? "/run/secrets" : "/";
+      const inside = posix.resolve(folder, typeof target === "string" ? target : source);
+      return [{ ...placeOf(app, file), target: inside, isReadOnly: true, mustExist: true }];
+    }),
+  );
+  const volumes = service.volumes
+    .filter(({ type }) => type === "bind" || type === "volume")
+    .map((mount) => ({ ...sourceOf(app, mount), target: mount.target, isReadOnly: mount.read_only }));
+  return [...volumes, ...files];
+}
+
+type Source = Omit<Mount, "target" | "isReadOnly">;
+
+function sourceOf(app: ComposeApp, { type, source }: ComposeMount): Source {
+  if (type === "bind") return placeOf(app, source);
+  const volume = app.config.volumes[source];
+  if (volume === undefined) return { kind: "volume", source };
+  const { device, o: options = "" } = volume.driver_opts;
+  if (device !== undefined && /\br?bind\b/.test(options)) return { ...placeOf(app, device), mustExist: true };
+  // The data of a network share or a plugin is not on the node's disk.
+  const isElsewhere = volume.external || device !== undefined || !["", "local"].includes(volume.driver);
+  return isElsewhere ? { kind: "external", source: volume.name } : { kind: "volume", source };
+}
+
+function placeOf({ folder }: ComposeApp, source: string): Source {
+  const path = posix.resolve(folder, source);
+  return isWithin(path, folder)
+    ? { kind: "folder", path, source: `.${path.slice(folder.length)}` }
+    : { kind: "host", path, source: path };
+}
+
+/**
+ * Refuses mounts that cannot work, and says which data is not backed up.
+ *
+ * @param files the paths of the app's files
+ */
+export function* checkMounts(app: ComposeApp, node: NodeFacts, files: readonly string[]): Generator<Finding> {
+  const unsaved = new Set<string>();
+  for (const service of app.config.services) {
+    for (const { kind, source, path, mustExist, isReadOnly } of mountsOf(app, service)) {
+      const isOutside = kind === "host" || kind === "external";
+      if (isOutside && !isReadOnly && !SYSTEM_PATH.test(source)) unsaved.add(source);
+      if (path === undefined) continue;
+      const subject = `${service.name} mounts ${source}`;
+      if (kind === "host" && isWithin(path, posix.dirname(posix.dirname(app.folder)))) {
+        yield refusal(
+          "file",
+          `${subject}, which is outside the app's folder, where other apps' data is kept.`,
+        );
+        continue;
+      }
+      if (path === app.folder || node.paths.includes(path)) continue;
+      if (files.some((file) => isWithin(`${app.folder}/${file}`, path))) continue;
+      const isFile = mustExist === true || FILE_NAME.test(path);
+      if (kind === "folder") {
+        if (isFile)
+          yield refusal(
+            "file",
+            `${subject}, which is not among the app's files. Add it, even if it is empty.`,
+          );
+      } else if (isWithin(path, "/dev"))
+        yield refusal("device", `${subject}, which ${node.name} does not have.`);
+      else if (isFile) yield refusal("file", `${subject}, which does not exist on ${node.name}.`);
+      else yield remark(`${source} does not exist on ${node.name}, so Docker creates it as an empty folder.`);
+    }
+  }
+  if (unsaved.size > 0)
+    yield remark(
+      `Data in ${listed(unsaved)} is not backed up, moved or rolled back. Named volumes and paths such as ./data are.`,
+    );
+}
+
+/** Warns of data that an update disconnects, as renaming a volume does. */
+export function* checkDroppedData(app: ComposeApp, previous: ComposeApp): Generator<Finding> {
+  const dataOf = (version: ComposeApp): Mount[] =>
+    version.config.services
+      .flatMap((service) => mountsOf(version, service))
+      .filter(({ kind, source }) => (kind === "volume" || kind === "folder") && source !== "");
+  const current = dataOf(app);
+  for (const { source, isReadOnly } of dataOf(previous)) {
+    if (!isReadOnly && !current.some((mount) => isWithin(source, mount.source)))
+      yield remark(
+        `${source} is no longer mounted. Its data stays on the node, but the app will not see it.`,
+      );
+  }
+}

@@ -136,7 +136,7 @@ describe("the description of a format", () => {
   it("has the same keys in each part of an app file as the reader", () => {
     const asked = vi.spyOn(Fields.prototype, "optional");
     readers.app(
-      "name: a\nimage: a:1\nmetadata: {}\nplacement: {}\nrollout: {}\nstore: {}\nenv: {A: {secret: a}}",
+      "name: a\nimage: a:1\nmetadata: {}\nplacement: {}\nrollout: {}\nstore: {}\nenv: {A: {secret: a}}\nvolumes: [{path: /a}]",
     );
     readers.app(`
 name: a

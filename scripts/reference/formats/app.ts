@@ -54,6 +54,12 @@ const functionSettings = [
   optional("placement", placement, "What a replica needs of its node"),
 ];
 
+const volume = object("Volume", [
+  optional("name", text, "Identifies the data; by default made from the path"),
+  required("path", text, "Where the container sees it"),
+  optional("size", size, "The size to request when it is created. K3s does not enforce it", "1Gi"),
+]);
+
 const IMAGE = "An image that is uploaded, or that the nodes can pull";
 const containerSettings = [
   optional(
@@ -105,6 +111,13 @@ const containerSettings = [
     "Concurrent calls for one replica, with Knative; 0 means no limit",
     0,
   ),
+  optional(
+    "volumes",
+    listOf(either(text, volume)),
+    "Folders that outlive the container, as `NAME:/PATH`. They limit the function to one replica",
+  ),
+  optional("host", text, "A host name at which browsers reach the function, through an Ingress"),
+  optional("tls_secret", text, "The Kubernetes Secret, in the namespace `apps`, with the host's certificate"),
 ];
 const container = object(
   "Container",

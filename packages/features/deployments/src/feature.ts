@@ -1,9 +1,11 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { implement } from "@pi-controller/procedures";
+import { type CallContext, implement } from "@pi-controller/procedures";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
+import { inspectCluster } from "./planning/cluster-procedure.ts";
 import { reportUptime } from "./planning/uptime-procedure.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
+import type { ClusterApp } from "./registry/cluster-apps.ts";
 import { type LazyRegistry, registryBackupPart, registryProcedures } from "./registry/entry-points.ts";
 import { type ImageUser, imageUsers } from "./registry/image-users.ts";
 import { RecordWatch } from "./registry/record-watch.ts";
@@ -14,6 +16,8 @@ import { createSignedRegistry } from "./registry/signed-registry.ts";
 export interface DeploymentsFeature extends Feature {
   /** The images that deployments run, or may roll back to. */
   readonly imageUsers: () => Promise<ImageUser[]>;
+  /** The deployments for the list of all apps; none for a caller who may not list deployments. */
+  readonly listApps: (call: CallContext) => Promise<ClusterApp[]>;
 }
 
 /** Turns packages into services on clusters. Everything but the signed records and `RecordWatch` is imported on first use. */
@@ -78,9 +82,22 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
         const { uptimeReport } = await import("./planning/uptime-report.ts");
         return uptimeReport({ ...context, ...ports });
       }),
+      implement(inspectCluster, async (input) => {
+        const { readCluster } = await import("./planning/cluster-inspection.ts");
+        return ports.clusters.withApi(input.cluster, (kube) => readCluster(kube, input.deployment));
+      }),
     ],
     backupParts: [registryBackupPart(registry)],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
+    async listApps({ requester }) {
+      if (registry.isEmpty() || requester.refusal({ verb: "list", resource: "deployments" }) !== undefined)
+        return [];
+      const [{ clusterApp }, { deployments }] = await Promise.all([
+        import("./registry/cluster-apps.ts"),
+        registry.load(),
+      ]);
+      return deployments.list().map((summary) => clusterApp(summary, ports.findCluster));
+    },
     relays: gateway.relays,
     metrics: gateway.metrics,
     signedRecords,

@@ -35,9 +35,16 @@ export const manifest = defineManifest({
         eventText.info(`accepted revision ${revision} of ${deployment} from ${by}`),
     ),
     "deployments.deployment.deleted": meshEvent(
-      { deployment: z.string(), deletesObjects: z.boolean(), by: z.string() },
-      ({ by, deletesObjects, deployment }) =>
-        eventText.info(`deleted ${deployment}${deletesObjects ? " and its objects" : ""} for ${by}`),
+      {
+        deployment: z.string(),
+        deletesObjects: z.boolean(),
+        deletesVolumes: z.boolean().optional(),
+        by: z.string(),
+      },
+      ({ by, deletesObjects, deletesVolumes, deployment }) =>
+        eventText.info(
+          `deleted ${deployment}${deletesObjects ? " and its objects" : ""}${deletesVolumes ? " and its volumes" : ""} for ${by}`,
+        ),
     ),
     "deployments.change.overruled": localEvent(
       { deployment: z.string(), revision: z.int(), isDeletion: z.boolean(), by: z.string() },

@@ -8,3 +8,4 @@ export type { ClassRuntimes } from "./runtime/leader-term.ts";
 export { objectName, RUNTIME_LABEL } from "./runtime/names.ts";
 export type { ClassRuntimeSpec, FunctionSpec } from "./runtime/spec.ts";
 export type { ClassRuntimeStatus } from "./runtime/status.ts";
+export { deleteVolumes, retainVolumes } from "./volumes/volume-claims.ts";

@@ -54,6 +54,7 @@ export const deploymentColumns: readonly Column<DeploymentSummary>[] = [
   { title: "Package", of: ({ revision }) => revision && `${revision.package}@${revision.version}` },
   { title: "Revision", of: ({ revision }) => revision?.number },
   { title: "Rollout", of: ({ status }) => status.rollout },
+  { title: "Address", isOptional: true, of: ({ status }) => status.urls?.join(", ") },
   { title: "Summary", isWide: true, of: ({ status }) => status.summary },
 ];
 
@@ -82,6 +83,11 @@ const unitColumns: readonly Column<UnitView>[] = [
     of: (unit) => unit.functions.map((each) => `${each.name} ${readyText([each], [unit])}`).join(", "),
   },
   { title: "Store", of: (unit) => unit.store && readyText([unit.store], [unit]) },
+  {
+    title: "Volumes on",
+    isOptional: true,
+    of: ({ functions }) => functions.flatMap(({ volumeNode }) => volumeNode ?? []).join(", "),
+  },
   { title: "Reason", of: ({ reason }) => reason },
 ];
 
@@ -130,6 +136,12 @@ function functionsText(functions: PackageView["functions"], width?: number): Pro
       { title: "Protocol", of: ({ protocol }) => protocol },
       { title: "Port", of: ({ port }) => port },
       { title: "Image", of: ({ image }) => image },
+      { title: "Host", isOptional: true, of: ({ host }) => host },
+      {
+        title: "Volumes",
+        isOptional: true,
+        of: ({ volumes }) => volumes?.map(({ name, path }) => `${name}:${path}`).join(", "),
+      },
     ],
     width,
   );
@@ -143,6 +155,7 @@ export async function deploymentText(view: DeploymentView, width?: number): Prom
       revision &&
         `Class ${revision.class} of ${revision.package}@${revision.version}, applied by ${revision.createdBy}`,
       revision && requirementsText(revision.requirements),
+      status.urls && `Address: ${status.urls.join(", ")}`,
     ),
     await tableOrNothing(status.units, unitColumns, width),
     lines(...status.units.map(logHint), ...status.units.flatMap(scalingLines)),

@@ -80,7 +80,8 @@ function outcomeOf(
   // After a failover, the answer may come from a node that does not have the revision yet.
   if (revision.number < rollout.revision || !status.isSettled) return undefined;
   const isSuccess = status.state === "Available" && status.rollout === "complete";
-  return { isSuccess, text: `${id}: ${status.summary}` };
+  const address = isSuccess && status.urls ? ` Open ${status.urls.join(" or ")}` : "";
+  return { isSuccess, text: `${id}: ${status.summary}${address}` };
 }
 
 function unitText({ functions, message, revision, state, store }: UnitView): string {

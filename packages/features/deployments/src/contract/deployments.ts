@@ -210,11 +210,12 @@ export const deleteDeployment = procedure({
   name: "deployments.delete",
   summary: "Delete a deployment",
   description:
-    "Its objects are kept for a later deployment of the same name, unless `deleteObjects` is set. That also works after " +
-    "the deployment has been deleted.",
+    "Its objects and volumes are kept for a later deployment of the same name, unless `deleteObjects` or `deleteVolumes` " +
+    "is set. Those also work after the deployment has been deleted.",
   input: z.strictObject({
     id,
     deleteObjects: z.boolean().default(false).describe("Also delete its stored objects permanently"),
+    deleteVolumes: z.boolean().optional().describe("Also delete the files in its volumes permanently"),
   }),
   output: deploymentSummarySchema,
   returns: "The deployment, which its clusters are still removing",

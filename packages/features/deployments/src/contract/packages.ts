@@ -26,6 +26,9 @@ export const functionViewSchema = z.object({
   env: z.record(z.string(), z.string()),
   /** Environment variables that come from Kubernetes Secrets. */
   secretEnv: z.record(z.string(), z.object({ secret: z.string(), key: z.string() })),
+  /** Absent if it has none. */
+  volumes: z.array(z.object({ name: z.string(), path: z.string(), sizeBytes: z.int() })).optional(),
+  host: z.string().optional(),
 });
 
 export const classViewSchema = z.object({

@@ -25,7 +25,13 @@ const unitViewSchema = z.object({
   message: z.string(),
   /** The revision that the cluster runs; null if none yet. */
   revision: z.int().nullable(),
-  functions: z.array(replicaCountsSchema.extend({ name: z.string() })),
+  functions: z.array(
+    replicaCountsSchema.extend({
+      name: z.string(),
+      /** The Kubernetes name of the node that has the function's volumes. Absent without volumes, or while it has no pod. */
+      volumeNode: z.string().optional(),
+    }),
+  ),
   store: replicaCountsSchema.nullable(),
   /** The latest scaling decisions, newest first; absent if there are none. */
   scaling: z.array(scalingViewSchema).optional(),
@@ -43,5 +49,7 @@ export const deploymentStatusSchema = z.object({
   /** The state in a sentence or two. */
   summary: z.string(),
   units: z.array(unitViewSchema),
+  /** Where a browser opens its functions; absent if none has a host. */
+  urls: z.array(z.string()).optional(),
 });
 export type DeploymentStatus = z.infer<typeof deploymentStatusSchema>;

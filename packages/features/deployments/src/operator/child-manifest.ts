@@ -6,6 +6,11 @@ import { API_VERSION, contentHash, GROUP, RUNTIME_LABEL, TEMPLATE_ANNOTATION } f
 export const HASH_ANNOTATION = `${GROUP}/hash`;
 /** The generation of the ClassRuntime that a child was last rendered from. */
 const GENERATION_ANNOTATION = `${GROUP}/generation`;
+/**
+ * The generation of a fenced child. Its `GENERATION_ANNOTATION` is the highest possible, so an earlier release takes its own view
+ * to be out of date, and leaves the child alone.
+ */
+const FENCED_GENERATION_ANNOTATION = `${GROUP}/fenced-generation`;
 
 export interface Manifest {
   readonly apiVersion: string;
@@ -20,14 +25,17 @@ export interface Manifest {
 
 /** The object to apply for a child. */
 export function childManifest({ metadata: owner }: ClassRuntime, child: Child): Manifest {
-  const { body, isCreatedOnce, isRetained, kind, labels, name } = child;
+  const { body, isCreatedOnce, isFenced, isRetained, kind, labels, name } = child;
   const type: { readonly apiVersion: string; readonly kind?: string } = CHILD_KINDS[kind];
   const reference = { apiVersion: API_VERSION, kind: "ClassRuntime", name: owner.name, uid: owner.uid };
   const metadata = {
     name,
     namespace: owner.namespace,
     labels: { ...labels, [RUNTIME_LABEL]: owner.name, "app.kubernetes.io/managed-by": "pi-controller" },
-    annotations: { [GENERATION_ANNOTATION]: String(owner.generation) },
+    annotations: {
+      [GENERATION_ANNOTATION]: String(isFenced ? Number.MAX_SAFE_INTEGER : owner.generation),
+      ...(isFenced && { [FENCED_GENERATION_ANNOTATION]: String(owner.generation) }),
+    },
     ...(!isRetained && { ownerReferences: [{ ...reference, controller: true, blockOwnerDeletion: true }] }),
   };
   const manifest = {
@@ -67,7 +75,8 @@ export type Ownership = "owned" | "ahead" | "orphaned" | "leftover" | "foreign";
 export function ownership({ metadata: runtime }: ClassRuntime, { metadata }: LiveChild): Ownership {
   const { annotations, labels, ownerReferences: owners = [] } = metadata;
   if (owners.some(({ uid }) => uid === runtime.uid)) {
-    return Number(annotations?.[GENERATION_ANNOTATION]) > runtime.generation ? "ahead" : "owned";
+    const generation = annotations?.[FENCED_GENERATION_ANNOTATION] ?? annotations?.[GENERATION_ANNOTATION];
+    return Number(generation) > runtime.generation ? "ahead" : "owned";
   }
   if (owners.some(({ kind, name }) => kind === "ClassRuntime" && name === runtime.name)) return "leftover";
   return owners.length === 0 && labels?.[RUNTIME_LABEL] === runtime.name ? "orphaned" : "foreign";

@@ -5,6 +5,7 @@ import { Scaler } from "../scaling/scaler.ts";
 import { deleteStoreData } from "../store/store-data.ts";
 import { storeExtension } from "../store/store-extension.ts";
 import { PrimaryRouting } from "../store/valkey/primary-routing.ts";
+import { deleteVolumes, retainVolumes } from "../volumes/volume-claims.ts";
 import type { LeaderComponents } from "./leader.ts";
 
 /** The leader's background tasks and template extensions. */
@@ -18,7 +19,16 @@ export function leaderParts(
       (term) => new Scaler(components, term),
       ({ cluster, kube, runtimes }) =>
         new Rollout(
-          { ...components, kube, runtimes, deleteObjects: (name) => deleteStoreData(kube, name) },
+          {
+            ...components,
+            kube,
+            runtimes,
+            deleteObjects: (name) => deleteStoreData(kube, name),
+            volumes: {
+              retain: (name, atMs) => retainVolumes(kube, name, atMs),
+              delete: (name, atMs) => deleteVolumes(kube, name, atMs),
+            },
+          },
           cluster,
         ),
     ],

@@ -72,7 +72,12 @@ function functionStatus(view: RuntimeView, workload: FunctionWorkload): Function
   };
   if (kind === "KnativeService") return { ...status, url: view.child(kind, name)?.status?.address?.url };
   const clusterIp = view.child("Service", name)?.spec?.clusterIP;
-  return { ...status, address: clusterIp && `${urlHost(clusterIp)}:${spec.port}` };
+  const volumeNode = spec.volumes && view.pods(name).find((pod) => pod.spec.nodeName)?.spec.nodeName;
+  return {
+    ...status,
+    address: clusterIp && `${urlHost(clusterIp)}:${spec.port}`,
+    ...(volumeNode && { volumeNode }),
+  };
 }
 
 function shortened<T extends Health>(health: T): T {

@@ -98,6 +98,7 @@ export function sampleFacts(
     request: sampleRequest(request),
     clusters,
     images: new Map(),
+    takenHosts: new Map(),
     previous: undefined,
     isUndo: false,
     ...changes,

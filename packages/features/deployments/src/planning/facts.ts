@@ -3,6 +3,7 @@ import type { UploadedImage } from "@pi-controller/kube/images";
 import type { Board } from "@pi-controller/schema";
 import type { DeploymentRequest } from "../registry/model.ts";
 import type { Revision } from "../registry/revisions.ts";
+import type { ClusterInspection } from "./cluster-procedure.ts";
 import type { Uptime } from "./uptime.ts";
 
 export interface NodePins {
@@ -27,6 +28,10 @@ export interface PlanNode extends Uptime {
 export interface PlanCluster {
   readonly id: string;
   readonly nodes: readonly PlanNode[];
+  /** Undefined if no server answered, or the request has neither volumes nor a host. */
+  readonly inspection?: ClusterInspection | undefined;
+  /** The servers whose release has neither volumes nor hosts. */
+  readonly outdatedServers?: readonly string[] | undefined;
 }
 
 export interface PlanFacts {
@@ -35,6 +40,8 @@ export interface PlanFacts {
   readonly clusters: readonly PlanCluster[];
   /** By image reference, as written in the request or `ENGINES`. Omits images that were not uploaded. */
   readonly images: ReadonlyMap<string, UploadedImage>;
+  /** By host name, its owner, such as `the deployment shop`. */
+  readonly takenHosts: ReadonlyMap<string, string>;
   /** From `baseRevision`; undefined for a new deployment. */
   readonly previous: Pick<Revision, "plan" | "request"> | undefined;
   /** An undo must not be refused because the nodes have become less reliable, so its shortfalls are only warnings. */

@@ -1,5 +1,5 @@
 import type { Calculation, Unit } from "../contract/plan.ts";
-import type { Binding, FunctionSpec } from "../registry/model.ts";
+import { type Binding, type FunctionSpec, hasVolumes } from "../registry/model.ts";
 import { roomSentence } from "./capacity.ts";
 import { eligibleNodes, functionProblem } from "./eligibility.ts";
 import {
@@ -10,9 +10,11 @@ import {
   restriction,
   sortedNames,
 } from "./facts.ts";
+import { hostSentences } from "./host-plan.ts";
 import { meets, sum } from "./probability.ts";
 import { availabilityOf, growTo, ReplicaPool, reachAvailability, replicasOf } from "./replica-pool.ts";
 import { ASSUMED_UPTIME } from "./uptime.ts";
+import { volumeNodes, volumeSentences } from "./volume-plan.ts";
 import { againstTarget, counted, decimal, exactPercent, listed, percent, withUptimes } from "./wording.ts";
 
 /** For a function that does not say how many requests a second one replica serves. */
@@ -35,6 +37,8 @@ interface Site {
   /** See `Eligibility`. */
   readonly excluded: readonly string[];
   readonly eligible: readonly PlanNode[];
+  /** The nodes that have the function's volumes. */
+  readonly tiedTo: readonly string[];
 }
 
 /**
@@ -44,15 +48,19 @@ interface Site {
  */
 export function planFunction(
   facts: PlanFacts,
-  spec: FunctionSpec,
+  declared: FunctionSpec,
   { clusters, holders }: { readonly clusters: readonly PlanCluster[]; readonly holders: readonly string[] },
 ): FunctionPlan {
   const { availability: target, minThroughputRps = 0 } = facts.request.requirements;
+  const spec = hasVolumes(declared) ? { ...declared, minReplicas: 1, maxReplicas: 1 } : declared;
   const sites = clusters.map((cluster): Site => {
+    const tiedTo = volumeNodes(facts.request, spec, cluster);
     const { excluded, nodes } = eligibleNodes(cluster, (node) =>
-      functionProblem(spec, facts.images.get(spec.image), node),
+      tiedTo.length > 0 && !tiedTo.includes(node.name)
+        ? `the volumes are on ${listed(tiedTo)}`
+        : functionProblem(spec, facts.images.get(spec.image), node),
     );
-    return { cluster, excluded, eligible: nodes, pool: new ReplicaPool(spec, nodes) };
+    return { cluster, excluded, tiedTo, eligible: nodes, pool: new ReplicaPool(spec, nodes) };
   });
   const isOnObjects = holders.length > 0 && isCalledOnObjects(facts.request.class.bindings, spec);
   const serving = isOnObjects ? sites.filter(({ cluster }) => holders.includes(cluster.id)) : sites;
@@ -67,6 +75,11 @@ export function planFunction(
     ...(minThroughputRps > 0 ? [throughputSentence(spec, minThroughputRps)] : []),
     ...groups.map((group) => availabilitySentence(group, target, isOnObjects)),
     ...sites.flatMap(exclusionSentence),
+    ...volumeSentences(
+      spec,
+      sites.flatMap(({ tiedTo }) => tiedTo),
+    ),
+    ...hostSentences(spec, clusters),
   ];
   const availability = Math.min(...groups.map((group) => availabilityOf(poolsOf(group))));
   const shortfalls = [
@@ -108,21 +121,27 @@ function replicasForThroughput(
 }
 
 function unitOf(
-  { images, request }: PlanFacts,
+  { images, previous, request }: PlanFacts,
   spec: FunctionSpec,
-  { cluster, pool }: Site,
+  { cluster, pool, tiedTo }: Site,
 ): Unit["functions"][number] {
   const { availability, minThroughputRps } = request.requirements;
   const mayBeIdle = spec.minReplicas === 0 && !availability && !minThroughputRps;
   const maxReplicas = spec.maxReplicas ?? Math.max(DEFAULT_MAX_REPLICAS, 2 * pool.replicas);
   // Kubernetes does not know these conditions, and would use any node that joins later.
   const isSelective = spec.placement.disk !== undefined || spec.placement.minMemoryBytes !== undefined;
+  const allowed = isSelective ? sortedNames(pool.nodes) : restriction(pool.nodes, cluster);
+  // The volumes already tie the replica to their node, and a different restriction would only restart it.
+  const before = previous?.plan.units
+    .find((unit) => unit.cluster === cluster.id)
+    ?.functions.find(({ name }) => name === spec.name)?.nodes;
+  const kept = before && tiedTo.every((node) => before.includes(node)) ? before : null;
   return {
     name: spec.name,
     image: images.get(spec.image)?.pinnedReference ?? spec.image,
     replicas: mayBeIdle ? 0 : pool.replicas,
     maxReplicas: Math.max(pool.replicas, Math.min(maxReplicas, pool.limit)),
-    nodes: isSelective ? sortedNames(pool.nodes) : restriction(pool.nodes, cluster),
+    nodes: tiedTo.length > 0 ? kept : allowed,
   };
 }
 
@@ -175,6 +194,8 @@ function availabilityShortfall(
   if (target === undefined || meets(best, target)) return undefined;
   const problem = `Function ${spec.key} cannot reach ${exactPercent(target)} in ${namesOf(group)}: the best is ${percent(best)}.`;
   if (target >= 1) return `${problem} No number of nodes gives 100%.`;
+  if (hasVolumes(spec))
+    return `${problem} Its volumes limit it to one replica. Lower the target, or keep its data in objects.`;
   const more = Math.ceil(Math.log((1 - target) / (1 - best)) / Math.log(1 - ASSUMED_UPTIME) - 1e-6);
   const isCapped = group.every(({ pool }) => pool.replicas === spec.maxReplicas);
   const help = isCapped
@@ -189,7 +210,10 @@ function throughputShortfall(spec: FunctionSpec, serving: readonly Site[], rps: 
   const most = sum(serving.map(({ pool }) => pool.limit));
   const isCapped = serving.every(({ pool }) => pool.limit === spec.maxReplicas);
   const nodes = serving.flatMap(({ pool }) => pool.nodes);
-  const help = isCapped ? "Allow more replicas" : `${roomSentence(spec, nodes)} Add nodes`;
+  const uncap = hasVolumes(spec)
+    ? "Its volumes limit it to one replica. Keep its data in objects"
+    : "Allow more replicas";
+  const help = isCapped ? uncap : `${roomSentence(spec, nodes)} Add nodes`;
   return [
     `Function ${spec.key} needs ${counted(needed, "replica")} for ${rps} requests a second, but can have only ${most} in ` +
       `${namesOf(serving)}. ${help}, lower the throughput, or set a higher replica_throughput_rps.`,

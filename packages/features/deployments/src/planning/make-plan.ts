@@ -1,9 +1,11 @@
 import type { Plan } from "../contract/plan.ts";
+import { hasVolumes } from "../registry/model.ts";
 import { type PlanCluster, type PlanFacts, uptimesOf } from "./facts.ts";
 import { planFunction } from "./function-plan.ts";
 import { currentHolders } from "./partitions.ts";
 import { planClusters } from "./plan-clusters.ts";
 import { sum } from "./probability.ts";
+import { volumeHolders } from "./volume-plan.ts";
 import { listed } from "./wording.ts";
 
 /** Decides where a deployment runs and with how many replicas. A plan that cannot be carried out has `obstacles`. */
@@ -52,9 +54,10 @@ function chooseClusters(facts: PlanFacts, candidates: readonly PlanCluster[]): P
   const ranked = candidates.toSorted((a, b) => strengthOf(b) - strengthOf(a));
   // Any cluster on which a function cannot run would make every combination with it fail.
   const usable = ranked.filter((cluster) => canRunFunctions(facts, cluster));
-  const choices = [current, among(currentHolders(facts))].flatMap((base) =>
-    extensionsOf(base, usable.length > 0 ? usable : ranked.slice(0, 1)),
-  );
+  const others = usable.length > 0 ? usable : ranked.slice(0, 1);
+  const choices = facts.request.functions.some(hasVolumes)
+    ? singleClusters(current, among(volumeHolders(facts)), others)
+    : [current, among(currentHolders(facts))].flatMap((base) => extensionsOf(base, others));
   const failed: Plan[] = [];
   for (const clusters of choices.filter((choice) => choice.length > 0)) {
     const names = listed(clusters.map(({ id }) => id));
@@ -79,6 +82,20 @@ function strengthOf({ nodes }: PlanCluster): number {
 function canRunFunctions(facts: PlanFacts, cluster: PlanCluster): boolean {
   const alone = { clusters: [cluster], holders: [] };
   return facts.request.functions.every((spec) => planFunction(facts, spec, alone).obstacles?.length === 0);
+}
+
+/** The choices for a deployment with volumes: the clusters that have them, or else any one. */
+function singleClusters(
+  current: readonly PlanCluster[],
+  holders: readonly PlanCluster[],
+  ranked: readonly PlanCluster[],
+): (readonly PlanCluster[])[] {
+  const mayStay =
+    current.length === 1 && (holders.length === 0 || holders.some((each) => current.includes(each)));
+  return [
+    ...(mayStay ? [current] : []),
+    ...(holders.length > 0 ? holders : ranked).map((cluster) => [cluster]),
+  ];
 }
 
 /** `base` itself, then `base` with each other cluster, then with the best two, three and so on. */

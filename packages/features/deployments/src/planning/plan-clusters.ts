@@ -1,4 +1,5 @@
 import type { Plan, Unit } from "../contract/plan.ts";
+import { hasVolumesOrHost } from "../registry/model.ts";
 import { ENGINES } from "../store/engines.ts";
 import { overcommitment } from "./capacity.ts";
 import { systemDisk } from "./eligibility.ts";
@@ -10,8 +11,10 @@ import {
   type PlanNode,
 } from "./facts.ts";
 import { isCalledOnObjects, planFunction } from "./function-plan.ts";
+import { planHosts } from "./host-plan.ts";
 import { currentHolders, planPartitions } from "./partitions.ts";
 import { planStore, type StorePlan } from "./store-plan.ts";
+import { planVolumes } from "./volume-plan.ts";
 import { listed } from "./wording.ts";
 
 /** A plan is stored with every revision, so it lists only this many nodes. */
@@ -42,8 +45,15 @@ export function planClusters(facts: PlanFacts, clusters: readonly PlanCluster[])
   const general: Findings = {
     warnings: generalWarnings(facts, clusters, units),
     shortfalls: clusters.flatMap((cluster) => overcommitment(facts.request.functions, units, cluster)),
+    obstacles: facts.request.functions.some(hasVolumesOrHost) ? clusters.flatMap(upgradeObstacle) : [],
   };
-  const findings: Findings[] = [objects, ...parts, general];
+  const findings: Findings[] = [
+    objects,
+    planVolumes(facts, clusters),
+    planHosts(facts, clusters),
+    ...parts,
+    general,
+  ];
   const all = (kind: keyof Findings): string[] => findings.flatMap((each) => each[kind] ?? []);
   return {
     units,
@@ -53,6 +63,13 @@ export function planClusters(facts: PlanFacts, clusters: readonly PlanCluster[])
     warnings: [...all("warnings"), ...(facts.isUndo ? all("shortfalls") : [])],
     obstacles: [...all("obstacles"), ...(facts.isUndo ? [] : all("shortfalls"))],
   };
+}
+
+function upgradeObstacle({ id, outdatedServers = [] }: PlanCluster): string[] {
+  if (outdatedServers.length === 0) return [];
+  return [
+    `Volumes and hosts need a newer version of Pi-Controller on the servers of ${id}. Upgrade ${listed(outdatedServers)}.`,
+  ];
 }
 
 function planObjects(facts: PlanFacts, clusters: readonly PlanCluster[]): ObjectsPlan {

@@ -3,9 +3,10 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { Plan } from "../contract/plan.ts";
 import type { DeploymentsComponents, MeshCluster } from "../ports.ts";
-import type { DeploymentRequest } from "../registry/model.ts";
+import { type DeploymentRequest, hasVolumesOrHost } from "../registry/model.ts";
 import type { Revision } from "../registry/revisions.ts";
 import { ENGINES, engineFor } from "../store/engines.ts";
+import { askServers } from "./cluster-inspection.ts";
 import { claimsDevices } from "./eligibility.ts";
 import { baseRevision, type NodePins, type PlanCluster } from "./facts.ts";
 import { makePlan } from "./make-plan.ts";
@@ -15,7 +16,10 @@ const PINS_WITHIN_MS = 3_000;
 
 export interface PlannerComponents
   extends UptimeSurveyComponents,
-    Pick<DeploymentsComponents, "boardOf" | "clusters" | "describePins" | "findCluster" | "images"> {}
+    Pick<
+      DeploymentsComponents,
+      "boardOf" | "clusters" | "describePins" | "findCluster" | "images" | "membership"
+    > {}
 
 export interface PlanRequest {
   readonly request: DeploymentRequest;
@@ -23,6 +27,8 @@ export interface PlanRequest {
   readonly history: readonly Revision[];
   /** The numbers of the revisions that a cluster runs. */
   readonly inUse: readonly number[];
+  /** The requests of the other deployments. */
+  readonly others: readonly DeploymentRequest[];
   /** The revision that an undo brings back. Its images are used, even if their tags have been uploaded again since. */
   readonly restores?: Revision | undefined;
 }
@@ -44,11 +50,44 @@ export class Planner {
     const previous = baseRevision(history, request);
     const named = request.targetClusters.length > 0 ? request.targetClusters : request.candidateClusters;
     const described = clusters.names().map(async (id): Promise<PlanCluster> => {
-      const cluster = named.length === 0 || named.includes(id) ? findCluster(id) : undefined;
-      return cluster === undefined ? { id, nodes: [] } : this.#describe(cluster, input, call);
+      const cluster = findCluster(id);
+      if (cluster === undefined) return { id, nodes: [] };
+      const [described, inspected] = await Promise.all([
+        named.length === 0 || named.includes(id) ? this.#describe(cluster, input, call) : { id, nodes: [] },
+        // A cluster that the request does not name may still have its volumes.
+        request.functions.some(hasVolumesOrHost)
+          ? askServers(this.#components, cluster, request.name, call)
+          : {},
+      ]);
+      return { ...described, ...inspected };
     });
     const [planClusters, images] = await Promise.all([Promise.all(described), this.#images(input)]);
-    return makePlan({ request, previous, images, clusters: planClusters, isUndo: restores !== undefined });
+    const takenHosts = this.#takenHosts(input);
+    return makePlan({
+      request,
+      previous,
+      images,
+      takenHosts,
+      clusters: planClusters,
+      isUndo: restores !== undefined,
+    });
+  }
+
+  /** Includes the nodes' names: cookies ignore ports, so an app with such a name would get the logins to that node. */
+  #takenHosts({ others }: PlanRequest): Map<string, string> {
+    const { boardOf, membership } = this.#components;
+    const ofNodes = membership.all().flatMap((node) => {
+      const name = membership.nameOf(node);
+      return [name, boardOf(node)?.hostname ?? name]
+        .flatMap((host) => [host, `${host}.local`])
+        .map((host) => [host.toLowerCase(), `the node ${name}`] as const);
+    });
+    const ofDeployments = others.flatMap(({ functions, name }) =>
+      functions.flatMap(({ host }) =>
+        host === undefined ? [] : [[host, `the deployment ${name}`] as const],
+      ),
+    );
+    return new Map([...ofNodes, ...ofDeployments]);
   }
 
   async #describe({ id, nodes }: MeshCluster, input: PlanRequest, call: CallContext): Promise<PlanCluster> {

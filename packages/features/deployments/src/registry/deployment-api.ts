@@ -58,6 +58,8 @@ interface ProposalOptions {
   /** Proposes a revision even if the latest one is the same. */
   readonly force?: boolean;
   readonly restores?: Revision;
+  /** The deployments of the same file. */
+  readonly together?: readonly DeploymentRequest[];
 }
 
 /** The procedures of deployments. `contract/deployments.ts` describes their inputs and errors. */
@@ -117,7 +119,9 @@ export class DeploymentApi {
       for (const request of file.deployments) {
         if (!force) this.#requireReplaceable(request);
         const targetClusters = clusters.length > 0 ? [...new Set(clusters)] : request.targetClusters;
-        proposals.push(await this.#propose({ ...request, targetClusters }, call, { force }));
+        proposals.push(
+          await this.#propose({ ...request, targetClusters }, call, { force, together: file.deployments }),
+        );
       }
       this.#requireRoom(proposals, added ? [[`The package ${added.name}`, added]] : []);
       if (!dryRun) {
@@ -150,7 +154,7 @@ export class DeploymentApi {
   }
 
   delete(
-    { deleteObjects, id }: z.output<typeof deleteDeployment.input>,
+    { deleteObjects, deleteVolumes, id }: z.output<typeof deleteDeployment.input>,
     call: CallContext,
   ): Promise<DeploymentSummary> {
     const { changes, deployments, events, nodes } = this.#components;
@@ -159,11 +163,19 @@ export class DeploymentApi {
       const { deletion, revisions = [] } = deployments.get(name) ?? {};
       // Other nodes may run a revision that this one cannot verify.
       const exists = revisions.length > 0 || deployments.unverifiedNumber(name) !== undefined;
-      const hasObjectsToDelete = deleteObjects && deletion?.deletesObjects === false;
-      if (!exists && !hasObjectsToDelete) throw notFound(id);
+      const addsToDeletion =
+        deletion !== undefined &&
+        ((deleteObjects && !deletion.deletesObjects) || (deleteVolumes === true && !deletion.deletesVolumes));
+      if (!exists && !addsToDeletion) throw notFound(id);
+      // This replaces the earlier deletion, which an offline cluster may not have seen.
+      const earlier = exists ? undefined : deletion;
+      const scope = {
+        deletesObjects: deleteObjects || earlier?.deletesObjects === true,
+        ...((deleteVolumes || earlier?.deletesVolumes) && { deletesVolumes: true as const }),
+      };
       call.beginChange?.();
-      await deployments.delete(name, deleteObjects, call);
-      const data = { deployment: name, by: call.requester.userName, deletesObjects: deleteObjects };
+      await deployments.delete(name, scope, call);
+      const data = { deployment: name, by: call.requester.userName, ...scope };
       events.emit("deployments.deployment.deleted", { node: nodes.self, data });
       const deleted = this.#find(id);
       return deploymentSummary(deleted, this.#statusOf(deleted));
@@ -173,14 +185,17 @@ export class DeploymentApi {
   async #propose(
     request: DeploymentRequest,
     call: CallContext,
-    { force, restores }: ProposalOptions,
+    { force, restores, together = [] }: ProposalOptions,
   ): Promise<Proposal> {
     const { statusReader, deployments, planner } = this.#components;
     const id = request.name;
     const history = deployments.get(id)?.revisions ?? [];
     const previous = history.at(-1);
     const inUse = revisionsInUse(statusReader.reports(id));
-    const plan = await planner.plan({ request, history, inUse, restores }, call);
+    const stored = deployments.all().flatMap(({ revisions }) => revisions.at(-1)?.request ?? []);
+    const byName = new Map([...stored, ...together].map((each) => [each.name, each]));
+    const others = [...byName.values()].filter(({ name }) => name !== id);
+    const plan = await planner.plan({ request, history, inUse, others, restores }, call);
     // Applying a revision that was rolled back tries it again.
     const isUnchanged =
       !force &&

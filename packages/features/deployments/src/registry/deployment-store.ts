@@ -34,6 +34,7 @@ const deletionSchema: z.ZodType<Deletion> = z.strictObject({
   ...entryShape,
   kind: z.literal("deletion"),
   deletesObjects: z.boolean(),
+  deletesVolumes: z.literal(true).optional(),
 });
 
 export interface DeploymentStoreComponents
@@ -145,8 +146,12 @@ export class DeploymentStore implements Deployments, Service {
   }
 
   /** @throws MeshError as `SignedCollection.put` */
-  async delete(name: string, deletesObjects: boolean, call: Signer): Promise<void> {
-    const deletion: Deletion = { kind: "deletion", ...this.#nextEntry(name, call), deletesObjects };
+  async delete(
+    name: string,
+    scope: Pick<Deletion, "deletesObjects" | "deletesVolumes">,
+    call: Signer,
+  ): Promise<void> {
+    const deletion: Deletion = { kind: "deletion", ...this.#nextEntry(name, call), ...scope };
     const hints = { clusters: this.#clustersOf(name), ancestors: this.#nextAncestors(name) };
     const { deletions } = this.#components.signed;
     await deletions.put({ text: textOf(deletionSchema, deletion), ...hints }, call);

@@ -28,6 +28,15 @@ export const placementSchema = z.strictObject({
 });
 export type Placement = z.infer<typeof placementSchema>;
 
+const volumeSchema = z.strictObject({
+  /** A DNS label. With the deployment's name and the function's key, it identifies the data. */
+  name: z.string(),
+  /** Where the container sees it. */
+  path: z.string(),
+  sizeBytes: positive,
+});
+export type Volume = z.infer<typeof volumeSchema>;
+
 export const functionSchema = z.strictObject({
   /** As the user wrote it, such as `Record.echo`. */
   key: z.string(),
@@ -64,8 +73,28 @@ export const functionSchema = z.strictObject({
   placement: placementSchema,
   /** The names of the other deployments that it may call. */
   mayCall: z.array(z.string()),
+  /** Undefined rather than empty, so that earlier releases can read a function that has none. */
+  volumes: z.array(volumeSchema).min(1).optional(),
+  /** The host name of its Ingress. */
+  host: z.string().optional(),
+  /** The Kubernetes Secret with the host's certificate. */
+  tlsSecret: z.string().optional(),
 });
 export type FunctionSpec = z.infer<typeof functionSchema>;
+
+export function hasVolumes({ volumes }: FunctionSpec): boolean {
+  return volumes !== undefined;
+}
+
+/** Whether the function needs a cluster whose servers all know volumes and hosts. */
+export function hasVolumesOrHost(spec: FunctionSpec): boolean {
+  return hasVolumes(spec) || spec.host !== undefined;
+}
+
+/** Where a browser opens the function; undefined if it has no host. */
+export function urlOf({ host, tlsSecret }: FunctionSpec): string | undefined {
+  return host && `${tlsSecret === undefined ? "http" : "https"}://${host}`;
+}
 
 export const bindingSchema = z.strictObject({
   /** The name that callers use. */

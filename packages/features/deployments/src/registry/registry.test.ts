@@ -240,6 +240,7 @@ describe("deployments", () => {
       revisions: [{ number: 4 }],
       deletion: { number: 3, deletesObjects: true, createdAtMs: 2 },
     });
+    expect(store.get("hello")?.deletion).not.toHaveProperty("deletesVolumes");
   });
 });
 

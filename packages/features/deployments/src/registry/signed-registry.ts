@@ -30,6 +30,7 @@ const entryHeaderSchema = z.object({
   createdAtMs: z.number().optional(),
   fallback: z.int().optional(),
   deletesObjects: z.boolean().optional(),
+  deletesVolumes: z.boolean().optional(),
 });
 
 /** The identifying fields of a record, with the record itself. `contentReader` parses the rest. */
@@ -76,8 +77,8 @@ export function createSignedRegistry(
     ...storageOf(deletionsCollection, entryHeaderSchema),
     kind: "deployment-deletion",
     keyOf: ({ name }) => name,
-    describe: ({ deletesObjects, name }) =>
-      `Deletion of the deployment ${name}${deletesObjects === true ? " and its stored objects" : ""}`,
+    describe: ({ deletesObjects, deletesVolumes, name }) =>
+      `Deletion of the deployment ${name}${deletesObjects === true ? " and its stored objects" : ""}${deletesVolumes === true ? " and its volumes" : ""}`,
     async isObsolete({ createdAtMs = 0, name, number }) {
       const live = (await revisions.read()).inEffect.filter((revision) => revision.name === name);
       if (live.length > 0) return live.some((revision) => revision.number > number);

@@ -49,8 +49,18 @@ export function packageView(
 }
 
 function functionView(spec: FunctionSpec): PackageView["functions"][number] {
-  const { description, env, image, key, port, protocol, secretEnv } = spec;
-  return { key, description, image, port, protocol, env, secretEnv };
+  const { description, env, host, image, key, port, protocol, secretEnv, volumes } = spec;
+  return {
+    key,
+    description,
+    image,
+    port,
+    protocol,
+    env,
+    secretEnv,
+    ...(volumes && { volumes }),
+    ...(host && { host }),
+  };
 }
 
 function revisionView(revision: Revision): RevisionView {

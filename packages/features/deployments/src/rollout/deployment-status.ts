@@ -1,4 +1,5 @@
 import { type DeploymentStatus, runtimeStates, type UnitView } from "../contract/status.ts";
+import { urlOf } from "../registry/model.ts";
 import type { Revision, StoredDeployment } from "../registry/revisions.ts";
 import { failureOf, fallbackOf, hasPassed, statusesOf, unitIn } from "./revision-facts.ts";
 import { type ClusterReport, type Failure, isSameRevision } from "./unit-status.ts";
@@ -16,7 +17,8 @@ export function deploymentStatus(
   if (latest === undefined) return deletionStatus(reports);
   const failure = failureOf(latest, statusesOf(reports));
   const fallback = fallbackOf(deployment);
-  const planned = ((failure && fallback) ?? latest).plan.units.map(({ cluster }) => cluster);
+  const wanted = (failure && fallback) ?? latest;
+  const planned = wanted.plan.units.map(({ cluster }) => cluster);
   const units = [...new Set([...planned, ...occupied(reports).map(({ cluster }) => cluster)])].map(
     (cluster) =>
       unitView(
@@ -32,7 +34,8 @@ export function deploymentStatus(
   const isSettled =
     rollout === "in-progress" ? units.some(isStuck) : state === "Available" || state === "Degraded";
   const summary = [rolloutSentence(latest, rollout, failure), ...troubles(units)].join(" ");
-  return { state, rollout, isSettled, summary, units };
+  const urls = wanted.request.functions.flatMap((spec) => urlOf(spec) ?? []);
+  return { state, rollout, isSettled, summary, units, ...(urls.length > 0 && { urls }) };
 }
 
 /** The clusters that have a ClassRuntime of the deployment. */

@@ -3,11 +3,8 @@
 // of signed entries.
 import { type KubeApi, unlessNotFound } from "@pi-controller/kube";
 import type { LiveChild } from "../runtime/children.ts";
-import { GROUP, NAMESPACE } from "../runtime/names.ts";
+import { NAMESPACE, RETAINED_AT_ANNOTATION, retainedAtMs } from "../runtime/names.ts";
 import { storeName } from "../store/location.ts";
-
-/** On the store's Secret, which lives as long as its volumes. Unix time in ms. */
-const RETAINED_AT_ANNOTATION = `${GROUP}/retained-at`;
 
 export type SecretApi = Pick<KubeApi, "get" | "merge">;
 
@@ -26,14 +23,11 @@ export async function isRetainedAfter(kube: SecretApi, deployment: string, atMs:
   return secret !== undefined && retainedAtMs(secret) > atMs;
 }
 
+/** The store's Secret lives as long as its volumes. */
 function findSecret(kube: SecretApi, deployment: string): Promise<LiveChild | undefined> {
   return kube.get<LiveChild>(secretPath(deployment)).catch(unlessNotFound);
 }
 
 function secretPath(deployment: string): string {
   return `/api/v1/namespaces/${NAMESPACE}/secrets/${storeName(deployment)}`;
-}
-
-function retainedAtMs({ metadata }: LiveChild): number {
-  return Number(metadata.annotations?.[RETAINED_AT_ANNOTATION]) || 0;
 }

@@ -35,6 +35,8 @@ export class TestCluster {
   /** The revision of each spec that was written. */
   readonly writes: number[] = [];
   objectDeletions = 0;
+  /** Such as `retain` or `delete`, in order. */
+  readonly volumeRequests: string[] = [];
   isStoreReplicaDown = false;
   #storeSecret: object | undefined;
 
@@ -59,6 +61,13 @@ export class TestCluster {
         this.#storeSecret = change;
         return change as T;
       },
+    };
+  }
+
+  get volumes(): RolloutComponents["volumes"] {
+    return {
+      retain: async () => void this.volumeRequests.push("retain"),
+      delete: async () => void this.volumeRequests.push("delete"),
     };
   }
 
@@ -178,8 +187,11 @@ export class RolloutMesh {
     this.publish([...this.entries, { ...this.#nextEntry(), kind: "revision", ...content }]);
   }
 
-  delete(deletesObjects: boolean): void {
-    this.publish([...this.entries, { ...this.#nextEntry(), kind: "deletion", deletesObjects }]);
+  delete(deletesObjects: boolean, deletesVolumes?: true): void {
+    this.publish([
+      ...this.entries,
+      { ...this.#nextEntry(), kind: "deletion", deletesObjects, deletesVolumes },
+    ]);
   }
 
   /** Replaces the signed records. */
@@ -195,8 +207,8 @@ export class RolloutMesh {
     this.dead.delete(node);
     const cluster = this.cluster(node.slice(0, -2));
     const deleteObjects = async (): Promise<void> => cluster.deleteObjects();
-    const { kube, runtimes } = cluster;
-    const components = { ...this.#components(node), kube, runtimes, deleteObjects };
+    const { kube, runtimes, volumes } = cluster;
+    const components = { ...this.#components(node), kube, runtimes, volumes, deleteObjects };
     const rollout = new Rollout(components, { id: cluster.id, uid: cluster.id });
     this.#leaders.set(node, rollout);
     await rollout.start();
@@ -243,7 +255,7 @@ export class RolloutMesh {
     };
   }
 
-  #components(self: string): Omit<RolloutComponents, "deleteObjects" | "kube" | "runtimes"> {
+  #components(self: string): Omit<RolloutComponents, "deleteObjects" | "kube" | "runtimes" | "volumes"> {
     const serversOf = (id: string): string[] => [`${id}-1`, `${id}-2`];
     const document = (node: string) => ({
       collection: <T extends object>(definition: CollectionDefinition<T>) =>

@@ -277,6 +277,16 @@ describe("a rollout under interference", () => {
 });
 
 describe("a deletion", () => {
+  it("keeps the volumes unless the user asks to delete them", async () => {
+    const mesh = await running(["a"]);
+    mesh.delete(true);
+    await mesh.run(60);
+    expect(mesh.cluster("a").volumeRequests).toEqual(["retain"]);
+    mesh.delete(false, true);
+    await mesh.run(60);
+    expect(mesh.cluster("a").volumeRequests).toEqual(["retain", "delete"]);
+  });
+
   it("keeps the objects unless the user asks to delete them", async () => {
     const mesh = await running();
     mesh.delete(false);
@@ -363,4 +373,13 @@ describe("any history of updates and crashes", () => {
     );
     await fc.assert(property, { numRuns: 40 });
   });
+});
+
+it("keeps showing the earlier address after an update of the host is rolled back", async () => {
+  const mesh = await RolloutMesh.start(["a"]);
+  for (const image of ["good", "bad"]) {
+    mesh.deploy(image, { web: { image, host: `${image}.example` } });
+    await mesh.run(1_000);
+  }
+  expect(mesh.status).toMatchObject({ rollout: "rolled-back", urls: ["http://good.example"] });
 });

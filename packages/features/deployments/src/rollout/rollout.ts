@@ -36,6 +36,10 @@ export interface RolloutComponents
   readonly kube: SecretApi;
   /** Deletes a ClassRuntime's stored objects. Must be safe to repeat. */
   readonly deleteObjects: (runtime: RuntimeName) => Promise<void>;
+  /** As in `volumes/volume-claims.ts`. */
+  readonly volumes: Readonly<
+    Record<"delete" | "retain", (deployment: string, atMs: number) => Promise<void>>
+  >;
 }
 
 /** Keeps one cluster's ClassRuntimes at the revisions that `nextStep` chooses, and publishes their statuses. Runs on the leader. */
@@ -48,7 +52,7 @@ export class Rollout implements Service {
   readonly #queue: WorkQueue;
   readonly #outages = new ClusterOutageTracker();
   readonly #trials = new Map<string, Trial>();
-  /** By id. Each leader deletes a deletion's objects once, since no status says that it was done. */
+  /** By id. Each leader deletes a deletion's data once, since no status says that it was done. */
   readonly #handledDeletions = new Set<string>();
   readonly #subscriptions = new Subscriptions();
 
@@ -174,24 +178,33 @@ export class Rollout implements Service {
     runtime: ClassRuntime | undefined,
     { cause, failure }: RemoveStep,
   ): Promise<void> {
-    const { kube, runtimes } = this.#components;
+    const { kube, runtimes, volumes } = this.#components;
     const status = this.#statuses.get(name);
-    if (runtime !== undefined || status?.revision) await retainObjects(kube, name, cause.createdAtMs);
+    if (runtime !== undefined || status?.revision) {
+      await retainObjects(kube, name, cause.createdAtMs);
+      await volumes.retain(name, cause.createdAtMs);
+    }
     if (runtime !== undefined) await runtimes.delete(runtime);
-    if (cause.kind === "deletion" && cause.deletesObjects) await this.#deleteObjects(cause);
+    if (cause.kind === "deletion") await this.#deleteData(cause);
     this.#trials.delete(name);
     this.#publish(name, failure === null ? undefined : { ...NO_PROGRESS, failure }, NO_HEALTH);
     // The name may have been used again since the deletion.
     if (status !== undefined && failure === null) this.#queue.add(name);
   }
 
-  async #deleteObjects({ createdAtMs, id, name }: Deletion): Promise<void> {
-    const { deleteObjects, kube, logger } = this.#components;
+  async #deleteData(deletion: Deletion): Promise<void> {
+    const { createdAtMs, deletesObjects, deletesVolumes, id, name } = deletion;
     if (this.#handledDeletions.has(id)) return;
+    if (deletesObjects) await this.#deleteObjects(deletion);
+    if (deletesVolumes) await this.#components.volumes.delete(name, createdAtMs);
+    this.#handledDeletions.add(id);
+  }
+
+  async #deleteObjects({ createdAtMs, name }: Deletion): Promise<void> {
+    const { deleteObjects, kube, logger } = this.#components;
     if (await isRetainedAfter(kube, name, createdAtMs))
       logger.warn({ deployment: name }, "Keeping objects that are newer than the deletion request");
     else await deleteObjects({ namespace: NAMESPACE, name });
-    this.#handledDeletions.add(id);
   }
 
   #hold(deployment: StoredDeployment, runtime: ClassRuntime | undefined): void {

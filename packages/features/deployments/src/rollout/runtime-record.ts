@@ -73,7 +73,8 @@ export function healthOf(runtime: ClassRuntime, { revisions }: StoredDeployment)
     message: shortened(message),
     functions: functions.flatMap((status) => {
       const name = declared.find(({ key }) => key === status.key)?.name;
-      return name === undefined ? [] : [{ name, ...counts(status) }];
+      const { volumeNode } = status;
+      return name === undefined ? [] : [{ name, ...counts(status), ...(volumeNode && { volumeNode }) }];
     }),
     store: store === undefined ? null : counts(store),
     ...scalingOf(runtime),

@@ -50,6 +50,13 @@ function functionSpec(
     },
     replicas: { min: planned.replicas, max: planned.maxReplicas },
     placement: placementOf(request, planned.nodes, claimsOf(declared.placement)),
+    volumes: declared.volumes?.map(({ name, path, sizeBytes }) => ({
+      name,
+      path,
+      size: quantity(sizeBytes),
+    })),
+    host: declared.host,
+    tlsSecret: declared.tlsSecret,
   };
 }
 

@@ -32,7 +32,9 @@ const healthSchema = z.object({
   state: z.enum(runtimeStates),
   reason: z.string().max(MAX_REASON_LENGTH),
   message,
-  functions: z.array(replicaCountsSchema.extend({ name })).max(100),
+  functions: z
+    .array(replicaCountsSchema.extend({ name, volumeNode: z.string().max(253).optional() }))
+    .max(100),
   store: replicaCountsSchema.nullable(),
   scaling: z.array(scalingViewSchema).max(100).optional(),
 });

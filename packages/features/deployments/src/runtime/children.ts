@@ -5,6 +5,8 @@ import type { Condition, PodStatus } from "@pi-controller/kube/pod-status";
 export const CHILD_KINDS = {
   Secret: { apiVersion: "v1", plural: "secrets" },
   Service: { apiVersion: "v1", plural: "services" },
+  PersistentVolumeClaim: { apiVersion: "v1", plural: "persistentvolumeclaims" },
+  Ingress: { apiVersion: "networking.k8s.io/v1", plural: "ingresses" },
   ResourceClaimTemplate: { apiVersion: "resource.k8s.io/v1", plural: "resourceclaimtemplates" },
   StatefulSet: { apiVersion: "apps/v1", plural: "statefulsets" },
   Deployment: { apiVersion: "apps/v1", plural: "deployments" },
@@ -26,6 +28,8 @@ export interface Child {
   readonly isCreatedOnce?: boolean;
   /** Has no owner reference and is never pruned, so it outlives the ClassRuntime, as stored data does. */
   readonly isRetained?: boolean;
+  /** Keeps the operator of an earlier release from updating it. That one would render it without its volumes. */
+  readonly isFenced?: boolean;
 }
 
 /** A child as the Kubernetes API returns it, with the fields that we read from any of the kinds. */
@@ -52,6 +56,8 @@ export interface LiveChild extends KubeObject {
     readonly clusterIP?: string;
     /** Only a Service has this. */
     readonly selector?: Readonly<Record<string, string>>;
+    /** Only a bound PersistentVolumeClaim has this. */
+    readonly volumeName?: string;
     readonly replicas?: number;
     readonly template?: { readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> } };
   };

@@ -23,11 +23,12 @@ export type EnvVar =
 export interface PodAdditions {
   /** A function's own variable of the same name wins. Knative refuses `fieldRef`, so those are left out there, with the variables that refer to them. */
   readonly env?: readonly EnvVar[];
-  /** Mounted read-only. `source` is a volume without its name, such as `{ projected: ... }`. */
+  /** Mounted read-only by default. `source` is a volume without its name, such as `{ projected: ... }`. */
   readonly volumes?: readonly {
     readonly name: string;
     readonly mountPath: string;
     readonly source: object;
+    readonly isWritable?: boolean;
   }[];
 }
 

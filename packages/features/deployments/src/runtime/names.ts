@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
+import type { LiveChild } from "./children.ts";
 
 /**
  * Not the original system's `oaas.io`: our schema differs, and a cluster that runs both must not have one operator's definition
@@ -16,6 +17,10 @@ export const NAMESPACE = "apps";
 export const RUNTIME_LABEL = `${GROUP}/runtime`;
 /** On the children and pods of one workload, such as a function or the store: that workload's name. */
 export const WORKLOAD_LABEL = `${GROUP}/workload`;
+/** On the claim of a function's volume: the volume's name. */
+export const VOLUME_LABEL = `${GROUP}/volume`;
+/** On what outlives a ClassRuntime: when it was left behind, as Unix time in ms. See `rollout/retained-objects.ts`. */
+export const RETAINED_AT_ANNOTATION = `${GROUP}/retained-at`;
 /** On pods: the hash of their template, which tells new pods from old ones during a rolling update. */
 export const TEMPLATE_ANNOTATION = `${GROUP}/template`;
 
@@ -41,4 +46,14 @@ export function objectName(...parts: readonly string[]): string {
     .slice(0, MAX_NAME_LENGTH - hash.length - 1)
     .replace(/-$/, "");
   return `${readable || "app"}-${hash}`;
+}
+
+/** The name of a volume's PersistentVolumeClaim. The data is found by it, so it must not change. */
+export function claimName(runtimeName: string, functionKey: string, volume: string): string {
+  return objectName(runtimeName, functionKey, volume);
+}
+
+/** 0 for an object that was never left behind. */
+export function retainedAtMs({ metadata }: LiveChild): number {
+  return Number(metadata.annotations?.[RETAINED_AT_ANNOTATION]) || 0;
 }

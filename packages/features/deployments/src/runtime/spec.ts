@@ -2,6 +2,7 @@ import * as z from "zod";
 
 export const MAX_FUNCTIONS = 64;
 export const MAX_REPLICAS = 1_000;
+export const MAX_VOLUMES = 16;
 
 const quantitySchema = z
   .string()
@@ -41,6 +42,12 @@ const placementSchema = z
   })
   .describe("Where replicas may run");
 
+const volumeSchema = z.object({
+  name: z.string().regex(/^[a-z0-9]([a-z0-9-]{0,28}[a-z0-9])?$/),
+  path: z.string().regex(/^\//).describe("Where the container sees it"),
+  size: quantitySchema.describe("Only used when the volume is created"),
+});
+
 const functionSchema = z.object({
   key: z.string().min(1).max(253).describe("The function's key in its package, such as Record.echo"),
   image: z.string().min(1).max(512),
@@ -72,6 +79,14 @@ const functionSchema = z.object({
   }),
   maxConcurrency: z.int().min(1).max(1_000).optional().describe("Concurrent calls per replica"),
   placement: placementSchema.optional(),
+  volumes: z
+    .array(volumeSchema)
+    .min(1)
+    .max(MAX_VOLUMES)
+    .optional()
+    .describe("They outlive the ClassRuntime, and limit the function to one replica"),
+  host: z.string().min(1).max(253).optional().describe("The host name of an Ingress for the function"),
+  tlsSecret: z.string().max(253).optional().describe("The Secret with the host's certificate"),
 });
 
 export const storeSchema = z

@@ -21,6 +21,7 @@ const functionStatusSchema = workloadStatusSchema.extend({
     .enum(["none", "hpa", "knative"])
     .describe("What adds replicas beyond the number that the scaler decided on"),
   url: z.string().optional().describe("The address of a Knative Service inside the cluster"),
+  volumeNode: z.string().optional().describe("The node of the replica, if the function has volumes"),
 });
 
 export const MAX_SCALING_STEPS = 5;

@@ -38,13 +38,7 @@ export function statefulSet(
   }));
   const pod = {
     ...podIsolation,
-    ...podScheduling(spec.placement, name, { isOnePerNode: true }),
-    // A replica is tied to its volume, so evicting it from a node that is down would only delay its return.
-    tolerations: ["not-ready", "unreachable"].map((taint) => ({
-      key: `node.kubernetes.io/${taint}`,
-      operator: "Exists",
-      effect: "NoExecute",
-    })),
+    ...podScheduling(spec.placement, name, { isOnePerNode: true, isTiedToNode: true }),
     // Replicas know each other by name, which survives new addresses and needs no cluster DNS.
     ...(replicas.length > 1 && { hostAliases: replicas.map(({ host, ip }) => ({ ip, hostnames: [host] })) }),
     securityContext: { runAsNonRoot: true, runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID },

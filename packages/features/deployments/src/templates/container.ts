@@ -4,7 +4,11 @@ import { containerSecurity } from "./pod.ts";
 
 /** The fields of a function's container that are the same in every template. */
 export function functionContainer(spec: FunctionSpec, { volumes = [] }: PodAdditions): object {
-  const mounts = volumes.map(({ mountPath, name }) => ({ name, mountPath, readOnly: true }));
+  const mounts = volumes.map(({ isWritable, mountPath, name }) => ({
+    name,
+    mountPath,
+    ...(!isWritable && { readOnly: true }),
+  }));
   return {
     name: "function",
     image: spec.image,

@@ -5,7 +5,9 @@ import type { PodAdditions } from "../runtime/extension.ts";
 import { claimTemplate } from "./claims.ts";
 import { functionContainer, functionEnv, podVolumes } from "./container.ts";
 import type { FunctionWorkload } from "./function-workload.ts";
+import { ingress } from "./ingress.ts";
 import { disruptionBudget, podIsolation, podScheduling, workloadLabels } from "./pod.ts";
+import { volumeClaims, withVolumes } from "./volumes.ts";
 
 const DEFAULT_CPU_TARGET = 0.8;
 /** A CPU target is a fraction of the request, so an HPA needs one. */
@@ -14,7 +16,7 @@ export const DEFAULT_CPU_REQUEST = "100m";
 const DRAIN_SECONDS = 3;
 const CLAIM = "devices";
 
-/** A function as a Deployment with a Service and, where they apply, a claim template, an HPA and a disruption budget. */
+/** A function as a Deployment with a Service and, where they apply, claims, an Ingress, an HPA and a disruption budget. */
 export function deploymentChildren(
   runtime: ClassRuntime,
   workload: FunctionWorkload,
@@ -25,6 +27,10 @@ export function deploymentChildren(
   const claims = spec.placement?.claims ?? [];
   const claim = claims.length > 0 ? claimTemplate(name, claims) : undefined;
   const hasHpa = autoscaler === "hpa";
+  const hasVolumes = spec.volumes !== undefined;
+  // A new replica can get a pin only after the old one has released it.
+  const rollingUpdate =
+    claim === undefined ? { maxSurge: "25%", maxUnavailable: 0 } : { maxSurge: 0, maxUnavailable: 1 };
   const startup = spec.startupSeconds !== undefined && {
     annotations: { [STARTUP_ANNOTATION]: String(spec.startupSeconds) },
   };
@@ -34,19 +40,20 @@ export function deploymentChildren(
     selector: { matchLabels: labels },
     // Undo goes through the mesh's revisions.
     revisionHistoryLimit: 1,
-    strategy: {
-      type: "RollingUpdate",
-      // A new replica can get a pin only after the old one has released it.
-      rollingUpdate:
-        claim === undefined ? { maxSurge: "25%", maxUnavailable: 0 } : { maxSurge: 0, maxUnavailable: 1 },
+    // A rolling update does not wait for the old process to exit, and both would write to the same files.
+    strategy: hasVolumes ? { type: "Recreate" } : { type: "RollingUpdate", rollingUpdate },
+    template: {
+      metadata: { labels, ...startup },
+      spec: podSpec(workload, withVolumes(runtime, spec, additions), claim),
     },
-    template: { metadata: { labels, ...startup }, spec: podSpec(workload, additions, claim) },
   };
   const port = { name: spec.protocol, port: spec.port, targetPort: "function" };
   const children: readonly (Child | false | undefined)[] = [
     claim,
-    { kind: "Deployment", name, labels, body: { spec: deployment } },
+    ...volumeClaims(runtime, spec),
+    { kind: "Deployment", name, labels, body: { spec: deployment }, isFenced: hasVolumes },
     { kind: "Service", name, labels, body: { spec: { selector: labels, ports: [port] } } },
+    ingress(workload, labels),
     hasHpa && { kind: "HorizontalPodAutoscaler", name, labels, body: { spec: hpaSpec(runtime, workload) } },
     (hasHpa || minReplicas > 1) && disruptionBudget(runtime, name),
   ];
@@ -79,10 +86,12 @@ function podSpec(
     },
     lifecycle: { preStop: { sleep: { seconds: DRAIN_SECONDS } } },
   };
+  const isTiedToNode = spec.volumes !== undefined;
   return {
     ...podIsolation,
-    // The scheduler does not know that two replicas would need the same address on a bus.
-    ...podScheduling(placement, name, { isOnePerNode: claim !== undefined }),
+    // The scheduler does not know that two replicas would need the same address on a bus. It would also let a deleted pod's
+    // successor mount a volume that is still in use.
+    ...podScheduling(placement, name, { isOnePerNode: claim !== undefined || isTiedToNode, isTiedToNode }),
     ...podVolumes(additions),
     resourceClaims: claim && [{ name: CLAIM, resourceClaimTemplateName: claim.name }],
     containers: [container],

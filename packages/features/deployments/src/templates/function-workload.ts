@@ -38,7 +38,8 @@ export function functionWorkload(
   const { requirements = {}, template = "auto" } = view.runtime.spec;
   const name = objectName(metadata.name, spec.key);
   const decided = requirements.recommendOnly ? undefined : status?.scaling?.[spec.key]?.replicas;
-  const minReplicas = Math.min(spec.replicas.max, Math.max(spec.replicas.min, decided ?? 0));
+  const maxReplicas = spec.volumes === undefined ? spec.replicas.max : 1;
+  const minReplicas = Math.min(maxReplicas, Math.max(spec.replicas.min, decided ?? 0));
 
   const obstacle = knativeObstacle(spec, features);
   // Installing Knative must not interrupt the functions that already run.
@@ -57,7 +58,7 @@ export function functionWorkload(
 
   const hasCpuGoal =
     requirements.cpuUtilizationTarget !== undefined || spec.resources?.requests?.cpu !== undefined;
-  const canScale = spec.replicas.max > Math.max(1, spec.replicas.min) && !requirements.recommendOnly;
+  const canScale = maxReplicas > Math.max(1, spec.replicas.min) && !requirements.recommendOnly;
   const needsClaims = (spec.placement?.claims ?? []).length > 0;
   const message = `Function ${spec.key} claims pins or buses, which needs Kubernetes 1.34 or later`;
   return {
@@ -70,8 +71,11 @@ export function functionWorkload(
   };
 }
 
-/** Knative's webhook refuses these unless an administrator enables them, which we cannot rely on. */
-function knativeObstacle({ key, placement = {}, port }: FunctionSpec, { hasKnative }: ClusterFeatures) {
+/** Knative's webhook refuses these unless an administrator enables them, which we cannot rely on. A host needs our Service. */
+function knativeObstacle(
+  { host, key, placement = {}, port, volumes }: FunctionSpec,
+  { hasKnative }: ClusterFeatures,
+) {
   if (!hasKnative) {
     const message = `Function ${key} requests the knative template, but Knative Serving is not installed`;
     return { reason: "KnativeNotInstalled", message };
@@ -82,6 +86,8 @@ function knativeObstacle({ key, placement = {}, port }: FunctionSpec, { hasKnati
     (placement.nodes !== undefined || Object.keys(placement.nodeSelector ?? {}).length > 0) &&
       "node selection",
     (placement.priorityClassName ?? normal) !== normal && "a priority class",
+    volumes !== undefined && "volumes",
+    host !== undefined && "a host",
     KNATIVE_PORTS.has(port) && `port ${port}`,
   ].filter((what) => what !== false);
   if (refused.length === 0) return undefined;

@@ -33,11 +33,12 @@ export function workloadLabels({ metadata }: ClassRuntime, workload: string): Re
  * The fields of a pod's spec that decide where it runs.
  *
  * @param options.isOnePerNode forbids two replicas on a node. Otherwise they share one only if they must
+ * @param options.isTiedToNode for a pod with a volume. Evicting it from a node that is down would only delay its return
  */
 export function podScheduling(
   { nodes, nodeSelector, priorityClassName }: Placement = {},
   workload: string,
-  { isOnePerNode = false } = {},
+  { isOnePerNode = false, isTiedToNode = false } = {},
 ): object {
   const labelSelector = { matchLabels: { [WORKLOAD_LABEL]: workload } };
   const affinity = {
@@ -66,7 +67,7 @@ export function podScheduling(
       key: `node.kubernetes.io/${taint}`,
       operator: "Exists",
       effect: "NoExecute",
-      tolerationSeconds: NODE_LOSS_TOLERATION_SECONDS,
+      ...(!isTiedToNode && { tolerationSeconds: NODE_LOSS_TOLERATION_SECONDS }),
     })),
   };
 }

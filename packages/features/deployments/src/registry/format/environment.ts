@@ -15,7 +15,7 @@ const SECRET_VALUE = /:\/\/[^\s/:@]*:[^\s/@]+@|-----BEGIN [A-Z ]*PRIVATE KEY----
 /** Switches such as `REQUIRE_TOKEN: true`, and Kubernetes' references to other variables. */
 const NO_SECRET = /^(?:|true|false|yes|no|on|off|0|1)$|\$\(\w+\)/i;
 
-const secretName = matching(/^[a-z0-9][a-z0-9.-]{0,252}$/, "the name of a Kubernetes Secret");
+export const secretName = matching(/^[a-z0-9][a-z0-9.-]{0,252}$/, "the name of a Kubernetes Secret");
 const secretKey = matching(/^[\w.-]{1,253}$/, "a key of that Secret");
 
 /**

@@ -8,6 +8,7 @@ import {
   type FunctionSpec,
   type Package,
   type Placement,
+  type Volume,
 } from "../model.ts";
 import { dependencyText, findPackage } from "../package-rules.ts";
 import { DEFAULT_STORE } from "./deployment.ts";
@@ -15,6 +16,7 @@ import { looksSecret } from "./environment.ts";
 import { parseFile } from "./file.ts";
 import { DEFAULT_VERSION } from "./package.ts";
 import { busName } from "./placement.ts";
+import { DEFAULT_VOLUME_BYTES } from "./volumes.ts";
 
 const MEBIBYTE = 2 ** 20;
 const PACKAGE_CHANGED =
@@ -132,6 +134,9 @@ function containerFields(spec: FunctionSpec, base?: FunctionSpec): object {
     max_replicas: spec.maxReplicas,
     replica_throughput_rps: spec.replicaThroughputRps,
     max_concurrency: spec.maxConcurrency ?? (base?.maxConcurrency && 0),
+    volumes: spec.volumes?.map(volumeFields) ?? (base?.volumes && []),
+    host: spec.host ?? (base?.host && ""),
+    tls_secret: spec.tlsSecret,
   };
 }
 
@@ -148,6 +153,10 @@ function settingFields(spec: FunctionSpec, base?: FunctionSpec): object {
     may_call: unlessEmpty(mayCall) ?? (unlessEmpty(base?.mayCall) && []),
     placement: placementFields(placement) ?? (base && placementFields(base.placement) && {}),
   };
+}
+
+function volumeFields({ name, path, sizeBytes }: Volume): object | string {
+  return sizeBytes === DEFAULT_VOLUME_BYTES ? `${name}:${path}` : { name, path, size: size(sizeBytes) };
 }
 
 function placementFields({ buses, disk, minMemoryBytes, pins }: Placement): object | undefined {

@@ -92,9 +92,9 @@ describe("a package in the oaas-rs format", () => {
     ]);
   });
 
-  it("refuses a function with a volume", () => {
-    const text = "name: a\nfunctions: [{key: f, provision_config: {container_image: f, volumes: [/data]}}]";
-    expect(() => parse(text)).toThrow("functions[0].provision_config.volumes is not supported");
+  it("refuses a function with a tmpfs", () => {
+    const text = "name: a\nfunctions: [{key: f, provision_config: {container_image: f, tmpfs: [/data]}}]";
+    expect(() => parse(text)).toThrow("functions[0].provision_config.tmpfs is not supported");
   });
 
   it("is not replaced by a file that only deploys it", () => {
@@ -201,9 +201,9 @@ placement: {pins: [GPIO17:output, 4], buses: [i2c-1:0x48:0x49, spi-0-1], min_mem
   it.each([
     ["availability: 99.9", "Line 3: availability must be a fraction such as 0.999, or a percentage"],
     ["availabilty: 0.9", "Line 3: availabilty is not a known field. Did you mean “availability”?"],
-    ['volumes: ["data:/data"]', "Line 3: volumes is not supported: a container's files are lost"],
+    ['mounts: ["data:/data"]', "Line 3: mounts is not supported: keep files in volumes"],
     ["devices: [/dev/ttyUSB0]", "Line 3: devices is not supported: ask for pins and buses"],
-    ["host: kuma.example.com", "Line 3: host is not supported"],
+    ["domain: kuma.example.com", "Line 3: domain is not supported: an app has one port"],
     ["securityContext: {privileged: true}", "Line 3: securityContext is not supported"],
     ["ulimits: {nofile: 1024}", "Line 3: ulimits is not a known field. Remove it"],
     ["placement: {zone: attic}", "Line 3: placement.zone is not a known field"],

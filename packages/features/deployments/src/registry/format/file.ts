@@ -32,7 +32,7 @@ export const MAX_DEPLOYMENTS = 100;
 /** Keys where users often forget the space after the colon. */
 const COMMON_KEYS = [
   ...["name", "version", "image", "port", "availability", "throughput", "clusters", "state", "key"],
-  ...["container_image", "function_key", "function_type", "package_name", "class_key", "description"],
+  ...["container_image", "function_key", "function_type", "package_name", "class_key", "description", "host"],
 ];
 
 const consistency = values.choice(

@@ -2,11 +2,13 @@ import { parseImageReference } from "@pi-controller/kube/images";
 import { MAX_REPLICAS } from "../../runtime/spec.ts";
 import type { FunctionSpec } from "../model.ts";
 import { nameOf } from "../names.ts";
-import { readEnvironment } from "./environment.ts";
+import { readEnvironment, secretName } from "./environment.ts";
 import type { Field, Fields } from "./field.ts";
+import { readHost } from "./host.ts";
 import { readPlacement } from "./placement.ts";
 import * as values from "./values.ts";
 import { read, readUnique } from "./values.ts";
+import { readVolumes } from "./volumes.ts";
 
 /** The images of oaas-rs that reach its object store (ODGM) through Zenoh. Other such images cannot be recognized. */
 const ZENOH_IMAGE = /(?:^|\/)(?:random|num-log)-fn(?:[:@]|$)/;
@@ -112,9 +114,24 @@ function readContainer(fields: Fields, base: FunctionSpec): FunctionSpec {
       read(fields.optional("max_scale", "max_replicas"), values.integer(1, MAX_REPLICAS)) ?? base.maxReplicas,
     replicaThroughputRps:
       read(fields.optional("replica_throughput_rps"), values.rate) ?? base.replicaThroughputRps,
+    ...readVolumesAndHost(fields, base),
   };
   if (needsHttp2 && spec.protocol === "http") fields.ignore("web containers get HTTP/1.1", "need_http2");
   return spec;
+}
+
+/** An empty list or text clears the package's setting. */
+function readVolumesAndHost(
+  fields: Fields,
+  base: FunctionSpec,
+): Pick<FunctionSpec, "host" | "tlsSecret" | "volumes"> {
+  const volumes = read(fields.optional("volumes"), readVolumes) ?? base.volumes;
+  const hostField = fields.optional("host");
+  const host = hostField === undefined ? base.host : readHost(hostField);
+  // The package's certificate is for the package's host.
+  const inherited = hostField === undefined ? base.tlsSecret : undefined;
+  const tlsSecret = read(fields.optional("tls_secret"), secretName) ?? inherited;
+  return { volumes: volumes?.length ? volumes : undefined, host, tlsSecret };
 }
 
 function readResources(fields: Fields, base: FunctionSpec["resources"]): FunctionSpec["resources"] {
@@ -149,12 +166,17 @@ function checked(spec: FunctionSpec, field: Field): FunctionSpec {
   return problem === undefined ? spec : field.fail(`cannot run: the function ${spec.key} ${problem}`);
 }
 
-function problemOf({ env, image, maxReplicas, minReplicas, resources }: FunctionSpec): string | undefined {
+function problemOf(spec: FunctionSpec): string | undefined {
+  const { env, host, image, maxReplicas, minReplicas, protocol, resources, tlsSecret, volumes } = spec;
   const exceeds = (low = 0, high = Number.POSITIVE_INFINITY): boolean => low > high;
   if (image === "") return "needs provision_config.container_image";
   if (ZENOH_IMAGE.test(image) || Object.keys(env).some((name) => ZENOH_VARIABLE.test(name)))
     return "accesses its objects through Zenoh and ODGM, but Pi-Controller stores objects in Valkey or etcd";
   if (exceeds(minReplicas, maxReplicas)) return "has a minimum replica count above its maximum";
+  if (volumes !== undefined && (exceeds(minReplicas, 1) || exceeds(maxReplicas, 1)))
+    return "has volumes, which allow only one replica";
+  if (host !== undefined && protocol !== "http") return "has a host, which needs protocol: http";
+  if (host === undefined && tlsSecret !== undefined) return "has a tls_secret, but no host";
   if (exceeds(resources.cpuRequestMillis, resources.cpuLimitMillis))
     return "has a cpu_request above its cpu_limit";
   if (exceeds(resources.memoryRequestBytes, resources.memoryLimitBytes))

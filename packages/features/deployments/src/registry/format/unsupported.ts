@@ -4,12 +4,12 @@ import { matchKey } from "@pi-controller/runtime/yaml";
 /** What to do instead, and the keys that it applies to. */
 const UNSUPPORTED: readonly (readonly [advice: string, keys: readonly string[]])[] = [
   [
-    "a container's files are lost when it is replaced. Keep data in objects, with state: true",
+    "keep files in volumes, a list of NAME:/PATH beside the image",
     ["volumes", "volume", "volume_mounts", "volumes_from", "mounts", "tmpfs", "storage", "persistence"],
   ],
   ["ask for pins and buses under placement", ["devices", "device", "gpus"]],
   [
-    "an app is reached through the gateway, at its one port",
+    "an app has one port. To open it in a browser, set host beside the image",
     [
       "host",
       "hosts",

@@ -1,0 +1,85 @@
+// What a plan with volumes or a host needs to know from Kubernetes.
+import { type KubeApi, unlessNotFound } from "@pi-controller/kube";
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import type { DeploymentsContext, MeshCluster } from "../ports.ts";
+import type { LiveChild } from "../runtime/children.ts";
+import { listClaims } from "../volumes/volume-claims.ts";
+import { type ClusterInspection, inspectCluster } from "./cluster-procedure.ts";
+import type { PlanCluster } from "./facts.ts";
+
+const ANSWER_WITHIN_MS = 10_000;
+const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
+
+interface PersistentVolume {
+  readonly spec: {
+    readonly nodeAffinity?: {
+      readonly required?: {
+        readonly nodeSelectorTerms: readonly {
+          readonly matchExpressions?: readonly {
+            readonly key: string;
+            readonly values?: readonly string[];
+          }[];
+        }[];
+      };
+    };
+  };
+}
+
+/** Asks all live servers, because any of them may become the leader, and one of an earlier release does not know the request. */
+export async function askServers(
+  { calls, logger, nodes }: Pick<DeploymentsContext, "calls" | "logger" | "nodes">,
+  cluster: MeshCluster,
+  deployment: string,
+  call: CallContext,
+): Promise<Pick<PlanCluster, "inspection" | "outdatedServers">> {
+  const servers = cluster.nodes.filter(({ node, role }) => role === "server" && nodes.isAlive(node));
+  const outdated: string[] = [];
+  const answers = servers.map(async ({ kubeName, node }) => {
+    try {
+      const input = { node, cluster: cluster.id, deployment };
+      return await calls.call(inspectCluster, input, { ...call, timeoutMs: ANSWER_WITHIN_MS });
+    } catch (error) {
+      if (error instanceof MeshError && error.code === "UNIMPLEMENTED") outdated.push(kubeName);
+      else logger.info({ error, node }, "Failed to read a cluster's volumes");
+      return undefined;
+    }
+  });
+  const inspection = (await Promise.all(answers)).find((answer) => answer !== undefined);
+  return { inspection, outdatedServers: outdated.sort() };
+}
+
+/** Runs on a server. @throws KubeError */
+export async function readCluster(
+  kube: Pick<KubeApi, "get">,
+  deployment: string,
+): Promise<ClusterInspection> {
+  const list = async (path: string): Promise<readonly LiveChild[]> =>
+    (await kube.get<{ readonly items: readonly LiveChild[] }>(path)).items;
+  const [claims, storageClasses, ingressClasses] = await Promise.all([
+    listClaims(kube, deployment),
+    list("/apis/storage.k8s.io/v1/storageclasses"),
+    list("/apis/networking.k8s.io/v1/ingressclasses"),
+  ]);
+  const volumes = claims.flatMap(({ metadata, spec }) =>
+    // A claim that was never bound has no data.
+    spec?.volumeName ? [{ claim: metadata.name, volume: spec.volumeName }] : [],
+  );
+  return {
+    volumes: await Promise.all(
+      volumes.map(async ({ claim, volume }) => ({ claim, node: await nodeOfVolume(kube, volume) })),
+    ),
+    hasDefaultStorageClass: storageClasses.some(
+      ({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true",
+    ),
+    hasIngressClass: ingressClasses.length > 0,
+  };
+}
+
+async function nodeOfVolume(kube: Pick<KubeApi, "get">, name: string): Promise<string | null> {
+  const volume = await kube.get<PersistentVolume>(`/api/v1/persistentvolumes/${name}`).catch(unlessNotFound);
+  const [node = null, ...others] = (volume?.spec.nodeAffinity?.required?.nodeSelectorTerms ?? [])
+    .flatMap(({ matchExpressions = [] }) => matchExpressions)
+    .flatMap(({ key, values = [] }) => (key === "kubernetes.io/hostname" ? values : []));
+  return others.length === 0 ? node : null;
+}

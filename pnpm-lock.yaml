@@ -983,6 +983,9 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/hosts':
+        specifier: workspace:*
+        version: link:../../core/hosts
       '@pi-controller/operations':
         specifier: workspace:*
         version: link:../../core/operations
@@ -995,6 +998,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../../core/schema
+      '@pi-controller/trust':
+        specifier: workspace:*
+        version: link:../../core/trust
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -1842,6 +1848,9 @@ importers:
       '@pi-controller/alerts':
         specifier: workspace:*
         version: link:../packages/features/alerts
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../packages/features/apps
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../packages/features/backups
@@ -2016,6 +2025,9 @@ importers:
       '@pi-controller/alerts':
         specifier: workspace:*
         version: link:../packages/features/alerts
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../packages/features/apps
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../packages/features/backups

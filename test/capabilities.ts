@@ -167,6 +167,7 @@ function programMissing(program: string, debianPackage: string): string | undefi
 
 /** What some tests need; the rest run on any machine. */
 export const capabilities = {
+  caddy: { name: "Caddy", missing: programMissing("caddy", "caddy") },
   nginx: { name: "nginx", missing: programMissing("nginx", "nginx-light") },
   browser: {
     name: "browser",

@@ -60,6 +60,8 @@ const instanceReportSchema = z.object({
   services: z.array(serviceStatusSchema).max(100),
   /** Caddy's HTTPS port; null while it does not serve the app. */
   proxyPort: portSchema.nullable(),
+  /** The port from which Caddy redirects plain HTTP; null if there is none. */
+  redirectPort: portSchema.nullable(),
   backupProblem: problemSchema,
 });
 export type InstanceReport = z.infer<typeof instanceReportSchema>;

@@ -42,13 +42,21 @@ export const logsInput = app.extend({
   limit: z.int().min(1).max(1_000),
 });
 
-/** `setAppRoute`: adds an app to Caddy, or removes it if it has no hosts. */
-export const routeInput = app.extend({
-  httpsPort: portSchema,
-  redirectsHttp: z.boolean(),
+/** `setAppProxyPorts`. Caddy redirects from `http`, unless it is null. */
+export const proxyPortsInput = z.strictObject({ https: portSchema, http: portSchema.nullable() });
+export type ProxyPorts = z.infer<typeof proxyPortsInput>;
+
+const routeSchema = app.extend({
   upstream: z.strictObject({ loopbackPort: portSchema, scheme: webSchema.shape.scheme }),
-  hosts: z.array(z.strictObject({ host: hostNameSchema, certificate: pemSchema, key: pemSchema })).max(2),
+  hosts: z
+    .array(z.strictObject({ host: hostNameSchema, certificate: pemSchema, key: pemSchema }))
+    .min(1)
+    .max(2),
 });
+export type AppRoute = z.infer<typeof routeSchema>;
+
+/** `setAppRoute` */
+export const routeInput = z.strictObject({ ports: proxyPortsInput, route: routeSchema });
 
 /** A repository at a keeper's transfer port. */
 const repositorySchema = z.strictObject({

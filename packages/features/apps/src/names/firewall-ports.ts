@@ -1,0 +1,30 @@
+import type { Documents } from "@pi-controller/document";
+import { isLoopback } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { appsCollection, instanceReportsCollection } from "../records.ts";
+
+/**
+ * Tells the firewall about apps. It reads stored reports, so that no port closes while the peer restarts.
+ *
+ * @param transferPort open in any mesh with apps, since any node may become a keeper or a move's destination
+ */
+export function firewallPorts(documents: Pick<Documents, "mesh" | "node" | "own">, transferPort: number) {
+  return {
+    ownPorts(): { proxy: number[]; transfer: number | null } {
+      const reports = documents.own.collection(instanceReportsCollection).all();
+      const proxy = reports.flatMap(({ proxyPort, redirectPort }) => [proxyPort, redirectPort]);
+      const hasApps = documents.mesh.collection(appsCollection).all().length > 0;
+      return {
+        proxy: [...new Set(proxy.filter((port) => port !== null))].sort((one, other) => one - other),
+        transfer: hasApps ? transferPort : null,
+      };
+    },
+    publishedPorts(node: NodeId): string[] {
+      const reports = documents.node(node).collection(instanceReportsCollection).all();
+      const ports = reports
+        .flatMap(({ services }) => services.flatMap((service) => service.ports))
+        .filter(({ address, published }) => published !== null && !isLoopback(address));
+      return [...new Set(ports.map(({ protocol, published }) => `${published}/${protocol}`))];
+    },
+  };
+}

@@ -9,6 +9,7 @@ import { waitFor } from "../support/wait.ts";
 import { describeAppsPage } from "./describe-apps-page.ts";
 import { describeCalls } from "./describe-calls.ts";
 import { describeRollouts } from "./describe-rollouts.ts";
+import { describeVolumes } from "./describe-volumes.ts";
 
 const PATIENTLY = { withinMs: 240_000, everyMs: 2_000 };
 
@@ -140,4 +141,5 @@ describe.skipIf(skip)("apps on two clusters", () => {
   });
 
   describeRollouts(() => clusters);
+  describeVolumes(() => clusters);
 });

@@ -5,10 +5,12 @@ import {
   type ClassRuntimeSpec,
   type ClassRuntimeStatus,
   currentStatus,
+  deleteVolumes,
   type LiveChild,
   objectName,
   RUNTIME_LABEL,
   type RuntimeExtension,
+  retainVolumes,
   runtimePath,
 } from "@pi-controller/deployments/testing";
 import { KubeClient, parseKubeconfig, unlessConflict, unlessNotFound } from "@pi-controller/kube";
@@ -32,6 +34,8 @@ const COLLECTIONS = {
   hpa: "/apis/autoscaling/v2/namespaces/apps/horizontalpodautoscalers",
   budget: "/apis/policy/v1/namespaces/apps/poddisruptionbudgets",
   claims: "/apis/resource.k8s.io/v1/namespaces/apps/resourceclaimtemplates",
+  ingress: "/apis/networking.k8s.io/v1/namespaces/apps/ingresses",
+  volumes: "/api/v1/namespaces/apps/persistentvolumeclaims",
   knative: "/apis/serving.knative.dev/v1/namespaces/apps/services",
 } as const;
 type Kind = keyof typeof COLLECTIONS;
@@ -154,6 +158,34 @@ describe.skipIf(isSkipped)("the operator on a real control plane", () => {
       /Degraded +0\/2 +1 +Unschedulable/,
     );
     await restartLeader();
+  });
+
+  it("adds a volume and a host to a running function, and keeps only the volume when they are removed", async () => {
+    await put("notes", webSpec());
+    await expectChild("deployment", "notes", { spec: { strategy: { type: "RollingUpdate" } } });
+    await put(
+      "notes",
+      webSpec({ volumes: [{ name: "data", path: "/data", size: "1Gi" }], host: "notes.example" }),
+    );
+    await expectChild("deployment", "notes", { spec: { strategy: { type: "Recreate" } } });
+    await expectChild("ingress", "notes", { spec: { rules: [{ host: "notes.example" }] } });
+    await put("notes", webSpec());
+    await expectChild("deployment", "notes", { spec: { strategy: { type: "RollingUpdate" } } });
+    await expect.poll(() => child("ingress", "notes"), POLL).toBeUndefined();
+    expect(await childrenOf("volumes", "notes")).toHaveLength(1);
+  });
+
+  it("deletes a volume only for a deletion that is not older than its retention", async () => {
+    const runtime = await put("kept", webSpec({ volumes: [{ name: "data", path: "/data", size: "1Gi" }] }));
+    await expectChild("deployment", "kept");
+    await kube.delete(runtimePath(runtime.metadata));
+    await expect.poll(() => child("deployment", "kept"), POLL).toBeUndefined();
+    await retainVolumes(kube, "kept", 2);
+    await deleteVolumes(kube, "kept", 1);
+    const claims = await childrenOf("volumes", "kept");
+    expect(claims.map(({ metadata }) => metadata.deletionTimestamp)).toEqual([undefined]);
+    await deleteVolumes(kube, "kept", 2);
+    await expect.poll(() => childrenOf("volumes", "kept"), POLL).toEqual([]);
   });
 
   it("rejects an invalid spec", async () => {

@@ -19,6 +19,7 @@ import { RevisionsPanel } from "./revisions-panel.tsx";
 import { ScalingPanel } from "./scaling-panel.tsx";
 import { requirementTexts } from "./texts.ts";
 import { UnitsPanel } from "./units-panel.tsx";
+import { VolumesPanel } from "./volumes-panel.tsx";
 
 export function DeploymentPage({ id }: { readonly id: string }) {
   const changes = useAppChanges();
@@ -66,12 +67,20 @@ function Details({
         </div>
       </div>
       <p class={status.rollout === "rolled-back" ? "warning" : "muted"}>{status.summary}</p>
+      {status.urls?.map((url) => (
+        <p key={url}>
+          <a href={url} target="_blank" rel="noreferrer">
+            Open {url}
+          </a>
+        </p>
+      ))}
       <UnitsPanel units={status.units} />
       {may("list", "workloads") && <PodsPanel id={id} />}
       <div class="columns">
         <About deployment={deployment} />
         {may("create", "calls", id) && <CallPanel deployment={deployment} />}
       </div>
+      <VolumesPanel deployment={deployment} />
       {revision !== null && <ScalingPanel units={status.units} />}
       {plan !== null && (
         <Panel title="Plan" manual="reference/deployment-plans">

@@ -97,8 +97,16 @@ export async function waitForDeployment(mesh: Mesh, id: string, forMs: number): 
 }
 
 function deploymentResult({ id, status }: DeploymentSummary): object {
-  const { isSettled, rollout, state, summary, units } = status;
-  return { name: id, state, rollout, summary, next: isSettled ? undefined : WAIT_HINT, clusters: units };
+  const { isSettled, rollout, state, summary, units, urls } = status;
+  return {
+    name: id,
+    state,
+    rollout,
+    summary,
+    next: isSettled ? undefined : WAIT_HINT,
+    clusters: units,
+    urls,
+  };
 }
 
 function started(deployments: readonly AppliedDeployment[]): object {

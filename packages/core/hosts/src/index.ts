@@ -2,7 +2,7 @@ export { explainAptFailure, runApt } from "./actions/apt-failure.ts";
 export * from "./actions/folders.ts";
 export * from "./actions/inhibitors.ts";
 export { memoryCgroupState } from "./actions/memory-cgroup.ts";
-export { findBusyPorts } from "./actions/network-facts.ts";
+export { findBusyPorts, findSockets } from "./actions/network-facts.ts";
 export { runChecked, withoutSecrets } from "./actions/run-checked.ts";
 export * from "./actions/systemd.ts";
 export * from "./argument-types.ts";

@@ -1,4 +1,4 @@
-import type { RootAccess } from "../root-access.ts";
+import type { RootAccess, UnprivilegedAccess } from "../root-access.ts";
 import { runChecked } from "./run-checked.ts";
 
 /** The folder that mkfs creates at the top of an otherwise empty disk. */
@@ -16,4 +16,11 @@ export async function listFolder(access: RootAccess, folder: string): Promise<re
 /** Removes the folders that are empty, in the given order. Mount points and symbolic links stay. */
 export async function removeEmptyFolders(access: RootAccess, folders: readonly string[]): Promise<void> {
   await access.run("rmdir", ["--ignore-fail-on-non-empty", ...folders]);
+}
+
+/** Whether root owns a file or folder, and nobody else may change it. */
+export async function isWritableOnlyByRoot(access: UnprivilegedAccess, path: string): Promise<boolean> {
+  const { stdout } = await access.run("stat", ["--dereference", "--format=%u %a", path]);
+  const [owner, mode = ""] = stdout.trim().split(" ");
+  return owner === "0" && (Number.parseInt(mode, 8) & 0o022) === 0;
 }

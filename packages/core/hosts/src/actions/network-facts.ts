@@ -68,6 +68,14 @@ export async function findListeners(access: RootAccess): Promise<readonly Listen
   return [...found.values()].toSorted((one, other) => one.port - other.port);
 }
 
+/** Finds all listening sockets, including those on loopback addresses. An address is empty if it stands for all. */
+export async function findSockets(access: RootAccess): Promise<readonly ListeningLine[]> {
+  return (await listeningLines(access)).map((line) => ({
+    ...line,
+    address: line.address.replaceAll(/%.*|[[\]]/g, "").replace(/^(?:\*|0\.0\.0\.0|::)$/, ""),
+  }));
+}
+
 interface ListeningLine extends Listener {
   readonly address: string;
 }

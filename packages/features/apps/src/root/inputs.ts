@@ -23,8 +23,19 @@ const tokenSchema = z.string().regex(/^[\w-]{43}$/, "must be 32 bytes in base64u
 /** `stageAppFiles`: stores files outside the project's folder. A revision may take several requests. */
 export const stageInput = revision.extend({ files: z.array(appFileSchema).max(MAX_APP_FILES) });
 
+/** `unstageAppFiles` */
+export const revisionInput = revision;
+
 /** `resolveApp`: runs `docker compose config` on staged files, in the sandbox. Its result contains secrets. */
 export const resolveInput = revision.extend(projectSchema.shape);
+export type Revision = z.infer<typeof resolveInput>;
+
+/** `inspectAppNode`: the paths and images to look for. */
+export const nodeInput = z.strictObject({
+  paths: z.array(z.string().startsWith("/").max(1_024)).max(256).default([]),
+  images: z.array(imageSchema).max(100).default([]),
+});
+export type NodeQuery = z.infer<typeof nodeInput>;
 
 /**
  * `setAppMode`: stored on disk, so that the boot unit obeys it. Only an `active` copy has an open gate. A `held` one waits
@@ -34,11 +45,16 @@ export const modeInput = app.extend({
   copy: ulidSchema,
   mode: z.enum(["active", "stopped", "held", "fenced"]),
 });
+export type ModeChange = z.infer<typeof modeInput>;
+export type AppMode = ModeChange["mode"];
+export type LogQuery = z.infer<typeof logsInput>;
 
 /** `readAppLogs` */
 export const logsInput = app.extend({
   service: serviceNameSchema.optional(),
   since: timestampSchema.optional(),
+  /** The `time` of the last line that the caller has. */
+  after: timestampSchema.optional(),
   limit: z.int().min(1).max(1_000),
 });
 
@@ -72,7 +88,14 @@ const kind = <Kind extends string>(name: Kind) => ({ kind: z.literal(name) });
 
 const taskSchema = z.discriminatedUnion("kind", [
   z.strictObject(kind("setup")),
-  z.strictObject({ ...kind("pull"), images: z.array(imageSchema).max(100) }),
+  z.strictObject({
+    ...kind("pull"),
+    images: z.array(imageSchema).max(100),
+    // By image, for those that a service wants for another platform than the node's.
+    platforms: z
+      .record(imageSchema, z.string().regex(/^\w+(\/[\w.]+){0,2}$/, "must be a platform"))
+      .optional(),
+  }),
   // Writes a staged revision and its override into the project's folder, and starts nothing.
   resolveInput.extend({
     ...kind("install"),
@@ -81,7 +104,13 @@ const taskSchema = z.discriminatedUnion("kind", [
     web: webSchema.extend({ loopbackPort: portSchema }).nullable(),
     avoidNetworks: z.array(z.cidrv4()).max(64),
   }),
-  app.extend({ ...kind("up"), waitSeconds: z.int().min(0).max(3_600) }),
+  app.extend({
+    ...kind("up"),
+    // Zero does not wait for health.
+    waitSeconds: z.int().min(0).max(3_600),
+    // How long a service without a health check must run without a restart.
+    settleSeconds: z.int().min(0).max(600).optional(),
+  }),
   app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("remove"), deleteData: z.boolean() }),
   z.strictObject(kind("prune-images")),
@@ -103,6 +132,7 @@ const taskSchema = z.discriminatedUnion("kind", [
   withRepository.extend({ ...kind("restore"), snapshot: snapshotIdSchema, kept: ulidSchema }),
 ]);
 export type AppTask = z.infer<typeof taskSchema>;
+export type InstallTask = Extract<AppTask, { readonly kind: "install" }>;
 
 /** `startAppTask`: does nothing if a task with this id is running or has succeeded. `readAppTask` and `cancelAppTask` take the id. */
 export const taskInput = z.strictObject({ id: ulidSchema, task: taskSchema });

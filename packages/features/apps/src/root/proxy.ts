@@ -11,13 +11,15 @@ import {
 import { MeshError } from "@pi-controller/schema";
 import { HTTP_PORT, HTTPS_PORTS } from "../names/proxy-ports.ts";
 import type { AppRoute, ProxyPorts } from "./inputs.ts";
+import { readJson } from "./json-files.ts";
+import { APPS_FOLDER } from "./places.ts";
 import { type Proxy, proxyConfig } from "./proxy-config.ts";
 
 const UNIT = "pi-controller-proxy.service";
 const UNIT_FILE = `${UNIT_FOLDER}/${UNIT}`;
 const RUNTIME_NAME = "pi-controller-proxy";
 const RUNTIME_FOLDER = `/run/${RUNTIME_NAME}`;
-const FOLDER = "/var/lib/pi-controller-apps/.proxy";
+const FOLDER = `${APPS_FOLDER}/.proxy`;
 const STATE_FILE = `${FOLDER}/routes.json`;
 const CONFIG_FILE = `${FOLDER}/caddy.json`;
 /** Below the limit of `RootAccess.read`. Enough for about 300 apps. */
@@ -125,7 +127,8 @@ export async function removeAppRoute(access: RootAccess, { app }: { readonly app
   await access.write(STATE_FILE, JSON.stringify(after), 0o600);
 }
 
-async function removeProxy(access: RootAccess): Promise<void> {
+/** Removes Caddy with all routes and keys. */
+export async function removeProxy(access: RootAccess): Promise<void> {
   await removeUnit(access, UNIT);
   await access.remove(FOLDER);
 }
@@ -162,9 +165,8 @@ async function reload(access: RootAccess): Promise<void> {
   await runChecked(access, "caddy", ["reload", "--config", CONFIG_FILE]);
 }
 
-async function readState(access: RootAccess): Promise<Proxy | undefined> {
-  const text = await access.read(STATE_FILE);
-  return text === undefined ? undefined : (JSON.parse(text) as Proxy);
+function readState(access: RootAccess): Promise<Proxy | undefined> {
+  return readJson(access, STATE_FILE);
 }
 
 async function isActive(access: RootAccess): Promise<boolean> {

@@ -1,4 +1,4 @@
-import { memoryCgroupState, type UnprivilegedAccess } from "@pi-controller/hosts";
+import { isWritableOnlyByRoot, memoryCgroupState, type UnprivilegedAccess } from "@pi-controller/hosts";
 import { SETTINGS_FILE } from "./places.ts";
 import { CRUN, PODMAN } from "./podman.ts";
 
@@ -15,7 +15,5 @@ export async function allowsRoot(access: UnprivilegedAccess): Promise<boolean> {
   // Asked for every job, and on most nodes there is no such file.
   if (!(await access.exists(SETTINGS_FILE))) return false;
   if (!/^allow-root:[ \t]+true[ \t]*(#.*)?$/m.test((await access.read(SETTINGS_FILE)) ?? "")) return false;
-  const { stdout } = await access.run("stat", ["--dereference", "--format=%u %a", SETTINGS_FILE]);
-  const [owner, mode = ""] = stdout.trim().split(" ");
-  return owner === "0" && (Number.parseInt(mode, 8) & 0o022) === 0;
+  return isWritableOnlyByRoot(access, SETTINGS_FILE);
 }

@@ -1,0 +1,81 @@
+// Reads the output of `docker container inspect`.
+import type { PublishedPort } from "../contract/index.ts";
+import { APP_LABEL, IMAGE_LABEL } from "./places.ts";
+import type { ContainerStatus } from "./results.ts";
+
+type PortMap = Readonly<
+  Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>
+>;
+
+export interface ContainerDescription {
+  readonly Id: string;
+  readonly Name: string;
+  readonly Image: string;
+  readonly RestartCount: number;
+  readonly Config: { readonly Image: string; readonly Labels: Readonly<Record<string, string>> | null };
+  readonly State: {
+    readonly Status: ContainerStatus["state"] | "removing" | "dead";
+    readonly ExitCode: number;
+    readonly OOMKilled: boolean;
+    readonly StartedAt: string;
+    readonly Health?: { readonly Status: ContainerStatus["health"] };
+  };
+  readonly HostConfig: {
+    readonly PortBindings: PortMap | null;
+    readonly RestartPolicy: { readonly Name: string };
+  };
+  readonly NetworkSettings: { readonly Ports: PortMap | null };
+}
+
+export function statusOf(container: ContainerDescription): ContainerStatus {
+  const { Config, HostConfig, NetworkSettings, State } = container;
+  const labels = Config.Labels ?? {};
+  const state = State.Status === "removing" || State.Status === "dead" ? "exited" : State.Status;
+  // Such as `db:service_healthy:false,cache:service_started:false`.
+  const dependencies = labels["com.docker.compose.depends_on"]?.match(/(?<=^|,)[^:,]+/g) ?? [];
+  return {
+    id: container.Id,
+    name: container.Name.replace(/^\//, ""),
+    app: labels[APP_LABEL] ?? null,
+    project: labels["com.docker.compose.project"] ?? null,
+    service: labels["com.docker.compose.service"] ?? null,
+    dependencies,
+    image: labels[IMAGE_LABEL] ?? Config.Image,
+    imageId: container.Image,
+    state,
+    // Docker calls every stopped container unhealthy.
+    health: state === "running" ? (State.Health?.Status ?? "none") : "none",
+    exitCode: state === "exited" || state === "restarting" ? State.ExitCode : null,
+    isOutOfMemory: State.OOMKilled,
+    restartsOnFailure: !["", "no"].includes(HostConfig.RestartPolicy.Name),
+    restarts: container.RestartCount,
+    startedAt: State.StartedAt,
+    ports: portsOf((state === "running" ? NetworkSettings.Ports : HostConfig.PortBindings) ?? {}),
+  };
+}
+
+function portsOf(map: PortMap): readonly PublishedPort[] {
+  const ports = Object.entries(map).flatMap(([key, bindings]) => {
+    const [target, protocol = "tcp"] = key.split("/");
+    return (bindings ?? []).map(({ HostIp, HostPort }) => ({
+      address: HostIp === "0.0.0.0" || HostIp === "::" ? "" : HostIp,
+      published: Number(HostPort) || null,
+      target: Number(target),
+      protocol: protocol as PublishedPort["protocol"],
+    }));
+  });
+  // A port for all addresses appears once for IPv4 and once for IPv6.
+  return [...new Map(ports.map((port) => [JSON.stringify(port), port])).values()];
+}
+
+/** Groups containers so that each group can stop once the groups before it have: a database stops after its clients. */
+export function inStopOrder<Container extends Pick<ContainerStatus, "service" | "dependencies">>(
+  containers: readonly Container[],
+): readonly (readonly Container[])[] {
+  if (containers.length === 0) return [];
+  const needed = new Set<string | null>(containers.flatMap(({ dependencies }) => dependencies));
+  const first = containers.filter(({ service }) => !needed.has(service));
+  // Containers of different revisions can form a cycle.
+  if (first.length === 0) return [containers];
+  return [first, ...inStopOrder(containers.filter(({ service }) => needed.has(service)))];
+}

@@ -1,0 +1,54 @@
+// Decides whether an app's containers can start. Each mounts the app's gate, so Docker cannot start it without one.
+import { type RootAccess, removeUnit, runChecked } from "@pi-controller/hosts";
+import { stopApp, takeDown } from "./containers.ts";
+import type { ModeChange } from "./inputs.ts";
+import { requireAllowed } from "./permission.ts";
+import { BOOT_SERVICE, BOOT_TIMER, placesOf } from "./places.ts";
+import { removeProxy } from "./proxy.ts";
+import { createAppFolder, listApps, readMode, writeMode } from "./state.ts";
+
+/**
+ * Stores the mode, and then opens the gate or stops the app. It starts nothing: an `up` task does that.
+ *
+ * @throws MeshError PERMISSION_DENIED for `active`, unless the node allows apps
+ */
+export async function setMode(access: RootAccess, { app, copy, mode }: ModeChange): Promise<void> {
+  if (mode === "active") await requireAllowed(access);
+  await createAppFolder(access, app);
+  await writeMode(access, app, { copy, mode });
+  if (mode === "active") return openGate(access, app);
+  await closeGate(access, app);
+  await (mode === "fenced" ? takeDown(access, app) : stopApp(access, app));
+}
+
+export async function fence(access: RootAccess, app: string): Promise<void> {
+  const stored = await readMode(access, app);
+  if (stored !== undefined) await setMode(access, { app, copy: stored.copy, mode: "fenced" });
+}
+
+/** Stops all apps for good, and keeps their data. */
+export async function fenceAll(access: RootAccess): Promise<void> {
+  for (const app of await listApps(access)) await fence(access, app);
+  await removeProxy(access);
+  await removeUnit(access, BOOT_SERVICE);
+  await removeUnit(access, BOOT_TIMER);
+}
+
+/** Opens the gate of an active copy that the peer has not decided about since the boot. @returns whether it did */
+export async function openUndecidedGate(access: RootAccess, app: string): Promise<boolean> {
+  const isActive = async (): Promise<boolean> => (await readMode(access, app))?.mode === "active";
+  if ((await access.exists(placesOf(app).gate)) || !(await isActive())) return false;
+  await openGate(access, app);
+  // The helper may have changed the mode meanwhile.
+  if (await isActive()) return true;
+  await closeGate(access, app);
+  return false;
+}
+
+async function openGate(access: RootAccess, app: string): Promise<void> {
+  await runChecked(access, "mkdir", ["--parents", placesOf(app).gate]);
+}
+
+function closeGate(access: RootAccess, app: string): Promise<void> {
+  return access.remove(placesOf(app).gate);
+}

@@ -1,0 +1,141 @@
+// Fetches images, and remembers them so that no others are ever pruned.
+import { listFolder, type RootAccess, runChecked, type SourceFile } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import { docker, inspect, list } from "./docker.ts";
+import { addDockerManifest } from "./image-archive.ts";
+import { readJson, writeJson } from "./json-files.ts";
+import { requireAllowed } from "./permission.ts";
+import { APPS_FOLDER, IMAGES_FOLDER } from "./places.ts";
+import type { LocalImage } from "./results.ts";
+import { listInstallations } from "./state.ts";
+import type { TaskContext, TaskOf } from "./task-context.ts";
+
+const PULL_TIMEOUT_MS = 3 * 3_600_000;
+/** Shorter than the time for which the peer waits for the helper. */
+const LOAD_TIMEOUT_MS = 780_000;
+/** An operation fetches images before it installs them, and may move data in between. */
+const UNUSED_GRACE_MS = 6 * 3_600_000;
+const ARCHIVE = `${IMAGES_FOLDER}/upload.tar`;
+
+interface ImageDescription {
+  readonly Id: string;
+  readonly RepoDigests: readonly string[] | null;
+  readonly Os: string;
+  readonly Architecture: string;
+  readonly Config: { readonly Volumes?: object | null; readonly ExposedPorts?: object | null } | null;
+}
+
+interface FetchedImage {
+  /** Null once an installation has used it. */
+  readonly fetchedAtMs: number | null;
+}
+
+export async function describeImage(
+  access: RootAccess,
+  reference: string,
+): Promise<ImageDescription | undefined> {
+  return (await inspect<ImageDescription>(access, "image", [reference]))[0];
+}
+
+export async function findImage(access: RootAccess, reference: string): Promise<LocalImage | undefined> {
+  const image = await describeImage(access, reference);
+  if (image === undefined) return undefined;
+  const repository = reference
+    .replace(/@.*/, "")
+    .replace(/:[^/]*$/, "")
+    .replace(/^docker\.io\/(?:library\/)?/, "");
+  const pinned = image.RepoDigests?.find((name) => name.startsWith(`${repository}@`)) ?? null;
+  const exposed = Object.keys(image.Config?.ExposedPorts ?? {}).filter((port) => port.endsWith("/tcp"));
+  return {
+    reference,
+    id: image.Id,
+    pinned,
+    exposedPorts: exposed.map((port) => Number.parseInt(port, 10)),
+    platform: `${image.Os}/${image.Architecture}`,
+  };
+}
+
+/** Pulls each image, even if Docker has one of that name. @throws MeshError with Docker's reason */
+export async function pull(
+  context: TaskContext,
+  { images, platforms = {} }: TaskOf<"pull">,
+): Promise<LocalImage[]> {
+  const { access, clock, progress } = context;
+  const pulled: LocalImage[] = [];
+  for (const reference of images) {
+    await progress(`Pulling ${reference}`);
+    const flags = platforms[reference] === undefined ? [] : [`--platform=${platforms[reference]}`];
+    const before = await list(access, "image");
+    await docker(access, ["pull", "--quiet", ...flags, "--", reference], PULL_TIMEOUT_MS).catch(
+      (error: unknown) => {
+        throw error instanceof MeshError
+          ? new MeshError(error.code, `Cannot pull ${reference}: ${error.message}`)
+          : error;
+      },
+    );
+    pulled.push(await remember(access, reference, before, clock.now()));
+  }
+  return pulled;
+}
+
+/** Loads an archive of the mesh's image store. The image gets no name, so its `reference` is its id. @throws MeshError with Docker's reason */
+export async function loadImage(access: RootAccess, archive: SourceFile, nowMs: number): Promise<LocalImage> {
+  await requireAllowed(access);
+  const before = await list(access, "image");
+  await createImagesFolder(access);
+  try {
+    await access.copyIn(archive, ARCHIVE, 0o600);
+    await addDockerManifest(access, ARCHIVE);
+    const output = await docker(access, ["load", "--quiet", `--input=${ARCHIVE}`], LOAD_TIMEOUT_MS);
+    const reference = /^Loaded image(?: ID)?: (\S+)/m.exec(output)?.[1];
+    if (reference === undefined)
+      throw new MeshError("INVALID_ARGUMENT", "Docker found no image in the archive");
+    return await remember(access, reference, before, nowMs);
+  } finally {
+    await access.remove(ARCHIVE);
+  }
+}
+
+async function remember(
+  access: RootAccess,
+  reference: string,
+  before: readonly string[],
+  fetchedAtMs: number,
+): Promise<LocalImage> {
+  const image = await findImage(access, reference);
+  if (image === undefined)
+    throw new MeshError("ABORTED", `Image ${reference} was removed right after it arrived`);
+  const path = `${IMAGES_FOLDER}/${image.id}`;
+  if (!before.includes(image.id) || (await access.exists(path))) {
+    await createImagesFolder(access);
+    await writeJson(access, path, { fetchedAtMs } satisfies FetchedImage);
+  }
+  return image;
+}
+
+async function createImagesFolder(access: RootAccess): Promise<void> {
+  await runChecked(access, "install", ["--directory", "--mode=0700", APPS_FOLDER, IMAGES_FOLDER]);
+}
+
+/** Removes the fetched images that neither an installation nor its predecessor uses. @returns their ids */
+export async function pruneImages({ access, clock }: TaskContext): Promise<string[]> {
+  const used = (await listInstallations(access)).flatMap(({ imageIds, previous }) =>
+    [imageIds, previous?.imageIds ?? {}].flatMap((ids) => Object.values(ids)),
+  );
+  const removed: string[] = [];
+  for (const id of await listFolder(access, IMAGES_FOLDER)) {
+    const path = `${IMAGES_FOLDER}/${id}`;
+    if (!/^sha256:[0-9a-f]{64}$/.test(id)) continue;
+    const fetchedAtMs = (await readJson<FetchedImage>(access, path))?.fetchedAtMs ?? null;
+    if (used.includes(id)) {
+      if (fetchedAtMs !== null) await writeJson(access, path, { fetchedAtMs: null } satisfies FetchedImage);
+    } else if (fetchedAtMs === null || Math.abs(clock.now() - fetchedAtMs) >= UNUSED_GRACE_MS) {
+      // Docker refuses if a container uses it, or somebody has given it another name.
+      await access.run("docker", ["image", "rm", id], { timeoutMs: LOAD_TIMEOUT_MS });
+      if ((await describeImage(access, id)) !== undefined) continue;
+      await access.remove(path);
+      removed.push(id);
+    }
+  }
+  return removed;
+}

@@ -1,0 +1,130 @@
+import { isDeepStrictEqual } from "node:util";
+import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import { listContainers } from "./containers.ts";
+import { inspect, linesOf, list } from "./docker.ts";
+import { describeImage } from "./images.ts";
+import type { InstallTask } from "./inputs.ts";
+import { readJson, writeJson } from "./json-files.ts";
+import { type ComposeConfig, createOverride, networksWithoutSubnet, type OverrideInput } from "./override.ts";
+import { placesOf } from "./places.ts";
+import { removeOtherRevisions, storeRevision, updateProject } from "./project-files.ts";
+import type { Installation } from "./results.ts";
+import { resolveApp } from "./sandbox.ts";
+import { createAppFolder, listInstallations, readInstallation, readMode, writeMode } from "./state.ts";
+import { chooseSubnet, isIpv4Network, listRoutes } from "./subnets.ts";
+import type { TaskContext } from "./task-context.ts";
+
+interface NetworkDescription {
+  readonly Name: string;
+  readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };
+}
+
+/**
+ * Writes a revision and its override, and starts nothing. A new app is `held`; any other keeps its mode.
+ *
+ * @throws MeshError before it changes anything, if Compose refuses the files, an image is missing or the name is taken
+ */
+export async function install({ access }: TaskContext, task: InstallTask): Promise<Installation> {
+  const { avoidNetworks, kind: _kind, ...settings } = task;
+  const { app, copy, digest, web } = task;
+  const resolved = await resolveApp(access, task);
+  if (resolved.config === null)
+    throw new MeshError("INVALID_ARGUMENT", linesOf(resolved.messages).at(-1) ?? "");
+  const config = JSON.parse(resolved.config) as ComposeConfig;
+  const foreign = (await listContainers(access)).find(
+    (container) => container.project === app && !container.app,
+  );
+  if (foreign !== undefined) {
+    const message = `This node already has a Compose project ${app}, with the container ${foreign.name}`;
+    throw new MeshError("FAILED_PRECONDITION", message);
+  }
+  const last = await readInstallation(access, app);
+  const images = await findImages(access, config, task);
+  const subnets = await chooseSubnets(access, config, avoidNetworks, last);
+  const { file, upstreamPort, volumes } = createOverride({ app, config, images, subnets, web });
+  const imageIds = Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id]));
+  const previous = previousOf(last, { digest, imageIds });
+  const installation: Installation = { ...settings, imageIds, volumes, subnets, upstreamPort, previous };
+
+  const places = placesOf(app);
+  await createAppFolder(access, app);
+  if ((await readMode(access, app)) === undefined) await writeMode(access, app, { copy, mode: "held" });
+  await storeRevision(access, app, digest);
+  await updateProject(
+    access,
+    app,
+    digest,
+    (last ?? (await readJson<Installation>(access, places.lastInstallation)))?.digest,
+  );
+  await runChecked(access, "ln", [
+    "--symbolic",
+    "--force",
+    "--no-target-directory",
+    places.gate,
+    places.gateLink,
+  ]);
+  await writeJson(access, places.override, file);
+  await writeJson(access, places.installation, installation);
+  await runChecked(access, "sync", [places.revisions, places.folder]);
+  await removeOtherRevisions(access, app, [digest, previous?.digest ?? digest]);
+  return installation;
+}
+
+function previousOf(
+  last: Installation | undefined,
+  next: Installation["previous"],
+): Installation["previous"] {
+  if (last === undefined) return null;
+  const version = { digest: last.digest, imageIds: last.imageIds };
+  return isDeepStrictEqual(version, next) ? last.previous : version;
+}
+
+async function findImages(
+  access: RootAccess,
+  { services }: ComposeConfig,
+  { images }: InstallTask,
+): Promise<OverrideInput["images"]> {
+  const found: Record<string, OverrideInput["images"][string]> = {};
+  for (const [service, { image }] of Object.entries(services)) {
+    const reference = images[service] ?? image;
+    const description = reference === undefined ? undefined : await describeImage(access, reference);
+    if (description === undefined) {
+      throw new MeshError("FAILED_PRECONDITION", `This node does not have the image of service ${service}`);
+    }
+    found[service] = { id: description.Id, volumes: Object.keys(description.Config?.Volumes ?? {}) };
+  }
+  return found;
+}
+
+/** A network keeps its subnet, because Docker cannot change that of an existing one. */
+async function chooseSubnets(
+  access: RootAccess,
+  config: ComposeConfig,
+  avoid: readonly string[],
+  last: Installation | undefined,
+): Promise<Installation["subnets"]> {
+  const existing = await inspect<NetworkDescription>(access, "network", await list(access, "network"));
+  const subnetsOf = ({ IPAM }: NetworkDescription): string[] =>
+    (IPAM.Config ?? []).flatMap(({ Subnet }) => Subnet ?? []);
+  const taken = [
+    ...avoid,
+    ...(await listRoutes(access)),
+    ...existing.flatMap(subnetsOf),
+    ...Object.values(config.networks ?? {}).flatMap(
+      ({ ipam }) => ipam?.config?.flatMap(({ subnet }) => subnet ?? []) ?? [],
+    ),
+    ...(await listInstallations(access)).flatMap(({ subnets }) => Object.values(subnets)),
+  ].filter(isIpv4Network);
+  const subnets: Record<string, string> = {};
+  for (const name of networksWithoutSubnet(config)) {
+    const current = existing
+      .filter(({ Name }) => Name === name)
+      .flatMap(subnetsOf)
+      .find(isIpv4Network);
+    const subnet = current ?? last?.subnets[name] ?? chooseSubnet(name, taken);
+    subnets[name] = subnet;
+    taken.push(subnet);
+  }
+  return subnets;
+}

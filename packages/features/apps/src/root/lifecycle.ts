@@ -1,0 +1,71 @@
+// The tasks that start and remove an app.
+import { runChecked } from "@pi-controller/hosts";
+import { sleep } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { installBootUnits } from "./boot.ts";
+import { listContainers, startApp } from "./containers.ts";
+import { dockerOn, list } from "./docker.ts";
+import { fence } from "./gate.ts";
+import { judgeApp } from "./health.ts";
+import { APP_LABEL, placesOf } from "./places.ts";
+import type { TaskContext, TaskOf } from "./task-context.ts";
+
+const POLL_MS = 250;
+const DELETE_TIMEOUT_MS = 3_600_000;
+
+/** @throws MeshError FAILED_PRECONDITION if a service fails, DEADLINE_EXCEEDED if it is not healthy in time */
+export async function up(
+  context: TaskContext,
+  { app, settleSeconds = 0, waitSeconds }: TaskOf<"up">,
+): Promise<void> {
+  const { access, clock, progress, signal } = context;
+  await installBootUnits(access);
+  if (waitSeconds === 0) return startApp(access, app);
+  const waitMs = (waitSeconds + settleSeconds) * 1_000;
+  const deadline = clock.monotonic() + waitMs;
+  const late = (reason: string): MeshError =>
+    new MeshError("DEADLINE_EXCEEDED", `App ${app} was not healthy within ${waitSeconds} s. ${reason}`);
+  await startApp(access, app, waitMs).catch((error: unknown) => {
+    const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
+    throw isLate ? late("Compose was still starting its services") : error;
+  });
+  const seen = new Map<
+    string,
+    { readonly restarts: number; readonly startedAt: string; readonly since: number }
+  >();
+  for (;;) {
+    const containers = await listContainers(access, app);
+    const now = clock.monotonic();
+    const observations = containers.map((container) => {
+      const { id, restarts, startedAt } = container;
+      const first = seen.get(id) ?? { restarts, startedAt, since: now };
+      const since = first.startedAt === startedAt ? first.since : now;
+      seen.set(id, { ...first, startedAt, since });
+      return { ...container, newRestarts: restarts - first.restarts, steadyMs: now - since };
+    });
+    // Stopped containers would pass for finished ones.
+    if (!(await access.exists(placesOf(app).gate))) throw new MeshError("ABORTED", `App ${app} was stopped`);
+    const verdict = judgeApp(observations, settleSeconds * 1_000);
+    if (verdict.state === "ready") return;
+    if (verdict.state === "failed") throw new MeshError("FAILED_PRECONDITION", verdict.reason);
+    if (now >= deadline) throw late(verdict.reason);
+    await progress(verdict.reason);
+    await sleep(clock, POLL_MS, signal);
+  }
+}
+
+/** Fences an app and forgets its installation. Installing the same name again finds the data, unless that is deleted. */
+export async function remove({ access }: TaskContext, { app, deleteData }: TaskOf<"remove">): Promise<void> {
+  const { folder, installation, lastInstallation } = placesOf(app);
+  await fence(access, app);
+  if (await access.exists(installation)) await runChecked(access, "mv", [installation, lastInstallation]);
+  if (!deleteData) return;
+  // Only those with our label: any other existed before the app.
+  await dockerOn(
+    access,
+    ["volume", "rm"],
+    await list(access, "volume", `${APP_LABEL}=${app}`),
+    DELETE_TIMEOUT_MS,
+  );
+  await runChecked(access, "rm", ["-rf", "--one-file-system", folder], { timeoutMs: DELETE_TIMEOUT_MS });
+}

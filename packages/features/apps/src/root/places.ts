@@ -1,0 +1,89 @@
+// Where apps are on a node. Names that start with a dot cannot collide with an app's.
+
+/** Only root can enter it. */
+export const APPS_FOLDER = "/var/lib/pi-controller-apps";
+/** Has a file for each image that was fetched for an app. */
+export const IMAGES_FOLDER = `${APPS_FOLDER}/.images`;
+/** In RAM, so every boot empties it. */
+export const LIVE_FOLDER = "/run/pi-controller-apps";
+export const STAGING_FOLDER = `${LIVE_FOLDER}/staged`;
+export const TASKS_FOLDER = `${LIVE_FOLDER}/tasks`;
+export const LOCKS_FOLDER = `${LIVE_FOLDER}/locks`;
+export const SETTINGS_FILE = "/etc/pi-controller/apps.yaml";
+export const BOOT_SERVICE = "pi-controller-apps-boot.service";
+export const BOOT_TIMER = "pi-controller-apps-boot.timer";
+
+/** The command line of `program.ts`. */
+export const APPS_PROGRAM: readonly string[] = [
+  ...["/usr/lib/pi-controller/node", "--max-semi-space-size=1", "--v8-pool-size=1"],
+  "/usr/lib/pi-controller/apps.mjs",
+];
+
+/** Names the app on its containers, networks and volumes. */
+export const APP_LABEL = "io.pi-controller.app";
+/** A container's image as the Compose file names it, before it was pinned. */
+export const IMAGE_LABEL = "io.pi-controller.image";
+
+export interface AppPlaces {
+  readonly folder: string;
+  /** The folder that relative mounts refer to. Containers may write to it, so nothing in it is trusted. */
+  readonly project: string;
+  readonly revisions: string;
+  readonly kept: string;
+  readonly mode: string;
+  readonly installation: string;
+  /** The installation of a removed app, which tells what the user has changed when the app comes back. */
+  readonly lastInstallation: string;
+  readonly override: string;
+  /** A folder that exists only while the app may run. */
+  readonly gate: string;
+  /** The symbolic link to `gate` that containers mount. */
+  readonly gateLink: string;
+}
+
+export function placesOf(app: string): AppPlaces {
+  const folder = `${APPS_FOLDER}/${app}`;
+  return {
+    folder,
+    project: `${folder}/project`,
+    revisions: `${folder}/revisions`,
+    kept: `${folder}/kept`,
+    mode: `${folder}/mode.json`,
+    installation: `${folder}/installation.json`,
+    lastInstallation: `${folder}/last-installation.json`,
+    override: `${folder}/override.json`,
+    gate: `${LIVE_FOLDER}/gates/${app}`,
+    gateLink: `${folder}/gate`,
+  };
+}
+
+/** The files of an installed revision, as the user sent them. */
+export function revisionFolder(app: string, digest: string): string {
+  return `${placesOf(app).revisions}/${digest}`;
+}
+
+/** The files of a revision that is only planned. */
+export function stagingFolder(app: string, digest: string): string {
+  return `${STAGING_FOLDER}/${app}.${digest}`;
+}
+
+export interface TaskPlaces {
+  readonly unit: string;
+  /** Only root can enter it. */
+  readonly folder: string;
+  /** May contain secrets, and is deleted as soon as the task has read it. */
+  readonly input: string;
+  readonly progress: string;
+  readonly outcome: string;
+}
+
+export function taskPlacesOf(id: string): TaskPlaces {
+  const folder = `${TASKS_FOLDER}/${id}`;
+  return {
+    unit: `pi-controller-app-task-${id}.service`,
+    folder,
+    input: `${folder}/input.json`,
+    progress: `${folder}/progress`,
+    outcome: `${folder}/outcome.json`,
+  };
+}

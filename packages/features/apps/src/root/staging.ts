@@ -1,0 +1,38 @@
+// Holds a revision's files in RAM until it is installed, so that planning leaves no secrets on a node's disk.
+import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import type { AppFile } from "../contract/index.ts";
+import { requireAllowed } from "./permission.ts";
+import { revisionFolder, STAGING_FOLDER, stagingFolder } from "./places.ts";
+
+const KEEP_STAGED_MINUTES = 24 * 60;
+/** `RootAccess` writes only text, and an app's files may be binary. */
+const DECODE = 'base64 --decode | install -D --mode="$1" /dev/stdin "$2"';
+
+interface RevisionName {
+  readonly app: string;
+  readonly digest: string;
+}
+
+export async function stageFiles(
+  access: RootAccess,
+  { app, digest, files }: RevisionName & { readonly files: readonly AppFile[] },
+): Promise<void> {
+  await requireAllowed(access);
+  await runChecked(access, "install", ["--directory", "--mode=0700", STAGING_FOLDER]);
+  const isOld = ["-mindepth", "1", "-maxdepth", "1", "-mmin", `+${KEEP_STAGED_MINUTES}`];
+  await access.run("find", [STAGING_FOLDER, ...isOld, "-exec", "rm", "-rf", "{}", "+"]);
+  for (const { content, isExecutable, path } of files) {
+    // Containers often run as other users than root. The parent folder keeps the node's users out.
+    const args = [isExecutable ? "0755" : "0644", `${stagingFolder(app, digest)}/${path}`];
+    await runChecked(access, "sh", ["-c", DECODE, "sh", ...args], { input: content });
+  }
+}
+
+/** The folder with a revision's files, installed or staged. @throws MeshError NOT_FOUND */
+export async function findFiles(access: RootAccess, { app, digest }: RevisionName): Promise<string> {
+  for (const folder of [revisionFolder(app, digest), stagingFolder(app, digest)]) {
+    if (await access.exists(folder)) return folder;
+  }
+  throw new MeshError("NOT_FOUND", `This node does not have the files of this revision of app ${app}`);
+}

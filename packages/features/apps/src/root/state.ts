@@ -1,0 +1,51 @@
+// What a node stores about its copy of an app.
+import { listFolder, type RootAccess, runChecked } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import { appNameSchema } from "../contract/index.ts";
+import type { AppMode } from "./inputs.ts";
+import { readJson, writeJson } from "./json-files.ts";
+import { APPS_FOLDER, placesOf } from "./places.ts";
+import type { Installation } from "./results.ts";
+
+export interface StoredMode {
+  readonly copy: string;
+  readonly mode: AppMode;
+}
+
+/** The apps that have a folder on this node. */
+export async function listApps(access: RootAccess): Promise<readonly string[]> {
+  return (await listFolder(access, APPS_FOLDER)).filter((name) => appNameSchema.safeParse(name).success);
+}
+
+export async function createAppFolder(access: RootAccess, app: string): Promise<void> {
+  await runChecked(access, "install", ["--directory", "--mode=0700", APPS_FOLDER, placesOf(app).folder]);
+}
+
+export function readMode(access: RootAccess, app: string): Promise<StoredMode | undefined> {
+  return readJson(access, placesOf(app).mode);
+}
+
+/** Durable when it resolves: a fenced copy must not be active again after a power cut. */
+export async function writeMode(access: RootAccess, app: string, mode: StoredMode): Promise<void> {
+  const stored = await readMode(access, app);
+  if (stored?.copy !== mode.copy || stored.mode !== mode.mode)
+    await writeJson(access, placesOf(app).mode, mode);
+  await runChecked(access, "sync", [placesOf(app).folder]);
+}
+
+export function readInstallation(access: RootAccess, app: string): Promise<Installation | undefined> {
+  return readJson(access, placesOf(app).installation);
+}
+
+/** @throws MeshError NOT_FOUND */
+export async function requireInstallation(access: RootAccess, app: string): Promise<Installation> {
+  const installation = await readInstallation(access, app);
+  if (installation === undefined)
+    throw new MeshError("NOT_FOUND", `App ${app} is not installed on this node`);
+  return installation;
+}
+
+export async function listInstallations(access: RootAccess): Promise<readonly Installation[]> {
+  const found = await Promise.all((await listApps(access)).map((app) => readInstallation(access, app)));
+  return found.filter((installation) => installation !== undefined);
+}

@@ -1,0 +1,17 @@
+import type { RootAccess } from "@pi-controller/hosts";
+import type { Clock } from "@pi-controller/runtime";
+import type { AppTask } from "./inputs.ts";
+
+/** What a task gets. It runs as root in a unit of its own, with network access, and is the only task of its app. */
+export interface TaskContext {
+  readonly access: RootAccess;
+  readonly clock: Clock;
+  readonly id: string;
+  /** Aborts when the task is cancelled. The programs that it is running then get SIGTERM, and it may still clean up. */
+  readonly signal: AbortSignal;
+  /** Tells the peer what the task is doing. */
+  readonly progress: (text: string) => Promise<void>;
+}
+
+export type TaskKind = AppTask["kind"];
+export type TaskOf<Kind extends TaskKind> = Extract<AppTask, { readonly kind: Kind }>;

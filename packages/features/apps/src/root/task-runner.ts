@@ -1,0 +1,56 @@
+// Runs a task inside its unit.
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { restartApp } from "./containers.ts";
+import { pruneImages, pull } from "./images.ts";
+import type { AppTask } from "./inputs.ts";
+import { install } from "./install.ts";
+import { readJson, writeJson } from "./json-files.ts";
+import { remove, up } from "./lifecycle.ts";
+import { taskPlacesOf } from "./places.ts";
+import { setUp } from "./programs.ts";
+import type { TaskOutcome } from "./results.ts";
+import type { TaskContext, TaskKind, TaskOf } from "./task-context.ts";
+
+type Handler<Kind extends TaskKind> = (context: TaskContext, task: TaskOf<Kind>) => Promise<unknown>;
+
+/** Each must be safe to repeat, even after it has succeeded: a boot forgets all tasks. */
+const handlers = {
+  setup: ({ access, progress }) => setUp(access, progress),
+  pull,
+  install,
+  up,
+  restart: ({ access }, { app, service }) => restartApp(access, app, service),
+  remove,
+  "prune-images": pruneImages,
+} satisfies { readonly [Kind in TaskKind]?: Handler<Kind> };
+
+/** What a task of this kind returns. */
+export type TaskResult<Kind extends TaskKind> = Kind extends keyof typeof handlers
+  ? Awaited<ReturnType<(typeof handlers)[Kind]>>
+  : never;
+
+/** Runs the task that `startTask` has stored, and stores its outcome. */
+export async function runTask(components: Omit<TaskContext, "progress">): Promise<void> {
+  const { access, id, signal } = components;
+  const places = taskPlacesOf(id);
+  const task = await readJson<AppTask>(access, places.input);
+  await access.remove(places.input);
+  const progress = (text: string): Promise<void> => access.write(places.progress, text, 0o600);
+  let outcome: TaskOutcome;
+  try {
+    const handler = task && (handlers as Partial<Record<TaskKind, Handler<TaskKind>>>)[task.kind];
+    if (task === undefined || handler === undefined)
+      throw new MeshError("NOT_FOUND", "There is no such task");
+    outcome = { state: "succeeded", result: (await handler({ ...components, progress }, task)) ?? null };
+  } catch (error) {
+    outcome = signal.aborted
+      ? { state: "failed", code: "ABORTED", message: "The task was cancelled" }
+      : {
+          state: "failed",
+          code: error instanceof MeshError ? error.code : "INTERNAL",
+          message: errorMessage(error),
+        };
+  }
+  await writeJson(access, places.outcome, outcome);
+}

@@ -1,0 +1,77 @@
+// Starts and watches tasks: transient units that outlive the helper and the peer, but not a boot.
+import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import type { AppTask } from "./inputs.ts";
+import { readJson, writeJson } from "./json-files.ts";
+import { requireAllowed } from "./permission.ts";
+import { APPS_PROGRAM, LOCKS_FOLDER, TASKS_FOLDER, taskPlacesOf } from "./places.ts";
+import type { TaskOutcome, TaskState } from "./results.ts";
+
+/** How long a cancelled task may take to clean up, which can include starting its app again. */
+const CANCEL_WITHIN_SECONDS = 600;
+const KEEP_OUTCOME_MINUTES = 24 * 60;
+
+/** @throws MeshError PERMISSION_DENIED unless the node allows apps, or the task only takes an app down */
+export async function startTask(access: RootAccess, id: string, task: AppTask): Promise<void> {
+  if (task.kind !== "remove" || task.deleteData) await requireAllowed(access);
+  const { state } = await readTask(access, id);
+  if (state === "running" || state === "succeeded") return;
+  const { folder, input, unit } = taskPlacesOf(id);
+  // A task that has just written its outcome may not have exited yet.
+  if (state === "failed") await cancelTask(access, id);
+  await access.remove(folder);
+  await runChecked(access, "install", ["--directory", "--mode=0700", LOCKS_FOLDER, TASKS_FOLDER, folder]);
+  await forgetOldTasks(access);
+  await writeJson(access, input, task);
+  await runChecked(access, "systemd-run", [
+    ...[`--unit=${unit}`, `--description=Pi-Controller app task: ${summarizeTask(task)}`],
+    ...["--quiet", "--collect", "--service-type=exec", `--property=TimeoutStopSec=${CANCEL_WITHIN_SECONDS}`],
+    // Docker is then still there when a shutdown cancels the task.
+    "--property=After=docker.service",
+    ...["--", "flock", "--no-fork", lockOf(task, folder), ...APPS_PROGRAM, "task", id],
+  ]);
+}
+
+function summarizeTask(task: AppTask): string {
+  return "app" in task ? `${task.kind} ${task.app}` : task.kind;
+}
+
+/** Tasks with the same lock run one after the other. A slow download holds up nothing else. */
+function lockOf(task: AppTask, ownFolder: string): string {
+  if (task.kind === "pull") return ownFolder;
+  return `${LOCKS_FOLDER}/${"app" in task ? task.app : `.${task.kind}`}`;
+}
+
+export async function readTask(access: RootAccess, id: string): Promise<TaskState> {
+  const places = taskPlacesOf(id);
+  if (!(await access.exists(places.folder))) return { state: "missing" };
+  // Checked first, because a task writes its outcome before it exits. The file exists while systemd knows the unit.
+  const isRunning = await access.exists(`/run/systemd/transient/${places.unit}`);
+  const outcome = await readJson<TaskOutcome>(access, places.outcome);
+  if (outcome !== undefined) return outcome;
+  if (isRunning) return { state: "running", progress: (await access.read(places.progress)) ?? null };
+  return { state: "failed", code: "ABORTED", message: "The task was cancelled or killed before it finished" };
+}
+
+/** Resolves when the task has ended. */
+export async function cancelTask(access: RootAccess, id: string): Promise<void> {
+  const { input, unit } = taskPlacesOf(id);
+  const timeoutMs = (CANCEL_WITHIN_SECONDS + 30) * 1_000;
+  // Fails if the unit is gone already.
+  await access.run("systemctl", ["stop", unit], { timeoutMs });
+  await access.remove(input);
+}
+
+async function forgetOldTasks(access: RootAccess): Promise<void> {
+  const isOld = ["-name", "outcome.json", "-mmin", `+${KEEP_OUTCOME_MINUTES}`];
+  const { stdout } = await access.run("find", [
+    TASKS_FOLDER,
+    "-mindepth",
+    "2",
+    "-maxdepth",
+    "2",
+    ...isOld,
+    "-printf",
+    "%h\\n",
+  ]);
+  for (const folder of stdout.match(/.+/g) ?? []) await access.remove(folder);
+}

@@ -3,7 +3,11 @@ import { build, type Plugin } from "esbuild";
 import { repositoryRoot } from "./processes.ts";
 
 /** Programs that run as root, each bundled into one small file. The helper starts on demand, and card.mjs before the peer. */
-const programs = { helper: "peer/src/helper/main.ts", card: "peer/src/card/main.ts" } as const;
+const programs = {
+  helper: "peer/src/helper/main.ts",
+  card: "peer/src/card/main.ts",
+  apps: "peer/src/helper/apps.ts",
+} as const;
 
 /** Drops unused modules, even if their package is not marked as free of side effects. */
 const onlyWhatIsUsed: Plugin = {
@@ -18,7 +22,7 @@ const onlyWhatIsUsed: Plugin = {
   },
 };
 
-/** Makes helper.mjs and card.mjs. */
+/** Makes helper.mjs, card.mjs and apps.mjs. */
 export async function buildHelper(directory: string): Promise<void> {
   for (const [name, source] of Object.entries(programs)) {
     await build({

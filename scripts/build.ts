@@ -65,6 +65,7 @@ const LAUNCHER = `#!/bin/sh
 here=$(dirname "$(readlink -f "$0")")
 if [ -z "$NODE" ] && [ -x "$here/node" ]; then NODE=$here/node; fi
 case $0 in pictl | */pictl) exec "\${NODE:-node}" ${CLI_FLAGS.join(" ")} "$here/pictl.mjs" "$@" ;; esac
+if [ "$1" = allow-apps ]; then exec "\${NODE:-node}" "$here/apps.mjs" "$@"; fi
 export ${assignments.join(" ")}
 exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"
 `;

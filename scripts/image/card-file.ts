@@ -33,6 +33,7 @@ setup-code: ${setupCode}
 #pwm: yes
 #1-wire: yes
 #uart: yes
+#allow-apps: yes
 #read-only-root: yes
 #second-system: yes
 `;

@@ -1,3 +1,4 @@
+import { applyAllowApps } from "@pi-controller/apps/card";
 import { CARD_PLACES, CARD_PROBLEMS_FILE, type RootAccess, runChecked } from "@pi-controller/hosts";
 import { configureInterface, interfaceNames } from "@pi-controller/machine/card";
 import { errorMessage } from "@pi-controller/runtime";
@@ -147,6 +148,7 @@ async function applySettings(
       if (await configureInterface(access, { name: key, enabled })) await restartIfBooting(access);
     });
   }
+  await apply("allow-apps", settings.allowApps, (value) => applyAllowApps(access, value));
   await apply("second-system", secondSystem, (value) =>
     setSecondSystem(access, value, readOnlyRoot?.value ?? false),
   );

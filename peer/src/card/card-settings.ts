@@ -33,6 +33,8 @@ export interface CardSettings extends InterfaceSettings {
   readonly readOnlyRoot?: Setting<boolean> | undefined;
   /** Whether the card gets partitions for a second system, which system upgrades need. */
   readonly secondSystem?: Setting<boolean> | undefined;
+  /** Whether the mesh's admins may deploy Compose apps. */
+  readonly allowApps?: Setting<boolean> | undefined;
 }
 
 export interface CardReading {
@@ -44,7 +46,7 @@ export interface CardReading {
 
 export const KEYS = [
   ...["name", "setup-code", "join-token", "wifi", "time-server", "ssh-key"],
-  ...["read-only-root", "second-system"],
+  ...["read-only-root", "second-system", "allow-apps"],
   ...interfaceNames,
 ];
 export const WIFI_KEYS = ["name", "password", "country", "hidden"];
@@ -134,6 +136,7 @@ function settingsOf(found: ReadonlyMap<string, TypedNode>, reader: CardReader): 
     ...Object.fromEntries(interfaceNames.map((name) => [name, reader.yesOrNo(found.get(name), name)])),
     readOnlyRoot: reader.yesOrNo(found.get("read-only-root"), "read-only-root"),
     secondSystem: reader.yesOrNo(found.get("second-system"), "second-system"),
+    allowApps: reader.yesOrNo(found.get("allow-apps"), "allow-apps"),
   };
 }
 

@@ -1,3 +1,4 @@
+import { appActions } from "@pi-controller/apps/root";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallActions } from "@pi-controller/firewall/root";
 import { hostActions, type RootActionSet } from "@pi-controller/hosts";
@@ -25,4 +26,5 @@ export const allowList: readonly RootActionSet[] = [
   jobActions,
   sensorActions,
   expanderActions,
+  appActions,
 ];

@@ -28,6 +28,7 @@ export const cardFormat: FileFormat = {
       boolean,
       "Make partitions for a second system, which upgrades of Debian and the kernel need",
     ),
+    optional("allow-apps", boolean, "Let the mesh's admins deploy Compose apps here, and install Docker"),
     ...interfaceNames.map((name) =>
       optional(name, boolean, `Turn the header's \`${name}\` interface on or off`),
     ),

@@ -41,6 +41,13 @@ if [ $# -gt 0 ]; then
   export SYSTEMD_SECCOMP=0
 fi
 
+if [ -e "$directory/root/usr/sbin/dockerd" ]; then
+  # As for containerd above.
+  mkdir -p "$directory/docker"
+  set -- "$@" --bind="$directory/docker:/var/lib/docker" --drop-capability=CAP_SYS_MODULE,CAP_SYS_TIME
+  export SYSTEMD_SECCOMP=0
+fi
+
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
   export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
 else

@@ -13,10 +13,18 @@ fake_sysctl() {
   mount --bind "$file" "/proc/sys/$1"
 }
 
-prepare_for_kubelet() {
-  # Volumes and network namespaces of pods propagate between mount namespaces.
+prepare_for_containers() {
+  # Volumes and network namespaces of containers propagate between mount namespaces.
   mount --make-rshared /
 
+  # Network settings apply to the machine's own namespace only, so Docker, kube-proxy and CNI plugins may change them.
+  writable=$(mktemp --directory --tmpdir=/run)
+  mount -t proc proc "$writable"
+  mount --bind "$writable/sys/net" /proc/sys/net
+  umount --lazy "$writable"
+}
+
+prepare_for_kubelet() {
   # The kubelet overwrites these unless they have its values already, and they apply to the whole computer.
   mkdir /run/fake-sysctl
   fake_sysctl vm/overcommit_memory 1
@@ -26,16 +34,11 @@ prepare_for_kubelet() {
   fake_sysctl kernel/keys/root_maxkeys 1000000
   fake_sysctl kernel/keys/root_maxbytes 25000000
 
-  # Network settings apply to the machine's own namespace only, so kube-proxy and CNI plugins may change them.
-  writable=$(mktemp --directory --tmpdir=/run)
-  mount -t proc proc "$writable"
-  mount --bind "$writable/sys/net" /proc/sys/net
-  umount --lazy "$writable"
-
   # The kubelet does not start without a kernel log to watch. This is a second null device. With a link,
   # ProtectKernelLogs would hide /dev/null itself from the peer.
   [ -e /dev/kmsg ] || mknod /dev/kmsg c 1 3
 }
 
+if [ -d /opt/kubernetes ] || [ -e /usr/sbin/dockerd ]; then prepare_for_containers; fi
 [ ! -d /opt/kubernetes ] || prepare_for_kubelet
 exec /lib/systemd/systemd

@@ -26,6 +26,7 @@ Installs Pi-Controller on this Raspberry Pi, or on another machine with a 64-bit
   --name NAME         of this node; its host name when left out
   --web-ui-port PORT  of its page; 8080 when left out
   --node-role ROLE    server or worker: all nodes of a mesh are alike, so this only says what to do next
+  --allow-apps        lets the mesh's admins deploy Compose apps here, as root, and installs Docker for them
   --dry-run           changes nothing, and says what would be done
 END
 }
@@ -45,12 +46,13 @@ run() {
 }
 
 read_arguments() {
-  from='' first=no server='' server_port=8080 token='' name='' port='' role='' is_dry=no
+  from='' first=no server='' server_port=8080 token='' name='' port='' role='' allows_apps=no is_dry=no
   while [ $# -gt 0 ]; do
     option=$1
     shift
     case $option in
       --cluster-init) first=yes && continue ;;
+      --allow-apps) allows_apps=yes && continue ;;
       --dry-run) is_dry=yes && continue ;;
       -h | --help) usage && exit 0 ;;
       --*=*) value=${option#*=} option=${option%%=*} ;;
@@ -301,6 +303,9 @@ main() {
   check_machine
   install_package
   configure
+  if [ "$allows_apps" = yes ]; then
+    run pi-controller allow-apps || echo "This node cannot run apps yet. To try again: sudo pi-controller allow-apps" >&2
+  fi
   [ "$is_dry" = no ] || return 0
   [ -z "$token" ] || await_mesh
   echo

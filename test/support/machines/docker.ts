@@ -1,0 +1,26 @@
+import type { Machine } from "./machine.ts";
+
+/** The `packages` of machines that run Compose apps. */
+export const DOCKER_PACKAGES = [
+  "busybox-static",
+  "caddy",
+  "docker-cli",
+  "docker-compose",
+  "docker.io",
+  "restic",
+];
+
+/**
+ * Creates an image with BusyBox on a machine, because machines reach no registry.
+ *
+ * @param changes Dockerfile instructions, such as `VOLUME /data`
+ */
+export async function importBusybox(
+  machine: Machine,
+  name: string,
+  changes: readonly string[] = [],
+): Promise<void> {
+  const script = `cd "$(mktemp -d)" && mkdir bin && cp /bin/busybox bin && chroot . /bin/busybox --install -s /bin
+    tar -c . | docker import "$@"`;
+  await machine.run(["sh", "-ec", script, "sh", ...changes.map((change) => `--change=${change}`), "-", name]);
+}

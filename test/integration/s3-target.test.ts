@@ -85,6 +85,14 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
       }
     });
 
+    it("lists subfolders, and reads part of a file", async () => {
+      const target = await open(`${bucket()}/a & b`);
+      expect(await target.list("data")).toEqual([]);
+      for (const path of ["data/3f/pack", "database"]) await target.write(path, Buffer.from("0123456789"));
+      expect(await target.list("data")).toEqual([{ path: "3f/pack", bytes: 10 }]);
+      expect(String(await target.read("data/3f/pack", { offset: 2, bytes: 3 }))).toBe("234");
+    });
+
     it("uses a folder exactly as typed", async () => {
       const folder = "my backups/a+b/100%/a%20b/Bücher 📚/what?#&=/it's (really) *new*!~";
       const target = await open(`${bucket()}/${folder}/`);

@@ -52,6 +52,18 @@ describe.skipIf(skipWithout(capabilities.sshServer))("a backup target on an SSH 
     });
   });
 
+  it.each(["shell", "sftp"])(
+    "lists subfolders, and reads part of a file, for the account %s",
+    async (userName) => {
+      const target = await open(userName, `/~/nested ${FOLDER}`);
+      expect(await target.list("data")).toEqual([]);
+      await target.write("data/3f/pack", LARGE);
+      expect(await target.list("data")).toEqual([{ path: "3f/pack", bytes: LARGE.length }]);
+      const part = await target.read("data/3f/pack", { offset: 7, bytes: 1_100_000 });
+      expect(LARGE.subarray(7, 1_100_007).equals(part)).toBe(true);
+    },
+  );
+
   it.each(["shell", "sftp", "external", "nologin", "plainrename", "jailed"])(
     "keeps, replaces and removes files for the account %s",
     async (userName) => {

@@ -1,4 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { type BackupStorage, backupStorage } from "./backup-storage.ts";
 import { backupWatch } from "./backup-watch.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
 import type { manifest } from "./manifest.ts";
@@ -9,6 +10,7 @@ import { backupProcedures } from "./procedures.ts";
 export interface BackupsFeature extends Feature {
   /** Finds and opens the backups that clusters are restored from. */
   readonly clusters: ClusterRestores;
+  readonly storage: BackupStorage;
   /** Whether a file in the file store is a backup that has to be kept. */
   isBackup(sha256: string): boolean;
 }
@@ -45,6 +47,7 @@ export function backupsFeature(
       backupWatch({ ...context, onChange }),
     ],
     clusters: clusters.restores,
+    storage: backupStorage(modules),
     isBackup: (sha256) =>
       directory.all().some((record) => record.sha256 === sha256) ||
       clusters.clusterDirectory.all().some(({ file }) => file?.sha256 === sha256),

@@ -1,3 +1,4 @@
+import type { ByteRange, ListedFile } from "@pi-controller/hosts/ssh";
 import { MeshError } from "@pi-controller/schema";
 import type { TargetAddition } from "../contract/target.ts";
 
@@ -15,15 +16,17 @@ export interface LargeFile {
 
 /**
  * Port: storage outside the mesh. Every method throws a MeshError that names the cause and contains no secret.
- * File names consist of letters, digits, hyphens and dots.
+ * File names consist of letters, digits, hyphens and dots, and may include subfolders.
  */
 export interface CopyTarget {
   /** The mount point of the drive that holds a folder; undefined on the system disk, and for servers. */
   readonly mountPoint?: string | undefined;
   /** Creates or replaces a file atomically. */
   write(name: string, content: Uint8Array): Promise<void>;
-  /** @throws MeshError NOT_FOUND */
-  read(name: string): Promise<Uint8Array>;
+  /** @param range at most 4 MiB, within the file. @throws MeshError NOT_FOUND */
+  read(name: string, range?: ByteRange): Promise<Uint8Array>;
+  /** The files in a subfolder and below it. One that does not exist is empty. */
+  list(subfolder: string): Promise<readonly ListedFile[]>;
   /** Like `write`, but streams the content. */
   writeFile(name: string, file: LargeFile): Promise<void>;
   /** @returns the size in bytes; undefined if the file or its folder does not exist */

@@ -22,7 +22,8 @@ export async function sshTarget(settings: TargetSettings): Promise<CopyTarget> {
   return {
     write: (name, content) => remote.write(name, [content], content.length),
     writeFile: (name, { bytes, path }) => remote.write(name, contentOf(path), bytes),
-    read: (name) => remote.read(name),
+    read: (name, range) => remote.read(name, range),
+    list: (subfolder) => remote.list(subfolder),
     hashOf: (name, bytes) => remote.hashOf(name, bytes),
     sizeOf: (name) => remote.sizeOf(name),
     remove: (name) => remote.remove(name),

@@ -8,7 +8,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
 import { type TargetRecord, targetsCollection } from "../records.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
-import type { TargetSettings } from "./copy-target.ts";
+import type { CopyTarget, TargetSettings } from "./copy-target.ts";
 import { openTarget } from "./open-target.ts";
 import type { TargetSync, TargetSyncComponents } from "./target-sync.ts";
 import type { TargetWatch, TargetWatchComponents } from "./target-watch.ts";
@@ -160,6 +160,15 @@ export class Targets {
   #mountPoints(): readonly string[] {
     const records = this.#components.own.collection(targetsCollection).all();
     return records.flatMap(({ mountPoint }) => mountPoint ?? []);
+  }
+
+  /** Connects to one of this node's targets. The caller closes it. @throws MeshError NOT_FOUND; and as `openTarget` */
+  async open(id: string): Promise<CopyTarget> {
+    const { mountPoint } = this.#get(id);
+    const settings = this.#components.secrets.get(id);
+    if (settings === undefined)
+      throw new MeshError("NOT_FOUND", `Cannot open backup target ${id}: ${FORGOTTEN}`);
+    return openTarget(settings, { lastMountPoint: mountPoint, mountPoints: this.#mountPoints() });
   }
 
   /** Forgets a target and its credentials. The copies stay. @throws MeshError NOT_FOUND */

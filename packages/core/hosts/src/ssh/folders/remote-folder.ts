@@ -1,12 +1,25 @@
 import { MeshError } from "@pi-controller/schema";
 import type { Input } from "../ssh-connection.ts";
 
-/** Port: a folder on another machine. Every method throws a MeshError that names the cause. */
+export interface ByteRange {
+  readonly offset: number;
+  readonly bytes: number;
+}
+
+export interface ListedFile {
+  /** Relative to the listed folder. */
+  readonly path: string;
+  readonly bytes: number;
+}
+
+/** Port: a folder on another machine. Names may include subfolders. Every method throws a MeshError that names the cause. */
 export interface RemoteFolder {
   /** Creates or replaces a file atomically, readable by its owner only. Creates the folder if needed. */
   write(name: string, content: Input, bytes: number): Promise<void>;
-  /** For small files. @throws MeshError NOT_FOUND */
-  read(name: string): Promise<Uint8Array>;
+  /** For small files, or a range of at most 4 MiB within a file. @throws MeshError NOT_FOUND */
+  read(name: string, range?: ByteRange): Promise<Uint8Array>;
+  /** The files in a subfolder and below it. One that does not exist is empty. */
+  list(subfolder: string): Promise<readonly ListedFile[]>;
   /** @param bytes the expected size, which sets the time limit. @returns SHA-256 in hex. @throws MeshError NOT_FOUND */
   hashOf(name: string, bytes: number): Promise<string>;
   /** @returns bytes; undefined if the file or the folder does not exist */

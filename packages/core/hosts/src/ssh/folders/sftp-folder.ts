@@ -2,9 +2,15 @@ import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { SFTPWrapper, Stats } from "ssh2";
+import type { FileEntryWithStats, SFTPWrapper, Stats } from "ssh2";
 import type { Input, SshConnection } from "../ssh-connection.ts";
-import { fileNotFound, folderError, type RemoteFolder } from "./remote-folder.ts";
+import {
+  type ByteRange,
+  fileNotFound,
+  folderError,
+  type ListedFile,
+  type RemoteFolder,
+} from "./remote-folder.ts";
 
 type Callback<Result> = (error: Error | null | undefined, result?: Result) => void;
 
@@ -30,9 +36,10 @@ export class SftpFolder implements RemoteFolder {
   }
 
   async write(name: string, content: Input, bytes: number): Promise<void> {
-    const partial = this.#path(`.${name}.new`);
+    const folder = posix.dirname(this.#path(name));
+    const partial = this.#path(name.replace(/[^/]+$/, ".$&.new"));
     try {
-      await this.#makeFolder(this.#folder);
+      await this.#makeFolder(folder);
       if ((await this.#upload(partial, content)) !== bytes) throw new Error("the file arrived incomplete");
       await this.#replace(partial, this.#path(name));
     } catch (error) {
@@ -42,10 +49,28 @@ export class SftpFolder implements RemoteFolder {
     }
   }
 
-  async read(name: string): Promise<Uint8Array> {
+  async read(name: string, range?: ByteRange): Promise<Uint8Array> {
     const blocks: Buffer[] = [];
-    await this.#download(name, (block) => blocks.push(block));
+    await this.#download(name, (block) => blocks.push(block), range);
     return Buffer.concat(blocks);
+  }
+
+  async list(subfolder: string): Promise<readonly ListedFile[]> {
+    const entries = await this.#request<FileEntryWithStats[]>((done) =>
+      this.#sftp.readdir(this.#path(subfolder), done),
+    )
+      .catch(ignoreMissing)
+      .catch((error: unknown) => {
+        throw this.#explain(error);
+      });
+    const files: ListedFile[] = [];
+    for (const { attrs, filename } of entries ?? []) {
+      if (attrs.isFile()) files.push({ path: filename, bytes: attrs.size });
+      if (!attrs.isDirectory()) continue;
+      for (const { bytes, path } of await this.list(`${subfolder}/${filename}`))
+        files.push({ path: `${filename}/${path}`, bytes });
+    }
+    return files;
   }
 
   async hashOf(name: string): Promise<string> {
@@ -99,15 +124,23 @@ export class SftpFolder implements RemoteFolder {
     });
   }
 
-  async #download(name: string, onBlock: (block: Buffer) => void): Promise<void> {
+  async #download(
+    name: string,
+    onBlock: (block: Buffer) => void,
+    { bytes, offset }: ByteRange = { offset: 0, bytes: Infinity },
+  ): Promise<void> {
+    const end = offset + bytes;
     try {
       await this.#withFile(this.#path(name), "r", async (handle) => {
-        for (let position = 0; ; position += BLOCKS_IN_FLIGHT * BLOCK_BYTES) {
+        for (let position = offset; position < end; position += BLOCKS_IN_FLIGHT * BLOCK_BYTES) {
           const starts = Array.from(
             { length: BLOCKS_IN_FLIGHT },
             (_, index) => position + index * BLOCK_BYTES,
+          ).filter((start) => start < end);
+          const reads = starts.map((start) =>
+            this.#readBlock(handle, start, Math.min(BLOCK_BYTES, end - start)),
           );
-          for (const block of await Promise.all(starts.map((start) => this.#readBlock(handle, start)))) {
+          for (const block of await Promise.all(reads)) {
             onBlock(block);
             if (block.length < BLOCK_BYTES) return;
           }
@@ -118,13 +151,13 @@ export class SftpFolder implements RemoteFolder {
     }
   }
 
-  /** @returns less than a block only at the end of the file, although a server may answer with less at any time */
-  async #readBlock(handle: Buffer, start: number): Promise<Buffer> {
-    const block = Buffer.alloc(BLOCK_BYTES);
+  /** @returns less than `bytes` only at the end of the file, although a server may answer with less at any time */
+  async #readBlock(handle: Buffer, start: number, bytes: number): Promise<Buffer> {
+    const block = Buffer.alloc(bytes);
     let filled = 0;
-    while (filled < BLOCK_BYTES) {
+    while (filled < bytes) {
       const read = await this.#request<number>((done) =>
-        this.#sftp.read(handle, block, filled, BLOCK_BYTES - filled, start + filled, done),
+        this.#sftp.read(handle, block, filled, bytes - filled, start + filled, done),
       );
       if (read === 0) break;
       filled += read;

@@ -3,21 +3,24 @@ import { MeshError } from "@pi-controller/schema";
 import type { Input, SshConnection } from "../ssh-connection.ts";
 import { fileNotFound, folderError, type RemoteFolder } from "./remote-folder.ts";
 
-// Each script gets the folder as `$1`, the file's name as `$2` and its size as `$3`.
+// Each script gets the folder as `$1`, the file's name as `$2` and a size in bytes as `$3`.
 const NOT_THERE = 44;
 /** The shell's start-up files may have left the home directory. */
 const GO_HOME = "case $1 in /*) ;; *) cd || exit ;; esac";
 const MUST_EXIST = `[ -e "$1/$2" ] || exit ${NOT_THERE}`;
 /** A broken connection looks like the end of the input, hence the size check. */
 const WRITE = `set -e
-partial=$1/.$2.new
+path=$1/$2
+partial=\${path%/*}/.\${path##*/}.new
 umask 077
-mkdir -p "$1"
+mkdir -p "\${path%/*}"
 trap 'rm -f "$partial"' EXIT
 cat > "$partial"
 [ $(wc -c < "$partial") -eq "$3" ] || { echo "the file arrived incomplete" >&2; exit 1; }
-mv -f "$partial" "$1/$2"`;
+mv -f "$partial" "$path"`;
 const READ = `${MUST_EXIST}; base64 < "$1/$2"`;
+const readFrom = (offset: number) => `${MUST_EXIST}; tail -c +${offset + 1} "$1/$2" | head -c "$3" | base64`;
+const LIST = `${MUST_EXIST}; unset BLOCK_SIZE LS_BLOCK_SIZE; cd "$1/$2" && find . -type f -exec ls -dn {} +`;
 const SIZE = `${MUST_EXIST}; unset BLOCK_SIZE LS_BLOCK_SIZE; ls -dLn "$1/$2"`;
 const HASH = `${MUST_EXIST}
 for hash in sha256sum "shasum -a 256" "openssl dgst -sha256 -r"; do
@@ -67,7 +70,12 @@ export function shellFolder(connection: SshConnection, folder: string): RemoteFo
   };
   return {
     write: async (name, content, bytes) => void (await run(WRITE, name, bytes, content)),
-    read: async (name) => Buffer.from(await runOnFile(READ, name), "base64"),
+    read: async (name, range) =>
+      Buffer.from(await runOnFile(range ? readFrom(range.offset) : READ, name, range?.bytes), "base64"),
+    async list(subfolder) {
+      const lines = (await run(LIST, subfolder))?.matchAll(/^(?:\S+ +){4}(\d+) .*? \.\/(.+)$/gm) ?? [];
+      return [...lines].map(([, bytes, path = ""]) => ({ path, bytes: Number(bytes) }));
+    },
     hashOf: async (name, bytes) => (await runOnFile(HASH, name, bytes)).slice(0, 64),
     async sizeOf(name) {
       const listing = await run(SIZE, name);

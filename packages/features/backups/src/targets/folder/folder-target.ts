@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdir, open, readFile, rename, rm, stat, statfs, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rename, rm, stat, statfs, writeFile } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { errorCode, ifThere } from "@pi-controller/runtime";
+import type { ByteRange, ListedFile } from "@pi-controller/hosts/ssh";
+import { errorCode, ifThere, readAt } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type CopyTarget, wrongField } from "../copy-target.ts";
 import { findMount, type KnownDrives, requireDrive } from "./drive.ts";
@@ -38,13 +39,21 @@ export async function folderTarget(folder: string, drives: KnownDrives = {}): Pr
       await requireDrive(folder, { ...drives, lastMountPoint: mountPoint });
       await makeFolder(folder, { withParents: mountPoint !== undefined });
       await requireSpace(folder, bytes);
-      await writeAtomically(pathOf(name), { temporary: pathOf(`.${name}.new`), content, signal });
+      await makeFolder(dirname(pathOf(name)), { withParents: true });
+      const temporary = pathOf(name.replace(/[^/]+$/, ".$&.new"));
+      await writeAtomically(pathOf(name), { temporary, content, signal });
     });
   return {
     mountPoint,
     write: (name, content) => store(name, content.length, () => content),
     writeFile: (name, { bytes, path }) => store(name, bytes, () => createReadStream(path)),
-    read: (name) => explained(() => readFile(pathOf(name))),
+    read: (name, range) => explained(() => (range ? readRange(pathOf(name), range) : readFile(pathOf(name)))),
+    list: (subfolder) =>
+      explained(async () => {
+        // An unmounted drive must not look like an empty one.
+        await requireDrive(folder, { ...drives, lastMountPoint: mountPoint });
+        return listFiles(pathOf(subfolder));
+      }),
     sizeOf: (name) => explained(async () => (await ifThere(stat(pathOf(name))))?.size),
     hashOf: (name) =>
       explained(async () => {
@@ -57,6 +66,20 @@ export async function folderTarget(folder: string, drives: KnownDrives = {}): Pr
   };
 }
 
+async function readRange(path: string, { bytes, offset }: ByteRange): Promise<Uint8Array> {
+  await using file = await open(path, "r");
+  return await readAt(file, offset, bytes);
+}
+
+async function listFiles(folder: string): Promise<readonly ListedFile[]> {
+  const files: ListedFile[] = [];
+  for (const path of (await ifThere(readdir(folder, { recursive: true }))) ?? []) {
+    const found = await ifThere(stat(`${folder}/${path}`));
+    if (found?.isFile() === true) files.push({ path, bytes: found.size });
+  }
+  return files;
+}
+
 /** @param options.withParents false on the system disk, where a missing parent may be a missing drive */
 async function makeFolder(folder: string, { withParents }: { readonly withParents: boolean }): Promise<void> {
   if ((await ifThere(stat(folder))) !== undefined) return;
@@ -65,6 +88,7 @@ async function makeFolder(folder: string, { withParents }: { readonly withParent
   await mkdir(folder).catch((error: unknown) => {
     if (errorCode(error) !== "EEXIST") throw error;
   });
+  await syncFolder(dirname(folder));
 }
 
 /** Keeps every retry from filling a full drive again. */
@@ -99,7 +123,7 @@ async function writeAtomically(
   await syncFolder(dirname(path));
 }
 
-/** Makes a rename durable, since people unplug drives without unmounting them. */
+/** Makes a new name durable, since people unplug drives without unmounting them. */
 async function syncFolder(folder: string): Promise<void> {
   try {
     await using directory = await open(folder, "r");

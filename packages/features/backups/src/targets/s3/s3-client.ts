@@ -32,8 +32,8 @@ const ACTIONS = { GET: "read", PUT: "write", POST: "write", DELETE: "delete" } a
 
 export interface S3Request {
   readonly method: keyof typeof ACTIONS;
-  /** The file, within the address's folder. */
-  readonly name: string;
+  /** The file, within the address's folder; undefined for the bucket itself. */
+  readonly name: string | undefined;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: RequestBody;
@@ -146,7 +146,8 @@ export class S3Client {
 
   #sign({ body, headers, method, name, query = {} }: S3Request) {
     const { address, credentials } = this.#options;
-    const path = `/${[address.bucket, ...address.folders, name].map(uriEncode).join("/")}`;
+    const key = name === undefined ? [] : [...address.folders, ...name.split("/")];
+    const path = `/${[address.bucket, ...key].map(uriEncode).join("/")}`;
     const search = Object.entries(query)
       .toSorted(([one], [other]) => (one < other ? -1 : 1))
       .map(([key, value]) => `${key}=${uriEncode(value)}`)

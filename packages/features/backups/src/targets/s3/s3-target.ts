@@ -1,12 +1,15 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { buffer } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
+import type { ByteRange, ListedFile } from "@pi-controller/hosts/ssh";
+import { MeshError } from "@pi-controller/schema";
 import { type CopyTarget, type TargetSettings, wrongField } from "../copy-target.ts";
 import { bodyOf } from "./request-body.ts";
 import { parseS3Address } from "./s3-address.ts";
 import { S3Client, S3ResponseError } from "./s3-client.ts";
 import { s3ErrorCode } from "./s3-errors.ts";
 import { putObject, uploadFile } from "./upload.ts";
+import { elementText } from "./xml.ts";
 
 const RANGE_NOT_SATISFIABLE = 416;
 const PROBE = "pi-controller-test";
@@ -34,12 +37,43 @@ export async function s3Target({
   return {
     write: async (name, content) => putObject(client, name, await bodyOf(content)),
     writeFile: (name, file) => uploadFile(client, name, file),
-    read: (name) => client.stream({ method: "GET", name }, buffer),
+    read: (name, range) =>
+      range ? readRange(client, name, range) : client.stream({ method: "GET", name }, buffer),
+    list: (subfolder) => list(client, [...address.folders, subfolder, ""].join("/")),
     sizeOf: (name) => sizeOf(client, name),
     hashOf: (name) => client.stream({ method: "GET", name }, sha256Of),
     remove: (name) => remove(client, name),
     close: () => client.close(),
   };
+}
+
+function readRange(client: S3Client, name: string, { bytes, offset }: ByteRange): Promise<Uint8Array> {
+  const headers = { range: `bytes=${offset}-${offset + bytes - 1}` };
+  return client.stream({ method: "GET", name, headers }, async (response) => {
+    const content = await buffer(response);
+    // A server that ignores the range sends the whole file. The status does not tell: rclone sends a part with 200.
+    return content.length <= bytes ? content : content.subarray(offset, offset + bytes);
+  });
+}
+
+/** Uses ListObjectsV2, which returns up to 1,000 keys at a time. */
+async function list(client: S3Client, prefix: string): Promise<readonly ListedFile[]> {
+  const files: ListedFile[] = [];
+  let token: string | undefined;
+  do {
+    const query = { "list-type": "2", prefix, ...(token !== undefined && { "continuation-token": token }) };
+    const page = await client.stream({ method: "GET", name: undefined, query }, text);
+    token = elementText(page, "NextContinuationToken");
+    const isCutShort = token === undefined && elementText(page, "IsTruncated") === "true";
+    if (isCutShort || !page.includes("</ListBucketResult>"))
+      throw new MeshError("UNAVAILABLE", "The S3 server sent an incomplete list of files");
+    for (const [entry] of page.matchAll(/<Contents>[^]*?<\/Contents>/g)) {
+      const key = elementText(entry, "Key") ?? "";
+      if (!key.endsWith("/"))
+        files.push({ path: key.slice(prefix.length), bytes: Number(elementText(entry, "Size")) });
+    }
+  } while (token !== undefined);
+  return files;
 }
 
 /** Asks for the first byte, because the answer to a HEAD request could not say why it failed. */

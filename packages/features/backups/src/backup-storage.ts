@@ -1,0 +1,32 @@
+import type { NodeId } from "@pi-controller/schema";
+import { decrypt, encrypt, readAgeKey } from "./format/age.ts";
+import type { BackupModules } from "./modules.ts";
+import type { CopyTarget } from "./targets/copy-target.ts";
+import { openTarget } from "./targets/open-target.ts";
+
+/** The emergency kit and the backup targets, for features that make backups of their own. */
+export interface BackupStorage {
+  /** The public key of the validly signed emergency kit; undefined if there is none. */
+  kitRecipient(): Promise<string | undefined>;
+  /** @returns an ASCII-armored age file */
+  encrypt(content: Uint8Array, recipient: string): Promise<string>;
+  /** @param key as typed from the kit. @throws MeshError INVALID_ARGUMENT if it does not decrypt the file */
+  decrypt(file: string, key: string): Promise<Uint8Array>;
+  /** The node that has a target's credentials; undefined for an unknown target. */
+  nodeOfTarget(target: string): NodeId | undefined;
+  /** Connects to one of this node's targets. @throws MeshError NOT_FOUND, UNAVAILABLE, PERMISSION_DENIED */
+  openTarget(target: string): Promise<CopyTarget>;
+  /** Opens a folder on this node in the same way as a target. */
+  openFolder(path: string): Promise<CopyTarget>;
+}
+
+export function backupStorage({ kit, targets }: Pick<BackupModules, "kit" | "targets">): BackupStorage {
+  return {
+    kitRecipient: async () => (await kit.current())?.recipient,
+    encrypt: (content, recipient) => encrypt(content, [recipient]),
+    decrypt: async (file, key) => decrypt(file, await readAgeKey(key)),
+    nodeOfTarget: (target) => targets.all().find(({ id }) => id === target)?.node,
+    openTarget: (target) => targets.open(target),
+    openFolder: (place) => openTarget({ kind: "folder", place }),
+  };
+}

@@ -983,9 +983,15 @@ importers:
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
       '@pi-controller/operations':
         specifier: workspace:*
         version: link:../../core/operations

@@ -169,6 +169,10 @@ function programMissing(program: string, debianPackage: string): string | undefi
 export const capabilities = {
   caddy: { name: "Caddy", missing: programMissing("caddy", "caddy") },
   nginx: { name: "nginx", missing: programMissing("nginx", "nginx-light") },
+  restic: {
+    name: "restic and age",
+    missing: programMissing("restic", "restic") ?? programMissing("age", "age"),
+  },
   browser: {
     name: "browser",
     missing:

@@ -39,15 +39,16 @@ export interface ImagesPort {
   fetch(digest: string, signal: AbortSignal): Promise<string>;
 }
 
-/** The files of a restic repository. Paths are relative to it, such as `data/3f/3f09…`. Methods throw MeshError. */
-export interface RepositoryStorage {
-  /** Includes subfolders. A folder that does not exist is empty. */
+/** A backup target or a local folder. Paths may include subfolders. Methods throw MeshError. */
+export interface Storage {
+  /** The files in a folder and below it, relative to it. A folder that does not exist is empty. */
   list(folder: string): Promise<readonly { readonly path: string; readonly bytes: number }[]>;
   /** @returns undefined if the file does not exist */
   sizeOf(path: string): Promise<number | undefined>;
-  read(path: string, range?: { readonly offset: number; readonly bytes: number }): AsyncIterable<Uint8Array>;
-  /** Atomic, and durable when it resolves. */
-  write(path: string, content: AsyncIterable<Uint8Array>, bytes: number): Promise<void>;
+  /** @param range at most 4 MiB, within the file */
+  read(path: string, range?: { readonly offset: number; readonly bytes: number }): Promise<Uint8Array>;
+  /** Atomic. */
+  write(path: string, content: Uint8Array): Promise<void>;
   /** Succeeds if the file does not exist. */
   remove(path: string): Promise<void>;
   close(): void;
@@ -56,14 +57,15 @@ export interface RepositoryStorage {
 export interface BackupsPort {
   /** The public key of the validly signed emergency kit; undefined if there is none. */
   kitRecipient(): Promise<string | undefined>;
-  /** Encrypts with age. */
-  encrypt(content: Uint8Array, recipient: string): Promise<Uint8Array>;
+  /** @returns an ASCII-armored age file */
+  encrypt(content: Uint8Array, recipient: string): Promise<string>;
   /** @throws MeshError if it is not the right kit's key */
-  decrypt(content: Uint8Array, key: string): Promise<Uint8Array>;
+  decrypt(file: string, key: string): Promise<Uint8Array>;
   /** The node that has a target's credentials; undefined for an unknown target. */
   nodeOfTarget(target: string): NodeId | undefined;
-  /** Opens a folder in one of this node's targets. @throws MeshError NOT_FOUND */
-  openTarget(target: string, folder: string): Promise<RepositoryStorage>;
+  /** Connects to one of this node's targets. @throws MeshError NOT_FOUND */
+  openTarget(target: string): Promise<Storage>;
+  openFolder(path: string): Promise<Storage>;
 }
 
 export interface ClustersPort {

@@ -26,7 +26,7 @@ const revisionSchema = z.object({
   isCertified: z.boolean(),
 });
 
-const appRecordSchema = z.object({
+export const appRecordSchema = z.object({
   name: appNameSchema,
   version: z.int().nonnegative(),
   /** A deleted app keeps its record, so that a node that returns stops its copy. */
@@ -72,12 +72,17 @@ export const instanceReportsCollection = defineCollection({
   schema: instanceReportSchema,
 });
 
-const repositoryReportSchema = z.object({
+/** More would not fit into one record. Older backups stay in the repository. */
+export const MAX_LISTED_BACKUPS = 300;
+
+export const repositoryReportSchema = z.object({
+  id: ulidSchema,
   app: appNameSchema,
   target: backupPolicySchema.shape.target,
   /** The public key for which `password.age` is encrypted; null while the mesh has no emergency kit. */
   kitRecipient: z.string().max(128).nullable(),
-  backups: z.array(appBackupSchema).max(400),
+  /** Newest first. */
+  backups: z.array(appBackupSchema.omit({ repository: true })).max(MAX_LISTED_BACKUPS),
 });
 export type RepositoryReport = z.infer<typeof repositoryReportSchema>;
 

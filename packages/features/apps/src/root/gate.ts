@@ -5,15 +5,18 @@ import type { ModeChange } from "./inputs.ts";
 import { requireAllowed } from "./permission.ts";
 import { BOOT_SERVICE, BOOT_TIMER, placesOf } from "./places.ts";
 import { removeProxy } from "./proxy.ts";
-import { createAppFolder, listApps, readMode, writeMode } from "./state.ts";
+import { createAppFolder, listApps, readMode, requireWholeData, writeMode } from "./state.ts";
 
 /**
  * Stores the mode, and then opens the gate or stops the app. It starts nothing: an `up` task does that.
  *
- * @throws MeshError PERMISSION_DENIED for `active`, unless the node allows apps
+ * @throws MeshError PERMISSION_DENIED for `active`, unless the node allows apps; and as `requireWholeData`
  */
 export async function setMode(access: RootAccess, { app, copy, mode }: ModeChange): Promise<void> {
-  if (mode === "active") await requireAllowed(access);
+  if (mode === "active") {
+    await requireAllowed(access);
+    await requireWholeData(access, app);
+  }
   await createAppFolder(access, app);
   await writeMode(access, app, { copy, mode });
   if (mode === "active") return openGate(access, app);

@@ -52,6 +52,10 @@ export const appActions = defineRootActions(
       effect: "read",
       run: async (access) => (await import("./inspection.ts")).listCopies(access),
     }),
+    listKeptAppData: rootAction({
+      effect: "read",
+      run: async (access) => (await import("./kept.ts")).listAllKept(access),
+    }),
     measureAppUsage: rootAction({
       effect: "read",
       input: appNameSchema,

@@ -1,5 +1,5 @@
 // The arguments of the root actions. The helper derives every path from an app's name or an id.
-import { sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   appFileSchema,
@@ -14,11 +14,11 @@ import {
   snapshotIdSchema,
   webSchema,
 } from "../contract/index.ts";
+import { endpointSchema, tokenSchema } from "../transfer/transfers.ts";
 
 const app = z.strictObject({ app: appNameSchema });
 const revision = app.extend({ digest: sha256Schema });
 const imageSchema = z.string().regex(/^[a-z0-9][\w.:/@-]{0,510}$/i, "must be the name of an image");
-const tokenSchema = z.string().regex(/^[\w-]{43}$/, "must be 32 bytes in base64url");
 
 /** `stageAppFiles`: stores files outside the project's folder. A revision may take several requests. */
 export const stageInput = revision.extend({ files: z.array(appFileSchema).max(MAX_APP_FILES) });
@@ -75,14 +75,8 @@ export type AppRoute = z.infer<typeof routeSchema>;
 export const routeInput = z.strictObject({ ports: proxyPortsInput, route: routeSchema });
 
 /** A repository at a keeper's transfer port. */
-const repositorySchema = z.strictObject({
-  id: ulidSchema,
-  address: z.union([z.ipv4(), z.ipv6()]),
-  port: portSchema,
-  certificate: pemSchema,
-  token: tokenSchema,
-  password: tokenSchema,
-});
+const repositorySchema = endpointSchema.extend({ password: tokenSchema });
+export type RepositoryAccess = z.infer<typeof repositorySchema>;
 const withRepository = app.extend({ repository: repositorySchema });
 const kind = <Kind extends string>(name: Kind) => ({ kind: z.literal(name) });
 
@@ -114,22 +108,32 @@ const taskSchema = z.discriminatedUnion("kind", [
   app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("remove"), deleteData: z.boolean() }),
   z.strictObject(kind("prune-images")),
-  // Copies the stopped app's data to `kept/`.
+  // Stops the app, and copies its data to `kept/`.
   app.extend({ ...kind("save"), kept: ulidSchema, reason: keptDataSchema.shape.reason }),
-  // Makes kept, received or restored data current, after setting the current data aside.
+  // Makes kept, received or restored data current, after setting the current data aside. A null `kept` only sets it aside.
   app.extend({
     ...kind("activate"),
-    kept: ulidSchema,
+    kept: ulidSchema.nullable(),
     setAsideAs: ulidSchema,
     reason: keptDataSchema.shape.reason,
   }),
   app.extend({ ...kind("discard"), kept: ulidSchema }),
-  // These two write and read a tar stream, through a pipe that is named after the task.
-  app.extend(kind("export")),
-  app.extend({ ...kind("import"), kept: ulidSchema }),
-  withRepository.extend({ ...kind("backup"), keep: z.int().min(1).max(365), record: z.string().max(65_536) }),
+  // These two write and read a tar stream, through a relay at the destination's transfer port.
+  app.extend({ ...kind("export"), endpoint: endpointSchema }),
+  app.extend({ ...kind("import"), endpoint: endpointSchema, kept: ulidSchema }),
+  withRepository.extend({
+    ...kind("backup"),
+    isNew: z.boolean(),
+    keep: z.int().min(1).max(365),
+    node: nodeIdSchema,
+    revision: z.int(),
+    digest: sha256Schema,
+    record: z.unknown(),
+    // Without the files' content, which would not fit into a request. The task reads it from the installed revision.
+    bundle: z.looseObject({ files: z.array(appFileSchema.omit({ content: true })).max(MAX_APP_FILES) }),
+  }),
   withRepository.extend({ ...kind("trial"), snapshot: snapshotIdSchema }),
-  withRepository.extend({ ...kind("restore"), snapshot: snapshotIdSchema, kept: ulidSchema }),
+  withRepository.extend({ ...kind("restore"), snapshot: snapshotIdSchema.optional(), kept: ulidSchema }),
 ]);
 export type AppTask = z.infer<typeof taskSchema>;
 export type InstallTask = Extract<AppTask, { readonly kind: "install" }>;

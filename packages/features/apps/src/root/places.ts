@@ -57,6 +57,11 @@ export function placesOf(app: string): AppPlaces {
   };
 }
 
+/** Exists while an app's data is being replaced, and so is incomplete. */
+export function activationFile(appFolder: string): string {
+  return `${appFolder}/activation.json`;
+}
+
 /** The files of an installed revision, as the user sent them. */
 export function revisionFolder(app: string, digest: string): string {
   return `${placesOf(app).revisions}/${digest}`;

@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { appNameSchema } from "../contract/index.ts";
 import type { AppMode } from "./inputs.ts";
 import { readJson, writeJson } from "./json-files.ts";
-import { APPS_FOLDER, placesOf } from "./places.ts";
+import { APPS_FOLDER, activationFile, placesOf } from "./places.ts";
 import type { Installation } from "./results.ts";
 
 export interface StoredMode {
@@ -48,4 +48,10 @@ export async function requireInstallation(access: RootAccess, app: string): Prom
 export async function listInstallations(access: RootAccess): Promise<readonly Installation[]> {
   const found = await Promise.all((await listApps(access)).map((app) => readInstallation(access, app)));
   return found.filter((installation) => installation !== undefined);
+}
+
+/** @throws MeshError FAILED_PRECONDITION during an `activate` task, or after one that was interrupted */
+export async function requireWholeData(access: RootAccess, app: string): Promise<void> {
+  if (!(await access.exists(activationFile(placesOf(app).folder)))) return;
+  throw new MeshError("FAILED_PRECONDITION", `The data of app ${app} is still being replaced`);
 }

@@ -2,6 +2,7 @@
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { restartApp } from "./containers.ts";
+import { dataTasks } from "./data.ts";
 import { pruneImages, pull } from "./images.ts";
 import type { AppTask } from "./inputs.ts";
 import { install } from "./install.ts";
@@ -23,6 +24,7 @@ const handlers = {
   restart: ({ access }, { app, service }) => restartApp(access, app, service),
   remove,
   "prune-images": pruneImages,
+  ...dataTasks,
 } satisfies { readonly [Kind in TaskKind]?: Handler<Kind> };
 
 /** What a task of this kind returns. */

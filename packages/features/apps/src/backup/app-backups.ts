@@ -1,0 +1,239 @@
+import { randomBytes } from "node:crypto";
+import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
+import { errorMessage, SerialQueue } from "@pi-controller/runtime";
+import { MeshError, type NodeId, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { type Bundle, bundleDigest, bundleSchema } from "../bundle.ts";
+import { type AppRecord, appRecordSchema, MAX_LISTED_BACKUPS, repositoryReportSchema } from "../records.ts";
+import type { RepositoryAccess } from "../root/inputs.ts";
+import type { SavedApp } from "../root/snapshots.ts";
+import type { TaskOf } from "../root/task-context.ts";
+import type { TaskResult } from "../root/task-runner.ts";
+import { type Offer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
+import { isTrialDue } from "./due.ts";
+import type { closeMethod, Loan, openMethod } from "./methods.ts";
+
+/** An instance's repository. It is a secret, and follows the data to other nodes. */
+export const ownRepositorySchema = z.object({
+  id: ulidSchema,
+  keeper: nodeIdSchema,
+  target: repositoryReportSchema.shape.target,
+  password: tokenSchema,
+  /** The last backup, and the version of the app's record at that time. */
+  last: z.object({ atMs: z.number(), version: z.int() }).optional(),
+  /** When backups that still exist passed a trial restore, by their ids. */
+  trials: z.record(z.string(), timestampSchema),
+});
+export type OwnRepository = z.infer<typeof ownRepositorySchema>;
+
+type ResticKind = "backup" | "trial" | "restore";
+
+export interface AppBackupsComponents {
+  readonly self: NodeId;
+  readonly vault: Vault;
+  readonly now: () => number;
+  readonly newId: () => string;
+  readonly transfers: Pick<Transfers, "reach">;
+  /** See `keeperClient`. */
+  readonly keepers: {
+    open(keeper: NodeId, input: PeerInput<typeof openMethod>): Promise<PeerOutput<typeof openMethod>>;
+    close(keeper: NodeId, input: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>>;
+  };
+  /** Runs a root task under a new id until it ends, and cancels it if the signal aborts. */
+  readonly runTask: <Kind extends ResticKind>(
+    task: TaskOf<Kind> & { readonly kind: Kind },
+    signal: AbortSignal,
+  ) => Promise<TaskResult<Kind>>;
+  /** The bundle of the record's revision. */
+  readonly bundleOf: (record: AppRecord) => Promise<Bundle>;
+  /** Called after each backup that was not cancelled. @param problem null if all went well */
+  readonly onOutcome: (app: string, problem: string | null) => void;
+}
+
+export interface RestoreRequest {
+  readonly app: string;
+  readonly keeper: NodeId;
+  readonly loan: Loan;
+  /** Undefined for the newest. */
+  readonly snapshot: string | undefined;
+  /** The id that the restored data gets. */
+  readonly kept: string;
+}
+
+/** Backs up and restores the apps on this node. */
+export class AppBackups {
+  readonly #components: AppBackupsComponents;
+  /** By app. */
+  readonly #repositories: SealedMap<OwnRepository>;
+  readonly #writes = new SerialQueue();
+  readonly #running = new Set<string>();
+
+  /** @param options.path the file for the sealed passwords. Its directory must exist */
+  constructor(components: AppBackupsComponents, { path }: { readonly path: string }) {
+    this.#components = components;
+    this.#repositories = new SealedMap(components, { path, schema: ownRepositorySchema });
+  }
+
+  start(): Promise<void> {
+    return this.#repositories.load();
+  }
+
+  /** The last backup at the place that the record names. */
+  lastBackup(record: AppRecord): OwnRepository["last"] {
+    return this.#repositoryFor(record)?.last;
+  }
+
+  /** What a move hands to the app's new node. */
+  repositoryOf(app: string): OwnRepository | undefined {
+    return this.#repositories.get(app);
+  }
+
+  /** @param repository undefined once the app's data is deleted, so that a new app of that name cannot push out its backups */
+  setRepository(app: string, repository: OwnRepository | undefined): Promise<void> {
+    return this.#writes.run(() => this.#repositories.set(app, repository));
+  }
+
+  /**
+   * Makes a backup, and tries to restore it if that is due or `test` is set.
+   *
+   * @throws MeshError FAILED_PRECONDITION if backups are off; ABORTED if one is running; the errors of the keeper and the tasks
+   */
+  async backUp(
+    record: AppRecord,
+    options: { readonly signal: AbortSignal; readonly test?: boolean },
+  ): Promise<void> {
+    const { backup: policy, name } = record;
+    const { newId, onOutcome } = this.#components;
+    if (policy === null) throw new MeshError("FAILED_PRECONDITION", `Backups of app ${name} are turned off`);
+    if (this.#running.has(name)) throw new MeshError("ABORTED", `App ${name} is already being backed up`);
+    this.#running.add(name);
+    try {
+      const { keep, keeper, target } = policy;
+      let own = this.#repositoryFor(record);
+      if (own === undefined) {
+        own = { id: newId(), keeper, target, password: randomBytes(32).toString("base64url"), trials: {} };
+        await this.setRepository(name, own);
+      }
+      await this.#backUp(record, own, { ...options, keep });
+      onOutcome(name, null);
+    } catch (error) {
+      if (!options.signal.aborted) onOutcome(name, errorMessage(error).slice(0, 1_024));
+      throw error;
+    } finally {
+      this.#running.delete(name);
+    }
+  }
+
+  /**
+   * Restores a backup as kept data. The caller must check the record's signature, or compare its digest with a signed one.
+   *
+   * @returns what was saved with the data, and the repository for `setRepository` once the data is current
+   */
+  async restore(
+    { app, keeper, kept, loan, snapshot }: RestoreRequest,
+    signal: AbortSignal,
+  ): Promise<{ readonly record: AppRecord; readonly bundle: Bundle; readonly repository: OwnRepository }> {
+    const { id, offer, password, target } = loan;
+    const own = { id, keeper, target, password, trials: {} };
+    const saved = await this.#using(own, offer, signal, (repository) =>
+      this.#components.runTask({ kind: "restore", app, repository, snapshot, kept }, signal),
+    );
+    // The next backup waits for its usual time, so that restoring the wrong one does not push out the right one.
+    const last = { atMs: this.#components.now(), version: -1 };
+    return { ...verified(app, saved), repository: { ...own, last } };
+  }
+
+  #repositoryFor({ backup, name }: AppRecord): OwnRepository | undefined {
+    const own = this.#repositories.get(name);
+    return own?.keeper === backup?.keeper && own?.target === backup?.target ? own : undefined;
+  }
+
+  async #backUp(
+    record: AppRecord,
+    own: OwnRepository,
+    { keep, signal, test }: { readonly keep: number; readonly signal: AbortSignal; readonly test?: boolean },
+  ): Promise<void> {
+    const { bundleOf, keepers, now, runTask, self } = this.#components;
+    const { name: app, revision, version } = record;
+    const whole = await bundleOf(record);
+    const bundle = { ...whole, files: whole.files.map(({ isExecutable, path }) => ({ path, isExecutable })) };
+    const { isNew, offer } = await keepers.open(own.keeper, { app, id: own.id, password: own.password });
+    const trials = isNew ? {} : { ...own.trials };
+    const lastTrial = Object.values(trials).toSorted().at(-1);
+    const needsTrial =
+      test === true || isTrialDue(lastTrial === undefined ? undefined : Date.parse(lastTrial), now());
+    const last = { atMs: now(), version };
+    const problems: string[] = [];
+    await this.#using(own, offer, signal, async (repository, report) => {
+      const details = {
+        isNew,
+        keep,
+        record,
+        bundle,
+        node: self,
+        revision: revision.number,
+        digest: revision.digest,
+      };
+      const { backups, problem } = await runTask({ kind: "backup", app, repository, ...details }, signal);
+      if (problem !== null) problems.push(`older ones were not removed: ${problem}`);
+      // The latest trial stays even when its backup has gone, because it decides when the next one is due.
+      for (const [id, at] of Object.entries(trials))
+        if (at !== lastTrial && !backups.some((backup) => backup.id === id)) delete trials[id];
+      const snapshot = backups[0]?.id;
+      try {
+        if (needsTrial && snapshot !== undefined) {
+          verified(app, await runTask({ kind: "trial", app, repository, snapshot }, signal));
+          trials[snapshot] = new Date(now()).toISOString();
+        }
+      } catch (error) {
+        // The backup still counts. Retrying it every few hours would push out older ones, which may be good.
+        problems.push(`its trial restore failed: ${errorMessage(error)}`);
+      }
+      report(
+        backups.slice(0, MAX_LISTED_BACKUPS).map((each) => ({ ...each, testedAt: trials[each.id] ?? null })),
+      );
+    });
+    if (this.#repositories.get(app)?.id === own.id) await this.setRepository(app, { ...own, trials, last });
+    if (problems.length > 0)
+      throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
+  }
+
+  /** Works with a repository that its keeper has opened, and always closes it. */
+  async #using<T>(
+    { id, keeper, password }: OwnRepository,
+    offer: Offer,
+    signal: AbortSignal,
+    use: (repository: RepositoryAccess, report: (backups: unknown) => void) => Promise<T>,
+  ): Promise<T> {
+    const { keepers, transfers } = this.#components;
+    let backups: PeerInput<typeof closeMethod>["backups"] = null;
+    const close = () => keepers.close(keeper, { id, token: offer.token, backups });
+    let result: T;
+    try {
+      result = await use({ ...(await transfers.reach(offer, signal)), password }, (listed) => {
+        backups = repositoryReportSchema.shape.backups.parse(listed);
+      });
+    } catch (error) {
+      // restic sees only a status code, while the keeper knows that its drive is full or missing.
+      const { problem } = await close().catch(() => ({ problem: null }));
+      throw problem === null || signal.aborted
+        ? error
+        : new MeshError("UNAVAILABLE", `${problem} (${errorMessage(error)})`);
+    }
+    // A backup counts only once its keeper lists it. A restore is complete without the keeper.
+    await close().catch((error: unknown) => {
+      if (backups !== null) throw error;
+    });
+    return result;
+  }
+}
+
+/** @throws MeshError DATA_LOSS unless the bundle is the one that the record names */
+function verified(app: string, saved: SavedApp): { readonly record: AppRecord; readonly bundle: Bundle } {
+  const record = appRecordSchema.safeParse(saved.record).data;
+  const bundle = bundleSchema.safeParse(saved.bundle).data;
+  if (record?.name === app && bundle !== undefined && bundleDigest(bundle) === record.revision.digest)
+    return { record, bundle };
+  throw new MeshError("DATA_LOSS", `The files of app ${app} in the backup do not match its record`);
+}

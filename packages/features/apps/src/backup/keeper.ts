@@ -1,0 +1,300 @@
+import { hash } from "node:crypto";
+import type { Collection } from "@pi-controller/document";
+import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
+import { errorMessage, SerialQueue } from "@pi-controller/runtime";
+import { MeshError, type NodeId, ulidSchema } from "@pi-controller/schema";
+import type { BackupsPort, Storage } from "../ports.ts";
+import { type AppRecord, type RepositoryReport, repositoryReportSchema } from "../records.ts";
+import { type Transfer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
+import type { closeMethod, Loan, openMethod } from "./methods.ts";
+import {
+  folderOfApp,
+  openRepository,
+  type RepositoryPlace,
+  recover,
+  removeAll,
+} from "./repository-storage.ts";
+import { restProtocol } from "./rest-protocol.ts";
+
+/** The repository's password, encrypted for the emergency kit. */
+const PASSWORD_FILE = "password.age";
+/** A copy of the report's list, for a mesh that has lost it. */
+const LIST_FILE = "backups.json";
+const MAX_REPOSITORIES = 1_000;
+
+export interface KeeperComponents {
+  readonly self: NodeId;
+  readonly vault: Vault;
+  readonly backups: BackupsPort;
+  readonly transfers: Pick<Transfers, "open">;
+  /** `repositoriesCollection` in this node's document. */
+  readonly reports: Collection<RepositoryReport>;
+  /** The newest record of an app that this node has verified. */
+  readonly recordOf: (app: string) => Pick<AppRecord, "backup" | "instances" | "state"> | undefined;
+}
+
+export interface KeeperOptions {
+  /** The file for the sealed passwords. Its directory must exist. */
+  readonly passwordsPath: string;
+  /** `BACKUPS_FOLDER`, except in tests. */
+  readonly folder: string;
+}
+
+interface Session {
+  readonly transfer: Transfer;
+  readonly storage: Storage;
+  readonly isReadOnly: boolean;
+  readonly failures: { last: string | null };
+}
+
+/** Stores other nodes' restic repositories, and lets one client at a time use each. */
+export class Keeper {
+  readonly #components: KeeperComponents;
+  readonly #folder: string;
+  readonly #passwords: SealedMap<string>;
+  /** By the repository's id. */
+  readonly #sessions = new Map<string, Session>();
+  readonly #queue = new SerialQueue();
+
+  constructor(components: KeeperComponents, { folder, passwordsPath }: KeeperOptions) {
+    this.#components = components;
+    this.#folder = folder;
+    this.#passwords = new SealedMap(components, { path: passwordsPath, schema: tokenSchema });
+  }
+
+  start(): Promise<void> {
+    return this.#passwords.load();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.#sessions.values()].map(({ transfer }) => transfer.close()));
+  }
+
+  /**
+   * Answers `openMethod`. It ends an earlier backup's access, so any lock in the repository is stale.
+   *
+   * @throws MeshError PERMISSION_DENIED unless the signed record names both nodes; ABORTED during a restore; the storage's errors
+   */
+  open(
+    { app, id, password }: PeerInput<typeof openMethod>,
+    from: NodeId,
+  ): Promise<PeerOutput<typeof openMethod>> {
+    return this.#queue.run(async () => {
+      const place = { app, id, target: this.#targetFor(app, from) };
+      this.#requireOwner(place, password);
+      if (this.#sessions.get(id)?.isReadOnly === true)
+        throw new MeshError("ABORTED", `App ${app} is being restored from this repository`);
+      await this.#sessions.get(id)?.transfer.close();
+      let isNew = false;
+      const { offer } = await this.#serve(place, false, async (storage) => {
+        isNew = await recover(storage);
+        if (this.#passwords.get(id) === undefined) await this.#passwords.set(id, password);
+        const known = isNew ? undefined : this.#components.reports.get(id);
+        await this.#sealForKit(storage, known ?? { ...place, kitRecipient: null, backups: [] }, password);
+      });
+      return { offer, isNew };
+    });
+  }
+
+  /** Answers `closeMethod`. @throws MeshError ABORTED if the transfer has already ended */
+  close({ backups, id, token }: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>> {
+    return this.#queue.run(async () => {
+      const session = this.#sessions.get(id);
+      if (session === undefined || !isSameSecret(session.transfer.offer.token, token))
+        throw new MeshError("ABORTED", "The node that keeps the backups has ended the transfer");
+      try {
+        if (backups !== null && !session.isReadOnly) {
+          await this.#components.reports.put(id, { ...this.#get(id), backups });
+          await session.storage.write(LIST_FILE, Buffer.from(JSON.stringify(backups)));
+        }
+      } finally {
+        await session.transfer.close();
+      }
+      return { problem: session.failures.last };
+    });
+  }
+
+  /**
+   * Gives read access and the password, and ends any other access. Call it only for a step of a signed restore.
+   *
+   * @throws MeshError NOT_FOUND; FAILED_PRECONDITION if this node has lost the password; the storage's errors
+   */
+  lend(id: string): Promise<Loan> {
+    return this.#queue.run(async () => {
+      const report = this.#get(id);
+      const password = this.#passwords.get(id);
+      if (password === undefined)
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          "No node has this backup's password. Enter the emergency kit's key",
+        );
+      await this.#sessions.get(id)?.transfer.close();
+      const { offer } = await this.#serve(report, true, async (storage) => {
+        if ((await storage.sizeOf("config")) === undefined)
+          throw new MeshError("NOT_FOUND", `The backups of app ${report.app} are no longer in their folder`);
+      });
+      return { id, target: report.target, password, offer };
+    });
+  }
+
+  /**
+   * Finds an app's repositories with the emergency kit's key, and keeps them from now on.
+   *
+   * @throws MeshError NOT_FOUND if there is none; INVALID_ARGUMENT if the key opens none; the storage's errors
+   */
+  adopt(app: string, target: string | null, key: string): Promise<readonly RepositoryReport[]> {
+    return this.#queue.run(async () => {
+      const { backups } = this.#components;
+      const storage = await (target === null ? backups.openFolder(this.#folder) : backups.openTarget(target));
+      const files = await storage.list(folderOfApp(app)).finally(() => storage.close());
+      const found: RepositoryReport[] = [];
+      let failure: unknown = new MeshError(
+        "NOT_FOUND",
+        `Found no backup of app ${app} that an emergency kit can open`,
+      );
+      for (const [id = "", name] of files.map(({ path }) => path.split("/"))) {
+        if (name !== PASSWORD_FILE || !ulidSchema.safeParse(id).success) continue;
+        try {
+          found.push(await this.#adopt({ app, id, target }, key));
+        } catch (error) {
+          // Others may belong to this kit.
+          failure = error;
+        }
+      }
+      if (found.length === 0) throw failure;
+      return found;
+    });
+  }
+
+  /**
+   * Encrypts each password for the current emergency kit, unless it already is.
+   *
+   * @throws MeshError UNAVAILABLE naming the apps for which that failed
+   */
+  async followKit(): Promise<void> {
+    const recipient = await this.#components.backups.kitRecipient();
+    const problems: string[] = [];
+    for (const { app, id, kitRecipient } of this.#components.reports.all()) {
+      const password = this.#passwords.get(id);
+      if (recipient === undefined || recipient === kitRecipient || password === undefined) continue;
+      await this.#queue
+        .run(() =>
+          this.#using(this.#get(id), (storage) => this.#sealForKit(storage, this.#get(id), password)),
+        )
+        .catch((error: unknown) => problems.push(`${app}: ${errorMessage(error)}`));
+    }
+    if (problems.length > 0)
+      throw new MeshError(
+        "UNAVAILABLE",
+        `The new emergency kit cannot open all apps' backups yet. ${problems.join("; ")}`,
+      );
+  }
+
+  /** Deletes a repository with all its backups. Call it only on a user's request. @throws MeshError NOT_FOUND */
+  remove(id: string): Promise<void> {
+    return this.#queue.run(async () => {
+      await this.#sessions.get(id)?.transfer.close();
+      await this.#using(this.#get(id), (storage) => removeAll(storage, ""));
+      await this.#components.reports.delete(id);
+      await this.#passwords.set(id, undefined);
+    });
+  }
+
+  #targetFor(app: string, from: NodeId): string | null {
+    const record = this.#components.recordOf(app);
+    const isInstance =
+      record?.state !== "deleted" && record?.instances.some(({ node }) => node === from) === true;
+    if (isInstance && record.backup?.keeper === this.#components.self) return record.backup.target;
+    throw new MeshError(
+      "PERMISSION_DENIED",
+      `The record of app ${app} does not let that node store backups here`,
+    );
+  }
+
+  /** The password proves that a repository belongs to this instance of the app, and not to another. */
+  #requireOwner({ app, id, target }: RepositoryPlace, password: string): void {
+    const known = this.#components.reports.get(id) ?? { app, target };
+    const stored = this.#passwords.get(id);
+    if (known.app !== app || !isSameSecret(stored ?? password, password))
+      throw new MeshError("PERMISSION_DENIED", `Repository ${id} belongs to another app or instance`);
+    if (known.target !== target)
+      throw new MeshError("ABORTED", `The backup target of app ${app} has just changed`);
+    if (stored === undefined && this.#passwords.all().length >= MAX_REPOSITORIES)
+      throw new MeshError("RESOURCE_EXHAUSTED", `This node already keeps ${MAX_REPOSITORIES} repositories`);
+  }
+
+  #get(id: string): RepositoryReport {
+    const report = this.#components.reports.get(id);
+    if (report === undefined) throw new MeshError("NOT_FOUND", `Repository ${id} not found`);
+    return report;
+  }
+
+  async #serve(
+    place: RepositoryPlace,
+    isReadOnly: boolean,
+    prepare: (storage: Storage) => Promise<void>,
+  ): Promise<Transfer> {
+    const storage = await openRepository(this.#components.backups, place, this.#folder);
+    try {
+      await prepare(storage);
+      const failures: Session["failures"] = { last: null };
+      const onFailure = (problem: string): void => {
+        failures.last = problem.slice(0, 1_024);
+      };
+      const transfer = await this.#components.transfers.open(
+        restProtocol(storage, { isReadOnly, onFailure }),
+      );
+      this.#sessions.set(place.id, { transfer, storage, isReadOnly, failures });
+      void transfer.ended.then(() => {
+        this.#sessions.delete(place.id);
+        storage.close();
+      });
+      return transfer;
+    } catch (error) {
+      storage.close();
+      throw error;
+    }
+  }
+
+  async #using<T>(place: RepositoryPlace, use: (storage: Storage) => Promise<T>): Promise<T> {
+    const storage = await openRepository(this.#components.backups, place, this.#folder);
+    return use(storage).finally(() => storage.close());
+  }
+
+  /** Writes the file even for an unchanged kit, which repairs it and shows early whether the storage works. */
+  async #sealForKit(storage: Storage, report: RepositoryReport, password: string): Promise<void> {
+    const { backups, reports } = this.#components;
+    const recipient = await backups.kitRecipient();
+    if (recipient !== undefined)
+      await storage.write(
+        PASSWORD_FILE,
+        Buffer.from(await backups.encrypt(Buffer.from(password), recipient)),
+      );
+    const kitRecipient = recipient ?? report.kitRecipient;
+    if (reports.get(report.id) !== report || kitRecipient !== report.kitRecipient)
+      await reports.put(report.id, { ...report, kitRecipient });
+  }
+
+  #adopt(place: RepositoryPlace, key: string): Promise<RepositoryReport> {
+    return this.#using(place, async (storage) => {
+      const text = async (path: string) => Buffer.from(await storage.read(path)).toString();
+      const password = Buffer.from(
+        await this.#components.backups.decrypt(await text(PASSWORD_FILE), key),
+      ).toString();
+      // Without the list, the newest backup can still be restored.
+      const backups = await text(LIST_FILE)
+        .then((json) => repositoryReportSchema.shape.backups.parse(JSON.parse(json)))
+        .catch(() => []);
+      const report = { ...place, kitRecipient: null, backups };
+      await this.#passwords.set(place.id, tokenSchema.parse(password));
+      await this.#components.reports.put(place.id, report);
+      return report;
+    });
+  }
+}
+
+/** Compares hashes, so that the time taken reveals nothing about the secret. */
+function isSameSecret(one: string, other: string): boolean {
+  return hash("sha256", one) === hash("sha256", other);
+}

@@ -1,0 +1,36 @@
+// Requests from an app's node to its keeper. See docs/internals/protocol/app-data.md.
+import { peerMethod } from "@pi-controller/mesh";
+import { ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { appNameSchema } from "../contract/index.ts";
+import { repositoryReportSchema } from "../records.ts";
+import { offerSchema, tokenSchema } from "../transfer/transfers.ts";
+
+/** Opens a repository for a backup, and creates it if necessary. */
+export const openMethod = peerMethod({
+  name: "apps.repository.open",
+  input: z.object({ app: appNameSchema, id: ulidSchema, password: tokenSchema }),
+  output: z.object({ offer: offerSchema, isNew: z.boolean() }),
+});
+
+/** Ends a backup or a restore. */
+export const closeMethod = peerMethod({
+  name: "apps.repository.close",
+  input: z.object({
+    id: ulidSchema,
+    token: tokenSchema,
+    /** What the repository contains now; null if that is unknown. */
+    backups: repositoryReportSchema.shape.backups.nullable(),
+  }),
+  /** The last error of the keeper's storage. */
+  output: z.object({ problem: z.string().max(1_024).nullable() }),
+});
+
+/** Read access to a repository, for a restore. It is a secret. */
+export const loanSchema = z.object({
+  id: ulidSchema,
+  target: repositoryReportSchema.shape.target,
+  password: tokenSchema,
+  offer: offerSchema,
+});
+export type Loan = z.infer<typeof loanSchema>;

@@ -1,0 +1,83 @@
+import { type Clock, SingleTimer, timeZoneOrUtc } from "@pi-controller/runtime";
+import type { AppRecord } from "../records.ts";
+import type { AppBackups } from "./app-backups.ts";
+import { nextBackupMs, retryDelayMs, SETTLE_MS } from "./due.ts";
+
+/** Checks at a fixed interval, because the wall clock may jump. */
+const CHECK_EVERY_MS = 60_000;
+
+export interface BackupScheduleComponents {
+  readonly clock: Clock;
+  readonly now: () => number;
+  readonly timeZone: () => string | undefined;
+  readonly backups: Pick<AppBackups, "backUp" | "lastBackup">;
+  /** The records of the apps that are installed on this node and still belong here. */
+  readonly apps: () => readonly AppRecord[];
+  /** Whether an operation is changing the app. */
+  readonly isBusy: (app: string) => boolean;
+}
+
+/** Backs up this node's apps when they are due, one at a time. Start it only on a node that has apps. */
+export class BackupSchedule {
+  readonly #components: BackupScheduleComponents;
+  readonly #timer: SingleTimer;
+  readonly #stopped = new AbortController();
+  /** By app; in monotonic ms. */
+  readonly #delays = new Map<string, { readonly failures: number; readonly untilMs: number }>();
+  #pass: Promise<void> | undefined;
+
+  constructor(components: BackupScheduleComponents) {
+    this.#components = components;
+    this.#timer = new SingleTimer(components.clock, () => {
+      this.#pass = this.#backUpDue().finally(() => this.start());
+    });
+  }
+
+  start(): void {
+    if (!this.#stopped.signal.aborted) this.#timer.ensure(CHECK_EVERY_MS);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    this.#timer.cancel();
+    await this.#pass;
+  }
+
+  async #backUpDue(): Promise<void> {
+    const { apps, backups, clock } = this.#components;
+    const { signal } = this.#stopped;
+    const names = apps().map(({ name }) => name);
+    for (const name of this.#delays.keys()) if (!names.includes(name)) this.#delays.delete(name);
+    for (const name of names) {
+      // The previous app's backup may have taken hours.
+      const record = apps().find((each) => each.name === name);
+      const delay = this.#delays.get(name) ?? { failures: 0, untilMs: clock.monotonic() + SETTLE_MS };
+      this.#delays.set(name, delay);
+      if (signal.aborted || record === undefined || clock.monotonic() < delay.untilMs || !this.#isDue(record))
+        continue;
+      // `backUp` reports its own failures.
+      const failures = await backups.backUp(record, { signal }).then(
+        () => 0,
+        () => delay.failures + 1,
+      );
+      this.#delays.set(name, {
+        failures,
+        untilMs: failures === 0 ? 0 : clock.monotonic() + retryDelayMs(failures),
+      });
+    }
+  }
+
+  #isDue(record: AppRecord): boolean {
+    const { backups, isBusy, now, timeZone } = this.#components;
+    if (record.backup === null || isBusy(record.name)) return false;
+    const last = backups.lastBackup(record);
+    // Identical backups of a stopped app would push out the older ones.
+    if (record.state !== "running" && last?.version === record.version) return false;
+    const { everyHours } = record.backup;
+    const nowMs = now();
+    return (
+      nextBackupMs({ nowMs, everyHours, timeZone: timeZoneOrUtc(timeZone()), backedUpMs: last?.atMs }) <=
+      nowMs
+    );
+  }
+}

@@ -1,0 +1,63 @@
+import { randomBytes } from "node:crypto";
+import { chmodSync, linkSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync } from "node:fs";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { expect, it, onTestFinished } from "vitest";
+import { folderData } from "../testing/folder-data.ts";
+import { TransferListener } from "../transfer/listener.ts";
+import { relay } from "../transfer/relay.ts";
+import { exportData, importData } from "./archive.ts";
+import { activate, listKept } from "./kept.ts";
+
+const label = (digit: number) =>
+  ({ id: `0${String(digit).repeat(25)}`, reason: "move", at: new Date(0).toISOString() }) as const;
+const { signal } = new AbortController();
+
+async function openRelay() {
+  const listener = new TransferListener(
+    { clock: new VirtualClock(), logger: silentLogger },
+    { port: 0, address: "127.0.0.1" },
+  );
+  onTestFinished(() => listener.stop());
+  const transfer = await listener.open(relay());
+  return { transfer, endpoint: await listener.reach(transfer.offer, signal) };
+}
+
+it("moves data with its modes and links", async () => {
+  const [from, to] = [folderData({ "volumes/db/a b\n": "rows" }), folderData()];
+  const large = randomBytes(3e6);
+  from.write("project/large", large);
+  chmodSync(from.pathOf("volumes/db"), 0o700);
+  symlinkSync("/etc/localtime", from.pathOf("project/zone"));
+  linkSync(from.pathOf("project/large"), from.pathOf("project/same"));
+  const { endpoint } = await openRelay();
+  await Promise.all([exportData(from, endpoint, signal), importData(to, endpoint, label(1), signal)]);
+  await activate(to, { kept: label(1).id, setAside: label(2) });
+  expect(to.read("volumes/db/a b\n")).toBe("rows");
+  expect(large.equals(readFileSync(to.pathOf("project/same")))).toBe(true);
+  expect(statSync(to.pathOf("project/same")).nlink).toBe(2);
+  expect(statSync(to.pathOf("volumes/db")).mode & 0o777).toBe(0o700);
+  expect(readlinkSync(to.pathOf("project/zone"))).toBe("/etc/localtime");
+});
+
+it("keeps nothing if the sender could not read all the data, although the archive is valid", async () => {
+  const [from, to] = [folderData(), folderData()];
+  from.write("project/large", randomBytes(3e6));
+  const parts = [...(await from.parts()), { name: "volumes/gone", path: from.pathOf("volumes/gone") }];
+  const { endpoint } = await openRelay();
+  const outcomes = await Promise.allSettled([
+    exportData({ ...from, parts: async () => parts }, endpoint, signal),
+    importData(to, endpoint, label(1), signal),
+  ]);
+  expect(outcomes.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  expect(readdirSync(to.folder)).toEqual(["project"]);
+});
+
+it("gives up waiting for the sender when the transfer is closed", async () => {
+  const to = folderData();
+  const { endpoint, transfer } = await openRelay();
+  const importing = importData(to, endpoint, label(1), signal).catch((error: unknown) => error);
+  await transfer.close();
+  expect(await importing).toMatchObject({ code: "UNAVAILABLE" });
+  expect(await listKept(to.access, to.kept)).toEqual([]);
+});

@@ -1,0 +1,91 @@
+// restic's command line, from version 0.14 (Debian 12) on.
+import { cleanText, NOT_FOUND_EXIT_CODE, type RootAccess } from "@pi-controller/hosts";
+import { urlHost } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { LONG } from "./app-data.ts";
+import type { RepositoryAccess } from "./inputs.ts";
+
+/** `restic backup` has saved a snapshot, but could not read every file. */
+export const INCOMPLETE = 3;
+
+/** Runs a command. @returns its standard output @throws MeshError with restic's own message */
+export type Restic = (
+  args: readonly string[],
+  options?: { readonly timeoutMs?: number; readonly tolerated?: number },
+) => Promise<string>;
+
+export interface ResticOptions {
+  readonly repository: RepositoryAccess;
+  /** A folder in RAM for the secrets, which every user could read on a command line. */
+  readonly secrets: string;
+  /** Undefined reads everything from the repository. */
+  readonly cache?: string;
+  readonly signal: AbortSignal;
+}
+
+/** Lends a function that runs restic on one repository. */
+export async function withRestic<T>(
+  access: RootAccess,
+  { cache, repository, secrets, signal }: ResticOptions,
+  use: (restic: Restic) => Promise<T>,
+): Promise<T> {
+  const { address, certificate, password, port, token } = repository;
+  const files = {
+    "repository-file": `rest:https://app:${token}@${urlHost(address)}:${port}/`,
+    "password-file": password,
+    cacert: certificate,
+  };
+  const flags = [
+    ...Object.keys(files).map((name) => `--${name}=${secrets}/${name}`),
+    ...(cache === undefined ? ["--no-cache"] : [`--cache-dir=${cache}`, "--cleanup-cache"]),
+    // Both bound the memory that a small keeper needs.
+    ...["--option=rest.connections=2", "--pack-size=8"],
+    "--quiet",
+  ];
+  const restic: Restic = async (args, { timeoutMs = LONG.timeoutMs, tolerated = 0 } = {}) => {
+    signal.throwIfAborted();
+    // A proxy for the internet cannot reach the keeper.
+    const command = ["NO_PROXY=*", "restic", ...flags, ...args];
+    const { exitCode, stderr, stdout } = await access.run("env", command, { timeoutMs });
+    if (exitCode === 0 || exitCode === tolerated) return stdout;
+    if (exitCode === NOT_FOUND_EXIT_CODE)
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        "restic is not installed on this node. Run: sudo pi-controller allow-apps",
+      );
+    const message = cleanText(stderr.replaceAll(token, "***"))
+      .trim()
+      .split("\n")
+      .slice(-3)
+      .join(" ")
+      .slice(-600);
+    throw new MeshError("UNAVAILABLE", `restic ${args[0]} failed: ${message || `exit code ${exitCode}`}`);
+  };
+  try {
+    for (const [name, text] of Object.entries(files)) await access.write(`${secrets}/${name}`, text, 0o600);
+    return await use(restic);
+  } finally {
+    await access.remove(secrets);
+  }
+}
+
+export interface Snapshot {
+  readonly id: string;
+  readonly time: string;
+  readonly tags?: readonly string[];
+  /** The id that it had before its tags were changed. */
+  readonly original?: string;
+}
+
+/** Newest first. */
+export async function listSnapshots(restic: Restic): Promise<readonly Snapshot[]> {
+  const snapshots = JSON.parse(await restic(["snapshots", "--no-lock", "--json"])) as Snapshot[] | null;
+  return (snapshots ?? []).toSorted((one, other) => Date.parse(other.time) - Date.parse(one.time));
+}
+
+/** The id in the output of `restic backup --json`. Older versions print only its start. */
+export function savedSnapshot(output: string): string {
+  const id = /"snapshot_id":"([0-9a-f]+)"/.exec(output)?.[1];
+  if (id === undefined) throw new MeshError("INTERNAL", "restic did not report a snapshot");
+  return id;
+}

@@ -16,6 +16,7 @@ const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations", "pa
 /** The features that `pictl` loads only when a command may need them. Other features' commands cannot refer to their objects. */
 const ON_DEMAND = [
   "alerts",
+  "apps",
   "deployments",
   "devices",
   "flags",

@@ -133,3 +133,19 @@ export interface LogLine extends Omit<AppLogLine, "node" | "at"> {
   /** RFC 3339 in UTC with nanoseconds, so that times sort as text. The `after` of the next request. */
   readonly time: string;
 }
+
+/** What a registry says about an image, without downloading it. */
+export type RemoteImage = { readonly reference: string } & (
+  | {
+      readonly state: "available";
+      /** Of the manifest or index that the name points to. `LocalImage.pinned` ends with the same after a pull. */
+      readonly digest: string;
+      /** Such as `linux/arm64`. */
+      readonly platforms: readonly string[];
+      /** The compressed size for this node's platform. */
+      readonly downloadBytes?: number;
+      readonly exposedPorts?: readonly number[];
+    }
+  /** `missing`: the registry does not have it, or refuses access. `unreachable`: the registry did not answer. */
+  | { readonly state: "missing" | "unreachable"; readonly reason: string }
+);

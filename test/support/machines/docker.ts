@@ -2,10 +2,12 @@ import type { Machine } from "./machine.ts";
 
 /** The `packages` of machines that run Compose apps. */
 export const DOCKER_PACKAGES = [
+  "attr",
   "busybox-static",
   "caddy",
   "docker-cli",
   "docker-compose",
+  "docker-registry",
   "docker.io",
   "restic",
 ];

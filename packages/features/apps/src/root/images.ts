@@ -6,6 +6,7 @@ import { addDockerManifest } from "./image-archive.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { requireAllowed } from "./permission.ts";
 import { APPS_FOLDER, IMAGES_FOLDER } from "./places.ts";
+import { pinnedName } from "./registries/image-name.ts";
 import type { LocalImage } from "./results.ts";
 import { listInstallations } from "./state.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
@@ -37,22 +38,28 @@ export async function describeImage(
   return (await inspect<ImageDescription>(access, "image", [reference]))[0];
 }
 
-export async function findImage(access: RootAccess, reference: string): Promise<LocalImage | undefined> {
+/** @param pulledDigest what the registry has just answered for this name */
+export async function findImage(
+  access: RootAccess,
+  reference: string,
+  pulledDigest?: string,
+): Promise<LocalImage | undefined> {
   const image = await describeImage(access, reference);
   if (image === undefined) return undefined;
-  const repository = reference
-    .replace(/@.*/, "")
-    .replace(/:[^/]*$/, "")
-    .replace(/^docker\.io\/(?:library\/)?/, "");
-  const pinned = image.RepoDigests?.find((name) => name.startsWith(`${repository}@`)) ?? null;
-  const exposed = Object.keys(image.Config?.ExposedPorts ?? {}).filter((port) => port.endsWith("/tcp"));
   return {
     reference,
     id: image.Id,
-    pinned,
-    exposedPorts: exposed.map((port) => Number.parseInt(port, 10)),
+    pinned: pinnedName(reference, image.RepoDigests ?? [], pulledDigest),
+    exposedPorts: exposedTcpPorts(image.Config?.ExposedPorts),
     platform: `${image.Os}/${image.Architecture}`,
   };
+}
+
+/** @param exposed the `ExposedPorts` of an image's configuration */
+export function exposedTcpPorts(exposed: object | null | undefined): readonly number[] {
+  return Object.keys(exposed ?? {})
+    .filter((port) => /^\d+(\/tcp)?$/.test(port))
+    .map((port) => Number.parseInt(port, 10));
 }
 
 /** Pulls each image, even if Docker has one of that name. @throws MeshError with Docker's reason */
@@ -66,14 +73,15 @@ export async function pull(
     await progress(`Pulling ${reference}`);
     const flags = platforms[reference] === undefined ? [] : [`--platform=${platforms[reference]}`];
     const before = await list(access, "image");
-    await docker(access, ["pull", "--quiet", ...flags, "--", reference], PULL_TIMEOUT_MS).catch(
+    const output = await docker(access, ["pull", ...flags, "--", reference], PULL_TIMEOUT_MS).catch(
       (error: unknown) => {
         throw error instanceof MeshError
           ? new MeshError(error.code, `Cannot pull ${reference}: ${error.message}`)
           : error;
       },
     );
-    pulled.push(await remember(access, reference, before, clock.now()));
+    const digest = /^Digest: (\S+)/m.exec(output)?.[1];
+    pulled.push(await remember(access, { reference, digest }, before, clock.now()));
   }
   return pulled;
 }
@@ -90,7 +98,7 @@ export async function loadImage(access: RootAccess, archive: SourceFile, nowMs: 
     const reference = /^Loaded image(?: ID)?: (\S+)/m.exec(output)?.[1];
     if (reference === undefined)
       throw new MeshError("INVALID_ARGUMENT", "Docker found no image in the archive");
-    return await remember(access, reference, before, nowMs);
+    return await remember(access, { reference }, before, nowMs);
   } finally {
     await access.remove(ARCHIVE);
   }
@@ -98,11 +106,11 @@ export async function loadImage(access: RootAccess, archive: SourceFile, nowMs: 
 
 async function remember(
   access: RootAccess,
-  reference: string,
+  { digest, reference }: { readonly reference: string; readonly digest?: string | undefined },
   before: readonly string[],
   fetchedAtMs: number,
 ): Promise<LocalImage> {
-  const image = await findImage(access, reference);
+  const image = await findImage(access, reference, digest);
   if (image === undefined)
     throw new MeshError("ABORTED", `Image ${reference} was removed right after it arrived`);
   const path = `${IMAGES_FOLDER}/${image.id}`;

@@ -78,18 +78,18 @@ export const routeInput = z.strictObject({ ports: proxyPortsInput, route: routeS
 const repositorySchema = endpointSchema.extend({ password: tokenSchema });
 export type RepositoryAccess = z.infer<typeof repositorySchema>;
 const withRepository = app.extend({ repository: repositorySchema });
+const imagesSchema = z.strictObject({
+  images: z.array(imageSchema).max(100),
+  // By image, for those that a service wants for another platform than the node's.
+  platforms: z.record(imageSchema, z.string().regex(/^\w+(\/[\w.]+){0,2}$/, "must be a platform")).optional(),
+});
 const kind = <Kind extends string>(name: Kind) => ({ kind: z.literal(name) });
 
 const taskSchema = z.discriminatedUnion("kind", [
   z.strictObject(kind("setup")),
-  z.strictObject({
-    ...kind("pull"),
-    images: z.array(imageSchema).max(100),
-    // By image, for those that a service wants for another platform than the node's.
-    platforms: z
-      .record(imageSchema, z.string().regex(/^\w+(\/[\w.]+){0,2}$/, "must be a platform"))
-      .optional(),
-  }),
+  imagesSchema.extend(kind("pull")),
+  // Asks the registries, and downloads no image.
+  imagesSchema.extend(kind("look-up")),
   // Writes a staged revision and its override into the project's folder, and starts nothing.
   resolveInput.extend({
     ...kind("install"),

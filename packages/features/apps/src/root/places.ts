@@ -8,6 +8,8 @@ export const IMAGES_FOLDER = `${APPS_FOLDER}/.images`;
 export const LIVE_FOLDER = "/run/pi-controller-apps";
 export const STAGING_FOLDER = `${LIVE_FOLDER}/staged`;
 export const TASKS_FOLDER = `${LIVE_FOLDER}/tasks`;
+/** What registries last said about each image. */
+export const LOOK_UPS_FOLDER = `${LIVE_FOLDER}/look-ups`;
 export const LOCKS_FOLDER = `${LIVE_FOLDER}/locks`;
 export const SETTINGS_FILE = "/etc/pi-controller/apps.yaml";
 export const BOOT_SERVICE = "pi-controller-apps-boot.service";

@@ -10,6 +10,7 @@ import { readJson, writeJson } from "./json-files.ts";
 import { remove, up } from "./lifecycle.ts";
 import { taskPlacesOf } from "./places.ts";
 import { setUp } from "./programs.ts";
+import { lookUp } from "./registries/look-up.ts";
 import type { TaskOutcome } from "./results.ts";
 import type { TaskContext, TaskKind, TaskOf } from "./task-context.ts";
 
@@ -19,6 +20,7 @@ type Handler<Kind extends TaskKind> = (context: TaskContext, task: TaskOf<Kind>)
 const handlers = {
   setup: ({ access, progress }) => setUp(access, progress),
   pull,
+  "look-up": lookUp,
   install,
   up,
   restart: ({ access }, { app, service }) => restartApp(access, app, service),

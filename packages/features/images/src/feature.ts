@@ -1,10 +1,11 @@
 import type { Feature } from "@pi-controller/feature";
+import type { SourceFile } from "@pi-controller/hosts";
 import type { UploadedImages } from "@pi-controller/kube/images";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
-import { backgroundService, type Service } from "@pi-controller/runtime";
+import { backgroundService, Emitter, type Service } from "@pi-controller/runtime";
 import { deleteImage, listImages, renewImages, uploadImages } from "./contract/index.ts";
-import { keepersOf } from "./keepers.ts";
+import { keepsCopy } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
@@ -14,6 +15,13 @@ import { createSignedImages } from "./signed-images.ts";
 export interface ImagesFeature
   extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "uploads">> {
   readonly images: UploadedImages;
+  /** For Compose apps, whose nodes download only the images that they run. */
+  readonly archives: {
+    /** As `UploadedImages.find`. A platform is a name such as `linux/arm64`. */
+    find(reference: string): Promise<{ digest: string; platforms: string[] } | undefined>;
+    /** See `ImageLibrary.fetch`. */
+    fetch(digest: string, signal: AbortSignal): Promise<SourceFile>;
+  };
 }
 
 /** Container images that users upload once, and that nodes fetch from each other. Its parts are loaded on first use. */
@@ -24,6 +32,7 @@ export function imagesFeature(
 ): ImagesFeature {
   const signedImages = createSignedImages(context);
   const components = { ...context, ...ports, signedImages };
+  const fetches = new Emitter<void>((error) => context.logger.error({ error }, "Could not report an image"));
   let loaded: Promise<ImageLibrary> | undefined;
   function library(): Promise<ImageLibrary> {
     loaded ??= import("./library.ts").then(({ ImageLibrary }) => new ImageLibrary(components, options));
@@ -40,15 +49,28 @@ export function imagesFeature(
         (await library()).upload(content, name, call),
       ),
     ],
-    services: [signedImages, nodeImagesService(components)],
+    services: [signedImages, nodeImagesService(components, fetches)],
     signedRecords: [signedImages],
     images: { find: async (reference) => (await library()).find(reference) },
+    archives: {
+      async find(reference) {
+        const image = await (await library()).find(reference);
+        return (
+          image && { digest: image.digest, platforms: image.architectures.map((name) => `linux/${name}`) }
+        );
+      },
+      async fetch(digest, signal) {
+        const archive = await (await library()).fetch(digest, signal);
+        fetches.emit();
+        return archive;
+      },
+    },
   };
 }
 
 /** Protects the images' files from being trimmed, and starts `NodeImages` once this node has or should have an image. */
-function nodeImagesService(components: ImagesComponents): Service {
-  const { documents, files, logger, nodes, ownNode } = components;
+function nodeImagesService(components: ImagesComponents, fetches: Pick<Emitter<void>, "on">): Service {
+  const { documents, files, logger, ownNode } = components;
   return backgroundService("container images", (subscriptions) => {
     const records = documents.mesh.collection(imagesCollection);
     let loaded: Promise<NodeImages> | undefined;
@@ -56,11 +78,8 @@ function nodeImagesService(components: ImagesComponents): Service {
     function update(): void {
       wasInCluster = ownNode.get() !== undefined;
       const isNeeded =
-        records
-          .all()
-          .some(
-            ({ upload }) => wasInCluster || (upload && keepersOf(components, upload).includes(nodes.self)),
-          ) || documents.own.collection(statusCollection).all().length > 0;
+        records.all().some(({ upload }) => wasInCluster || (upload && keepsCopy(components, upload))) ||
+        documents.own.collection(statusCollection).all().length > 0;
       if (isNeeded)
         loaded ??= import("./node-images.ts").then(({ NodeImages }) => new NodeImages(components));
       withLoaded((images) => images.trigger());
@@ -71,6 +90,7 @@ function nodeImagesService(components: ImagesComponents): Service {
     subscriptions.add(
       files.keep(({ sha256 }) => records.all().some(({ upload }) => upload?.file.sha256 === sha256)),
       records.observe(update),
+      fetches.on(update),
       ownNode.observe(() => {
         if (wasInCluster !== (ownNode.get() !== undefined)) update();
       }),

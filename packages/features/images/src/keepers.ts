@@ -1,6 +1,7 @@
 import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { ImagesComponents } from "./ports.ts";
+import type { Upload } from "./records.ts";
 
 export const MIN_COPIES = 3;
 
@@ -16,4 +17,13 @@ export function keepersOf(
   const spare = members.filter((node) => !isInCluster(node) && !keepers.includes(node));
   const missing = Math.max(0, MIN_COPIES - (members.length - spare.length));
   return [...keepers, ...rendezvousOrder(`${file.sha256}/`, spare).slice(0, missing)];
+}
+
+/** Whether this node keeps an image even outside a cluster: as one of its keepers, or because an app has fetched it. */
+export function keepsCopy(
+  components: Pick<ImagesComponents, "files" | "isInCluster" | "nodes">,
+  upload: Upload,
+): boolean {
+  const { files, nodes } = components;
+  return files.has(upload.file.sha256) || keepersOf(components, upload).includes(nodes.self);
 }

@@ -1,5 +1,6 @@
 import { requireSigner } from "@pi-controller/feature/signing";
 import type { StoredFile } from "@pi-controller/files";
+import type { SourceFile } from "@pi-controller/hosts";
 import {
   type ImageReference,
   parseImageReference,
@@ -55,6 +56,21 @@ export class ImageLibrary implements UploadedImages {
     if (image === undefined) return undefined;
     const { architectures, digest, pinnedReference } = image;
     return { architectures, digest, pinnedReference };
+  }
+
+  /**
+   * Downloads an image's archive to this node, or verifies the copy that it has. The copy stays until the image is deleted.
+   *
+   * @throws MeshError NOT_FOUND unless a validly signed upload has the digest; and as `FileStore.fetch`
+   */
+  async fetch(digest: string, signal: AbortSignal): Promise<SourceFile> {
+    const { files } = this.#components;
+    const { images } = await this.#catalog.read();
+    const { file } = images.find((image) => image.isConfirmed && image.digest === digest) ?? {};
+    if (file === undefined)
+      throw new MeshError("NOT_FOUND", `The uploaded image ${digest.slice(0, 19)} is gone. Upload it again`);
+    await files.fetch(file, { signal });
+    return { path: files.pathOf(file.sha256), sha256: file.sha256 };
   }
 
   async list(): Promise<ImageList> {

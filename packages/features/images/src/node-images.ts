@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/runtime";
 import { type CatalogContent, type CatalogImage, ImageCatalog } from "./catalog.ts";
 import type { ImageState } from "./contract/index.ts";
-import { keepersOf } from "./keepers.ts";
+import { keepsCopy } from "./keepers.ts";
 import type { ImagesComponents } from "./ports.ts";
 import { type ImageStatus, statusCollection } from "./records.ts";
 import { type ImageClient, imageActions } from "./root/index.ts";
@@ -72,12 +72,10 @@ export class NodeImages {
   }
 
   async #reconcile(): Promise<void> {
-    const { nodes, ownNode } = this.#components;
+    const { ownNode } = this.#components;
     const catalog = await this.#catalog.read();
     const isInCluster = ownNode.get() !== undefined;
-    const wanted = catalog.images.filter(
-      (image) => isInCluster || keepersOf(this.#components, image).includes(nodes.self),
-    );
+    const wanted = catalog.images.filter((image) => isInCluster || keepsCopy(this.#components, image));
     // Removals come first, because they may free the space that an import needs. One that fails holds up no import.
     await attemptAll(
       () => this.#removeFiles(catalog),

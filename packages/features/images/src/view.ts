@@ -12,8 +12,10 @@ type ViewComponents = Pick<ImagesComponents, "documents" | "isInCluster" | "node
 
 /** Combines an image's record with what the nodes report about it. */
 export function imageView(image: CatalogImage, components: ViewComponents): Image {
-  const { isInCluster, nodes } = components;
+  const { documents, isInCluster, nodes } = components;
   const keepers = keepersOf(components, image);
+  const hasReported = (node: NodeId) =>
+    documents.node(node).collection(statusCollection).get(image.id) !== undefined;
   return {
     name: image.name,
     digest: image.digest,
@@ -25,7 +27,7 @@ export function imageView(image: CatalogImage, components: ViewComponents): Imag
     confirmed: image.isConfirmed,
     nodes: nodes
       .all()
-      .filter((node) => isInCluster(node) || keepers.includes(node))
+      .filter((node) => isInCluster(node) || keepers.includes(node) || hasReported(node))
       .map((node) => ({ node, name: nodes.nameOf(node), ...stateAt(node, image, components) }))
       .toSorted((a, b) => a.name.localeCompare(b.name)),
   };

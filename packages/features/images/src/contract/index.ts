@@ -55,9 +55,10 @@ export const listImages = procedure({
 
 export const uploadImages = uploadProcedure({
   name: "images.upload",
-  summary: "Upload container images for all cluster nodes",
+  summary: "Upload container images for clusters and Compose apps",
   description:
     "The file is an OCI or Docker archive, such as from `docker save`, plain or compressed with gzip or zstd. " +
+    "Every node of a cluster gets them; other nodes keep up to three copies, and fetch what their apps use. " +
     "A tag that already exists moves to the new image.",
   input: z.strictObject({
     name: reference
@@ -87,7 +88,7 @@ export const deleteImage = procedure({
   description: "Running containers keep running.",
   input: z.strictObject({
     name: reference.describe("NAME:TAG for all uploads of a tag, or NAME@DIGEST for one image"),
-    force: z.boolean().default(false).describe("Delete it even if a deployment uses it"),
+    force: z.boolean().default(false).describe("Delete it even if a deployment or an app uses it"),
   }),
   output: z.null(),
   right: { verb: "delete", resource: "images" },

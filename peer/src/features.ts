@@ -195,6 +195,7 @@ function createApps(
   const deployments: DeploymentsFeature = deploymentsFeature(context(manifests.deployments), {
     findCluster: clusters.find,
     images: images.images,
+    appHosts: () => member.security.names.reservedHostNames(),
     describePins: (node, call) => pins.remote.describe(node, call),
     eventLog: member.eventLog,
     buildDateMs: buildDateMs(),

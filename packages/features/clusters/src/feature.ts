@@ -18,6 +18,7 @@ import { healthPublisher, publishHealthOnJoining } from "./status/kube-node-watc
 import { recheckDrift } from "./status/recheck-drift.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
+import { ingressPortsOf } from "./survey/ingress-ports.ts";
 import { startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
@@ -38,6 +39,8 @@ export interface Clusters
         readonly nodes: readonly Pick<KubeNodeRecord, "node" | "role" | "address">[];
       }
     | undefined;
+  /** What the cluster that this node is in or is joining takes on it, without a listening socket or a route to show for it. */
+  readonly reserved: () => { readonly tcpPorts: readonly number[]; readonly networks: readonly string[] };
   /** The nodes that have been ready at least once, including offline ones. */
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
   /** A cluster with the nodes that `nodesOf` returns; undefined if there is no such cluster. */
@@ -117,6 +120,12 @@ export function clustersFeature(
     place() {
       const cluster = directory.clusterOf(self);
       return cluster && { cluster, nodes: directory.nodesOf(cluster).map(({ record }) => record) };
+    },
+    reserved() {
+      const cluster = directory.clusterOf(self);
+      if (cluster === undefined) return { tcpPorts: [], networks: [] };
+      const { podCidr, serviceCidr } = cluster.network;
+      return { tcpPorts: ingressPortsOf(cluster.disable), networks: [podCidr, serviceCidr] };
     },
     nodesOf,
     find(id) {

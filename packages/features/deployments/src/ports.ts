@@ -38,6 +38,8 @@ export interface DeploymentsPorts {
   /** Reads the kubelet's kubeconfig, which every node of a cluster has. */
   readonly nodeKubeconfig: () => Promise<string>;
   readonly images: UploadedImages;
+  /** The host names of Compose apps. */
+  readonly appHosts: () => readonly string[];
   /** Asks a node for its pins and buses. @throws MeshError */
   readonly describePins: (
     node: NodeId,

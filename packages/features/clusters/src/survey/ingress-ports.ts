@@ -5,6 +5,11 @@ import type { ClusterRecord } from "../records.ts";
 /** ServiceLB redirects these ports of every node to Traefik with packet rules, even if another program listens on them. */
 export const INGRESS_PORTS: readonly number[] = [80, 443];
 
+/** @param disable the components that the cluster leaves out */
+export function ingressPortsOf(disable: ClusterRecord["disable"]): readonly number[] {
+  return disable.includes("traefik") || disable.includes("servicelb") ? [] : INGRESS_PORTS;
+}
+
 /**
  * Finds the programs on a node that Traefik would cut off.
  *
@@ -14,9 +19,8 @@ export function ingressFindings(
   listeners: Readonly<HostFacts["busyPorts"]>,
   disable: ClusterRecord["disable"],
 ): readonly NodeFinding[] {
-  if (disable.includes("traefik") || disable.includes("servicelb")) return [];
   return listeners
-    .filter(({ port }) => INGRESS_PORTS.includes(port))
+    .filter(({ port }) => ingressPortsOf(disable).includes(port))
     .map(({ port, program }) => ({
       kind: "problem",
       message: `Traefik takes over port ${port}, which is used by ${nameOf(program)}`,

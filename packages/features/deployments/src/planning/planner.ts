@@ -18,7 +18,7 @@ export interface PlannerComponents
   extends UptimeSurveyComponents,
     Pick<
       DeploymentsComponents,
-      "boardOf" | "clusters" | "describePins" | "findCluster" | "images" | "membership"
+      "appHosts" | "boardOf" | "clusters" | "describePins" | "findCluster" | "images" | "membership"
     > {}
 
 export interface PlanRequest {
@@ -75,7 +75,7 @@ export class Planner {
 
   /** Includes the nodes' names: cookies ignore ports, so an app with such a name would get the logins to that node. */
   #takenHosts({ others }: PlanRequest): Map<string, string> {
-    const { boardOf, membership } = this.#components;
+    const { appHosts, boardOf, membership } = this.#components;
     const ofNodes = membership.all().flatMap((node) => {
       const name = membership.nameOf(node);
       return [name, boardOf(node)?.hostname ?? name]
@@ -87,7 +87,8 @@ export class Planner {
         host === undefined ? [] : [[host, `the deployment ${name}`] as const],
       ),
     );
-    return new Map([...ofNodes, ...ofDeployments]);
+    const ofApps = appHosts().map((host) => [host, "a Compose app"] as const);
+    return new Map([...ofNodes, ...ofApps, ...ofDeployments]);
   }
 
   async #describe({ id, nodes }: MeshCluster, input: PlanRequest, call: CallContext): Promise<PlanCluster> {

@@ -81,3 +81,6 @@ export interface Listener {
   /** Null if the kernel does not report it. */
   readonly program: string | null;
 }
+
+/** The Docker label that names a Compose app on its containers, networks and volumes. */
+export const APP_LABEL = "io.pi-controller.app";

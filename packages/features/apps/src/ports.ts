@@ -1,4 +1,5 @@
 // This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
+import type { SourceFile } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -35,8 +36,8 @@ export interface UploadedImage {
 export interface ImagesPort {
   /** @returns undefined if no validly signed upload has this name */
   find(reference: string): Promise<UploadedImage | undefined>;
-  /** Downloads an upload to this node. @returns the path of its archive. @throws MeshError if no live node has it */
-  fetch(digest: string, signal: AbortSignal): Promise<string>;
+  /** Downloads an upload to this node. @returns its archive. @throws MeshError if it was deleted, or no live node has it */
+  fetch(digest: string, signal: AbortSignal): Promise<SourceFile>;
 }
 
 /** A backup target or a local folder. Paths may include subfolders. Methods throw MeshError. */
@@ -78,7 +79,7 @@ export interface ClustersPort {
 export interface TerminalsPort {
   /** Opens a terminal whose program is a shell in an app's container. @throws MeshError as `terminals.open` does */
   openInContainer(
-    request: { node: NodeId; app: string; service: string; columns: number; rows: number },
+    request: { node: NodeId; app: string; service: string; password: string; columns: number; rows: number },
     call: CallContext,
   ): Promise<{ node: NodeId; id: string; key: string }>;
 }

@@ -20,7 +20,7 @@ import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
 import type { SensorCommands } from "./sensors/sensor-commands.ts";
 import { jobRunsOf, serveScheduler } from "./serve.ts";
-import { type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
+import { type ContainerTerminals, type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
 export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
   readonly clusters: ClusterAccess;
@@ -29,6 +29,7 @@ export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
 }
 
 export interface JobsFeature extends Feature {
+  readonly terminals: ContainerTerminals;
   /** Loads the scheduler. @throws MeshError UNAVAILABLE while the peer starts or stops */
   readonly sensorCommands: () => Promise<SensorCommands>;
   /** Lets a node trigger a schedule in a user's absence; see `Submissions.grant` and `Submissions.triggerGranted`. */
@@ -96,6 +97,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       ...directories.procedures,
       ...terminals.procedures,
     ],
+    terminals,
     triggers: {
       grant: async (job, node, call) => (await loader.load()).api.submissions.grant(job, node, call),
       run: async (job, grant) => (await loader.load()).api.submissions.triggerGranted(job, grant),

@@ -58,8 +58,14 @@ export const manifest = defineManifest({
           `has only ${formatDiskBytes(freeBytes)} free, and the directory of job ${name} has grown to ${formatDiskBytes(bytes)}`,
         ),
     ),
-    "jobs.terminal.opened": meshEvent({ ...terminal, asRoot: z.boolean() }, ({ asRoot, by }) =>
-      info(`opened a ${asRoot ? "root " : ""}terminal for ${by}`),
+    "jobs.terminal.opened": meshEvent(
+      { ...terminal, asRoot: z.boolean(), app: z.string().optional(), service: z.string().optional() },
+      ({ app, asRoot, by, service }) =>
+        info(
+          app === undefined
+            ? `opened a ${asRoot ? "root " : ""}terminal for ${by}`
+            : `opened a shell in service ${service} of app ${app} for ${by}`,
+        ),
     ),
     "jobs.terminal.closed": meshEvent({ ...terminal, reason: z.string() }, ({ by, reason }) =>
       info(`closed ${by}’s terminal (${reason})`),

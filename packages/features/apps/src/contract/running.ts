@@ -1,6 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import { nodeIdSchema, passwordSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appPath, instanceSchema } from "./named.ts";
 import { serviceNameSchema } from "./settings.ts";
@@ -49,11 +49,13 @@ export const openAppShell = procedure({
   input: serviceSchema.extend({
     columns: cellsSchema.describe("The width of the window"),
     rows: cellsSchema.describe("The height of the window"),
+    password: passwordSchema,
   }),
   output: z.object({ node: nodeIdSchema, id: ulidSchema, key: z.string() }),
   right: { verb: "create", resource: "app-contents", name: "name" },
   idempotency: "none",
-  errors: ["NOT_FOUND", "UNAVAILABLE", "FAILED_PRECONDITION"],
+  isUntimed: true,
+  errors: ["NOT_FOUND", "UNAVAILABLE", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
   http: { method: "POST", path: `${appPath}/shell` },
 });
 

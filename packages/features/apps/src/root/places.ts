@@ -11,7 +11,6 @@ export const TASKS_FOLDER = `${LIVE_FOLDER}/tasks`;
 /** What registries last said about each image. */
 export const LOOK_UPS_FOLDER = `${LIVE_FOLDER}/look-ups`;
 export const LOCKS_FOLDER = `${LIVE_FOLDER}/locks`;
-export const SETTINGS_FILE = "/etc/pi-controller/apps.yaml";
 export const BOOT_SERVICE = "pi-controller-apps-boot.service";
 export const BOOT_TIMER = "pi-controller-apps-boot.timer";
 
@@ -21,8 +20,7 @@ export const APPS_PROGRAM: readonly string[] = [
   "/usr/lib/pi-controller/apps.mjs",
 ];
 
-/** Names the app on its containers, networks and volumes. */
-export const APP_LABEL = "io.pi-controller.app";
+export { APP_LABEL } from "@pi-controller/hosts";
 /** A container's image as the Compose file names it, before it was pinned. */
 export const IMAGE_LABEL = "io.pi-controller.image";
 

@@ -33,8 +33,10 @@ export const jobActions = defineRootActions(
       ...concurrentWrite,
       input: runSpecSchema,
       inputName: "run",
-      summarize: ({ asRoot, id, serialPorts = [] }) =>
-        [asRoot ? `${id} as root` : id, ...serialPorts].join(" "),
+      summarize: ({ asRoot, id, program, serialPorts = [] }) =>
+        program.kind === "app-shell"
+          ? `${id} in ${program.app}/${program.service}`
+          : [asRoot ? `${id} as root` : id, ...serialPorts].join(" "),
       run: startRun,
     }),
     createRunPinsDirectory: rootAction({ ...onOneRun, run: createPinsDirectory }),

@@ -25,7 +25,7 @@ import { newJobUserId } from "./users.ts";
 /** An exit code of `systemctl stop`. */
 const UNIT_NOT_LOADED = 5;
 
-/** @throws MeshError PERMISSION_DENIED for root, FAILED_PRECONDITION for a container, unless the machine allows them; as `inspectSerialPort` */
+/** @throws MeshError PERMISSION_DENIED for root, FAILED_PRECONDITION for a container, unless the machine allows them; as `inspectSerialPort` and `findAppShell` */
 export async function startRun(access: RootAccess, spec: RunSpec): Promise<void> {
   const places = placesOf(spec.id);
   const { live, state } = places;
@@ -34,6 +34,7 @@ export async function startRun(access: RootAccess, spec: RunSpec): Promise<void>
   }
   try {
     await requireSupport(access, spec);
+    const { program } = spec;
     const { args, files } = planUnit(spec, {
       userId: spec.directory === undefined ? newJobUserId() : await userOfDirectory(access, spec.directory),
       availableBytes: await availableMemoryBytes(access),
@@ -42,6 +43,10 @@ export async function startRun(access: RootAccess, spec: RunSpec): Promise<void>
       group: (await access.read("/etc/group")) ?? "",
       hasContainerInit: await access.exists(CONTAINER_INIT),
       serialPorts: await Promise.all((spec.serialPorts ?? []).map((path) => inspectSerialPort(access, path))),
+      appShell:
+        program.kind === "app-shell"
+          ? await (await import("./app-shell.ts")).findAppShell(access, program)
+          : undefined,
     });
     for (const { mode, path, text } of files) await access.write(path, text, mode);
     await runChecked(access, "systemd-run", args, { timeoutMs: STOP_WITHIN_MS });

@@ -2,6 +2,7 @@
 // supervisor's spec, so systemd neither expands `$` and `%` in them nor shows them to other users.
 import { commandLine, type Execution, encodeSpec, type RunSpec } from "../runner/run-spec.ts";
 import { STOP_GRACE_MS } from "../runner/runner.ts";
+import type { AppShell } from "./app-shell.ts";
 import {
   JOB_DIRECTORIES,
   jobDirectoryOf,
@@ -35,6 +36,8 @@ export interface UnitFacts {
   readonly hasContainerInit: boolean;
   /** The run's serial ports, which the helper has checked. */
   readonly serialPorts: readonly SerialPort[];
+  /** For a program of the kind `app-shell`. */
+  readonly appShell?: AppShell | undefined;
 }
 
 export interface UnitPlan {
@@ -67,6 +70,17 @@ const SUPERVISOR_OVERHEAD = { memoryBytes: 8 * 2 ** 20, tasks: 1 } as const;
 /** How long after its time limit systemd ends a run whose supervisor has not. It includes the time to copy files. */
 const TIME_LIMIT_SLACK_MS = STOP_GRACE_MS + 300_000;
 
+/** Marks the processes of a shell in an app's container. */
+const TERMINAL_VARIABLE = "PI_CONTROLLER_TERMINAL";
+/** Ends the processes whose environment has the entry `$1`. Docker leaves a shell running when its client has gone. */
+const END_MARKED_PROCESSES = `for signal in HUP KILL; do
+  pids=$(grep -lsxzF -e "$1" /proc/[0-9]*/environ | cut -d/ -f3)
+  [ -n "$pids" ] || exit 0
+  kill -s $signal $pids
+  sleep 1
+done
+`;
+
 /** Where the peer, or the card it came on, keeps secrets. File permissions already protect most of these. */
 const HIDDEN_PATHS = [
   "/var/lib/pi-controller",
@@ -93,7 +107,6 @@ const SANDBOX = [
 export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
   const places = placesOf(spec.id);
   const { live, unit } = places;
-  const confine = spec.program.kind === "image" ? inContainer : spec.asRoot ? asRoot : inSandbox;
   const { execution, files, properties } = confine(spec, places, facts);
   const all = [...lifeCycle(spec), ...limits(spec), ...properties];
   return {
@@ -108,6 +121,12 @@ export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
       ...supervisorCommand("run", places),
     ],
   };
+}
+
+function confine(spec: RunSpec, places: RunPlaces, facts: UnitFacts): Confinement {
+  if (facts.appShell !== undefined) return inApp(spec, places, facts.appShell);
+  if (spec.program.kind === "image") return inContainer(spec, places, facts);
+  return spec.asRoot ? asRoot(spec, places, facts) : inSandbox(spec, places, facts);
 }
 
 function lifeCycle({ id, timeLimitMs }: RunSpec): readonly string[] {
@@ -238,6 +257,27 @@ function inContainer(spec: RunSpec, places: RunPlaces, facts: UnitFacts): Confin
       { path: envFile, text: podmanEnvironment(spec), mode: 0o600 },
       { path: `${places.state}/container`, text: "", mode: 0o600 },
     ],
+  };
+}
+
+function inApp({ env, id }: RunSpec, places: RunPlaces, { containerId, shell }: AppShell): Confinement {
+  const cleanUp = `${places.live}/clean-up.sh`;
+  const variables = Object.entries({ ...env, [TERMINAL_VARIABLE]: id });
+  return {
+    // Docker's client runs as root, so only the shell gets the run's environment.
+    execution: {
+      argv: [
+        // The default keys would swallow Ctrl+P.
+        ...["docker", "exec", "--interactive", "--tty", "--detach-keys=ctrl-^,ctrl-_"],
+        ...variables.map(([name, value]) => `--env=${name}=${value}`),
+        ...[containerId, shell],
+      ],
+      env: { PATH, HOME: "/root", DOCKER_CLI_HINTS: "false" },
+      workDirectory: `${places.state}/work`,
+      user: 0,
+    },
+    properties: [`ExecStopPost=-/bin/sh ${cleanUp} ${TERMINAL_VARIABLE}=${id}`],
+    files: [{ path: cleanUp, text: END_MARKED_PROCESSES, mode: 0o600 }],
   };
 }
 

@@ -45,7 +45,8 @@ export class ChildLauncher implements Launcher {
       throw new MeshError("PERMISSION_DENIED", `Running as root ${need}`, {
         manual: "reference/job-sandbox#root",
       });
-    if (spec.program.kind === "image") throw new MeshError("FAILED_PRECONDITION", `A container ${need}`);
+    if (spec.program.kind === "image" || spec.program.kind === "app-shell")
+      throw new MeshError("FAILED_PRECONDITION", `A container ${need}`);
     const directory = join(this.stateDirectory, spec.id);
     try {
       await mkdir(directory, PRIVATE);

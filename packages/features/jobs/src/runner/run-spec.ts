@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { uptime } from "node:os";
 import { serialPortsSchema } from "@pi-controller/hardware/schemas";
+import { dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_JOB_FILE_BYTES, MAX_JOB_FILES } from "../contract/file-limits.ts";
 import { STOP_GRACE_MS } from "./runner.ts";
@@ -32,6 +33,13 @@ export const fileNameSchema = z
     "must be a file name of up to 128 letters, digits, dots, dashes and underscores",
   );
 
+/** A service of a Compose app. */
+export const appContainerSchema = z.strictObject({
+  app: dnsLabelSchema,
+  service: z.string().regex(/^\w[\w.-]{0,62}$/, "must be the name of a Compose service"),
+});
+export type AppContainer = z.infer<typeof appContainerSchema>;
+
 const textSchema = z.string().refine((text) => !text.includes("\0"), "must not contain a NUL character");
 const argsSchema = z.array(textSchema);
 
@@ -46,6 +54,7 @@ const programSchema = z.discriminatedUnion("kind", [
       .refine((image) => !LOCAL_TRANSPORT.test(image), "must be an image in a registry, not a path"),
     args: argsSchema,
   }),
+  appContainerSchema.extend({ kind: z.literal("app-shell") }),
 ]);
 
 export const terminalSizeSchema = z.strictObject({
@@ -81,6 +90,10 @@ export const runSpecSchema = z
   .refine((spec) => Buffer.byteLength(JSON.stringify(spec)) <= MAX_SPEC_BYTES, {
     path: ["program"],
     message: `must be at most ${MAX_SPEC_BYTES / 1024} KiB, together with the environment`,
+  })
+  .refine(({ asRoot, program, terminal }) => program.kind !== "app-shell" || (terminal && !asRoot), {
+    path: ["program"],
+    message: "a shell in an app's container needs a terminal, and runs as the container's own user",
   })
   .superRefine(({ env, program }, context) => {
     if (program.kind !== "image") return;
@@ -127,6 +140,7 @@ export function pinsDirectoryName(id: string): string {
 /** The command line of a program that runs outside a container. */
 export function commandLine(program: RunSpec["program"], workDirectory: string): readonly string[] {
   if (program.kind === "command") return program.argv;
+  if (program.kind === "app-shell") throw new TypeError("An app's shell runs only in its container");
   const interpreter = program.kind === "script" && program.text.startsWith("#!") ? [] : ["/bin/sh"];
   return [...interpreter, scriptPath(workDirectory), ...program.args];
 }

@@ -8,6 +8,13 @@ export type Program =
   /** Empty `args` run the image's own command. */
   | { readonly kind: "image"; readonly image: string; readonly args: readonly string[] };
 
+/** A shell in a running container of a Compose app. Only a terminal can have it. */
+export interface AppShellProgram {
+  readonly kind: "app-shell";
+  readonly app: string;
+  readonly service: string;
+}
+
 export interface RunLimits {
   readonly memoryBytes: number;
   /** In processor cores; may be a fraction. */
@@ -43,7 +50,7 @@ export interface TerminalSize {
 export interface RunRequest {
   /** Unique for each attempt. Up to 96 letters, digits, `_`, `.` and `-`, starting with a letter or digit. */
   readonly id: string;
-  readonly program: Program;
+  readonly program: Program | AppShellProgram;
   readonly env?: Readonly<Record<string, string>>;
   /** More environment variables. Errors and logs never show their values. */
   readonly secrets?: Readonly<Record<string, string>>;

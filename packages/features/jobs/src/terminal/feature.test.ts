@@ -127,6 +127,29 @@ describe("opening a terminal", () => {
   });
 });
 
+describe("a terminal in an app's container", () => {
+  const container = { app: "wiki", service: "web" };
+
+  it("runs that container's shell, and is reported with its app", async () => {
+    const { mesh, runner, target } = await startMesh();
+    const { openInContainer } = mesh.peer("entry").features.terminals;
+    const request = { node: target.id, password: PASSWORD, ...container, ...SIZE };
+    await mesh.run(openInContainer(request, mesh.caller({ at: "entry" })));
+    expect(runner.running).toMatchObject([{ program: { kind: "app-shell", ...container }, asRoot: false }]);
+    expect(mesh.events).toMatchObject([{ type: "jobs.terminal.opened", data: container }]);
+  });
+
+  it("has a ticket that is valid for neither the node itself nor another app", async () => {
+    const { clock, mesh, runner, target } = await startMesh();
+    const id = mesh.peer("entry").contextOf(manifest).newId();
+    const ticket: Ticket = { id, node: target.id, asRoot: false, expiresAtMs: clock.now() + 1_000 };
+    const signature = toBase64Url(keysOf("ada").signing.sign(ticketBytes({ ...ticket, container })));
+    for (const sent of [ticket, { ...ticket, container: { ...container, app: "vault" } }])
+      await expect(mesh.call(startTerminal, { ...sent, signature, size: SIZE })).rejects.toThrow("password");
+    expect(runner.running).toEqual([]);
+  });
+});
+
 describe("an open terminal", () => {
   it("is accessible only to its user, and only with its key", async () => {
     const { mesh, open } = await startMesh();

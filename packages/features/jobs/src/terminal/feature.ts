@@ -1,5 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, demand, implement } from "@pi-controller/procedures";
 import { procedure } from "@pi-controller/procedures/contract";
 import { toBase64Url } from "@pi-controller/trust";
 import * as z from "zod";
@@ -8,14 +8,17 @@ import {
   openTerminal,
   readTerminal,
   sendToTerminal,
+  type TerminalSession,
+  type TerminalSize,
   terminalRight,
   terminalSessionSchema,
   terminalSizeSchema,
 } from "../contract/terminal.ts";
 import type { manifest } from "../manifest.ts";
+import type { AppContainer } from "../runner/run-spec.ts";
 import type { TerminalRunner } from "./shell-session.ts";
 import { Terminals } from "./terminals.ts";
-import { TICKET_LIFETIME_MS, ticketBytes, ticketSchema, verifyTicket } from "./ticket.ts";
+import { TICKET_LIFETIME_MS, type Ticket, ticketBytes, ticketSchema, verifyTicket } from "./ticket.ts";
 
 export type TerminalContext = Pick<
   FeatureContext<typeof manifest>,
@@ -26,6 +29,14 @@ export interface TerminalPorts {
   readonly runner: TerminalRunner;
   /** Signs with the calling user's own key, which only their password unlocks. @throws MeshError UNAUTHENTICATED */
   readonly signAsUser: (bytes: Uint8Array, password: string, call: CallContext) => Promise<Uint8Array>;
+}
+
+export interface ContainerTerminals {
+  /** Opens a shell in a container of a Compose app. @throws MeshError as `terminals.open` and `findAppShell` do */
+  readonly openInContainer: (
+    request: AppContainer & TerminalSize & Pick<Ticket, "node"> & { readonly password: string },
+    call: CallContext,
+  ) => Promise<TerminalSession>;
 }
 
 /** Not marked as part of another procedure, so that the node that runs the shell writes its own audit record. */
@@ -58,25 +69,35 @@ const deliverInput = procedure({
 export function terminalFeature(
   context: TerminalContext,
   { runner, signAsUser }: TerminalPorts,
-): Required<Pick<Feature, "procedures" | "services">> {
+): Required<Pick<Feature, "procedures" | "services">> & ContainerTerminals {
   const { calls, newId, nodes, now, settings, trust } = context;
   const terminals = new Terminals(
     { ...context, runner },
     { idleLimitMs: settings.terminalIdleMinutes * 60_000 },
   );
+  async function open(
+    place: Pick<Ticket, "asRoot" | "container" | "node">,
+    { columns, password, rows }: TerminalSize & { readonly password: string },
+    call: CallContext,
+  ): Promise<TerminalSession> {
+    const ticket = { ...place, id: newId(), expiresAtMs: Math.floor(now()) + TICKET_LIFETIME_MS };
+    const signature = toBase64Url(await signAsUser(ticketBytes(ticket), password, call));
+    return calls.call(startTerminal, { ...ticket, signature, size: { columns, rows } }, call);
+  }
   return {
     services: [terminals],
+    openInContainer: ({ app, node, service, ...request }, call) =>
+      open({ node, asRoot: false, container: { app, service } }, request, call),
     procedures: [
-      implement(openTerminal, async ({ asRoot, node, password, ...size }, call) => {
-        const ticket = { id: newId(), node, asRoot, expiresAtMs: Math.floor(now()) + TICKET_LIFETIME_MS };
-        const signature = toBase64Url(await signAsUser(ticketBytes(ticket), password, call));
-        return calls.call(startTerminal, { ...ticket, signature, size }, call);
-      }),
+      implement(openTerminal, ({ asRoot, node, ...request }, call) => open({ node, asRoot }, request, call)),
       implement(
         startTerminal,
         ({ signature, size, ...ticket }, { requester }) => {
           const signingKey = trust.view.users.get(requester.userId ?? "")?.signingKey;
           verifyTicket(ticket, signature, { self: nodes.self, nowMs: now(), signingKey });
+          // The node that asks has checked this too, but it may be stolen.
+          if (ticket.container !== undefined)
+            demand(requester, { verb: "create", resource: "app-contents", name: ticket.container.app });
           return terminals.open(ticket, size, requester);
         },
         (session, ticket) => session.node === ticket.node && session.id === ticket.id,

@@ -2,6 +2,7 @@ import { type Clock, type Logger, repeat, SerialQueue, type Timer } from "@pi-co
 import { MeshError } from "@pi-controller/schema";
 import type { TerminalEnd, TerminalOutput, TerminalSize } from "../contract/terminal.ts";
 import type { RunExit, Runner } from "../runner/runner.ts";
+import type { Ticket } from "./ticket.ts";
 
 export type TerminalRunner = Pick<
   Runner,
@@ -32,7 +33,7 @@ const LEASE_MS = 90_000;
 
 const LOGIN_SHELL = "cd; if command -v bash >/dev/null; then exec bash --login; fi; exec sh -l";
 /** Without a history file, the shell stores nothing that was typed. */
-const ENVIRONMENT = { TERM: "xterm-256color", LANG: "C.UTF-8", HISTFILE: "/dev/null" };
+const ENVIRONMENT = { TERM: "xterm-256color", HISTFILE: "/dev/null" };
 
 /** One terminal on this node: a run with a pseudo-terminal, which ends when it is idle or nobody reads it. */
 export class ShellSession {
@@ -61,12 +62,18 @@ export class ShellSession {
   }
 
   /** @throws MeshError as `Runner.start` */
-  async start(size: TerminalSize, asRoot: boolean): Promise<void> {
+  async start(
+    size: TerminalSize,
+    { asRoot, container }: Pick<Ticket, "asRoot" | "container">,
+  ): Promise<void> {
     const { clock, logger, runner } = this.#components;
     await runner.start({
       id: this.#runId,
-      program: { kind: "command", argv: ["/bin/sh", "-c", LOGIN_SHELL] },
-      env: ENVIRONMENT,
+      program: container
+        ? { kind: "app-shell", ...container }
+        : { kind: "command", argv: ["/bin/sh", "-c", LOGIN_SHELL] },
+      // A container keeps its image's locale.
+      env: container ? ENVIRONMENT : { ...ENVIRONMENT, LANG: "C.UTF-8" },
       terminal: size,
       asRoot,
       timeLimitMs: TIME_LIMIT_MS,

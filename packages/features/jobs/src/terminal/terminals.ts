@@ -54,7 +54,7 @@ export class Terminals implements Service {
    * @throws MeshError PERMISSION_DENIED for a used ticket; RESOURCE_EXHAUSTED; and as `Runner.start`
    */
   async open(ticket: Ticket, size: TerminalSize, { userId, userName }: Requester): Promise<TerminalSession> {
-    const { asRoot, id, node } = ticket;
+    const { asRoot, container, id, node } = ticket;
     const { events, nodes } = this.#components;
     if (this.#usedTickets.get(id))
       throw new MeshError("PERMISSION_DENIED", "This terminal ticket has already been used");
@@ -68,12 +68,12 @@ export class Terminals implements Service {
     this.#entries.set(id, { userId, key, session });
     try {
       await this.#removeLeftovers();
-      await session.start(size, asRoot);
+      await session.start(size, ticket);
     } catch (error) {
       this.#entries.delete(id);
       throw error;
     }
-    events.emit("jobs.terminal.opened", { node, data: { terminal: id, by: userName, asRoot } });
+    events.emit("jobs.terminal.opened", { node, data: { terminal: id, by: userName, asRoot, ...container } });
     return { node, id, key };
   }
 

@@ -3,6 +3,7 @@
 import { MeshError, type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import { fromBase64Url, inDomain, verifyEncodedSignature } from "@pi-controller/trust";
 import * as z from "zod";
+import { appContainerSchema } from "../runner/run-spec.ts";
 
 /** Allows for the password check, which can wait in a queue, and for clocks that differ. */
 export const TICKET_LIFETIME_MS = 120_000;
@@ -14,12 +15,15 @@ export const ticketSchema = z.strictObject({
   asRoot: z.boolean(),
   /** Mesh time. */
   expiresAtMs: z.int(),
+  /** Where the shell runs, if not on the node itself. */
+  container: appContainerSchema.optional(),
 });
 export type Ticket = z.infer<typeof ticketSchema>;
 
-/** The bytes that the user's key signs. */
-export function ticketBytes({ asRoot, expiresAtMs, id, node }: Ticket): Uint8Array {
-  return inDomain("terminal ticket", JSON.stringify([id, node, asRoot, expiresAtMs]));
+/** The bytes that the user's key signs. They cover the container, so that its ticket opens no shell on the node itself. */
+export function ticketBytes({ asRoot, container, expiresAtMs, id, node }: Ticket): Uint8Array {
+  const place = container === undefined ? [] : [container.app, container.service];
+  return inDomain("terminal ticket", JSON.stringify([id, node, asRoot, expiresAtMs, ...place]));
 }
 
 interface TicketFacts {

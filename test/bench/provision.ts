@@ -6,7 +6,6 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { ClusterChange } from "@pi-controller/clusters";
-import type { OperationView } from "@pi-controller/operations";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { capabilities } from "../capabilities.ts";
 import { succeeds } from "../support/machines/installed-peer.ts";
@@ -14,6 +13,7 @@ import type { Machine } from "../support/machines/machine.ts";
 import { createCluster, importRelease, writeClusterRelease } from "../support/machines/machine-cluster.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { allowRootLogin } from "../support/machines/root-login.ts";
+import { timeline } from "../support/operation-timeline.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 import { secondsWithAgents } from "./provision/simulated-agents.ts";
@@ -77,13 +77,6 @@ async function secondsByMesh(mesh: MachineMesh): Promise<number> {
   const { operation } = await mesh.command<ClusterChange>("DELETE", "clusters/home");
   await succeeds(mesh.command, operation, DELETED_WITHIN_MS);
   return seconds;
-}
-
-/** Says when each step ran, in seconds since the first one started. */
-function timeline({ steps }: OperationView): string {
-  const zeroMs = Date.parse(steps[0]?.startedAt ?? "");
-  const at = (time: string | null) => ((Date.parse(time ?? "") - zeroMs) / 1_000).toFixed(1);
-  return steps.map(({ id, startedAt, endedAt }) => `${id} ${at(startedAt)}-${at(endedAt)}`).join(", ");
 }
 
 async function secondsByScript(laptop: Machine, machines: readonly Machine[]): Promise<number> {

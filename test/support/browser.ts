@@ -46,11 +46,27 @@ export interface TestPage {
   readonly complaints: string[];
 }
 
+export interface BrowserOptions {
+  /** Addresses by host name, because a host of a test's network has no resolver. */
+  readonly addresses?: Readonly<Record<string, string>>;
+  /** A home folder, whose .pki/nssdb has the authorities that the user trusts. */
+  readonly home?: string;
+}
+
 /** Starts Chromium with the web UI built: on this machine, or on a host of a test's network. */
-export async function launchBrowser(cleanup: Cleanup, host?: Host): Promise<Browser> {
+export async function launchBrowser(
+  cleanup: Cleanup,
+  host?: Host,
+  { addresses = {}, home }: BrowserOptions = {},
+): Promise<Browser> {
   await buildUi();
   const executablePath = wrapperScript(cleanup, host);
-  const browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS });
+  const rules = Object.entries(addresses).map(([name, address]) => `MAP ${name} ${address}`);
+  const browser = await chromium.launch({
+    executablePath,
+    args: [...CHROMIUM_FLAGS, ...(rules.length > 0 ? [`--host-resolver-rules=${rules.join(",")}`] : [])],
+    ...(home !== undefined && { env: { ...process.env, HOME: home } }),
+  });
   cleanup.add(() => browser.close());
   return browser;
 }

@@ -15,10 +15,15 @@ const INSTALL = `
 /**
  * The machines' file system with a package installed that has never run, for several machines that start with it.
  *
+ * @param packages as for `debianSystem`
  * @returns for `MachineLan.start`, as its `system`
  */
-export async function installedSystem(cleanup: Cleanup, packageFile: string): Promise<string> {
-  const system = await debianSystem();
+export async function installedSystem(
+  cleanup: Cleanup,
+  packageFile: string,
+  packages: readonly string[] = [],
+): Promise<string> {
+  const system = await debianSystem(packages);
   const directory = cleanup.temporaryDirectory("pi-controller-installed-");
   const run = (program: string, ...args: readonly string[]) =>
     promisify(execFile)(program, args, { cwd: directory });

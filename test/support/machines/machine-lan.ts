@@ -86,9 +86,10 @@ export class MachineLan {
    * Boots a new machine. All others know it by its name, with and without `.local`.
    *
    * @param added texts of files that are on its disk before it starts, by their paths
+   * @param system its root file system, if it differs from the others'
    */
-  async boot(name: string, added: Readonly<Record<string, string>> = {}): Promise<Machine> {
-    const [machine] = await this.bootAll([name], added);
+  async boot(name: string, added: Readonly<Record<string, string>> = {}, system?: string): Promise<Machine> {
+    const [machine] = await this.bootAll([name], added, system);
     if (machine === undefined) throw new Error("One was asked for");
     return machine;
   }
@@ -97,10 +98,11 @@ export class MachineLan {
   async bootAll(
     names: readonly string[],
     added: Readonly<Record<string, string>> = {},
+    system = this.#model.system,
   ): Promise<readonly Machine[]> {
     const others = [...this.#machines];
     const machines: Machine[] = [];
-    for (const name of names) machines.push(await this.#add(name, added));
+    for (const name of names) machines.push(await this.#add(name, added, system));
     for (const { name } of machines) {
       writeFileSync(join(this.#directory, name, "upper", "etc", "hosts"), this.#hosts());
     }
@@ -110,7 +112,7 @@ export class MachineLan {
   }
 
   /** A machine that is off. */
-  async #add(name: string, added: Readonly<Record<string, string>>): Promise<Machine> {
+  async #add(name: string, added: Readonly<Record<string, string>>, system: string): Promise<Machine> {
     const host = this.#ethernet.addHost(name);
     const directory = join(this.#directory, name);
     const files = join(directory, "upper", "etc");
@@ -121,7 +123,7 @@ export class MachineLan {
       await mkdir(join(directory, "upper", dirname(path)), { recursive: true });
       writeFileSync(join(directory, "upper", path), text);
     }
-    const machine = new Machine({ name, host, directory, model: this.#model });
+    const machine = new Machine({ name, host, directory, model: { ...this.#model, system } });
     this.#machines.push(machine);
     this.#cleanup.add(() => machine.pullPlug());
     host.addDefaultRoute();

@@ -20,13 +20,17 @@ export interface MachineMesh {
   /** @throws Error if no machine has this name */
   readonly machine: (name: string) => Machine;
   readonly access: MeshAccess;
+  /** The Debian package that is installed on them. */
+  readonly packageFile: string;
   /** Calls the first machine's REST API as the mesh's admin. */
   readonly command: Command;
   /** Runs pictl on the first machine as the mesh's admin. Returns its output, or throws with it. */
   readonly pictl: (...args: readonly string[]) => Promise<string>;
 }
 
-export interface MachineMeshOptions extends Pick<MachineLanOptions, "failureDetector"> {
+export interface MachineMeshOptions extends Pick<MachineLanOptions, "failureDetector" | "packages"> {
+  /** Texts of files that every machine starts with, by their paths. */
+  readonly files?: Readonly<Record<string, string>>;
   /** Whether the machines can run a kubelet, as they can by default. */
   readonly kubernetes?: boolean;
   /** The Debian package to install; that of these sources by default. */
@@ -48,18 +52,21 @@ export async function startMachineMesh(
     withLayers = (system) => system,
     failureDetector = "patient",
     packageFile,
+    packages,
+    files,
   }: MachineMeshOptions = {},
 ): Promise<MachineMesh> {
   const [firstName = "pi-a", ...otherNames] = names;
   const [file = ""] = packageFile === undefined ? await makePackages([ownArchitecture()]) : [packageFile];
-  const system = withLayers(await installedSystem(cleanup, file));
+  const system = withLayers(await installedSystem(cleanup, file, packages));
   const lan = await MachineLan.start(cleanup, { system, kubernetes, failureDetector });
 
-  const first = await lan.boot(firstName, SIMULATED_PINS);
+  const common = { ...SIMULATED_PINS, ...files };
+  const first = await lan.boot(firstName, common);
   const ask = askItself(first);
   const code = await waitFor("a set-up code", () => shownCode(first), PATIENTLY);
   const access = await claimMesh(ask, { code, meshName: "garden" });
-  const card = { ...SIMULATED_PINS, "boot/firmware/join-token": await createJoinToken(ask, access) };
+  const card = { ...common, "boot/firmware/join-token": await createJoinToken(ask, access) };
   const [others, pictl] = await Promise.all([lan.bootAll(otherNames, card), logIn(first, access)]);
 
   const machines = [first, ...others] as const;
@@ -75,20 +82,26 @@ export async function startMachineMesh(
     if (found === undefined) throw new Error(`There is no machine ${name}, only ${names.join(", ")}`);
     return found;
   };
-  return { lan, machines, machine, access, command, pictl };
+  return { lan, machines, machine, access, packageFile: file, command, pictl };
 }
 
-/** Logs pictl in on a machine. @returns a function that runs it */
+/**
+ * Logs pictl in on a machine.
+ *
+ * @param node the machine to log in to; the same one by default
+ * @returns a function that runs pictl
+ */
 export async function logIn(
   machine: Machine,
   { userName, password }: MeshAccess,
+  node = machine,
 ): Promise<MachineMesh["pictl"]> {
   // On standard input, the password stays out of the error of a command that fails.
   const withPassword = ["sh", "-c", 'PICTL_PASSWORD=$(cat) exec "$@"', "sh"];
   const pictl = (...args: readonly string[]) => machine.run([...withPassword, "pictl", ...args], password);
-  const root = await machine.run(["curl", "--fail", "--silent", `http://127.0.0.1:${PORT}/root.pem`]);
+  const root = await node.run(["curl", "--fail", "--silent", `http://127.0.0.1:${PORT}/root.pem`]);
   const { fingerprint256 } = new X509Certificate(root);
-  const url = `https://${machine.host.address}:${PORT}`;
+  const url = `https://${node.host.address}:${PORT}`;
   await pictl("login", url, "--user", userName, "--fingerprint", fingerprint256);
   return pictl;
 }

@@ -187,6 +187,9 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../core/access
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../features/apps
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../features/backups
@@ -272,6 +275,9 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../core/access
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../features/apps
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../catalog
@@ -855,6 +861,9 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../../core/access
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../../features/apps
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../../catalog
@@ -980,6 +989,9 @@ importers:
 
   packages/features/apps:
     dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../../core/document

@@ -90,10 +90,12 @@ describe("every command", () => {
         .filter(({ flag, type }) => flag !== "correlation-id" && firstType(type).kind === "text")
         .map(({ flag }) => `${command.name} ${flag}`),
     );
-    // A new cluster's id is its name, and overruled revisions, signatures and terminals have no names. A chat is Telegram's.
+    // A new cluster's id is its name, and apps' data, overruled revisions, signatures and terminals have no names. A chat is Telegram's.
     expect(plain.toSorted()).toEqual([
       "alerts.create-channel chat-id",
       "alerts.update-channel chat-id",
+      "apps.discard id",
+      "apps.restore backup",
       "clusters.create id",
       "deployments.export overruled-id",
       "deployments.undo overruled-id",

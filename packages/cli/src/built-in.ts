@@ -1,4 +1,5 @@
 import { type CustomCommand, readArguments } from "@pi-controller/cli-kit";
+import { appShellCommand } from "./built-in/app-shell.ts";
 import { applyCommand, exportCommand } from "./built-in/home.ts";
 import { contextsCommand, discoverCommand, loginCommand, logoutCommand } from "./built-in/logins.ts";
 import { mcpCommand } from "./built-in/mcp.ts";
@@ -20,6 +21,7 @@ const completionCommand: CustomCommand = {
 
 const ownCommands: Readonly<Record<string, CustomCommand>> = {
   apply: applyCommand,
+  "apps shell": appShellCommand,
   completion: completionCommand,
   contexts: contextsCommand,
   discover: discoverCommand,

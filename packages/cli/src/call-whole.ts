@@ -11,9 +11,10 @@ export async function callWhole(
 ): Promise<unknown> {
   if (hasAddedFilter(procedure, input)) return callFiltered(client, procedure, input);
   const { shape } = procedure.input;
-  const isPaged = "cursor" in shape && "limit" in shape && optionsOf(procedure.name).newestPageOnly !== true;
+  const { newestPageOnly, timeoutMs } = optionsOf(procedure.name);
+  const isPaged = "cursor" in shape && "limit" in shape && newestPageOnly !== true;
   if (!isPaged || input["cursor"] !== undefined || input["limit"] !== undefined) {
-    return client.call(procedure, input);
+    return client.call(procedure, input, timeoutMs === undefined ? {} : { timeoutMs });
   }
   return allPages(async (query) => (await client.call(procedure, { ...input, ...query })) as Page);
 }

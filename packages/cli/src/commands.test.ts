@@ -7,6 +7,8 @@ import { fieldsOf } from "./input/fields.ts";
 describe("a command", () => {
   it.each([
     ["clusters list", "clusters.list"],
+    ["get apps", "apps.list"],
+    ["app rm wiki", "apps.delete"],
     ["get clusters", "clusters.list"],
     ["get cluster home", "clusters.get"],
     ["clusters remove home", "clusters.delete"],
@@ -28,7 +30,7 @@ describe("a command", () => {
 
   it("gets suggestions if it does not exist", () => {
     expect(() => findCommand(["klusters", "list"])).toThrow("Did you mean “clusters”?");
-    expect(() => findCommand(["apps"])).toThrow("Did you mean “deployments”?");
+    expect(() => findCommand(["compose"])).toThrow("Did you mean “apps”?");
     expect(() => findCommand(["clusters", "paint"])).toThrow(/Choose one of: .*create/);
   });
 

@@ -34,10 +34,10 @@ const synonyms: ReadonlyMap<string, string> = new Map([
 
 /** Names that the web UI or other tools use, each mapped to the pictl command for the same thing. */
 const otherNames: ReadonlyMap<string, string> = new Map([
-  ["app", "deployments"],
-  ["apps", "deployments"],
+  ["compose", "apps"],
   ["cron", "jobs"],
   ["crontab", "jobs"],
+  ["docker", "apps"],
   ["exec", "run"],
   ["ps", "jobs"],
   ["schedule", "jobs"],
@@ -45,6 +45,8 @@ const otherNames: ReadonlyMap<string, string> = new Map([
   ["service", "jobs"],
   ["services", "jobs"],
   ["ssh", "shell"],
+  ["stack", "apps"],
+  ["stacks", "apps"],
 ]);
 
 export interface FoundCommand {

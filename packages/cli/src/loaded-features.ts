@@ -17,9 +17,24 @@ export function needsOnlyEagerFeatures([first = "", second = ""]: readonly strin
   );
 }
 
-const sets = needsOnlyEagerFeatures(onlyCommandLine())
-  ? [eager]
-  : [eager, await import("@pi-controller/catalog/pictl-on-demand")];
+interface FeatureSet {
+  readonly contracts: Readonly<Record<string, object>>;
+  readonly cli: Readonly<Record<string, FeatureCli>>;
+}
+
+async function otherFeatures(commandLine: readonly string[]): Promise<readonly FeatureSet[]> {
+  // `apps up` competes with `docker compose up`, so it does not wait for unrelated features.
+  if (commandLine[0] === "apps") {
+    const [apps, { cli }] = await Promise.all([
+      import("@pi-controller/apps/contract"),
+      import("@pi-controller/apps/cli"),
+    ]);
+    return [{ contracts: { apps }, cli: { apps: cli } }];
+  }
+  return needsOnlyEagerFeatures(commandLine) ? [] : [await import("@pi-controller/catalog/pictl-on-demand")];
+}
+
+const sets: readonly FeatureSet[] = [eager, ...(await otherFeatures(onlyCommandLine()))];
 
 export const definitions: readonly Definition[] = sets.flatMap(({ contracts }) => definitionsOf(contracts));
 export const features: readonly FeatureCli[] = sets.flatMap(({ cli }) => Object.values<FeatureCli>(cli));

@@ -1,5 +1,6 @@
 import { exitCodes, type Format, isForPeople, plainText, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
+import { followOperation } from "@pi-controller/operations/cli";
 import { cancelOperation, type OperationView, operationViewSchema } from "@pi-controller/operations/contract";
 import { type Command, nounOf, verbOf } from "../commands.ts";
 import { optionsOf } from "../features.ts";
@@ -9,7 +10,6 @@ import type { CsvOptions } from "../output/csv.ts";
 import { outputText } from "../output/show.ts";
 import { meshZone, type TimeZoneSource } from "../output/zoned-times.ts";
 import { awaitWork } from "./background-work.ts";
-import { followOperation } from "./follow-operation.ts";
 
 export interface Reporting {
   readonly client: Pick<Client, "call" | "operations">;
@@ -38,7 +38,7 @@ export async function report(command: Command, output: unknown, reporting: Repor
   if (operation === undefined || operation.state === "planned" || onlyShows) return print(output);
   if (skippedQuestion && format === undefined && affectedData !== undefined)
     terminal.note(await affectedData(output));
-  return followOperation(client, operation, {
+  return followOperation((id) => client.operations.get(id), operation, {
     terminal,
     goal: command.name === cancelOperation.name ? "cancelled" : "done",
     async onEnd(ended) {

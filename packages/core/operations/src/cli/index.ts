@@ -1,6 +1,8 @@
 import { ageText, command, type FeatureCli, idsOnly, SAMPLE_ULID } from "@pi-controller/cli-kit";
 import { listOperations } from "../contract/index.ts";
 
+export { followOperation } from "./follow-operation.ts";
+
 export const cli: FeatureCli = {
   catalogs: {
     operation: {

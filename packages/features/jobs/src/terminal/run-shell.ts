@@ -3,14 +3,19 @@ import {
   type Environment,
   exitCodes,
   type Mesh,
+  type MeshOptions,
   type Terminal,
   trappingSignals,
   UsageError,
 } from "@pi-controller/cli-kit";
 import {
+  closeTerminal,
   openTerminal,
+  readTerminal,
+  sendToTerminal,
   type TerminalEnd,
   type TerminalSession,
+  type TerminalSize,
   terminalEndReasons,
 } from "../contract/terminal.ts";
 import { clampSize, TerminalConnection } from "./connection.ts";
@@ -18,6 +23,17 @@ import { EscapeFilter } from "./escape.ts";
 
 /** Checking a password takes seconds on a Pi Zero, and other checks may be queued first. */
 const OPEN_TIMEOUT_MS = 90_000;
+
+/** The connection that a session needs. Input and output have offsets, so a repeated request types and shows nothing twice. */
+export const SESSION_OPTIONS: MeshOptions = {
+  keepAlive: true,
+  repeatable: [readTerminal, sendToTerminal, closeTerminal],
+};
+
+/** The size to open a terminal with. The height is known only in raw mode, and is sent with the first input. */
+export function initialSize(columns: number): TerminalSize {
+  return clampSize({ columns, rows: 24 });
+}
 
 /** Runs `pictl shell`. @param request.node a name or an id @returns the exit code */
 export async function runShell(
@@ -31,10 +47,13 @@ export async function runShell(
   }
   const node = await mesh.names.id("node", request.node);
   const password = await askPassword(environment);
-  // The height is known only in raw mode, and is sent with the first input.
-  const size = clampSize({ columns: terminal.columns, rows: 24 });
-  const input = { node, asRoot: request.asRoot, password, ...size };
+  const input = { node, asRoot: request.asRoot, password, ...initialSize(terminal.columns) };
   const session = await mesh.call(openTerminal, input, { timeoutMs: OPEN_TIMEOUT_MS });
+  return runSession(session, mesh, terminal);
+}
+
+/** Connects the user's terminal to an open session until it ends. @returns the exit code */
+export async function runSession(session: TerminalSession, mesh: Mesh, terminal: Terminal): Promise<number> {
   const { exitCode, reason } = await attach(session, mesh, terminal);
   if (reason !== "exited") terminal.note(`\nThe terminal ended because ${terminalEndReasons[reason]}.\n`);
   return exitCode ?? (reason === "closed" ? exitCodes.done : exitCodes.failed);

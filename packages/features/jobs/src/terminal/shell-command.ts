@@ -17,13 +17,12 @@ export const shellCommand: CustomCommand = {
     const { values, words } = readArguments(args, flags);
     const [node] = words;
     if (node === undefined) throw new UsageError("Specify a node, as in: pictl shell kitchen");
-    const { runShell } = await import("./run-shell.ts");
-    const { closeTerminal, readTerminal, sendToTerminal } = await import("../contract/terminal.ts");
+    const { runShell, SESSION_OPTIONS } = await import("./run-shell.ts");
     const request = { node, asRoot: values.root ?? false };
-    return environment.withMesh(values.context, (mesh) => runShell(request, mesh, environment), {
-      keepAlive: true,
-      // Input and output have offsets, so a repeated request types and shows nothing twice.
-      repeatable: [readTerminal, sendToTerminal, closeTerminal],
-    });
+    return environment.withMesh(
+      values.context,
+      (mesh) => runShell(request, mesh, environment),
+      SESSION_OPTIONS,
+    );
   },
 };

@@ -1,7 +1,7 @@
 import { testTerminal } from "@pi-controller/cli-kit/testing";
-import type { OperationView } from "@pi-controller/operations/contract";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
+import type { OperationView } from "../contract/index.ts";
 import { followOperation } from "./follow-operation.ts";
 
 const running = {
@@ -21,10 +21,9 @@ it("keeps following an operation after its node was briefly unreachable", async 
   const get = async () => {
     const answer = answers.shift();
     if (answer instanceof MeshError) throw answer;
-    return answer;
+    return answer as unknown as OperationView;
   };
   const { notes, terminal } = testTerminal();
-  const client = { operations: { get } } as unknown as Parameters<typeof followOperation>[0];
-  expect(await followOperation(client, running as unknown as OperationView, { terminal })).toBe(0);
+  expect(await followOperation(get, running as unknown as OperationView, { terminal })).toBe(0);
   expect(notes).toEqual(["Done: Create cluster home\n"]);
 });

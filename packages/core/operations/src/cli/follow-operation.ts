@@ -1,15 +1,18 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { exitCodes, interruptible, plainText, type Terminal, tolerateOutages } from "@pi-controller/cli-kit";
-import type { Client } from "@pi-controller/client";
-import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
+import type { OperationStepView, OperationView } from "../contract/index.ts";
 
-const EVERY_MS = 500;
+const MAX_INTERVAL_MS = 500;
+/** Polling adds at most this share to the time that an operation takes. */
+const INTERVAL_SHARE = 0.02;
 const BAR_CHARACTERS = 24;
 
 interface FollowOptions {
   readonly terminal: Terminal;
   /** The final state that counts as success (default `done`). */
   readonly goal?: "done" | "cancelled";
+  /** The time between polls at first, for a client that keeps its connection. It grows to the default of 500 ms. */
+  readonly firstIntervalMs?: number;
   readonly onEnd?: (operation: OperationView) => Promise<void>;
 }
 
@@ -19,12 +22,13 @@ interface FollowOptions {
  * @returns the exit code
  */
 export async function followOperation(
-  client: Pick<Client, "operations">,
+  getOperation: (id: string) => Promise<OperationView>,
   started: OperationView,
-  { goal = "done", onEnd, terminal }: FollowOptions,
+  { firstIntervalMs = MAX_INTERVAL_MS, goal = "done", onEnd, terminal }: FollowOptions,
 ): Promise<number> {
+  const startMs = performance.now();
   const printed = new Set<string>();
-  const get = tolerateOutages(() => client.operations.get(started.id), started);
+  const get = tolerateOutages(() => getOperation(started.id), started);
   const poll = async () => {
     try {
       return await get();
@@ -50,7 +54,8 @@ export async function followOperation(
         return operation.state === goal ? exitCodes.done : exitCodes.failed;
       }
       if (terminal.isAnimated) terminal.note(`\r\u001b[K${progressLine(operation, terminal.columns)}`);
-      await sleep(EVERY_MS, undefined, { signal });
+      const intervalMs = Math.max(firstIntervalMs, (performance.now() - startMs) * INTERVAL_SHARE);
+      await sleep(Math.min(intervalMs, MAX_INTERVAL_MS), undefined, { signal });
     }
   };
   return interruptible(follow, () => {

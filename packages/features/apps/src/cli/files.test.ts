@@ -1,0 +1,32 @@
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { appFile } from "../files/index.ts";
+import { fakeCli, folderWith } from "../testing/cli.ts";
+
+const answers = {
+  "apps.files": () => ({
+    composeFiles: ["compose.yaml"],
+    profiles: [],
+    files: [appFile("bin/start", "#!/bin/sh", true), appFile("compose.yaml", "services:")],
+    secretFiles: [".env"],
+  }),
+};
+
+it("saves the files, and says how to deploy them without losing the secret ones", async () => {
+  const folder = folderWith("wiki", {});
+  const { run, stderr } = fakeCli(answers);
+  await run("files", "wiki", folder);
+  expect(readFileSync(join(folder, "compose.yaml"), "utf8")).toBe("services:");
+  expect(statSync(join(folder, "bin/start")).mode & 0o100).toBe(0o100);
+  expect(stderr()).toContain("compose.yaml --name wiki --keep-file .env\n");
+});
+
+it("replaces a file only with --overwrite", async () => {
+  const folder = folderWith("wiki", { "compose.yaml": "mine" });
+  const { run } = fakeCli(answers);
+  await expect(run("files", "wiki", folder)).rejects.toThrow("already exists");
+  expect(existsSync(join(folder, "bin"))).toBe(false);
+  await run("files", "wiki", folder, "--overwrite");
+  expect(readFileSync(join(folder, "compose.yaml"), "utf8")).toBe("services:");
+});

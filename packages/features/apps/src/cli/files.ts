@@ -1,0 +1,59 @@
+import { existsSync } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import {
+  type CommandEnvironment,
+  formatOf,
+  plainText,
+  printAs,
+  readArguments,
+  UsageError,
+} from "@pi-controller/cli-kit";
+import { errorMessage } from "@pi-controller/runtime";
+import { type AppFile, appNameSchema, getAppFiles } from "../contract/index.ts";
+import { checked } from "./arguments.ts";
+import { filesFlags } from "./flags.ts";
+
+/** `pictl apps files`. The contract's schema keeps every path inside the folder. */
+export async function files(
+  args: readonly string[],
+  { terminal, withMesh }: CommandEnvironment,
+): Promise<void> {
+  const { values, words } = readArguments(args, filesFlags, 2);
+  if (words[0] === undefined) throw new UsageError("Specify an app: pictl apps files NAME [FOLDER]");
+  const name = checked("NAME", appNameSchema, words[0]);
+  const folder = words[1] ?? name;
+  const format = formatOf(values.output, filesFlags.output.choices);
+  const project = await withMesh(values.context, (mesh) => mesh.call(getAppFiles, { name }));
+  if (format !== undefined) return printAs(format, { data: project, text: "" }, terminal);
+  const taken = project.files.map(({ path }) => join(folder, path)).find((path) => existsSync(path));
+  if (taken !== undefined && values.overwrite !== true)
+    throw new UsageError(`${plainText(taken)} already exists. Add --overwrite, or choose another folder`);
+  for (const file of project.files) {
+    await save(join(folder, file.path), file);
+    terminal.print(`${plainText(join(folder, file.path))}\n`);
+  }
+  const { composeFiles, secretFiles } = project;
+  if (secretFiles.length > 0)
+    terminal.note(`Not saved, because they contain secrets: ${plainText(secretFiles.join(", "))}\n`);
+  const command = [
+    ...composeFiles.flatMap((path) => ["-f", join(folder, path)]),
+    ...["--name", name],
+    ...secretFiles.flatMap((path) => ["--keep-file", path]),
+  ];
+  terminal.note(`To deploy your changes: pictl apps up ${plainText(command.map(quoted).join(" "))}\n`);
+}
+
+async function save(path: string, { content, isExecutable }: AppFile): Promise<void> {
+  try {
+    await mkdir(dirname(path), { recursive: true });
+    // A file that exists would keep its mode, and a link would be followed.
+    await rm(path, { force: true });
+    await writeFile(path, Buffer.from(content, "base64"), { mode: isExecutable ? 0o700 : 0o600 });
+  } catch (error) {
+    throw new UsageError(plainText(`Cannot write ${path}: ${errorMessage(error)}`), { cause: error });
+  }
+}
+
+const quoted = (word: string): string =>
+  /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

@@ -1,0 +1,115 @@
+import { type Completions, command, type FeatureCli, SAMPLE_ULID } from "@pi-controller/cli-kit";
+import {
+  backUpApp,
+  deleteApp,
+  discardAppData,
+  inspectAppNode,
+  listApps,
+  moveApp,
+  restartApp,
+  startApp,
+  stopApp,
+  undoApp,
+  updateApp,
+} from "../contract/index.ts";
+import { filesFlags, logsFlags, planFlags, restoreFlags, upFlags } from "./flags.ts";
+import { SLOW_CALL } from "./operation.ts";
+import { tables } from "./tables.ts";
+
+const completeApp = async (values: Completions, words: readonly string[]): Promise<readonly string[]> =>
+  words.length === 0 ? values.names("app") : [];
+
+/** `pictl apps shell` also needs the jobs feature, so pictl itself defines it. */
+export const cli: FeatureCli = {
+  customCommands: {
+    "apps up": {
+      summary: "Deploy a Compose file, or change an app",
+      description:
+        "Sends the Compose file with its .env and the small files that it mentions, shows the plan, and waits until the app is healthy.\n" +
+        "A setting that you leave out keeps its value. With --name and no file or folder, the app also keeps its files.\n" +
+        "A certificate for NAME.local needs your password; scripts put it in PICTL_PASSWORD, or run pictl apps certify later.\n" +
+        "Exits with 6 if the plan is refused, and with 1 if the app does not become healthy.",
+      usage: "[FILE|FOLDER]",
+      flags: upFlags,
+      example: "compose.yaml --node kitchen",
+      run: async (args, environment) => (await import("./up.ts")).up(args, environment),
+    },
+    "apps plan": {
+      summary: "Show what deploying a Compose file would do",
+      description: "Changes nothing. Exits with 6 if the plan is refused.",
+      usage: "[FILE|FOLDER]",
+      flags: planFlags,
+      example: "compose.yaml",
+      run: async (args, environment) => (await import("./up.ts")).plan(args, environment),
+    },
+    "apps files": {
+      summary: "Save an app's files to a folder, except those with secrets",
+      description: "By default, the folder has the app's name.",
+      usage: "NAME [FOLDER]",
+      flags: filesFlags,
+      example: "wiki",
+      complete: completeApp,
+      run: async (args, environment) => (await import("./files.ts")).files(args, environment),
+    },
+    "apps logs": {
+      summary: "Show the merged logs of an app's services",
+      usage: "NAME [SERVICE]",
+      flags: logsFlags,
+      example: "wiki --follow",
+      complete: completeApp,
+      run: async (args, environment) => (await import("./logs.ts")).logs(args, environment),
+    },
+    "apps restore": {
+      summary: "Restore an app from a backup",
+      description: "The old copy keeps its data, and stops as soon as its node hears of the restore.",
+      usage: "NAME NODE",
+      flags: restoreFlags,
+      example: "wiki kitchen",
+      complete: (values, words) => (words.length === 1 ? values.names("node") : completeApp(values, words)),
+      run: async (args, environment) => (await import("./restore.ts")).restore(args, environment),
+    },
+  },
+  commonCommands: [
+    { topic: "Apps", rank: 43, usage: "apps up FILE", summary: "Run a Compose file on a node" },
+    { topic: "Apps", rank: 44, usage: "apps list", summary: "List the apps on nodes and in clusters" },
+  ],
+  catalogs: {
+    app: {
+      sample: "wiki",
+      list: async (client) =>
+        (await client.call(listApps, {})).items
+          .filter(({ kind }) => kind === "compose")
+          .map(({ name }) => ({ id: name })),
+    },
+  },
+  references: { "apps name": "app" },
+  commands: [
+    ...tables,
+    command([backUpApp, deleteApp, moveApp, undoApp, updateApp], SLOW_CALL),
+    command([startApp, stopApp], SLOW_CALL),
+    command(restartApp, { ...SLOW_CALL, positional: ["service"] }),
+    command(deleteApp, {
+      plan: async (_client, { deleteData, name }) =>
+        deleteData === true
+          ? `Delete ${name} and all of its data. Its volumes and folders can then only be restored from a backup.\n`
+          : `Delete ${name}. Its data is kept, and is used again if you deploy the same name.\n`,
+    }),
+    command(undoApp, {
+      plan: async (_client, { keepData, name }) =>
+        keepData === true
+          ? `Return ${name} to its previous revision, with its current data.\n`
+          : `Return ${name} to its previous revision, and to the data that it had then. The current data is set aside.\n`,
+    }),
+    command(discardAppData, {
+      ...SLOW_CALL,
+      example: `kitchen ${SAMPLE_ULID}`,
+      complete: (values, [node, id]) =>
+        node === undefined || id !== undefined ? undefined : keptDataIds(values, node),
+    }),
+  ],
+};
+
+async function keptDataIds({ mesh }: Completions, node: string): Promise<readonly string[]> {
+  const { keptData } = await mesh.call(inspectAppNode, { node: await mesh.names.id("node", node) });
+  return keptData.map(({ id }) => id);
+}

@@ -1,5 +1,6 @@
 // It joins two features: apps opens the terminal, and jobs carries its input and output.
 import {
+  askPassword,
   type CustomCommand,
   contextFlag,
   type Mesh,
@@ -15,12 +16,13 @@ const flags = {
 
 export const appShellCommand: CustomCommand = {
   summary: "Open a shell in one of an app's containers",
-  description: "Exits with the shell's exit code. To hang up, press Enter and then type ~ and a dot.",
+  description:
+    "Asks for your password, and exits with the shell's exit code. To hang up, press Enter and then type ~ and a dot.",
   usage: "NAME [SERVICE]",
   flags,
   example: "wiki db",
   complete: async (values, words) => (words.length === 0 ? values.names("app") : []),
-  async run(args, { terminal, withMesh }) {
+  async run(args, { env, terminal, withMesh }) {
     const { values, words } = readArguments(args, flags, 2);
     const [name, service = values.service] = words;
     if (name === undefined) throw new UsageError("Specify an app, as in: pictl apps shell wiki");
@@ -28,10 +30,14 @@ export const appShellCommand: CustomCommand = {
     if (!terminal.isInteractive || columns === undefined)
       throw new UsageError("pictl apps shell needs a terminal");
     const { openAppShell } = await import("@pi-controller/apps/contract");
-    const { initialSize, runSession, SESSION_OPTIONS } = await import("@pi-controller/jobs/shell");
+    const { initialSize, OPEN_TIMEOUT_MS, runSession, SESSION_OPTIONS } = await import(
+      "@pi-controller/jobs/shell"
+    );
     const use = async (mesh: Mesh): Promise<number> => {
       const node = values.node === undefined ? undefined : await mesh.names.id("node", values.node);
-      const session = await mesh.call(openAppShell, { name, node, service, ...initialSize(columns) });
+      const password = await askPassword({ env, terminal });
+      const input = { name, node, service, password, ...initialSize(columns) };
+      const session = await mesh.call(openAppShell, input, { timeoutMs: OPEN_TIMEOUT_MS });
       return runSession(session, mesh, terminal);
     };
     return withMesh(values.context, use, SESSION_OPTIONS);

@@ -22,7 +22,7 @@ import { clampSize, TerminalConnection } from "./connection.ts";
 import { EscapeFilter } from "./escape.ts";
 
 /** Checking a password takes seconds on a Pi Zero, and other checks may be queued first. */
-const OPEN_TIMEOUT_MS = 90_000;
+export const OPEN_TIMEOUT_MS = 90_000;
 
 /** The connection that a session needs. Input and output have offsets, so a repeated request types and shows nothing twice. */
 export const SESSION_OPTIONS: MeshOptions = {

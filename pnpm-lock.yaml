@@ -2224,6 +2224,9 @@ importers:
       '@pi-controller/alerts':
         specifier: workspace:*
         version: link:../packages/features/alerts
+      '@pi-controller/apps':
+        specifier: workspace:*
+        version: link:../packages/features/apps
       '@pi-controller/backups':
         specifier: workspace:*
         version: link:../packages/features/backups

@@ -25,6 +25,8 @@ const PAGES = [
   "clusters",
   "new-cluster",
   "apps",
+  "new-app",
+  "deployments",
   "packages",
   "images",
   "jobs",

@@ -79,6 +79,7 @@ async function inspectHello(page: Page): Promise<void> {
 async function planAndDeploy(page: Page, source: string): Promise<void> {
   const dialog = page.getByRole("dialog");
   await page.getByRole("link", { name: "All apps" }).click();
+  await page.getByRole("navigation", { name: "Apps" }).getByRole("link", { name: "Deployments" }).click();
   await press(page, "Deploy");
   await showPlan(page, `${source}throughput: lots\n`);
   await dialog.getByRole("alert").getByText("throughput").waitFor();

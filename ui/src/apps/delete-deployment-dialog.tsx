@@ -27,7 +27,7 @@ export function DeleteDeploymentDialog({ deployment, onClose }: Properties) {
       onSubmit={() =>
         client.call(deleteDeployment, { id, deleteObjects, ...(deleteVolumes && { deleteVolumes }) })
       }
-      onDone={() => navigate("apps")}
+      onDone={() => navigate("deployments")}
       onClose={onClose}
     >
       <p>

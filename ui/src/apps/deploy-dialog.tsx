@@ -13,7 +13,8 @@ import { Form } from "../forms/form.tsx";
 import { useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
 import { useLoaded } from "../session/session-context.ts";
-import { deploymentPath, Warnings } from "./parts.tsx";
+import { Warnings } from "./parts.tsx";
+import { deploymentPath } from "./paths.ts";
 import { PLANNING, PlanView } from "./plan-view.tsx";
 import { SourceField, sourceErrorFields } from "./source-field.tsx";
 

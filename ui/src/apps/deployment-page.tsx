@@ -69,7 +69,7 @@ function Details({
       <p class={status.rollout === "rolled-back" ? "warning" : "muted"}>{status.summary}</p>
       {status.urls?.map((url) => (
         <p key={url}>
-          <a href={url} target="_blank" rel="noreferrer">
+          <a href={url} target="_blank" rel="noopener noreferrer">
             Open {url}
           </a>
         </p>

@@ -9,7 +9,8 @@ import { useLoaded } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { Reason } from "../workloads/pod-table.tsx";
 import { DeployDialog } from "./deploy-dialog.tsx";
-import { DeploymentBadge, deploymentPath, useAppChanges } from "./parts.tsx";
+import { DeploymentBadge, useAppChanges } from "./parts.tsx";
+import { deploymentPath } from "./paths.ts";
 import { readyText } from "./texts.ts";
 
 export function DeploymentsSection() {
@@ -68,11 +69,11 @@ function NoDeployments({ mayDeploy }: { readonly mayDeploy: boolean }) {
   );
   return (
     <div class="stack">
-      <h3>No apps yet</h3>
+      <h3>No deployments yet</h3>
       {!mayDeploy && <p>An admin can deploy one.</p>}
       {mayDeploy && clusters.value?.length === 0 && (
         <p>
-          Apps run in a Kubernetes cluster, so first <a href="new-cluster">create a cluster</a>.
+          Deployments run in a Kubernetes cluster, so first <a href="new-cluster">create a cluster</a>.
         </p>
       )}
       {mayDeploy && (

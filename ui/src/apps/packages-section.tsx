@@ -12,7 +12,8 @@ import { usePolled } from "../session/use-polled.ts";
 import { Reason } from "../workloads/pod-table.tsx";
 import { DeployDialog } from "./deploy-dialog.tsx";
 import { DeletePackageDialog, PackageDialog } from "./package-dialogs.tsx";
-import { deploymentPath, useAppChanges } from "./parts.tsx";
+import { useAppChanges } from "./parts.tsx";
+import { deploymentPath } from "./paths.ts";
 import { SourceField, sourceErrorFields } from "./source-field.tsx";
 
 type Open =

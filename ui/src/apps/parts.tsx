@@ -40,10 +40,6 @@ export function Warnings({ texts }: { readonly texts: readonly string[] }) {
   );
 }
 
-export function deploymentPath(id: string): string {
-  return `apps/${encodeURIComponent(id)}`;
-}
-
 /** The `changes` argument for `usePolled`. Replica counts change without an event, so it also polls. */
 export function useAppChanges(everyRefreshes = 1): string {
   return useChanges(({ type }) => type.startsWith("deployments."), everyRefreshes);

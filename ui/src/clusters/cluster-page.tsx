@@ -31,7 +31,7 @@ import { NodesPanel } from "./nodes-panel.tsx";
 export function ClusterPage({ id }: { readonly id: string }) {
   const changeKey = useChangeKey();
   const loaded = useLoaded((client, call) => client.call(getCluster, { id }, call), [id, changeKey]);
-  const latest = useLatestOperation(id);
+  const latest = useLatestOperation(id, "cluster");
   return (
     <>
       <BackLink href="clusters" text="All clusters" />

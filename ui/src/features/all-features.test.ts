@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it, vi } from "vitest";
+import { composeAppPath, editAppPath, NEW_APP_PATH } from "../apps/compose/paths.ts";
 import { clusterPath } from "../clusters/paths.ts";
 import { nodePath } from "../nodes/paths.ts";
 import { pinsPath } from "../pins/paths.ts";
@@ -37,6 +38,10 @@ describe("the routes of all features", () => {
     [clusterPath("my home"), "Clusters", "clusters/:id", "my home"],
     ["/apps", "Apps", "apps", ""],
     ["/apps/hello", "Apps", "apps/:id", "hello"],
+    [composeAppPath("hello"), "Apps", "apps/compose/:id", "hello"],
+    [editAppPath("hello"), "Apps", "apps/compose/:id/edit", "hello"],
+    [NEW_APP_PATH, "Apps", "new-app", ""],
+    ["/deployments", "Apps", "deployments", ""],
     ["/images", "Apps", "images", ""],
     ["/jobs", "Jobs", "jobs", ""],
     ["/jobs/nightly", "Jobs", "jobs/:id", "nightly"],

@@ -46,8 +46,8 @@ export interface Page {
   readonly group: keyof typeof pageGroups;
   /** Position within the group; lower comes first. */
   readonly order: number;
-  /** The right needed to see it. Without one, every user can. */
-  readonly needs?: Access;
+  /** The right needed to see it, or several of which one is enough. Without any, every user can. */
+  readonly needs?: Access | readonly Access[];
   /** The navigation entry links to the first route. */
   readonly routes: readonly [Route, ...Route[]];
 }

@@ -1,7 +1,7 @@
-import { cancelOperation } from "@pi-controller/operations/contract";
+import { cancelOperation, getOperation } from "@pi-controller/operations/contract";
 import "./operations.css";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
@@ -10,7 +10,9 @@ import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
 import { type Loaded, useAge } from "../session/session-context.ts";
+import { usePolled } from "../session/use-polled.ts";
 import { isWorthShowing, type NodeProgress, progressOfNodes } from "./progress.ts";
+import { useChangeKey } from "./use-operation.ts";
 
 const stateTexts: Readonly<Record<OperationView["state"], string>> = {
   planned: "Planned",
@@ -161,6 +163,33 @@ export function LatestOperation({ latest, onChange, isUnhealthy }: LatestOperati
           />
         )
       }
+    </LoadedContent>
+  );
+}
+
+interface StartedOperationProperties {
+  /** The response to the request that started it. */
+  readonly started: OperationView;
+  readonly onEnd: (operation: OperationView) => void;
+}
+
+/** Follows one operation until it has ended, and keeps showing it. */
+export function StartedOperation({ started, onEnd }: StartedOperationProperties) {
+  const changeKey = useChangeKey();
+  const latest = useRef(started);
+  const loaded = usePolled(
+    async (client, call) =>
+      latest.current.endedAt === null ? client.call(getOperation, { id: started.id }, call) : latest.current,
+    changeKey,
+  );
+  const operation = loaded.value ?? started;
+  latest.current = operation;
+  useEffect(() => {
+    if (operation.endedAt !== null) onEnd(operation);
+  }, [operation.endedAt]);
+  return (
+    <LoadedContent loaded={{ ...loaded, value: operation }}>
+      {() => <OperationPanel operation={operation} onChange={loaded.replace} />}
     </LoadedContent>
   );
 }

@@ -13,17 +13,26 @@ export function useChangeKey(): string {
   return useChanges(({ type }) => type.startsWith("operation.") || type.startsWith("kubernetes."), 1);
 }
 
-/** The latest operation on a subject, such as a cluster, or null. Polled while it is running. */
-export function useLatestOperation(subject: string): Loaded<OperationView | null> {
+/** Subjects of different types can have the same id, and the API filters only by id. */
+const SEARCHED_OPERATIONS = 5;
+
+/**
+ * The latest operation on a subject, or null. Polled while it is running and the tab is visible.
+ *
+ * @param type the subject's type, such as `cluster`; by default any
+ */
+export function useLatestOperation(subject: string, type?: string): Loaded<OperationView | null> {
   const maySee = useMay()("list", "operations");
   const changeKey = useChangeKey();
   const second = useSecond();
   const [isRunning, setIsRunning] = useState(false);
-  const round = isRunning ? Math.floor(second / POLL_EVERY_MS) : 0;
+  const round = isRunning && !document.hidden ? Math.floor(second / POLL_EVERY_MS) : 0;
   return useLoaded<OperationView | null>(
     async (client, call) => {
       if (!maySee) return null;
-      const [latest = null] = (await client.call(listOperations, { subject, limit: 1 }, call)).items;
+      const limit = type === undefined ? 1 : SEARCHED_OPERATIONS;
+      const { items } = await client.call(listOperations, { subject, limit }, call);
+      const latest = items.find((each) => type === undefined || each.subject.type === type) ?? null;
       setIsRunning(latest !== null && latest.endedAt === null);
       return latest;
     },

@@ -42,7 +42,7 @@ function decode(segment: string): string | null {
 
 /** Whether a user with these rules may open the page. */
 export function mayOpen(rules: readonly Rule[], { needs }: Page): boolean {
-  return needs === undefined || rulesAllow(rules, needs);
+  return needs === undefined || [needs].flat().some((access) => rulesAllow(rules, access));
 }
 
 /** The link to a page's first route. Links have no leading `/`, because a proxy may serve the UI under a path. */

@@ -9,10 +9,10 @@ import { Checkbox } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 
 /** xterm.js is large, so it is loaded only when a terminal opens. */
-const TerminalScreen = lazyPage(async () => (await import("./terminal-screen.tsx")).TerminalScreen);
+export const TerminalScreen = lazyPage(async () => (await import("./terminal-screen.tsx")).TerminalScreen);
 
 /** Until the screen has been measured. */
-const INITIAL_SIZE = { columns: 80, rows: 24 };
+export const INITIAL_SIZE = { columns: 80, rows: 24 };
 
 /** A shell on a node. Leaving the node's page closes it. */
 export function TerminalPanel({ node }: NodeProperties) {

@@ -1,15 +1,12 @@
-import "./workloads.css";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { Problem } from "../components/loaded-content.tsx";
 import { asChoices, Checkbox, InlineSelect } from "../forms/fields.tsx";
 import { saveText } from "../forms/files.tsx";
+import { LogText } from "./log-text.tsx";
 import type { LocatedPod } from "./pod-table.tsx";
 import { MAX_LINES, usePodLog } from "./use-pod-log.ts";
-
-/** Within this distance from the end, the view keeps up with new lines. */
-const STICKY_PX = 40;
 
 interface Properties {
   readonly pod: LocatedPod;
@@ -63,30 +60,5 @@ export function PodLogDialog({
         </div>
       </div>
     </Dialog>
-  );
-}
-
-function LogText({ text }: { readonly text: string }) {
-  const view = useRef<HTMLDivElement>(null);
-  const isAtEnd = useRef(true);
-  useLayoutEffect(() => {
-    if (isAtEnd.current) view.current?.scrollTo({ top: view.current.scrollHeight });
-  }, [text]);
-  return (
-    <div
-      class="program-output"
-      role="log"
-      aria-label="Log"
-      // A screen reader could not keep up with a program.
-      aria-live="off"
-      // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions have to take the focus
-      tabIndex={0}
-      ref={view}
-      onScroll={({ currentTarget: { clientHeight, scrollHeight, scrollTop } }) => {
-        isAtEnd.current = scrollHeight - scrollTop - clientHeight < STICKY_PX;
-      }}
-    >
-      {text}
-    </div>
   );
 }

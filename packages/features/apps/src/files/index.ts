@@ -1,6 +1,6 @@
 export { type CollectedFiles, collectFiles, defaultComposeFiles, type FileSource } from "./collect.ts";
 export { appFile, textOf } from "./content.ts";
-export { isWithin } from "./paths.ts";
+export { isWithin, looksLikeFile } from "./paths.ts";
 export { type Project, type ProjectOptions, readProject } from "./project.ts";
 export { findReferences, type Reference } from "./references.ts";
 export { type SecretFile, secretFilesOf } from "./secret-files.ts";

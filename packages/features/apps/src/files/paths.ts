@@ -21,3 +21,14 @@ export function folderOf(path: string): string {
 export function isWithin(path: string, folder: string): boolean {
   return folder === "" || folder === "/" || path === folder || path.startsWith(`${folder}/`);
 }
+
+const FILE_NAME =
+  /(?:\.(?:conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|properties|txt|sh|py|js|php|sql|html|pem|crt|key)|(?:^|\/)(?:Caddy|Core)file)$/i;
+
+/**
+ * Whether a mounted path is meant to be a file. Docker creates a folder in place of a missing source, which breaks a program
+ * that expects a file.
+ */
+export function looksLikeFile(path: string): boolean {
+  return FILE_NAME.test(path);
+}

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import type { NodePlan } from "../contract/index.ts";
-import { isWithin } from "../files/index.ts";
+import { isWithin, looksLikeFile } from "../files/index.ts";
 import type { ComposeMount, ComposeService } from "./compose-config.ts";
 import { type ComposeApp, type Finding, listed, type NodeFacts, refusal, remark } from "./facts.ts";
 
@@ -11,9 +11,6 @@ export type Mount = NodePlan["services"][number]["volumes"][number] & {
   readonly mustExist?: boolean;
 };
 
-/** Docker creates a folder in place of a missing source, which breaks a program that expects a file. */
-const FILE_NAME =
-  /(?:\.(?:conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|properties|txt|sh|py|js|php|sql|html|pem|crt|key)|\/(?:Caddy|Core)file)$/i;
 /** Mounted to tell the time, or to talk to the node. They hold no data. */
 const SYSTEM_PATH =
   /^\/(?:etc\/(?:localtime|timezone|machine-id)$|(?:dev|proc|sys|run|var\/run|lib\/modules)(?:\/|$)|$)/;
@@ -77,7 +74,7 @@ export function* checkMounts(app: ComposeApp, node: NodeFacts, files: readonly s
       }
       if (path === app.folder || node.paths.includes(path)) continue;
       if (files.some((file) => isWithin(`${app.folder}/${file}`, path))) continue;
-      const isFile = mustExist === true || FILE_NAME.test(path);
+      const isFile = mustExist === true || looksLikeFile(path);
       if (kind === "folder") {
         if (isFile)
           yield refusal(

@@ -1,0 +1,3 @@
+export function deploymentPath(id: string): string {
+  return `apps/${encodeURIComponent(id)}`;
+}

@@ -16,6 +16,11 @@ const LAPTOP_PACKAGES = [
 ];
 /** Debian's registry, which runs on the laptop and speaks plain HTTP. */
 export const REGISTRY = "laptop:5000";
+/** Debian's own configuration requires a login. */
+const REGISTRY_CONFIG = `version: 0.1
+storage: { filesystem: { rootdirectory: /var/lib/docker-registry } }
+http: { addr: ":5000" }
+`;
 /** The mesh's root certificate on the laptop. */
 export const ROOT_FILE = "/root/root.pem";
 
@@ -57,7 +62,8 @@ export interface Laptop {
 export async function bootLaptop(cleanup: Cleanup, mesh: MachineMesh): Promise<Laptop> {
   const [first] = mesh.machines;
   const system = await installedSystem(cleanup, mesh.packageFile, LAPTOP_PACKAGES);
-  const machine = await mesh.lan.boot("laptop", masked("pi-controller"), system);
+  const files = { ...masked("pi-controller"), "etc/docker/registry/config.yml": REGISTRY_CONFIG };
+  const machine = await mesh.lan.boot("laptop", files, system);
   const root = await first.run(["curl", "--fail", "--silent", `http://127.0.0.1:${PORT}/root.pem`]);
   await machine.run(["tee", ROOT_FILE], root);
   const pictl = await logIn(machine, mesh.access, first);

@@ -45,7 +45,8 @@ export function AppLink({ url }: { readonly url: string }) {
   if (!/^https?:\/\//.test(url)) return <span>{url}</span>;
   return (
     <a class="app-link" href={url} target="_blank" rel="noopener noreferrer">
-      {url.replace(/\/$/, "")} <Icon name="external" />
+      {url.replace(/\/$/, "")}
+      <Icon name="external" />
     </a>
   );
 }

@@ -88,7 +88,9 @@ function Editor({ app, initial }: EditorProperties) {
   const [started, setStarted] = useState<OperationView | null>(null);
   // A failed deployment may leave an app of that name, which the next attempt is meant to replace.
   const [attempted, setAttempted] = useState<string>();
-  useEffect(() => window.scrollTo(0, 0), [planned, started]);
+  useEffect(() => {
+    if (planned !== null) window.scrollTo(0, 0);
+  }, [planned, started]);
   const back = () => {
     setPlanned(null);
     setStarted(null);

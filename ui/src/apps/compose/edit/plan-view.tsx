@@ -17,18 +17,18 @@ export function PlanView({ plan }: { readonly plan: AppPlan }) {
         <Facts
           facts={[
             ["Address", urls.join("\n") || "None, because the app has no web port"],
-            web !== null && ["Leads to", `Port ${web.port} of ${web.service}`],
+            web !== null && ["Web port", `${web.port} of ${web.service}`],
             ["Backups", backupText(backup, nameOf)],
           ]}
         />
       )}
-      {remarks.length > 0 && <List look="bullets" items={remarks} />}
       {nodes.map((each) => (
         <div key={each.node} class="rows">
           <h3>On {nameOf(each.node)}</h3>
           <NodePlanView plan={each} />
         </div>
       ))}
+      {remarks.length > 0 && <List look="bullets" items={remarks} />}
     </div>
   );
 }

@@ -10,9 +10,10 @@ const drafts = new WeakMap<PeerSession, Map<string, AppDraft>>();
  * A draft that is still there after a visit to another page, such as to upload an image. The browser asks before a reload
  * would lose it.
  *
- * @param key what the draft is based on
+ * @param basis the app and revision that the draft starts from; like `initial`, it counts only on the first render
  */
-export function useKeptDraft(key: string, initial: AppDraft) {
+export function useKeptDraft(basis: string, initial: AppDraft) {
+  const [key] = useState(basis);
   const session = useSession();
   const kept = drafts.get(session) ?? new Map<string, AppDraft>();
   drafts.set(session, kept);

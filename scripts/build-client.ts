@@ -1,14 +1,15 @@
 // Makes packages/client a package that programs outside of this repository can install: compiled files with their types,
 // and no dependency but zod. `npm pack` there runs this before (`pack`) and after (`restore`) it packs.
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { build } from "esbuild";
 import { type Manifest, npmPackage, readManifest } from "./npm-package.ts";
 import { repositoryRoot } from "./processes.ts";
 
 const clientDirectory = join(repositoryRoot, "packages", "client");
-const ENTRIES = ["index", "procedures"] as const;
+const ENTRIES = ["index", "node", "procedures"] as const;
+const YAML_LICENSE = join(repositoryRoot, "packages", "core", "runtime", "node_modules", "yaml", "LICENSE");
 
 /**
  * Writes the package to a directory.
@@ -34,9 +35,11 @@ export async function buildClient(
     format: "esm",
     platform: "neutral",
     target: "es2023",
-    external: ["zod"],
+    external: ["zod", "node:*"],
     logLevel: "warning",
   });
+  // The `node` entry point bundles the YAML parser.
+  copyFileSync(YAML_LICENSE, join(directory, "dist", "yaml.LICENSE"));
   for (const entry of ENTRIES)
     copyTypes(join(clientDirectory, ".types", `${entry}.d.ts`), join(directory, "dist", "types"));
   const { name, version, license, dependencies } = manifest;
@@ -58,7 +61,7 @@ export function clientExports(directory: string): Record<string, { types: string
     types: `${directory}/dist/types/packages/client/${entry}.d.ts`,
     default: `${directory}/dist/${entry}.js`,
   });
-  return { ".": filesOf("index"), "./procedures": filesOf("procedures") };
+  return { ".": filesOf("index"), "./node": filesOf("node"), "./procedures": filesOf("procedures") };
 }
 
 /** Copies a declaration file and everything that it references in this repository, and adjusts the references. */

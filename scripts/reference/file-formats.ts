@@ -51,7 +51,7 @@ export function fileFormatsPage(): string {
     section("Completion in editors", EDITORS),
     section(
       "Home file",
-      "The devices, rules and jobs that `pictl apply` reads and `pictl export` prints. See [The home file](../guides/home-file.md).",
+      "The devices, rules, jobs and apps that `pictl apply` reads and `pictl export` prints. See [The home file](../guides/home-file.md).",
       ...tablesOf(homeFormat()),
     ),
     section(

@@ -39,10 +39,12 @@ describe("the client package, used outside this repository", () => {
     writeFileSync(
       join(program, "main.ts"),
       `import { createClient, type Client } from "@pi-controller/client";
+import type { readAppFolder } from "@pi-controller/client/node";
 import { meshMethods } from "@pi-controller/client/procedures";
 const client: Client = createClient({ baseUrl: "http://127.0.0.1:1" });
 const mesh = meshMethods(client);
-async function wrong() {
+async function wrong(read: typeof readAppFolder) {
+  await mesh.apps.up((await read("wiki")).request);
   // @ts-expect-error: a name is no number
   await client.nodes.list({ name: 1 });
   // @ts-expect-error: a cluster needs nodes
@@ -66,6 +68,19 @@ console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((m
     expect(execFileSync(process.execPath, ["main.ts"], { cwd: program, encoding: "utf8" })).toBe(
       "function function function\n",
     );
+  });
+
+  it("reads a Compose app's folder", async () => {
+    writeFileSync(join(program, "compose.yaml"), "name: wiki\nservices: {web: {image: nginx}}");
+    writeFileSync(
+      join(program, "read.js"),
+      `import { readAppFolder } from "@pi-controller/client/node";
+const { request } = await readAppFolder(".");
+console.log(request.name, ...request.composeFiles);
+`,
+    );
+    const { stdout } = await promisify(execFile)(USERS_NODE, ["read.js"], { cwd: program });
+    expect(stdout).toBe("wiki compose.yaml\n");
   });
 
   it("controls a mesh, and reports its errors", async () => {

@@ -9,6 +9,8 @@ import { type Definition, definitionsOf } from "./definitions.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 
+export type { AppLogLine } from "@pi-controller/apps/contract";
+export { type AppLogBatch, type FollowAppLogsOptions, followAppLogs } from "@pi-controller/apps/follow";
 // The streams that `client.follow` takes.
 export { watchFlags } from "@pi-controller/flags/contract";
 export {

@@ -12,7 +12,7 @@ const applyFlags = {
 } as const;
 
 export const applyCommand: CustomCommand = {
-  summary: "Create and update devices, rules and jobs from a file",
+  summary: "Create and update devices, rules, jobs and apps from a file",
   description: "It checks the whole file before it changes anything, and deletes nothing without --prune.",
   flags: applyFlags,
   example: "-f home.yaml --dry-run",
@@ -40,8 +40,9 @@ export const applyCommand: CustomCommand = {
 const exportFlags = { context: contextFlag } as const;
 
 export const exportCommand: CustomCommand = {
-  summary: "Print the devices, rules and jobs as a file for pictl apply",
-  description: "It includes schedules and services, with the names of their secrets but not the values.",
+  summary: "Print the devices, rules, jobs and apps as a file for pictl apply",
+  description:
+    "It includes schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.",
   flags: exportFlags,
   example: "> home.yaml",
   async run(args, { terminal, withMesh }) {

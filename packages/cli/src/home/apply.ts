@@ -38,7 +38,7 @@ interface Step {
 }
 
 /**
- * Makes the mesh's devices, jobs and rules match a file.
+ * Makes the mesh's devices, jobs, rules and apps match a file.
  *
  * @returns the exit code
  * @throws UsageError for a faulty file, before any change; MeshError if the user lacks a right, or a node refuses a change
@@ -57,11 +57,11 @@ export async function applyHome(
     problems,
   );
   const meshTimeZone = await mesh.timeZone();
-  const plan = await makePlan(caller, file, { prune, meshTimeZone });
+  const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
   await checkPlan({ meshTimeZone, env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
   if (rights !== undefined) checkRights(plan, rights);
 
-  const steps = stepsOf(plan, caller, env);
+  const steps = stepsOf(plan, caller, { env, terminal });
   terminal.print(planText(plan, await mesh.names.labels("node")) || "Nothing to change.\n");
   const others = [...file.sections.keys()].flatMap((section) => plan.of(section).others).length;
   if (others > 0)
@@ -91,17 +91,17 @@ export async function applyHome(
 }
 
 /** Deletions come first, because they free pins. */
-function stepsOf(plan: Plan, mesh: Caller, env: NodeJS.ProcessEnv): Step[] {
+function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Step[] {
   const deletions = sections.toReversed().flatMap((section) =>
     plan.of(section).deletions.map(({ name }) => ({
       description: `delete ${section.noun} ${name}`,
-      run: () => section.remove(mesh, name),
+      run: () => section.remove(mesh, name, environment),
     })),
   );
   const saves = sections.flatMap((section) =>
     plan.of(section).saves.map(({ before, label, node, spec }) => ({
       description: `${before === undefined ? "create" : "update"} ${label} (line ${node.line})`,
-      run: () => section.save(mesh, spec, before, env),
+      run: () => section.save(mesh, spec, before, environment),
     })),
   );
   const timeZone = plan.timeZone?.after;

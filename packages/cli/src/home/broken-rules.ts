@@ -4,7 +4,8 @@ import { ruleProblemsAfterEdit } from "@pi-controller/rules/after-edit";
 import { devicesOf, listRules, type RuleSpec } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
-import { devices, type Item, jobs, rules } from "./sections.ts";
+import type { Item } from "./section.ts";
+import { devices, jobs, rules } from "./sections.ts";
 
 /** Names the rules outside the file that use a device or job that the plan deletes. The file's own rules have been checked. */
 export async function brokenRulesText(mesh: Caller, plan: Plan): Promise<string> {

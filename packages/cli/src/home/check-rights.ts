@@ -3,7 +3,8 @@ import { RUN_JOBS } from "@pi-controller/jobs/contract";
 import { rightsOf } from "@pi-controller/rules/checks";
 import { type Access, MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
-import { devices, rules, type Section, sections } from "./sections.ts";
+import type { Section } from "./section.ts";
+import { devices, rules, sections } from "./sections.ts";
 
 const RULE_RIGHTS: Parameters<typeof rightsOf>[1] = {
   seeing,
@@ -53,5 +54,7 @@ export function checkRights(plan: Plan, granted: readonly Rule[]): void {
 
 function accessFor({ key }: Section, verb: "create" | "delete" | "update", name: string): Access {
   if (key === "jobs") return RUN_JOBS;
+  // Changing an app is root on its node, as creating one is.
+  if (key === "apps" && verb === "update") return { verb: "create", resource: key };
   return verb === "create" ? { verb, resource: key } : { verb, resource: key, name };
 }

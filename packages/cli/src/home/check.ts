@@ -10,10 +10,12 @@ import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rul
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
 import { checkPins } from "./check-pins.ts";
 import { locationInMesh } from "./location.ts";
-import { type Plan, resultOf, type SectionPlan } from "./plan.ts";
+import { type Plan, resultOf } from "./plan.ts";
 import { devicesOfRules, type PlannedDevice, plannedDevice, uncheckedThermostat } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
-import { devices, type Item, jobs, needsSubmission, rules, secretVariable } from "./sections.ts";
+import type { Item } from "./section.ts";
+import type { SectionPlan } from "./section-plan.ts";
+import { devices, jobs, needsSubmission, rules, secretVariable } from "./sections.ts";
 
 export interface CheckComponents {
   readonly mesh: Caller;

@@ -3,22 +3,26 @@ import type { Mesh } from "@pi-controller/cli-kit";
 import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yaml";
 import yaml from "yaml";
 import type * as z from "zod";
+import { apps } from "./apps.ts";
 import { locationInMesh } from "./location.ts";
 import { patientCaller } from "./patient-caller.ts";
-import { devices, type Item, jobs, rules, type Section } from "./sections.ts";
+import type { Item, Section } from "./section.ts";
+import { devices, jobs, rules } from "./sections.ts";
 
 /** Text that no parser could read as anything but a string. */
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 
-/** Exports the mesh's devices, rules, schedules and services, as a file for which `applyHome` would change nothing. */
+/** Exports the mesh's devices, rules, schedules, services and apps, as a file for which `applyHome` would change nothing. */
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
   const location = await locationInMesh(patientCaller(mesh));
   const home: Record<string, unknown> = { ...(timeZone && { timeZone }), ...(location && { location }) };
-  for (const section of [devices, rules, jobs] as readonly Section[]) {
+  for (const section of [devices, rules, jobs, apps] as readonly Section[]) {
     const items = await section.load(patientCaller(mesh));
+    // Earlier releases would refuse the section.
+    if (section === apps && items.length === 0) continue;
     home[section.key] = items
       .toSorted((one, other) => one.name.localeCompare(other.name, "en"))
       .map((item) => withNodeNames(withoutDefaults(section, item), nodeNames));
@@ -38,11 +42,11 @@ function withoutDefaults({ schema }: Section, item: Item): object {
   );
 }
 
-/** Nodes are in `node`, `when.node` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
+/** Nodes are in `node`, `backupNode`, `when.node` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
 function withNodeNames(item: object, names: ReadonlyMap<string, string>): object {
   const nameOf = (id: string): string => names.get(id) ?? id;
   const entries = Object.entries(item).map(([key, value]: [string, unknown]) => {
-    if (key === "node") return [key, nameOf(value as string)];
+    if (key === "node" || key === "backupNode") return [key, nameOf(value as string)];
     if (key === "nodes") return [key, (value as string[]).map(nameOf)];
     return [key, key === "when" || key === "placement" ? withNodeNames(value as object, names) : value];
   });

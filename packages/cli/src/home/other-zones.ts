@@ -3,7 +3,8 @@ import { otherZonesText, type ZonedItem } from "@pi-controller/nodes/contract";
 import { MeshError } from "@pi-controller/schema";
 import { type Plan, resultOf } from "./plan.ts";
 import type { HomeFile } from "./read-home.ts";
-import { type Item, jobs, rules, type Section } from "./sections.ts";
+import type { Item, Section } from "./section.ts";
+import { jobs, rules } from "./sections.ts";
 
 /** Names the schedules and rules that will not follow the plan's change of the mesh's time zone. */
 export async function keptZonesText(mesh: Caller, file: HomeFile, plan: Plan): Promise<string> {

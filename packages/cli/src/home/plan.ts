@@ -3,24 +3,14 @@ import { type Caller, plainText } from "@pi-controller/cli-kit";
 import type { NewDevice } from "@pi-controller/devices/contract";
 import { outputsOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { localTimeZone } from "@pi-controller/runtime";
+import { apps } from "./apps.ts";
 import { locationInMesh } from "./location.ts";
-import type { Place } from "./problems.ts";
+import { planApps } from "./plan-apps.ts";
+import type { Place, Problems } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
-import { devices, type Item, rules, type Section, sections } from "./sections.ts";
-
-/** An item that the file creates, or changes from `before`. */
-export interface Save<Spec extends Item = Item> extends FileItem<Spec> {
-  readonly before: Spec | undefined;
-}
-
-export interface SectionPlan<Spec extends Item = Item> {
-  readonly saves: readonly Save<Spec>[];
-  readonly deletions: readonly Spec[];
-  /** Items of the file that the mesh already has. */
-  readonly unchanged: readonly FileItem<Spec>[];
-  /** Items of the mesh that are not in the file, and stay. */
-  readonly others: readonly Spec[];
-}
+import type { Item, Section } from "./section.ts";
+import type { Save, SectionPlan } from "./section-plan.ts";
+import { devices, rules, sections } from "./sections.ts";
 
 export interface Plan {
   /** Set if the file changes the mesh's time zone. */
@@ -36,13 +26,14 @@ const MAX_VALUE_LENGTH = 60;
 export interface PlanOptions {
   readonly prune: boolean;
   readonly meshTimeZone: string | undefined;
+  readonly problems: Problems;
 }
 
 /** Compares a file with the mesh. */
 export async function makePlan(
   mesh: Caller,
   { location, sections: file, timeZone }: HomeFile,
-  { meshTimeZone, prune }: PlanOptions,
+  { meshTimeZone, problems, prune }: PlanOptions,
 ): Promise<Plan> {
   const defaultTimeZone = timeZone ?? meshTimeZone ?? localTimeZone();
   const plans = new Map<Section, SectionPlan>();
@@ -50,7 +41,7 @@ export async function makePlan(
   const hasRules = (file.get(rules) ?? []).length > 0;
   const of = <Spec extends Item>(section: Section<Spec>) =>
     (plans.get(section) ?? NOTHING) as SectionPlan<Spec>;
-  for (const section of sections.filter((each) => hasRules || file.has(each))) {
+  for (const section of sections.filter((each) => each !== apps && (hasRules || file.has(each)))) {
     const current = await section.load(mesh);
     const wanted = withTimeZones(section, file.get(section) ?? [], { current, defaultTimeZone });
     const rankOf = ({ spec }: FileItem) => Number(section.comesLast?.(spec) === true);
@@ -65,6 +56,8 @@ export async function makePlan(
       ),
     );
   }
+  const appItems = file.get(apps);
+  if (appItems !== undefined) plans.set(apps, await planApps({ mesh, problems }, appItems, prune));
   const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
   return {
     timeZone: changesTimeZone ? { before: meshTimeZone, after: timeZone } : undefined,
@@ -127,9 +120,11 @@ export function resultOf<Spec extends Item>({
 
 /** One line for each change. @param nodeNames by id */
 export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): string {
+  const withNames = (text: string): string =>
+    [...nodeNames].reduce((result, [id, name]) => result.replaceAll(id, name), text);
   const show = (value: unknown): string => {
     const text = typeof value === "string" ? value : (JSON.stringify(value) ?? "(none)");
-    const named = [...nodeNames].reduce((result, [id, name]) => result.replaceAll(id, name), text);
+    const named = withNames(text);
     return named.length > MAX_VALUE_LENGTH ? `${named.slice(0, MAX_VALUE_LENGTH)}...` : named;
   };
   const lines = sections.flatMap((section) => {
@@ -140,11 +135,11 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
     };
     return [
       ...deletions.map(({ name }) => `delete ${section.noun} ${name}`),
-      ...saves.flatMap(({ before, label, spec }) =>
-        before === undefined
-          ? [`create ${label}${zoneText(spec)}`]
-          : [`update ${label}${zoneText(spec)}`, ...differences(before, spec, "", show)],
-      ),
+      ...saves.flatMap(({ before, details, label, spec }) => [
+        `${before === undefined ? "create" : "update"} ${label}${zoneText(spec)}`,
+        ...(details?.map((line) => `  ${withNames(line)}`) ??
+          (before === undefined ? [] : differences(before, spec, "", show))),
+      ]),
     ];
   });
   const { location, timeZone } = plan;

@@ -23,7 +23,8 @@ import { type Names, readFields } from "../input/read-value.ts";
 import { locationInFile } from "./location.ts";
 import { plannedDevice } from "./planned-device.ts";
 import { FaultyDependency, type Place, type Problems } from "./problems.ts";
-import { devices, type Item, rules, type Section, sections } from "./sections.ts";
+import type { Item, Section } from "./section.ts";
+import { devices, rules, sections } from "./sections.ts";
 
 export interface FileItem<Spec extends Item = Item> extends Place {
   readonly spec: Spec;
@@ -73,7 +74,7 @@ export async function readHome(
   problems.throwIfAny();
   if (root?.kind !== "map") {
     throw new UsageError(
-      `${problems.file} must have at least one of devices:, rules: and jobs:, as pictl export prints them`,
+      `${problems.file} must have at least one of devices:, rules:, jobs: and apps:, as pictl export prints them`,
     );
   }
   const names: Names = {
@@ -160,7 +161,7 @@ async function readItems(
     Number(node.kind === "map" && node.entries.some(({ key }) => matchKey(key, ["sensor"])));
   for (const node of nodes.toSorted((one, other) => rankOf(one) - rankOf(other))) {
     if (node.kind !== "map") {
-      problems.add(node.line, `a ${section.noun} must have fields, such as name:`);
+      problems.add(node.line, `each ${section.noun} must have fields, such as name:`);
       continue;
     }
     const name = node.entries.find(({ key }) => matchKey(key, ["name"]))?.value;

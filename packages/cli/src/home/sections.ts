@@ -1,6 +1,5 @@
 // The sections of a home file: what their items look like, and how they are read from a mesh and written to it.
 import { isDeepStrictEqual } from "node:util";
-import type { Caller } from "@pi-controller/cli-kit";
 import {
   createDevice,
   type DeviceSettings,
@@ -36,29 +35,8 @@ import {
 } from "@pi-controller/rules/contract";
 import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
-
-export interface Item {
-  readonly name: string;
-}
-
-export interface Section<Spec extends Item = Item> {
-  readonly key: "devices" | "jobs" | "rules";
-  readonly noun: string;
-  /** An item, with the ids of nodes in place of their names. It may lack its time zone. */
-  readonly schema: z.ZodObject & z.ZodType<Item>;
-  /** Undefined for an item that does not run at a time of day. */
-  timeZoneOf?(spec: Spec): string | undefined;
-  /** Completes an item that needs a time zone and names none. */
-  withTimeZone?(spec: Spec, timeZone: string): Spec;
-  /** Whether an item refers to others of its section, and so has to be saved after them. */
-  comesLast?(spec: Spec): boolean;
-  load(mesh: Caller): Promise<readonly Spec[]>;
-  /** The names of the items that must be saved again even if they are unchanged. */
-  unfinished?(mesh: Caller): Promise<readonly string[]>;
-  /** @param before undefined for a new item @param env has the values of secrets */
-  save(mesh: Caller, spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): Promise<unknown>;
-  remove(mesh: Caller, name: string): Promise<unknown>;
-}
+import { apps } from "./apps.ts";
+import type { Section } from "./section.ts";
 
 export const devices: Section<NewDevice> = {
   key: "devices",
@@ -146,7 +124,7 @@ export const jobs: Section<HomeJob> = {
     }
     return loaded;
   },
-  save(mesh, job, before, env) {
+  save(mesh, job, before, { env }) {
     if (!needsSubmission(job, before)) return mesh.call(job.paused ? pauseJob : resumeJob, { id: job.name });
     const secrets = Object.fromEntries(job.secrets.map((name) => [name, env[secretVariable(name)] ?? ""]));
     return mesh.call(submitJob, { ...job, secrets });
@@ -154,5 +132,5 @@ export const jobs: Section<HomeJob> = {
   remove: (mesh, name) => mesh.call(deleteJob, { id: name }),
 };
 
-/** In the order in which they are saved: rules refer to the other two. */
-export const sections: readonly Section[] = [devices, jobs, rules];
+/** In the order in which they are saved: rules refer to devices and jobs, and apps take longest. */
+export const sections: readonly Section[] = [devices, jobs, rules, apps];

@@ -18,6 +18,7 @@ const readTools = [
   "read_device_history",
   "read_rules",
   "read_pins",
+  "find_apps",
   "find_deployments",
   "wait_for",
 ];

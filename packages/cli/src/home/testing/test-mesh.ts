@@ -47,6 +47,7 @@ export function createMesh(rights?: readonly Rule[]) {
       timeZone = input["timeZone"];
       return {};
     }
+    if (procedure === "apps.list") return { items: [] };
     const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
     const items = stored[section];
     const name = (input["id"] as string | undefined) ?? input.name;

@@ -29,8 +29,8 @@ function possibleKinds(keys: ReadonlySet<string>): FileKind[] {
   if (has("classes", "functions", "deployments", "packagename", "classkey")) return ["app"];
   const hasProgram = has("image", "containerimage", "command", "script");
   if (!hasProgram) {
-    if (has("devices", "rules", "jobs")) return ["home"];
-    return has("services") ? ["compose"] : [];
+    if (has("devices", "rules", "jobs", "apps")) return ["home"];
+    return has("services", "include") ? ["compose"] : [];
   }
   if (!has("image", "containerimage") || has("schedule")) return ["job"];
   return has("port", "availability", "throughput", "clusters") ? ["app"] : ["app", "job"];

@@ -139,6 +139,8 @@ describe("wrongFileKind", () => {
     ["name services volumes", "app", "pictl apps up"],
     ["name image port", "compose", "pictl deployments apply"],
     ["devices rules", "compose", "pictl apply -f"],
+    ["apps", "compose", "pictl apply -f"],
+    ["include", "home", "pictl apps up"],
     ["apiVersion kind metadata", "app", "a Kubernetes manifest"],
     ["devices rules", "app", "pictl apply -f"],
     ["name image port", "job", "pictl deployments apply"],

@@ -1,4 +1,5 @@
 // The changes that `plan_change` offers. One more costs a few tokens here, where a tool of its own would cost a hundred.
+import { deployApp, restartApp } from "@pi-controller/apps/contract";
 import {
   addClusterNodes,
   type ClusterChange,
@@ -15,8 +16,10 @@ import { type PowerAction, planPower, restartNodes } from "@pi-controller/power/
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { MeshError, type NodeView, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
+import { MAX_TEXT_LENGTH } from "../answer.ts";
 import type { Mesh } from "../mesh.ts";
 import type { Plan } from "../plans.ts";
+import { adviseDeployment, planRestart } from "./apps.ts";
 import { planDeletion, planUndo } from "./deployments.ts";
 import { operationSummary } from "./jobs.ts";
 import { allNodes, findNode, nodeCalled, nodeField, nodeSummary } from "./nodes.ts";
@@ -29,6 +32,8 @@ export const changeFields = z.object({
   name: z.string().max(63).optional(),
   labels: z.array(z.string().max(400)).max(64).optional().describe("key=value sets a label, key- removes it"),
   version: z.string().max(40).optional().describe("Of K3s"),
+  service: z.string().max(63).optional(),
+  yaml: z.string().max(MAX_TEXT_LENGTH).optional(),
 });
 type Fields = z.output<typeof changeFields>;
 /** A question mark makes a field optional. */
@@ -227,6 +232,20 @@ export const actions = {
     takes: ["name"],
     needs: [deleteDeployment],
     plan: (fields, planning) => planDeletion(required(fields, "name"), planning),
+  },
+  deploy_compose: {
+    takes: ["name", "yaml", "node?"],
+    needs: [deployApp],
+    plan: (fields, mesh) =>
+      adviseDeployment(
+        { name: required(fields, "name"), yaml: required(fields, "yaml"), node: fields.node },
+        mesh,
+      ),
+  },
+  restart_app: {
+    takes: ["name", "service?"],
+    needs: [restartApp],
+    plan: (fields, planning) => planRestart(required(fields, "name"), fields.service, planning),
   },
   cancel_job: {
     takes: ["id"],

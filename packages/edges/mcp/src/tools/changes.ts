@@ -17,7 +17,7 @@ function inputOf(names: readonly ActionName[]) {
 export const planChange = tool({
   name: "plan_change",
   description:
-    "Show what a change to nodes, Kubernetes clusters, deployments or running work would do. Changes nothing; apply_plan does.",
+    "Show what a change to nodes, Kubernetes clusters, apps or running work would do. Changes nothing; apply_plan does.",
   input: inputOf(actionNames),
   inputFor: (mesh) => inputOf(actionNames.filter((name) => isOffered(actions[name], mesh))),
   needs: Object.values(actions).flatMap(({ needs }) => needs),

@@ -1,4 +1,5 @@
 import type { Tool } from "../tool.ts";
+import { findApps } from "./apps.ts";
 import { applyPlan, planChange } from "./changes.ts";
 import { deploy, findDeployments } from "./deployments.ts";
 import { operateDevice, readDevices, reportReadings } from "./devices.ts";
@@ -25,6 +26,7 @@ export const tools: readonly Tool[] = [
   setPin,
   stopOutputs,
   runJob,
+  findApps,
   findDeployments,
   deploy,
   planChange,

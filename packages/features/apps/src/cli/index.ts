@@ -16,6 +16,11 @@ import { filesFlags, logsFlags, planFlags, restoreFlags, upFlags } from "./flags
 import { SLOW_CALL } from "./operation.ts";
 import { tables } from "./tables.ts";
 
+// For the home file.
+export { awaitOperation, SLOW_CALL } from "./operation.ts";
+export { planText as appPlanText } from "./plan-text.ts";
+export { parseWeb, WEB_FORM, webText } from "./web.ts";
+
 const completeApp = async (values: Completions, words: readonly string[]): Promise<readonly string[]> =>
   words.length === 0 ? values.names("app") : [];
 

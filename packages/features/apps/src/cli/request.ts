@@ -9,9 +9,10 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { type AppRequest, appRequestSchema, backupPolicySchema, webSchema } from "../contract/index.ts";
+import { type AppRequest, appRequestSchema, backupPolicySchema } from "../contract/index.ts";
 import { checked, wholeNumber } from "./arguments.ts";
 import type { planFlags } from "./flags.ts";
+import { parseWeb, WEB_FORM } from "./web.ts";
 
 export type PlanValues = ReturnType<typeof readArguments<typeof planFlags>>["values"];
 
@@ -82,13 +83,9 @@ async function readFiles(
 
 function readWeb(text: string | undefined): AppRequest["web"] {
   if (text === undefined) return undefined;
-  if (text === "none") return null;
-  const [, scheme, service, port] = /^(?:(https?):\/\/)?([^:/]+):(\d+)\/?$/.exec(text.trim()) ?? [];
-  const web = webSchema.safeParse({ scheme, service, port: Number(port) }).data;
-  if (web !== undefined) return web;
-  throw new UsageError(
-    `--web must be a service and the port inside its container, such as web:8080, or none; not “${text}”`,
-  );
+  const web = parseWeb(text);
+  if (web === undefined) throw new UsageError(`--web ${WEB_FORM}; not “${text}”`);
+  return web;
 }
 
 async function readDomain({ certificate, domain, key }: PlanValues): Promise<AppRequest["domain"]> {

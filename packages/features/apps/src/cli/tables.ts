@@ -12,6 +12,7 @@ import {
   startApp,
   stopApp,
 } from "../contract/index.ts";
+import { webText } from "./web.ts";
 
 /** As Docker shows it, such as `127.0.0.1:8080->80/tcp`. */
 export function portText({ address, protocol, published, target }: PublishedPort): string {
@@ -69,7 +70,7 @@ const settingsTable = table(
   [
     { title: "Revision", of: ({ revision }) => revision },
     { title: "Labels", isOptional: true, of: ({ labels }) => labels },
-    { title: "Web", of: ({ web }) => web && `${web.service}:${web.port}` },
+    { title: "Web", of: ({ web }) => webText(web) },
     {
       title: "Backups",
       of: ({ backup }) => (backup ? `every ${backup.everyHours} h, keeping ${backup.keep}` : "off"),

@@ -1,0 +1,18 @@
+import type { FileItem } from "./read-home.ts";
+import type { Item } from "./section.ts";
+
+/** An item that the file creates, or changes from `before`. */
+export interface Save<Spec extends Item = Item> extends FileItem<Spec> {
+  readonly before: Spec | undefined;
+  /** Lines for the plan, in place of the fields that differ. */
+  readonly details?: readonly string[];
+}
+
+export interface SectionPlan<Spec extends Item = Item> {
+  readonly saves: readonly Save<Spec>[];
+  readonly deletions: readonly Spec[];
+  /** Items of the file that the mesh already has. */
+  readonly unchanged: readonly FileItem<Spec>[];
+  /** Items of the mesh that are not in the file, and stay. */
+  readonly others: readonly Spec[];
+}

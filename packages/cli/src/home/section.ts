@@ -1,0 +1,25 @@
+import type { Caller, Environment } from "@pi-controller/cli-kit";
+import type * as z from "zod";
+
+export interface Item {
+  readonly name: string;
+}
+
+export interface Section<Spec extends Item = Item> {
+  readonly key: "apps" | "devices" | "jobs" | "rules";
+  readonly noun: string;
+  /** An item, with the ids of nodes in place of their names. It may lack its time zone. */
+  readonly schema: z.ZodObject & z.ZodType<Item>;
+  /** Undefined for an item that does not run at a time of day. */
+  timeZoneOf?(spec: Spec): string | undefined;
+  /** Completes an item that needs a time zone and names none. */
+  withTimeZone?(spec: Spec, timeZone: string): Spec;
+  /** Whether an item refers to others of its section, and so has to be saved after them. */
+  comesLast?(spec: Spec): boolean;
+  load(mesh: Caller): Promise<readonly Spec[]>;
+  /** The names of the items that must be saved again even if they are unchanged. */
+  unfinished?(mesh: Caller): Promise<readonly string[]>;
+  /** @param before undefined for a new item @param environment its variables have the values of secrets */
+  save(mesh: Caller, spec: Spec, before: Spec | undefined, environment: Environment): Promise<unknown>;
+  remove(mesh: Caller, name: string, environment: Environment): Promise<unknown>;
+}

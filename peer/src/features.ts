@@ -1,5 +1,7 @@
 // The one place that knows all features, and connects them to each other.
 import { securityProcedures, usersBackupPart } from "@pi-controller/access";
+import { type AppsPorts, appsFeature } from "@pi-controller/apps";
+import { firewallPorts } from "@pi-controller/apps/firewall-ports";
 import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { type Clusters, clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
@@ -109,7 +111,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     clusterLocks,
     locks,
     jobs,
-    ...createApps(member, context, { clusters, pins }),
+    ...createApps(member, context, { backups: backups.storage, clusters, pins, terminals: jobs.terminals }),
     ...createHomeFeatures(member, context, { jobs, pins: pins.local, downtimeOf: power.downtimeOf }),
     address,
     flags,
@@ -119,6 +121,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       ownPorts: () => peerPorts(config, member.ports()),
       clusterPlace: () => clusters.place(),
       addressPeers: () => address.peers(),
+      apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort),
     }),
     nodesFeature({
       ...context(manifests.roster),
@@ -177,11 +180,15 @@ function createIdentity(member: Member, context: Context, pins: PinsFeature): Me
   );
 }
 
-/** Container images and deployments, which depend on each other. */
+/** Container images, deployments and Compose apps, which depend on each other. */
 function createApps(
   member: Member,
   context: Context,
-  { clusters, pins }: { readonly clusters: Clusters; readonly pins: PinsFeature },
+  {
+    clusters,
+    pins,
+    ...ports
+  }: { readonly clusters: Clusters; readonly pins: PinsFeature } & Pick<AppsPorts, "backups" | "terminals">,
 ): readonly MemberFeature[] {
   const images = imagesFeature(
     context(manifests.images),
@@ -204,7 +211,18 @@ function createApps(
     clusters: clusters.access,
     ownNode: clusters.ownNode,
   });
-  return [images, deployments];
+  const appsContext = context(manifests.apps);
+  const apps = appsFeature(
+    appsContext,
+    {
+      ...ports,
+      names: async () => (await import("./member/app-names.ts")).appNamesPort(member),
+      images: images.archives,
+      clusters: { listApps: deployments.listApps, reserved: clusters.reserved },
+    },
+    { transferPort: appsContext.settings.appsTransferPort },
+  );
+  return [images, deployments, apps];
 }
 
 function createDoctor(member: Member, context: Context): MemberFeature {

@@ -40,7 +40,8 @@ export class SealedMap<T> {
   }
 
   get(id: string): T | undefined {
-    return this.#values[id];
+    // An id may be a user's word, such as "constructor".
+    return Object.hasOwn(this.#values, id) ? this.#values[id] : undefined;
   }
 
   /** @param value undefined deletes the entry */

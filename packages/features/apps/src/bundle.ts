@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { canonicalJson } from "@pi-controller/document";
 import * as z from "zod";
 import { appFilesSchema, pemSchema, projectSchema } from "./contract/index.ts";
@@ -20,4 +21,14 @@ export type Bundle = z.infer<typeof bundleSchema>;
 /** The SHA-256 that ties a bundle to a signed record, in hexadecimal. */
 export function bundleDigest(bundle: Bundle): string {
   return hash("sha256", canonicalJson({ ...bundle, kind: "app bundle" }));
+}
+
+/** By image name: the registry's digest of the image that the app's data was last used with. */
+export const pinsSchema = z.record(z.string().max(512), z.string().regex(/^sha256:[0-9a-f]{64}$/));
+export type Pins = z.infer<typeof pinsSchema>;
+
+/** Whether two bundles start the same containers. Their certificates may differ. */
+export function hasSameFiles(one: Bundle, other: Bundle): boolean {
+  const essenceOf = ({ composeFiles, files, profiles }: Bundle) => [composeFiles, profiles, new Set(files)];
+  return isDeepStrictEqual(essenceOf(one), essenceOf(other));
 }

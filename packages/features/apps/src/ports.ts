@@ -6,7 +6,8 @@ import type { NodeId } from "@pi-controller/schema";
 import type { AppSummary } from "./contract/index.ts";
 
 export interface AppsPorts {
-  readonly names: NamesPort;
+  /** Loaded on first use. */
+  readonly names: () => Promise<NamesPort>;
   readonly images: ImagesPort;
   readonly backups: BackupsPort;
   readonly clusters: ClustersPort;

@@ -1,7 +1,7 @@
 // What apps store in the documents. Every member can read it, so it has no file's content and no secret.
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   appBackupSchema,
@@ -16,7 +16,7 @@ import {
 
 const problemSchema = z.string().max(1_024).nullable();
 
-const revisionSchema = z.object({
+export const revisionSchema = z.object({
   number: z.int().positive(),
   /** See `bundleDigest`. */
   digest: sha256Schema,
@@ -52,7 +52,12 @@ export function appDigest(record: Omit<AppRecord, "signature">): string {
   return hash("sha256", canonicalJson({ ...record, kind: "app", signature: null }));
 }
 
-const instanceReportSchema = z.object({
+/** The id of the copy that a record lets a node run; undefined if it has none there, or is deleted. */
+export function copyOn(record: AppRecord | undefined, node: NodeId): string | undefined {
+  return record?.state === "deleted" ? undefined : record?.instances.find((each) => each.node === node)?.copy;
+}
+
+export const instanceReportSchema = z.object({
   copy: ulidSchema,
   revision: z.int(),
   state: appStateSchema,

@@ -4,11 +4,11 @@ import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { type Bundle, bundleDigest, bundleSchema } from "../bundle.ts";
+import { type Bundle, bundleDigest, bundleSchema, type Pins, pinsSchema } from "../bundle.ts";
 import { type AppRecord, appRecordSchema, MAX_LISTED_BACKUPS, repositoryReportSchema } from "../records.ts";
 import type { RepositoryAccess } from "../root/inputs.ts";
 import type { SavedApp } from "../root/snapshots.ts";
-import type { TaskOf } from "../root/task-context.ts";
+import type { TaskKind, TaskOf } from "../root/task-context.ts";
 import type { TaskResult } from "../root/task-runner.ts";
 import { type Offer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
 import { isTrialDue } from "./due.ts";
@@ -27,8 +27,6 @@ export const ownRepositorySchema = z.object({
 });
 export type OwnRepository = z.infer<typeof ownRepositorySchema>;
 
-type ResticKind = "backup" | "trial" | "restore";
-
 export interface AppBackupsComponents {
   readonly self: NodeId;
   readonly vault: Vault;
@@ -41,12 +39,14 @@ export interface AppBackupsComponents {
     close(keeper: NodeId, input: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>>;
   };
   /** Runs a root task under a new id until it ends, and cancels it if the signal aborts. */
-  readonly runTask: <Kind extends ResticKind>(
+  readonly runTask: <Kind extends TaskKind>(
     task: TaskOf<Kind> & { readonly kind: Kind },
     signal: AbortSignal,
   ) => Promise<TaskResult<Kind>>;
-  /** The bundle of the record's revision. */
-  readonly bundleOf: (record: AppRecord) => Promise<Bundle>;
+  /** The bundle of the record's revision, and the images that it runs. */
+  readonly bundleOf: (record: AppRecord) => Promise<Bundle & { readonly pins?: Pins }>;
+  /** The signed record to save, if this node runs another revision than the newest record names. */
+  readonly signedRecordOf?: (record: AppRecord) => AppRecord;
   /** Called after each backup that was not cancelled. @param problem null if all went well */
   readonly onOutcome: (app: string, problem: string | null) => void;
 }
@@ -59,6 +59,13 @@ export interface RestoreRequest {
   readonly snapshot: string | undefined;
   /** The id that the restored data gets. */
   readonly kept: string;
+}
+
+/** What a backup holds besides the data. */
+export interface SavedRevision {
+  readonly record: AppRecord;
+  readonly bundle: Bundle;
+  readonly pins: Pins;
 }
 
 /** Backs up and restores the apps on this node. */
@@ -133,7 +140,7 @@ export class AppBackups {
   async restore(
     { app, keeper, kept, loan, snapshot }: RestoreRequest,
     signal: AbortSignal,
-  ): Promise<{ readonly record: AppRecord; readonly bundle: Bundle; readonly repository: OwnRepository }> {
+  ): Promise<SavedRevision & { readonly repository: OwnRepository }> {
     const { id, offer, password, target } = loan;
     const own = { id, keeper, target, password, trials: {} };
     const saved = await this.#using(own, offer, signal, (repository) =>
@@ -155,7 +162,9 @@ export class AppBackups {
     { keep, signal, test }: { readonly keep: number; readonly signal: AbortSignal; readonly test?: boolean },
   ): Promise<void> {
     const { bundleOf, keepers, now, runTask, self } = this.#components;
-    const { name: app, revision, version } = record;
+    const { name: app, version } = record;
+    const saved = this.#components.signedRecordOf?.(record) ?? record;
+    const { revision } = saved;
     const whole = await bundleOf(record);
     const bundle = { ...whole, files: whole.files.map(({ isExecutable, path }) => ({ path, isExecutable })) };
     const { isNew, offer } = await keepers.open(own.keeper, { app, id: own.id, password: own.password });
@@ -169,7 +178,7 @@ export class AppBackups {
       const details = {
         isNew,
         keep,
-        record,
+        record: saved,
         bundle,
         node: self,
         revision: revision.number,
@@ -230,10 +239,10 @@ export class AppBackups {
 }
 
 /** @throws MeshError DATA_LOSS unless the bundle is the one that the record names */
-function verified(app: string, saved: SavedApp): { readonly record: AppRecord; readonly bundle: Bundle } {
+function verified(app: string, saved: SavedApp): SavedRevision {
   const record = appRecordSchema.safeParse(saved.record).data;
   const bundle = bundleSchema.safeParse(saved.bundle).data;
   if (record?.name === app && bundle !== undefined && bundleDigest(bundle) === record.revision.digest)
-    return { record, bundle };
+    return { record, bundle, pins: z.object({ pins: pinsSchema }).safeParse(saved.bundle).data?.pins ?? {} };
   throw new MeshError("DATA_LOSS", `The files of app ${app} in the backup do not match its record`);
 }

@@ -21,6 +21,8 @@ import { restProtocol } from "./rest-protocol.ts";
 const PASSWORD_FILE = "password.age";
 /** A copy of the report's list, for a mesh that has lost it. */
 const LIST_FILE = "backups.json";
+/** The app's record, for the same mesh. */
+const RECORD_FILE = "record.json";
 const MAX_REPOSITORIES = 1_000;
 
 export interface KeeperComponents {
@@ -89,6 +91,7 @@ export class Keeper {
       let isNew = false;
       const { offer } = await this.#serve(place, false, async (storage) => {
         isNew = await recover(storage);
+        await storage.write(RECORD_FILE, Buffer.from(JSON.stringify(this.#components.recordOf(app) ?? null)));
         if (this.#passwords.get(id) === undefined) await this.#passwords.set(id, password);
         const known = isNew ? undefined : this.#components.reports.get(id);
         await this.#sealForKit(storage, known ?? { ...place, kitRecipient: null, backups: [] }, password);
@@ -165,6 +168,15 @@ export class Keeper {
       if (found.length === 0) throw failure;
       return found;
     });
+  }
+
+  /** The app's record at the time of a repository's last backup. Whoever can write to the storage may have forged it. */
+  recordIn(id: string): Promise<unknown> {
+    return this.#using(
+      this.#get(id),
+      async (storage): Promise<unknown> =>
+        JSON.parse(Buffer.from(await storage.read(RECORD_FILE)).toString()),
+    );
   }
 
   /**

@@ -2,8 +2,6 @@ import { statfs } from "node:fs/promises";
 import { MeshError } from "@pi-controller/schema";
 import type { BackupsPort, Storage } from "../ports.ts";
 
-/** Where a keeper stores repositories that have no backup target. */
-export const BACKUPS_FOLDER = "/var/lib/pi-controller-app-backups";
 /** Other nodes' backups must not fill the keeper's own card. */
 const RESERVED_BYTES = 500e6;
 

@@ -87,7 +87,7 @@ const keptDataTable = table(
     { title: "App", of: ({ app }) => app },
     { title: "Reason", of: ({ reason }) => reason },
     { title: "Age", of: ({ at }) => ageText(at) },
-    { title: "Size", of: ({ bytes }) => formatDiskBytes(bytes) },
+    { title: "Size", of: ({ bytes }) => (bytes === null ? "unknown" : formatDiskBytes(bytes)) },
   ],
 );
 

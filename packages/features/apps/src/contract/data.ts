@@ -35,6 +35,20 @@ export const backUpApp = procedure({
   http: { method: "POST", path: `${appPath}/backups`, status: 202 },
 });
 
+export const deleteAppBackups = procedure({
+  name: "apps.delete-backups",
+  summary: "Delete one of an app's repositories, with all backups in it",
+  input: namedSchema.extend({
+    repository: ulidSchema.describe("The repository, as the list of backups names it"),
+  }),
+  output: z.null(),
+  right: { verb: "delete", resource: "apps", name: "name" },
+  effect: "destructive",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "UNAVAILABLE"],
+  http: { method: "DELETE", path: `${appPath}/repositories/{repository}` },
+});
+
 export const moveApp = procedure({
   name: "apps.move",
   summary: "Move an app to another node, with its data",

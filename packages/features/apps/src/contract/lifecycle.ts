@@ -6,6 +6,11 @@ import { appPath, namedSchema } from "./named.ts";
 import { appFilesSchema, appPathSchema, appRequestSchema, projectSchema } from "./settings.ts";
 import { appPlanSchema, appSummarySchema, appViewSchema } from "./views.ts";
 
+const saveDataSchema = z
+  .boolean()
+  .default(true)
+  .describe("Copy the data first. Without a copy, a rollback brings back only the files and images");
+
 export const listApps = procedure({
   name: "apps.list",
   summary: "List the apps on nodes and in clusters",
@@ -57,6 +62,7 @@ export const deployApp = procedure({
   description:
     "Nothing changes if the plan has a refusal. A change saves the data first, and is rolled back if the app does not become healthy.",
   input: appRequestSchema.extend({
+    saveData: saveDataSchema,
     password: passwordSchema
       .optional()
       .describe("An admin's password, to get a certificate for a new app's name"),
@@ -73,7 +79,7 @@ export const updateApp = procedure({
   name: "apps.update",
   summary: "Update an app to the newest images of its tags",
   description: "Saves the data first, and rolls back if the app does not become healthy.",
-  input: namedSchema,
+  input: namedSchema.extend({ saveData: saveDataSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "apps" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],

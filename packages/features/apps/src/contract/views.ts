@@ -86,7 +86,7 @@ export const keptDataSchema = z.object({
   app: appNameSchema,
   reason: z.enum(["update", "rollback", "undo", "move", "restore", "delete"]),
   at: timestampSchema,
-  bytes,
+  bytes: bytes.nullable().describe("Null for the data of a deleted or moved app, which stays in its volumes"),
 });
 
 export const appBackupSchema = z.object({

@@ -18,7 +18,7 @@ import { endpointSchema, tokenSchema } from "../transfer/transfers.ts";
 
 const app = z.strictObject({ app: appNameSchema });
 const revision = app.extend({ digest: sha256Schema });
-const imageSchema = z.string().regex(/^[a-z0-9][\w.:/@-]{0,510}$/i, "must be the name of an image");
+export const imageSchema = z.string().regex(/^[a-z0-9][\w.:/@-]{0,510}$/i, "must be the name of an image");
 
 /** `stageAppFiles`: stores files outside the project's folder. A revision may take several requests. */
 export const stageInput = revision.extend({ files: z.array(appFileSchema).max(MAX_APP_FILES) });

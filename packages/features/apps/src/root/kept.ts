@@ -19,7 +19,7 @@ import { readJson, writeJson } from "./json-files.ts";
 import { activationFile, placesOf } from "./places.ts";
 import { listApps } from "./state.ts";
 
-export type KeptSummary = Omit<AppNode["keptData"][number], "app">;
+export type KeptSummary = Omit<AppNode["keptData"][number], "app"> & { readonly bytes: number };
 export type KeptLabel = Omit<KeptSummary, "bytes">;
 
 interface Activation {

@@ -4,6 +4,8 @@
 export const APPS_FOLDER = "/var/lib/pi-controller-apps";
 /** Has a file for each image that was fetched for an app. */
 export const IMAGES_FOLDER = `${APPS_FOLDER}/.images`;
+/** Where a keeper stores repositories that have no backup target. */
+export const BACKUPS_FOLDER = "/var/lib/pi-controller-app-backups";
 /** In RAM, so every boot empties it. */
 export const LIVE_FOLDER = "/run/pi-controller-apps";
 export const STAGING_FOLDER = `${LIVE_FOLDER}/staged`;

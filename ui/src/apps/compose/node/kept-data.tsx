@@ -38,7 +38,7 @@ export function KeptData({ report: { keptData, node }, onChange }: Properties) {
           { label: "App", cell: ({ app }) => <b>{app}</b> },
           { label: "Reason", cell: ({ reason }) => keptReasons[reason] },
           { label: "Kept", cell: ({ at }) => <Ago timestamp={at} /> },
-          { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
+          { label: "Size", cell: ({ bytes }) => (bytes === null ? "Unknown" : formatBytes(bytes)) },
         ]}
         actions={(kept) => (
           <>
@@ -107,7 +107,8 @@ function DiscardDialog({ node, kept, ...dialog }: DialogProperties & { readonly 
       onSubmit={() => client.call(discardAppData, { node, id: kept.id }, WAITS_FOR_DOCKER)}
     >
       <p>
-        This permanently deletes {titleOf(kept)} ({formatBytes(kept.bytes)}).
+        This permanently deletes {titleOf(kept)}
+        {kept.bytes !== null && ` (${formatBytes(kept.bytes)})`}.
         {kept.reason === "update" && " An undo of that update can then no longer bring it back."}
       </p>
       <NameConfirmation name={kept.app} value={typed} onInput={setTyped} />

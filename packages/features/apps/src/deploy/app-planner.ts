@@ -1,0 +1,126 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { labelMatcher } from "@pi-controller/roster";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
+import { choosePolicy, policyRemarks } from "../backup/policy.ts";
+import type { Bundle } from "../bundle.ts";
+import type { AppsComponents } from "../components.ts";
+import type { AppPlan, AppRequest } from "../contract/index.ts";
+import { checkDomainCertificate } from "../names/domain-certificate.ts";
+import { hostRefusals, urlsOf } from "../names/hosts.ts";
+import { planHere } from "../node-procedures.ts";
+import { type Candidates, choosePlans, findCandidates, refusedPlan } from "../plan/index.ts";
+import type { NamesPort } from "../ports.ts";
+import type { AppRecord } from "../records.ts";
+import { bundleFor, findRevision, type RunningRevision } from "./revisions.ts";
+
+type Offer = z.infer<typeof planHere.output>;
+
+/** A plan, and what is needed to carry it out. It contains secrets. */
+export interface Planned {
+  readonly view: AppPlan;
+  readonly bundle: Bundle;
+  readonly domain: string | null;
+  readonly candidates: Candidates;
+  readonly running: RunningRevision | undefined;
+}
+
+/** Chooses an app's nodes, and asks each what deploying it would do. */
+export class AppPlanner {
+  readonly #components: AppsComponents;
+  readonly #names: NamesPort;
+
+  constructor(components: AppsComponents, names: NamesPort) {
+    this.#components = components;
+    this.#names = names;
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT; NOT_FOUND; FAILED_PRECONDITION if no node can be asked */
+  async plan(request: AppRequest, call: CallContext): Promise<Planned> {
+    const { nodes, now, registry } = this.#components;
+    const { name } = request;
+    if (request.domain) checkDomainCertificate(request.domain, now());
+    const record = registry.get(name);
+    const candidates = this.#candidatesFor(request, record);
+    const running = record && (await findRevision(this.#components, record, call));
+    const bundle = bundleFor(request, running?.bundle);
+    const offers = await this.#collectOffers(request, bundle, running?.revision, candidates, call);
+    const chosen = choosePlans(candidates, offers);
+    const first = offers.find(({ plan }) => plan === chosen.nodes[0]);
+    const web = first?.web ?? null;
+    const domain =
+      request.domain === undefined ? (running?.revision.domain ?? null) : (request.domain?.host ?? null);
+    const named = { name, state: "running", revision: { web, domain } } as const;
+    const refusals = hostRefusals(named, registry.all(), this.#names).map((message) => ({
+      cause: "name" as const,
+      message,
+    }));
+    const isAccepted = chosen.isAccepted && refusals.length === 0;
+    const appNodes = chosen.nodes.map(({ node }) => node);
+    const choice = { requested: request.backup, current: record?.backup, appNodes };
+    const backup = isAccepted ? await choosePolicy(this.#components, choice, call) : null;
+    const view: AppPlan = {
+      name,
+      isAccepted,
+      nodes: chosen.nodes.map((plan) => ({ ...plan, refusals: [...refusals, ...plan.refusals] })),
+      web,
+      urls: urlsOf(named, first?.proxyPort ?? null),
+      backup,
+      needsPassword: web !== null && bundle.authority === null,
+      remarks: [
+        ...candidates.remarks,
+        ...(isAccepted ? policyRemarks(backup, appNodes, (node) => nodes.nameOf(node)) : []),
+      ],
+    };
+    return { view, bundle, domain, candidates, running };
+  }
+
+  #candidatesFor(request: AppRequest, record: AppRecord | undefined): Candidates {
+    const { nodes, roster } = this.#components;
+    const members = roster
+      .all()
+      .filter(({ id }) => nodes.all().includes(id))
+      .map((node) => ({ ...node, isAlive: nodes.isAlive(node.id) }));
+    return findCandidates(request, record, members, (labels) => labelMatcher(labels, "labels"));
+  }
+
+  /** The app's name keeps leading to the same port. It is guessed again only if new files no longer have that service. */
+  async #collectOffers(
+    { name, web }: AppRequest,
+    bundle: Bundle,
+    revision: AppRecord["revision"] | undefined,
+    { nodes }: Candidates,
+    call: CallContext,
+  ): Promise<readonly Offer[]> {
+    const ask = (wanted: Offer["web"] | undefined) =>
+      Promise.all(
+        nodes.map((node) => askForPlan(this.#components, { node, name, bundle, web: wanted }, call)),
+      );
+    if (web !== undefined || revision === undefined) return ask(web);
+    const offers = await ask(revision.web);
+    const isGone = offers.some(({ plan }) =>
+      plan.services.some((service) => service.name === revision.web?.service && service.change === "remove"),
+    );
+    return isGone ? ask(undefined) : offers;
+  }
+}
+
+/** A node that cannot be asked refuses in its plan. */
+export async function askForPlan(
+  { calls, nodes }: Pick<AppsComponents, "calls" | "nodes">,
+  { bundle, name, node, web }: { node: NodeId; name: string; bundle: Bundle; web: Offer["web"] | undefined },
+  call: CallContext,
+): Promise<Offer> {
+  const { composeFiles, files, profiles } = bundle;
+  try {
+    const offer = await calls.call(planHere, { node, name, composeFiles, profiles, files, web }, call);
+    return { ...offer, plan: { ...offer.plan, node } };
+  } catch (error) {
+    if (!(error instanceof MeshError) || error.code === "PERMISSION_DENIED") throw error;
+    const reason =
+      error.code === "UNIMPLEMENTED"
+        ? `Upgrade ${nodes.nameOf(node)} before it can run apps.`
+        : error.message;
+    return { plan: refusedPlan(node, reason), web: null, availableMemoryBytes: 0, proxyPort: null };
+  }
+}

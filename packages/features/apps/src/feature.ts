@@ -1,0 +1,156 @@
+import { existsSync } from "node:fs";
+import { statfs } from "node:fs/promises";
+import type { Feature } from "@pi-controller/feature";
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import { type StepAction, stepAction } from "@pi-controller/operations";
+import { type Implementation, implement } from "@pi-controller/procedures";
+import { backgroundService, Reconciler, type Service } from "@pi-controller/runtime";
+import type { AppsComponents, AppsOptions } from "./components.ts";
+import type { AppsContext } from "./context.ts";
+import * as api from "./contract/index.ts";
+import type { AppNode } from "./node/app-node.ts";
+import type { KeeperService } from "./node/keeper-service.ts";
+import * as here from "./node-procedures.ts";
+import type { AppsPorts } from "./ports.ts";
+import { copyOn, repositoriesCollection } from "./records.ts";
+import { AppRegistry } from "./registry/app-registry.ts";
+import { appsBackupPart } from "./registry/backup-part.ts";
+import type { Requests } from "./requests.ts";
+import { appActions } from "./root/index.ts";
+import { BACKUPS_FOLDER } from "./root/places.ts";
+import { stateFile } from "./state-files.ts";
+import { QUESTIONS, type StepName, stepInputs } from "./step-inputs.ts";
+
+interface Parts {
+  /** Takes users' requests, on any node. */
+  readonly requests: LazyService<Requests>;
+  /** Runs this node's own apps. */
+  readonly node: LazyService<AppNode>;
+  /** Stores other nodes' backups. */
+  readonly keeper: LazyService<KeeperService>;
+}
+
+/** Runs Compose apps. Everything but the signed records is imported on first use. */
+export function appsFeature(context: AppsContext, ports: AppsPorts, options: AppsOptions): Feature {
+  const registry = new AppRegistry(context);
+  const components: AppsComponents = { ...context, ports, registry, root: context.rootClient(appActions) };
+  const startedMs = context.clock.monotonic();
+  const keeper = new LazyService("app backups", async () => {
+    const { KeeperService } = await import("./node/keeper-service.ts");
+    return new KeeperService(components, options);
+  });
+  const node = new LazyService("apps on this node", async () => {
+    const { createAppNode } = await import("./node/app-node.ts");
+    return createAppNode({ ...components, keeper: await keeper.load() }, { startedMs });
+  });
+  const requests = new LazyService("app requests", async () => {
+    const { createRequests } = await import("./requests.ts");
+    return createRequests(components, await ports.names());
+  });
+  const parts = { keeper, node, requests };
+  return {
+    procedures: [...userProcedures(components, parts), ...nodeProcedures(parts)],
+    actions: stepActions(parts),
+    backupParts: [appsBackupPart(registry, context.nodes)],
+    signedRecords: [registry.records],
+    reservedHostNames: () => registry.hosts(),
+    services: [registry, keeper, node, requests, loadOnDemand(components, parts)],
+  };
+}
+
+function userProcedures({ ports, registry }: AppsComponents, { node, requests }: Parts): Implementation[] {
+  const load = () => requests.load();
+  return [
+    implement(api.listApps, async (_, call) => {
+      const own = registry.all().length === 0 ? [] : (await load()).status.list();
+      const items = [...own, ...(await ports.clusters.listApps(call))];
+      return { items: items.toSorted((one, other) => one.name.localeCompare(other.name)) };
+    }),
+    implement(api.getApp, async ({ name }, call) => (await load()).status.get(name, call)),
+    implement(api.getAppFiles, async ({ name }, call) => (await load()).daily.files(name, call)),
+    implement(api.readAppLogs, async (input, call) => (await load()).daily.logs(input, call)),
+    implement(api.openAppShell, async (input, call) => (await load()).daily.shell(input, call)),
+    implement(api.restartApp, async (input, call) => (await load()).daily.restart(input, call)),
+    implement(api.startApp, async ({ name }, call) => (await load()).daily.setState(name, "running", call)),
+    implement(api.stopApp, async ({ name }, call) => (await load()).daily.setState(name, "stopped", call)),
+    implement(api.setUpAppNode, async (input, call) => (await load()).daily.setUp(input.node, call)),
+    implement(api.planApp, async (input, call) => (await (await load()).planner.plan(input, call)).view),
+    implement(api.deployApp, async (input, call) => (await load()).deployer.up(input, call)),
+    implement(api.certifyApp, async (input, call) => (await load()).deployer.certify(input, call)),
+    implement(api.updateApp, async (input, call) => (await load()).deployer.update(input, call)),
+    implement(api.undoApp, async (input, call) => (await load()).deployer.undo(input, call)),
+    implement(api.deleteApp, async (input, call) => (await load()).deployer.delete(input, call)),
+    implement(api.listAppBackups, async ({ name }) => (await load()).backups.list(name)),
+    implement(api.backUpApp, async (input, call) => (await load()).backups.backUp(input, call)),
+    implement(api.deleteAppBackups, async (input, call) => (await load()).backups.delete(input, call)),
+    implement(api.moveApp, async (input, call) => (await load()).move(input, call)),
+    implement(api.restoreApp, async (input, call) => (await load()).restore(input, call)),
+    implement(api.inspectAppNode, async () => (await node.load()).queries.inspect()),
+    implement(api.discardAppData, async ({ id }) => (await node.load()).removal.discard(id)),
+  ];
+}
+
+function nodeProcedures({ keeper, node }: Parts): Implementation[] {
+  const queries = async () => (await node.load()).queries;
+  return [
+    implement(here.planHere, async (input) => (await node.load()).planner.offer(input)),
+    implement(here.readRevision, async ({ name }) => (await queries()).revision(name)),
+    implement(here.readFilesHere, async ({ name }) => (await queries()).files(name)),
+    implement(here.readInstance, async ({ name }) => (await queries()).instance(name)),
+    implement(here.readLogsHere, async (input) => (await queries()).logs(input)),
+    implement(here.checkImagesHere, async ({ name }) => (await node.load()).imageWatch.check(name)),
+    implement(here.restartHere, async (input) => (await node.load()).supervisor.restart(input)),
+    implement(here.adoptBackups, async (input) => (await keeper.load()).adopt(input)),
+    implement(here.deleteRepository, async (input) => (await keeper.load()).remove(input)),
+    implement(here.measureBackupSpace, async () => {
+      const disk = await statfs(BACKUPS_FOLDER).catch(() => ({ bavail: 0, bsize: 0 }));
+      return { freeBytes: disk.bavail * disk.bsize };
+    }),
+  ];
+}
+
+/** Every step is undone by rolling back whatever its operation has left unfinished on that node. */
+function stepActions({ node }: Parts): StepAction[] {
+  return (Object.keys(stepInputs) as StepName[]).map((name) =>
+    stepAction({
+      name,
+      input: stepInputs[name],
+      isIrreversible: name === "apps.apply",
+      run: async (input, step) => (await node.load()).steps.run(name, input, step),
+      undo: async (_, step) => (await node.load()).steps.undo(step),
+    }),
+  );
+}
+
+/** Loads the parts when a record or another node needs them. */
+function loadOnDemand(components: AppsComponents, { keeper, node, requests }: Parts): Service {
+  const { documents, network, nodes, operations, registry } = components;
+  const hasCopies = (): boolean =>
+    registry.all().some((record) => copyOn(record, nodes.self) !== undefined) ||
+    existsSync(stateFile(components, "copies"));
+  return backgroundService("app watch", (subscriptions) => {
+    const passes = new Reconciler(components, {
+      async pass() {
+        if (hasCopies()) await node.load();
+        if (documents.own.collection(repositoriesCollection).all().length > 0) await keeper.load();
+      },
+      failureMessage: "Could not load this node's apps",
+      logLevel: "error",
+    });
+    subscriptions.add(
+      () => passes.stop(),
+      registry.observe(() => passes.trigger()),
+      ...["apps.repository.open", "apps.repository.close"].map((method) =>
+        network.handle(method, async (request) => (await keeper.load()).answer(method, request)),
+      ),
+      ...QUESTIONS.map((question) =>
+        operations.handle(question, async (payload, from) => {
+          if (question === "apps.loan") return (await keeper.load()).lend(from);
+          const offered = question === "apps.bundle" ? requests.loaded?.offers.answer(from) : undefined;
+          return offered ?? (await node.load()).answers[question](payload, from);
+        }),
+      ),
+    );
+    passes.trigger();
+  });
+}

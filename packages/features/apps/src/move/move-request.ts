@@ -1,0 +1,75 @@
+import type { OperationView } from "@pi-controller/operations";
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import { choosePolicy, policyRemarks } from "../backup/policy.ts";
+import type { AppsComponents } from "../components.ts";
+import type { moveApp } from "../contract/index.ts";
+import { liveNodesOf, requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
+import { askForPlan } from "../deploy/app-planner.ts";
+import { requireRevision } from "../deploy/revisions.ts";
+import { requireAccepted, requireNoHostData } from "../plan/requirements.ts";
+
+export type MoveRequest = z.infer<typeof moveApp.input>;
+
+/** Starts a move, if the destination's plan accepts the app. @throws MeshError, and then has changed nothing */
+export async function startMove(
+  components: AppsComponents,
+  { name, node: to, withoutHostData }: MoveRequest,
+  call: CallContext,
+): Promise<OperationView> {
+  const { newId, nodes, registry } = components;
+  const nameOf = (node: string): string => nodes.nameOf(node);
+  const before = registry.require(name);
+  requireIdle(components, name);
+  requireAlive(components, to);
+  if (before.instances.length > 1)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `App ${name} runs on several nodes. Change their labels, and deploy it again`,
+    );
+  const [from] = liveNodesOf(components, before);
+  if (from === to) throw new MeshError("FAILED_PRECONDITION", `App ${name} is already on ${nameOf(to)}`);
+  const { bundle, revision } = await requireRevision(components, before, call);
+  const { plan } = await askForPlan(components, { node: to, name, bundle, web: revision.web }, call);
+  requireAccepted([plan], nameOf);
+  if (!withoutHostData) requireNoHostData(plan);
+  const backup = await choosePolicy(
+    components,
+    { requested: undefined, current: before.backup, appNodes: [to] },
+    call,
+  );
+  if (registry.get(name)?.version !== before.version)
+    throw new MeshError("ABORTED", `Somebody has just changed app ${name}. Try again`);
+
+  const moved = {
+    ...before,
+    revision,
+    previous: null,
+    labels: null,
+    backup,
+    instances: [{ node: to, copy: newId() }],
+  };
+  // In rising versions. The last outranks the fallback, which any member could otherwise publish later.
+  const handOver = await registry.sign(moved, call);
+  const fallback = await registry.sign(before, call);
+  const record = await registry.sign(moved, call);
+  const handOverVersion = handOver.version;
+  const steps = [
+    step(to, "apps.prepare-move", { name, record, from, fallback }, "Fetch the files and images"),
+    step(from, "apps.hold", { name, handOverVersion, fallback }, "Stop the app"),
+    step(to, "apps.receive", { name, from }, "Copy the data"),
+    step(from, "apps.hand-over", { name, record: handOver }, "Hand the app over"),
+    step(to, "apps.apply", { name, handOverVersion }, "Start the app, and wait until it is healthy"),
+  ];
+  const remarks = [
+    `${nameOf(from)} keeps its copy of the data until you discard it: pictl apps node ${nameOf(from)}`,
+    ...policyRemarks(backup, [to], nameOf),
+  ];
+  const title = `Move app ${name} to ${nameOf(to)}`;
+  return startOperation(
+    components,
+    { kind: "apps.move", name, title, stages: steps.map((each) => [each]), remarks },
+    call,
+  );
+}

@@ -1,0 +1,170 @@
+// A move on its two nodes. Each stops its own copy before it publishes the record that lets the other one start.
+import type { AskingNode, StepContext } from "@pi-controller/operations";
+import { errorMessage, sleepUntilWoken, unlessLate } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { Changes } from "../node/changes.ts";
+import type { NodeComponents } from "../node/components.ts";
+import { pinsOf } from "../node/local-apps.ts";
+import type { handedOverSchema, Preparation } from "../node/preparation.ts";
+import { copyOn } from "../records.ts";
+import { askingStep, type StepInput } from "../step-inputs.ts";
+import { relay } from "../transfer/relay.ts";
+import { type Offer, offerSchema } from "../transfer/transfers.ts";
+
+/** Shorter than a query's timeout. The destination asks again. */
+const EXPORT_WAIT_MS = 20_000;
+const RECORD_WAIT_MS = 120_000;
+
+export interface MoveComponents extends NodeComponents {
+  readonly changes: Changes;
+  readonly preparation: Preparation;
+}
+
+interface Export {
+  readonly token: string;
+  readonly abort: AbortController;
+  readonly done: Promise<unknown>;
+}
+
+/** Call the steps inside `LocalApps.exclusively`. */
+export class MoveSteps {
+  readonly #components: MoveComponents;
+  /** By app. */
+  readonly #exports = new Map<string, Export>();
+
+  constructor(components: MoveComponents) {
+    this.#components = components;
+  }
+
+  /** On the destination. It takes the images that the data was written with, not the newest of their tags. */
+  async prepare(
+    { fallback, from, record }: StepInput<"apps.prepare-move">,
+    step: StepContext,
+  ): Promise<void> {
+    const { newId, preparation } = this.#components;
+    const { bundle, pins, repository } = await preparation.fetchBundle(record, from, step);
+    const incoming = { id: newId(), isDuplicate: true };
+    await preparation.prepare(
+      { record, bundle },
+      { known: [], pins, takesNewest: false },
+      { kind: "move", record, fallback, incoming, repository },
+      step,
+    );
+  }
+
+  /** On the source. The app stays stopped, also after a boot, until it is handed over or the move is rolled back. */
+  async hold(
+    { fallback, handOverVersion, name }: StepInput<"apps.hold">,
+    { operation }: StepContext,
+  ): Promise<void> {
+    const { apps, nodes, registry, root, tasks } = this.#components;
+    const record = registry.get(name);
+    const copy = copyOn(fallback, nodes.self);
+    const isOwn =
+      copy === copyOn(record, nodes.self) && copy === copyOn(apps.get(name).committed?.record, nodes.self);
+    if (copy === undefined || record === undefined || record.version >= handOverVersion || !isOwn)
+      throw new MeshError("ABORTED", `App ${name} has changed since the move was planned`);
+    await apps.update(name, { departure: { operation, handOverVersion, fallback } });
+    await tasks.cancelBackups(name);
+    await root.setAppMode({ app: name, copy, mode: "held" });
+  }
+
+  /** On the destination. */
+  async receive({ from, name }: StepInput<"apps.receive">, step: StepContext): Promise<void> {
+    const { changes, root, tasks, transfers } = this.#components;
+    const kept = changes.changeOf(name, step.operation).incoming?.id;
+    if (kept === undefined || (await root.listKeptAppData()).some(({ id }) => id === kept)) return;
+    const transfer = await transfers.open(relay());
+    const ended = new AbortController();
+    const signal = AbortSignal.any([step.signal, ended.signal]);
+    try {
+      const endpoint = await transfers.reach(transfer.offer, signal);
+      const imported = tasks.run({ kind: "import", app: name, endpoint, kept }, { signal });
+      const exported = async (): Promise<unknown> => {
+        while (!signal.aborted && (await step.ask(from, "apps.export", transfer.offer)) !== true);
+        return imported;
+      };
+      // Only a finished import proves that the data has arrived, but only the source knows why none comes.
+      await Promise.race([imported, exported()]);
+    } finally {
+      ended.abort();
+      await transfer.close();
+    }
+  }
+
+  /** On the source. From here on it runs the app again only if the destination gives it back. */
+  async handOver({ name, record }: StepInput<"apps.hand-over">, { operation }: StepContext): Promise<void> {
+    const { apps, registry } = this.#components;
+    if (apps.get(name).departure?.operation === operation) await registry.publish(record);
+    if (registry.get(name)?.version !== record.version)
+      throw new MeshError("ABORTED", `App ${name} has changed since the move was planned`);
+    await apps.update(name, { departure: undefined });
+  }
+
+  /** On the destination. @throws MeshError ABORTED if the move was called off; DEADLINE_EXCEEDED */
+  async awaitHandOver(name: string, version: number, { clock, signal }: StepContext): Promise<void> {
+    const { registry } = this.#components;
+    const known = (): number => registry.get(name)?.version ?? 0;
+    const deadlineMs = clock.monotonic() + RECORD_WAIT_MS;
+    while (known() < version && clock.monotonic() < deadlineMs)
+      await sleepUntilWoken(clock, deadlineMs - clock.monotonic(), (wake) => registry.observe(wake), signal);
+    if (known() < version)
+      throw new MeshError("DEADLINE_EXCEEDED", `The old node did not hand over app ${name}`);
+    if (known() > version)
+      throw new MeshError("ABORTED", `App ${name} has changed since the move was planned`);
+  }
+
+  /** Answers `apps.bundle` on the source. @throws MeshError unless the asking node's signed step moves the app from here */
+  handOverFiles(from: AskingNode): z.infer<typeof handedOverSchema> {
+    const { apps, backups, nodes } = this.#components;
+    const step = askingStep(from, "apps.prepare-move");
+    if (step?.from !== nodes.self)
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${nodes.nameOf(nodes.self)} no longer has the app's files. Try again`,
+      );
+    const current = apps.current(step.name);
+    return {
+      bundle: current.bundle,
+      pins: pinsOf(current),
+      repository: backups.repositoryOf(step.name) ?? null,
+    };
+  }
+
+  /** Answers `apps.export` on the source. @returns whether the data has been sent */
+  async export(payload: unknown, from: AskingNode): Promise<boolean> {
+    const { apps, clock } = this.#components;
+    const name = askingStep(from, "apps.receive")?.name;
+    const offer = offerSchema.safeParse(payload).data;
+    if (name === undefined || offer === undefined || apps.get(name).departure?.operation !== from.operation)
+      throw new MeshError("PERMISSION_DENIED", "That node is not receiving an app from this one");
+    const sent = this.#exportTo(name, offer).then(
+      () => true,
+      (error: unknown) => {
+        // UNAVAILABLE would make the destination ask again.
+        throw new MeshError("ABORTED", apps.maskOf(name)(errorMessage(error)));
+      },
+    );
+    return unlessLate(clock, EXPORT_WAIT_MS, sent, async () => false);
+  }
+
+  endExport(name: string): void {
+    this.#exports.get(name)?.abort.abort();
+    this.#exports.delete(name);
+  }
+
+  #exportTo(app: string, offer: Offer): Promise<unknown> {
+    const { tasks, transfers } = this.#components;
+    const running = this.#exports.get(app);
+    if (running?.token === offer.token) return running.done;
+    this.endExport(app);
+    const abort = new AbortController();
+    const { signal } = abort;
+    const done = transfers
+      .reach(offer, signal)
+      .then((endpoint) => tasks.run({ kind: "export", app, endpoint }, { signal }));
+    this.#exports.set(app, { token: offer.token, abort, done });
+    return done;
+  }
+}

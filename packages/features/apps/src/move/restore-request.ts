@@ -1,0 +1,157 @@
+import type { OperationView } from "@pi-controller/operations";
+import type { CallContext } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  backupsIn,
+  type KeptRepository,
+  type ListedBackup,
+  repositoriesOf,
+} from "../backup/backup-requests.ts";
+import { choosePolicy } from "../backup/policy.ts";
+import type { AppsComponents } from "../components.ts";
+import { inspectAppNode, type restoreApp } from "../contract/index.ts";
+import { requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
+import { adoptBackups } from "../node-procedures.ts";
+import type { AppRecord } from "../records.ts";
+
+export type RestoreRequest = z.infer<typeof restoreApp.input>;
+
+interface Source {
+  readonly repository: KeptRepository & { readonly record?: AppRecord | null };
+  /** Undefined if the repository's list is lost. */
+  readonly backup: ListedBackup | undefined;
+}
+
+/** Starts a restore from a backup, or from data that the node has kept. @throws MeshError, and then has changed no app */
+export async function startRestore(
+  components: AppsComponents,
+  request: RestoreRequest,
+  call: CallContext,
+): Promise<OperationView> {
+  const { calls, newId, nodes, registry } = components;
+  const { kept, key, name, node, withoutHostData } = request;
+  if (kept !== undefined && (request.backup ?? request.target ?? key) !== undefined)
+    throw fieldError("Invalid restore", "kept", "give either kept data or a backup");
+  requireIdle(components, name);
+  requireAlive(components, node);
+  const { keptData, problem } = await calls.call(inspectAppNode, { node }, call);
+  if (problem !== null) throw refused(`${nodes.nameOf(node)}: ${problem}`);
+  if (kept !== undefined && !keptData.some(({ app, id }) => app === name && id === kept))
+    throw new MeshError("NOT_FOUND", `${nodes.nameOf(node)} has no kept data ${kept} of app ${name}`);
+  const source = kept === undefined ? await findSource(components, request, call) : undefined;
+  const before = registry.get(name) ?? source?.repository.record;
+  if (before?.name !== name)
+    throw new MeshError("NOT_FOUND", `The mesh does not know app ${name}. Give the emergency kit's key`);
+
+  const staying = instancesBeside(components, before, node, source?.backup?.node);
+  const instances = [...staying, { node, copy: newId() }];
+  const appNodes = instances.map((each) => each.node);
+  const isOfPrevious = staying.length === 0 && source?.backup?.revision === before.previous?.number;
+  const record = await registry.sign(
+    {
+      ...before,
+      state: "running",
+      revision: (isOfPrevious ? before.previous : null) ?? before.revision,
+      previous: null,
+      labels: staying.length === 0 ? null : before.labels,
+      instances,
+      backup: await choosePolicy(
+        components,
+        { requested: undefined, current: before.backup, appNodes },
+        call,
+      ),
+    },
+    call,
+  );
+  const prepare =
+    source === undefined
+      ? step(node, "apps.prepare-kept", { name, record, kept: kept ?? "" }, "Fetch the images")
+      : step(
+          node,
+          "apps.prepare-restore",
+          {
+            ...{ name, record, withoutHostData },
+            keeper: source.repository.keeper,
+            repository: source.repository.id,
+            snapshot: request.backup === undefined ? null : (source.backup?.id ?? request.backup),
+            isTrusted: key !== undefined,
+          },
+          "Fetch the backup and the images",
+        );
+  const stages = [
+    [prepare],
+    [step(node, "apps.apply", { name }, "Start the app, and wait until it is healthy")],
+  ];
+  const remarks = source?.backup === undefined ? [] : [`The backup is from ${source.backup.at}.`];
+  const title = `Restore app ${name} on ${nodes.nameOf(node)}`;
+  return startOperation(components, { kind: "apps.restore", name, title, stages, remarks }, call);
+}
+
+/** The instances that stay. The restored one replaces the destination's own, or else one that is down or stopped. */
+function instancesBeside(
+  { nodes }: AppsComponents,
+  { instances, name, state }: AppRecord,
+  destination: NodeId,
+  backedUp: NodeId | undefined,
+): AppRecord["instances"] {
+  const members = instances.filter(({ node }) => nodes.all().includes(node));
+  if (state === "deleted") return [];
+  if (members.some(({ node }) => node === destination))
+    return members.filter(({ node }) => node !== destination);
+  if (members.length < instances.length) return members;
+  const replaceable = members.filter(({ node }) => state === "stopped" || !nodes.isAlive(node));
+  const replaced = replaceable.find(({ node }) => node === backedUp) ?? replaceable[0];
+  if (replaced !== undefined) return members.filter((each) => each !== replaced);
+  const running = members.map(({ node }) => nodes.nameOf(node)).join(", ");
+  throw refused(
+    `App ${name} is running on ${running}, with newer data than any backup. Move it, or stop it first`,
+  );
+}
+
+async function findSource(
+  components: AppsComponents,
+  request: RestoreRequest,
+  call: CallContext,
+): Promise<Source> {
+  const { nodes, registry } = components;
+  const { backup: id, key, name, node, target } = request;
+  if (key === undefined && target !== undefined)
+    throw fieldError("Invalid restore", "key", "the emergency kit's key is needed to look in a target");
+  const repositories =
+    key === undefined ? repositoriesOf(components, name) : await adopt(components, { ...request, key }, call);
+  const all = backupsIn(repositories).filter((each) => each.id.startsWith(id ?? ""));
+  // Each instance has data of its own, so take that of the one that is being replaced.
+  const instances = (registry.get(name)?.instances ?? []).map((each) => each.node);
+  const isReplaced = ({ node: owner }: ListedBackup): boolean =>
+    instances.includes(node) ? owner === node : !nodes.isAlive(owner);
+  const backup = id === undefined && instances.length > 1 ? all.find(isReplaced) : all[0];
+  const repository = repositories.find((each) => each.id === backup?.repository) ?? (key && repositories[0]);
+  if (!repository)
+    throw new MeshError("NOT_FOUND", `App ${name} has no backup${id === undefined ? "" : ` ${id}`}`);
+  if (nodes.isAlive(repository.keeper)) return { repository, backup };
+  const advice =
+    repository.target === null
+      ? ""
+      : ". Add its backup target to another node, and give the emergency kit's key";
+  throw refused(`${nodes.nameOf(repository.keeper)}, which keeps that backup, is down${advice}`);
+}
+
+/** Looks in the target, or else on the destination's own disk. No other node gets the key. */
+async function adopt(
+  { calls, ports }: AppsComponents,
+  { key, name, node, target }: RestoreRequest & { readonly key: string },
+  call: CallContext,
+): Promise<readonly Source["repository"][]> {
+  const keeper = target === undefined ? node : ports.backups.nodeOfTarget(target);
+  if (keeper === undefined)
+    throw fieldError("Invalid restore", "target", `there is no backup target ${target}`);
+  const { repositories } = await calls.call(
+    adoptBackups,
+    { node: keeper, name, target: target ?? null, key },
+    call,
+  );
+  return repositories.map((repository) => ({ ...repository, keeper }));
+}
+
+const refused = (message: string): MeshError => new MeshError("FAILED_PRECONDITION", message);

@@ -1,0 +1,77 @@
+import type { StepContext } from "@pi-controller/operations";
+import { MeshError } from "@pi-controller/schema";
+import type { SavedRevision } from "../backup/app-backups.ts";
+import { loanSchema } from "../backup/methods.ts";
+import type { NodeComponents } from "../node/components.ts";
+import type { NodePlanner } from "../node/node-planner.ts";
+import type { Preparation } from "../node/preparation.ts";
+import { requireAccepted, requireNoHostData } from "../plan/requirements.ts";
+import type { StepInput } from "../step-inputs.ts";
+
+export interface RestoreComponents extends NodeComponents {
+  readonly planner: NodePlanner;
+  readonly preparation: Preparation;
+}
+
+type Input = StepInput<"apps.prepare-restore">;
+
+/** Fetches a backup, and prepares the revision that is in it. Call it inside `LocalApps.exclusively`. */
+export async function prepareRestore(
+  components: RestoreComponents,
+  input: Input,
+  step: StepContext,
+): Promise<void> {
+  const { apps, backups, nodes, planner, preparation, tasks } = components;
+  const { keeper, name, record, snapshot, withoutHostData } = input;
+  // The same for each attempt, so that an interrupted one leaves nothing behind.
+  const kept = step.operation;
+  await tasks.cancelBackups(name);
+  const loan = loanSchema.parse(await step.ask(keeper, "apps.loan", null));
+  await tasks.run({ kind: "discard", app: name, kept }, { signal: step.signal });
+  const saved = await backups.restore(
+    { app: name, keeper, loan, snapshot: snapshot ?? undefined, kept },
+    step.signal,
+  );
+  try {
+    await requireGenuine(components, saved, input);
+    const { plan } = await planner.offer({ ...saved.bundle, name, web: saved.record.revision.web });
+    requireAccepted([plan], (node) => nodes.nameOf(node));
+    if (!withoutHostData && apps.get(name).current === undefined) requireNoHostData(plan);
+    // Two instances must not share a repository.
+    const repository = record.instances.length === 1 ? saved.repository : null;
+    const intent = {
+      kind: "restore",
+      record,
+      incoming: { id: kept, isDuplicate: true },
+      repository,
+    } as const;
+    const known = Object.values(apps.get(name).current?.images ?? {}).filter(
+      ({ pin, reference }) => pin !== null && pin === saved.pins[reference],
+    );
+    await preparation
+      .prepare(saved, { known, pins: saved.pins, takesNewest: false }, intent, step)
+      .catch((error: unknown) => {
+        if (step.signal.aborted || Object.keys(saved.pins).length === 0) throw error;
+        // Registries delete old images. Another one of the same tag is better than no restore.
+        return preparation.prepare(saved, { known, pins: {}, takesNewest: false }, intent, step);
+      });
+  } catch (error) {
+    await tasks.run({ kind: "discard", app: name, kept }).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** A keeper could forge a backup, whose Compose file would then be root here. */
+async function requireGenuine(
+  { registry }: RestoreComponents,
+  saved: SavedRevision,
+  { isTrusted, name, record }: Input,
+): Promise<void> {
+  const { digest } = saved.record.revision;
+  if (isTrusted || digest === record.revision.digest) return;
+  if ((await registry.records.problemOf(saved.record)) === undefined) return;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The files in this backup of ${name} have no valid signature. If you trust it, restore it with the emergency kit's key`,
+  );
+}

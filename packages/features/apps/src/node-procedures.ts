@@ -1,0 +1,128 @@
+// What the node that takes a request asks the app's nodes, on the user's behalf. None has a route.
+import { procedure } from "@pi-controller/procedures";
+import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { bundleSchema } from "./bundle.ts";
+import {
+  appFilesSchema,
+  appLogLineSchema,
+  appNameSchema,
+  appViewSchema,
+  getAppFiles,
+  nodePlanSchema,
+  portSchema,
+  projectSchema,
+  serviceNameSchema,
+  webSchema,
+} from "./contract/index.ts";
+import { appRecordSchema, repositoryReportSchema } from "./records.ts";
+
+const onNode = z.strictObject({ node: nodeIdSchema, name: appNameSchema });
+const at = ({ node }: { readonly node: string }): string => node;
+const deploy = { verb: "create", resource: "apps" } as const;
+const slowRead = { effect: "read", isUntimed: true, at } as const;
+const part = { isPart: true, idempotency: "none", isUntimed: true, at } as const;
+
+export const planHere = procedure({
+  name: "apps.plan-here",
+  summary: "Plan an app on this node",
+  input: onNode.extend({ ...projectSchema.shape, files: appFilesSchema, web: webSchema.nullish() }),
+  output: z.object({
+    plan: nodePlanSchema,
+    web: webSchema.nullable(),
+    availableMemoryBytes: z.number(),
+    proxyPort: portSchema.nullable(),
+  }),
+  right: deploy,
+  ...slowRead,
+});
+
+export const readRevision = procedure({
+  name: "apps.read-revision",
+  summary: "Return the revision of an app that this node has, with its secrets",
+  input: onNode,
+  output: z.object({ record: appRecordSchema, bundle: bundleSchema }),
+  right: deploy,
+  ...slowRead,
+});
+
+export const readFilesHere = procedure({
+  name: "apps.read-files",
+  summary: "Return an app's files on this node, except those with secrets",
+  input: onNode,
+  output: getAppFiles.output,
+  right: { verb: "get", resource: "app-contents", name: "name" },
+  at,
+});
+
+export const readInstance = procedure({
+  name: "apps.read-instance",
+  summary: "Measure an app's services on this node",
+  input: onNode,
+  output: appViewSchema.shape.instances.element,
+  right: { verb: "get", resource: "apps", name: "name" },
+  at,
+});
+
+export const readLogsHere = procedure({
+  name: "apps.read-logs",
+  summary: "Read an app's logs on this node",
+  input: onNode.extend({
+    service: serviceNameSchema.optional(),
+    since: timestampSchema.optional(),
+    after: timestampSchema.optional(),
+    limit: z.int().min(1).max(1_000),
+  }),
+  // `last` is the `after` of the next call.
+  output: z.object({ items: z.array(appLogLineSchema), last: timestampSchema.nullable() }),
+  right: { verb: "get", resource: "app-contents", name: "name" },
+  at,
+});
+
+export const checkImagesHere = procedure({
+  name: "apps.check-images",
+  summary: "Look for newer images of an app on this node",
+  input: onNode,
+  output: z.object({ hasNewer: z.boolean(), problem: z.string().max(1_024).nullable() }),
+  right: deploy,
+  ...slowRead,
+});
+
+export const restartHere = procedure({
+  name: "apps.restart-here",
+  summary: "Restart an app on this node",
+  input: onNode.extend({ service: serviceNameSchema.optional() }),
+  output: z.null(),
+  right: { verb: "update", resource: "apps", name: "name" },
+  ...part,
+});
+
+export const measureBackupSpace = procedure({
+  name: "apps.backup-space",
+  summary: "Report this node's free space for apps' backups",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: z.object({ freeBytes: z.number() }),
+  right: deploy,
+  effect: "read",
+  at,
+});
+
+export const adoptBackups = procedure({
+  name: "apps.adopt-backups",
+  summary: "Find an app's backups with the emergency kit's key",
+  input: onNode.extend({ target: repositoryReportSchema.shape.target, key: z.string().max(4_096) }),
+  output: z.object({
+    repositories: z.array(repositoryReportSchema.extend({ record: appRecordSchema.nullable() })),
+  }),
+  right: deploy,
+  ...part,
+});
+
+export const deleteRepository = procedure({
+  name: "apps.delete-repository",
+  summary: "Delete a repository that this node keeps",
+  input: onNode.extend({ repository: ulidSchema }),
+  output: z.null(),
+  right: { verb: "delete", resource: "apps", name: "name" },
+  ...part,
+});

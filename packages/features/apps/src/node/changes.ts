@@ -1,0 +1,256 @@
+// Applies a prepared change to this node's copy of an app, or rolls it back. Both can be repeated after a crash at any point.
+import { isDeepStrictEqual } from "node:util";
+import type { StepContext } from "@pi-controller/operations";
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { hasSameFiles } from "../bundle.ts";
+import { type AppRecord, copyOn } from "../records.ts";
+import type { LogLine } from "../root/index.ts";
+import type { TaskOptions } from "../root/task-client.ts";
+import type { NodeComponents } from "./components.ts";
+import type { Change, Deployment, LocalApp } from "./local-apps.ts";
+import type { NodeNames } from "./node-names.ts";
+import { stage } from "./revision-files.ts";
+
+/** How long a service without a health check must run without a restart. It is longer where a rollback depends on it. */
+const SETTLE_SECONDS = { update: 10, other: 2 };
+const KEPT_LOG_LINES = 200;
+
+export interface ChangesComponents extends NodeComponents {
+  readonly names: NodeNames;
+  /** See `Supervisor.noteStarted`. */
+  readonly onStarted: (name: string) => void;
+}
+
+/** Whether two deployments run the same containers. Certificates and settings may differ. */
+function runsTheSame(one: Deployment, other: Deployment): boolean {
+  const essenceOf = ({ images, record }: Deployment): unknown[] => [
+    record.revision.web,
+    Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id])),
+  ];
+  return hasSameFiles(one.bundle, other.bundle) && isDeepStrictEqual(essenceOf(one), essenceOf(other));
+}
+
+/** Call its methods inside `LocalApps.exclusively`. Their errors may contain the app's secrets. */
+export class Changes {
+  /** By app: the end of the log of containers that a rollback has removed. It says why they failed. */
+  readonly lastWords = new Map<string, readonly LogLine[]>();
+  readonly #components: ChangesComponents;
+
+  constructor(components: ChangesComponents) {
+    this.#components = components;
+  }
+
+  /** @throws MeshError ABORTED if the operation has no change here, because it was rolled back */
+  changeOf(name: string, operation: string): Change {
+    const { change } = this.#components.apps.get(name);
+    if (change?.operation === operation) return change;
+    throw new MeshError("ABORTED", `The change of app ${name} was rolled back on this node`);
+  }
+
+  /** Installs the change and waits for health. It is committed before the app starts only if there is nothing to go back to. */
+  async apply(name: string, { operation, report, signal }: StepContext): Promise<void> {
+    const { apps } = this.#components;
+    const options = { signal, onProgress: (text: string) => report(apps.maskOf(name)(text)) };
+    const { committed, current } = apps.get(name);
+    if (committed?.operation === operation) return this.#start(committed.record, options);
+    const change = this.changeOf(name, operation);
+    const { kind, record } = change;
+    if (this.#needsNoRestart(name, change)) {
+      const isInstalled = current?.record.revision.digest === change.next.record.revision.digest;
+      await this.#commit(
+        name,
+        change,
+        isInstalled ? current : await this.#install(change.next, record, options),
+      );
+      return this.#start(record, options);
+    }
+    const installed = await this.#replace(name, change, options);
+    // A restore takes the app from a node that is down. That node must learn of it before there is a second copy.
+    const commitsFirst = kind === "restore" || (kind === "update" && current === undefined);
+    if (commitsFirst) await this.#commit(name, change, installed);
+    try {
+      await this.#start(record, options, kind === "move" || commitsFirst ? "other" : "update");
+    } catch (error) {
+      if (!commitsFirst && !signal.aborted)
+        await apps.update(name, { change: { ...change, hasBegun: true, problem: errorMessage(error) } });
+      throw error;
+    }
+    if (!commitsFirst) await this.#commit(name, change, installed);
+  }
+
+  /** Brings back the files, images and data from before an unfinished change. The app's record then decides whether it runs. */
+  async rollBack(name: string): Promise<void> {
+    const { apps, events, nodes, registry, tasks } = this.#components;
+    const { change, current, departure } = apps.get(name);
+    if (departure !== undefined) {
+      // Once the app is handed over, only its new node may give it back.
+      if ((registry.get(name)?.version ?? 0) < departure.handOverVersion)
+        await registry.publish(departure.fallback);
+      await apps.update(name, { departure: undefined });
+    }
+    if (change === undefined) return;
+    const { fallback, hasBegun, incoming, kind, problem } = change;
+    const reason = apps
+      .maskOf(name)(problem ?? `its ${kind} did not finish`)
+      .slice(0, 1_024);
+    if (hasBegun) await this.#revert(name, change, current);
+    // Only now, when this copy is stopped for good.
+    if (fallback !== null) await registry.publish(fallback);
+    if (!hasBegun && incoming?.isDuplicate === true)
+      await tasks.run({ kind: "discard", app: name, kept: incoming.id });
+    await apps.update(name, { change: undefined });
+    if (hasBegun && current !== undefined && kind !== "move")
+      events.emit("apps.app.rolled-back", { node: nodes.self, data: { app: name, reason } });
+  }
+
+  #needsNoRestart(name: string, { formerCopy, incoming, next, record }: Change): boolean {
+    const { current, fenced } = this.#components.apps.get(name);
+    const isSameCopy = fenced === undefined && formerCopy === this.#copyIn(record);
+    return isSameCopy && incoming === null && current !== undefined && runsTheSame(current, next);
+  }
+
+  /** Stops the app, saves its data, and installs the new revision. */
+  async #replace(name: string, change: Change, options: TaskOptions): Promise<Deployment> {
+    const { apps, root, tasks } = this.#components;
+    const { incoming, kind, next, record, saved } = change;
+    if (!change.hasBegun) await apps.update(name, { change: { ...change, hasBegun: true } });
+    await tasks.cancelBackups(name);
+    await root.setAppMode({ app: name, copy: this.#copyIn(record), mode: "held" });
+    if (saved !== null && incoming === null) {
+      options.onProgress?.("Saving the data");
+      await tasks.run({ kind: "save", app: name, kept: saved, reason: kind }, options);
+    }
+    const installed = await this.#install(next, record, options);
+    // After `install`, which would overwrite files that the app has edited.
+    if (saved !== null && incoming !== null)
+      await tasks.run(
+        { kind: "activate", app: name, kept: incoming.id, setAsideAs: saved, reason: kind },
+        options,
+      );
+    return installed;
+  }
+
+  async #revert(app: string, change: Change, current: Deployment | undefined): Promise<void> {
+    const { root, tasks } = this.#components;
+    const { formerCopy, record, rejected, saved } = change;
+    const copy = formerCopy ?? this.#copyIn(record);
+    this.lastWords.set(app, await root.readAppLogs({ app, limit: KEPT_LOG_LINES }).catch(() => []));
+    await root.setAppMode({ app, copy: this.#copyIn(record), mode: "held" });
+    if (current !== undefined) await this.#install(current, record, {});
+    if (saved !== null) {
+      await tasks
+        .run({ kind: "activate", app, kept: saved, setAsideAs: rejected, reason: "rollback" })
+        .catch((error: unknown) => {
+          // The change did not get as far as the data.
+          if (!(error instanceof MeshError && error.code === "NOT_FOUND")) throw error;
+        });
+    }
+    await root.setAppMode({ app, copy, mode: "held" });
+    if (current === undefined) await tasks.run({ kind: "remove", app, deleteData: false });
+  }
+
+  /** @param record names the copy */
+  async #install(deployment: Deployment, record: AppRecord, options: TaskOptions): Promise<Deployment> {
+    const { ports, root, tasks } = this.#components;
+    const { bundle, images, loopbackPort } = deployment;
+    const { digest, web } = deployment.record.revision;
+    const revision = {
+      app: record.name,
+      digest,
+      composeFiles: bundle.composeFiles,
+      profiles: bundle.profiles,
+    };
+    await stage(root, { ...revision, files: bundle.files });
+    const { upstreamPort } = await tasks.run(
+      {
+        kind: "install",
+        ...revision,
+        copy: this.#copyIn(record),
+        images: Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id])),
+        web: web && { ...web, loopbackPort },
+        avoidNetworks: [...ports.clusters.reserved().networks],
+      },
+      options,
+    );
+    return { ...deployment, upstreamPort };
+  }
+
+  async #start(
+    record: AppRecord,
+    options: TaskOptions,
+    purpose: "update" | "other" = "other",
+  ): Promise<void> {
+    const { names, nodes, onStarted, registry, root, tasks } = this.#components;
+    const { name: app, waitSeconds } = record;
+    const copy = this.#copyIn(record);
+    await names.update().catch(() => undefined);
+    const known = registry.get(app);
+    const newest = known !== undefined && known.version > record.version ? known : record;
+    if (copyOn(newest, nodes.self) !== copy)
+      throw new MeshError("ABORTED", `App ${app} was deleted or given to another node meanwhile`);
+    await root.setAppMode({ app, copy, mode: newest.state === "running" ? "active" : "stopped" });
+    if (newest.state !== "running") return;
+    onStarted(app);
+    await tasks.run({ kind: "up", app, waitSeconds, settleSeconds: SETTLE_SECONDS[purpose] }, options);
+  }
+
+  /** One write makes the change final. @param installed says where the proxy finds the app */
+  async #commit(name: string, change: Change, { upstreamPort }: Deployment): Promise<void> {
+    const { apps, backups, events, nodes, registry } = this.#components;
+    const { kind, next, operation, record, repository } = change;
+    const before = apps.get(name);
+    const isRestarted = !this.#needsNoRestart(name, change);
+    const previous = isRestarted ? previousAfter(change, before) : before.previous;
+    if (repository !== null) await backups.setRepository(name, repository);
+    await apps.update(name, {
+      current: { ...next, upstreamPort },
+      committed: { operation, record },
+      previous,
+      change: undefined,
+      fenced: undefined,
+      outdated: before.outdated?.filter((reference) => isSameImage(reference, before.current, next)),
+    });
+    await registry.publish(record);
+    if (!isRestarted) return;
+    this.lastWords.delete(name);
+    const node = nodes.self;
+    if (kind === "move") events.emit("apps.app.moved", { node, data: { app: name } });
+    else if (kind === "restore") events.emit("apps.app.restored", { node, data: { app: name } });
+    else events.emit("apps.app.deployed", { node, data: { app: name, revision: record.revision.number } });
+    for (const kept of obsoleteAfter(change, before)) this.#discard(name, kept);
+  }
+
+  /** In the background, because deleting much data takes long. What is left is listed as kept. */
+  #discard(app: string, kept: string): void {
+    const { logger, tasks } = this.#components;
+    tasks
+      .run({ kind: "discard", app, kept })
+      .catch(() => logger.info({ app, kept }, "Could not delete an app's obsolete copy of its data"));
+  }
+
+  #copyIn(record: AppRecord): string {
+    const copy = copyOn(record, this.#components.nodes.self);
+    if (copy === undefined) throw new MeshError("ABORTED", `App ${record.name} does not belong on this node`);
+    return copy;
+  }
+}
+
+function previousAfter({ incoming, kind, saved }: Change, { current }: LocalApp): LocalApp["previous"] {
+  const isUndoable = kind === "update" || kind === "undo";
+  return isUndoable && current !== undefined
+    ? { ...current, kept: saved, isCopy: incoming === null }
+    : undefined;
+}
+
+/** The only data that is deleted without asking: the copy from before the last update, and an empty folder that was set aside. */
+function obsoleteAfter({ formerCopy, kind, saved }: Change, { previous }: LocalApp): string[] {
+  if (formerCopy === null) return saved === null ? [] : [saved];
+  return kind === "update" && previous?.isCopy === true && previous.kept !== null ? [previous.kept] : [];
+}
+
+function isSameImage(reference: string, one: Deployment | undefined, other: Deployment): boolean {
+  const idIn = (deployment: Deployment | undefined): string | undefined =>
+    Object.values(deployment?.images ?? {}).find((image) => image.reference === reference)?.id;
+  return idIn(one) === idIn(other);
+}

@@ -1,0 +1,87 @@
+import { isDeepStrictEqual } from "node:util";
+import { errorMessage, repeat, type Timer } from "@pi-controller/runtime";
+import { copyOn } from "../records.ts";
+import type { NodeComponents } from "./components.ts";
+
+/** Soon enough for a node that restarts daily, and late enough for its network to be up. */
+const FIRST_CHECK_MS = 15 * 60_000;
+const CHECK_EVERY_MS = 24 * 3_600_000;
+
+/** Looks for newer images each day, and removes those that nothing uses. */
+export class ImageWatch {
+  readonly #components: NodeComponents;
+  #timer: Timer | undefined;
+
+  constructor(components: NodeComponents) {
+    this.#components = components;
+  }
+
+  start(): void {
+    const { apps, clock, logger, nodes, registry } = this.#components;
+    let delayMs = FIRST_CHECK_MS;
+    const checkAll = async (): Promise<void> => {
+      delayMs = CHECK_EVERY_MS;
+      await this.prune();
+      for (const [name, { current }] of apps.all())
+        if (current !== undefined && copyOn(registry.get(name), nodes.self) !== undefined)
+          await this.check(name);
+    };
+    this.#timer ??= repeat(
+      clock,
+      () => delayMs,
+      checkAll,
+      () => logger.warn({}, "Could not look for newer images of apps"),
+    );
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** Never rejects. */
+  async prune(): Promise<void> {
+    const { logger, tasks } = this.#components;
+    await tasks
+      .run({ kind: "prune-images" })
+      .catch((error: unknown) =>
+        logger.info({ reason: errorMessage(error) }, "Could not remove unused images"),
+      );
+  }
+
+  /** @returns `problem` if a registry could not tell. @throws MeshError NOT_FOUND */
+  async check(name: string): Promise<{ hasNewer: boolean; problem: string | null }> {
+    const { apps, events, nodes, ports, root, tasks } = this.#components;
+    const current = apps.current(name);
+    const mask = apps.maskOf(name);
+    const images = [...new Map(Object.values(current.images).map((each) => [each.reference, each])).values()];
+    const local = (await root.inspectAppNode({ paths: [], images: images.map((each) => each.reference) }))
+      .images;
+    const outdated: string[] = [];
+    const pinned = new Map<string, string>();
+    for (const { id, pin, reference, upload } of images) {
+      const newest = await ports.images.find(reference);
+      const ownId = local.find((each) => each.reference === reference)?.id ?? id;
+      if (newest === undefined && pin !== null) pinned.set(reference, pin);
+      else if (newest === undefined ? upload === null && ownId !== id : newest.digest !== upload)
+        outdated.push(reference);
+    }
+    const before = apps.get(name).outdated ?? [];
+    let problem: string | null = null;
+    for (const remote of pinned.size === 0
+      ? []
+      : await tasks.run({ kind: "look-up", images: [...pinned.keys()] })) {
+      const { reference } = remote;
+      if (remote.state !== "available")
+        problem = mask(`Cannot look up ${reference}: ${remote.reason}`).slice(0, 1_024);
+      if (remote.state === "available" ? remote.digest !== pinned.get(reference) : before.includes(reference))
+        outdated.push(reference);
+    }
+    if (apps.get(name).current === current && !isDeepStrictEqual(outdated, before)) {
+      await apps.update(name, { outdated });
+      for (const image of outdated.filter((each) => !before.includes(each)))
+        events.emit("apps.update.available", { node: nodes.self, data: { app: name, image: mask(image) } });
+    }
+    return { hasNewer: outdated.length > 0, problem };
+  }
+}

@@ -1,0 +1,109 @@
+// Where an app's images come from. An upload wins over Docker's own images, and those over a registry.
+import { MeshError } from "@pi-controller/schema";
+import type { Pins } from "../bundle.ts";
+import type { ComposeConfig, ImageFacts, Images } from "../plan/index.ts";
+import type { LocalImage } from "../root/index.ts";
+import type { TaskOptions } from "../root/task-client.ts";
+import type { NodeComponents } from "./components.ts";
+import type { InstalledImage } from "./local-apps.ts";
+
+type Components = Pick<NodeComponents, "apps" | "ports" | "root" | "tasks">;
+
+export interface ImageChoice {
+  /** The images to stay with, if this node still has them. */
+  readonly known: readonly InstalledImage[];
+  /** The registry's images to stay with otherwise. */
+  readonly pins: Pins;
+  /** Whether to pull a tag although Docker has an image with it. */
+  readonly takesNewest: boolean;
+}
+
+/** Describes images for a plan. Only those that the node would have to pull are looked up. */
+export async function describeImages(
+  { apps, ports, tasks }: Components,
+  app: string,
+  references: readonly string[],
+  local: readonly LocalImage[],
+): Promise<Images> {
+  const { current, fenced } = apps.get(app);
+  const inUse = fenced === undefined ? Object.values(current?.images ?? {}) : [];
+  const facts = new Map<string, ImageFacts>();
+  for (const reference of references) {
+    const upload = await ports.images.find(reference);
+    const image = local.find((each) => each.reference === reference);
+    if (upload !== undefined) facts.set(reference, { state: "available", platforms: upload.platforms });
+    else if (image !== undefined)
+      facts.set(reference, { ...image, state: "present", platforms: [image.platform] });
+    else if (inUse.some((each) => each.reference === reference))
+      facts.set(reference, { state: "present", platforms: [] });
+  }
+  const images = references.filter((reference) => !facts.has(reference));
+  if (images.length > 0)
+    for (const remote of await tasks.run({ kind: "look-up", images })) facts.set(remote.reference, remote);
+  return facts;
+}
+
+/** The names and ids to look for in Docker before `fetchImages`. */
+export function imagesToFind({ services }: ComposeConfig, { known }: ImageChoice): string[] {
+  return [...new Set([...services.flatMap(({ image }) => image ?? []), ...known.map(({ id }) => id)])];
+}
+
+/** Brings a revision's images to this node. @returns them by service. @throws MeshError, which may contain secrets */
+export async function fetchImages(
+  components: Components,
+  { services }: ComposeConfig,
+  local: readonly LocalImage[],
+  choice: ImageChoice,
+  options: TaskOptions & { readonly signal: AbortSignal },
+): Promise<Record<string, InstalledImage>> {
+  const images: Record<string, InstalledImage> = {};
+  for (const { image: reference, name, platform } of services) {
+    if (reference === undefined) throw new MeshError("FAILED_PRECONDITION", `Service ${name} has no image`);
+    images[name] =
+      Object.values(images).find((each) => each.reference === reference) ??
+      (await fetchImage(components, { reference, platform, local }, choice, options));
+  }
+  return images;
+}
+
+interface WantedImage {
+  readonly reference: string;
+  readonly platform: string | undefined;
+  readonly local: readonly LocalImage[];
+}
+
+async function fetchImage(
+  { ports, root, tasks }: Components,
+  { local, platform, reference }: WantedImage,
+  { known, pins, takesNewest }: ImageChoice,
+  options: TaskOptions & { readonly signal: AbortSignal },
+): Promise<InstalledImage> {
+  const kept = known.find((each) => each.reference === reference && local.some(({ id }) => id === each.id));
+  if (kept !== undefined && !takesNewest) return kept;
+  const upload = await ports.images.find(reference);
+  if (upload !== undefined) {
+    if (kept?.upload === upload.digest) return kept;
+    options.onProgress?.(`Loading ${reference}`);
+    const { id } = await root.loadAppImage({
+      archive: await ports.images.fetch(upload.digest, options.signal),
+    });
+    return { reference, id, pin: null, upload: upload.digest };
+  }
+  const pin = takesNewest ? undefined : pins[reference];
+  const own = local.find((each) => each.reference === reference);
+  const isOwnRight = pin === undefined ? !takesNewest || own?.pinned === null : digestOf(own) === pin;
+  if (own !== undefined && isOwnRight) return { reference, id: own.id, pin: digestOf(own), upload: null };
+  // Its upload was deleted, and no registry has ever had it.
+  if (kept?.pin === null) return kept;
+  // Only the digest comes from another node, so that node cannot choose the repository.
+  const name =
+    pin === undefined ? reference : `${reference.replace(/@.*/, "").replace(/:[^/]*$/, "")}@${pin}`;
+  const platforms = platform === undefined ? {} : { [name]: platform };
+  const [pulled] = await tasks.run({ kind: "pull", images: [name], platforms }, options);
+  if (pulled === undefined) throw new MeshError("INTERNAL", `Docker did not pull ${reference}`);
+  return { reference, id: pulled.id, pin: pin ?? digestOf(pulled), upload: null };
+}
+
+function digestOf(image: Pick<LocalImage, "pinned"> | undefined): string | null {
+  return image?.pinned?.replace(/.*@/, "") ?? null;
+}

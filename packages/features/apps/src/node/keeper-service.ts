@@ -1,0 +1,109 @@
+import { answerRequest, type IncomingRequest } from "@pi-controller/mesh";
+import type { AskingNode } from "@pi-controller/operations";
+import { repeat, type Service, type Timer } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import { Keeper } from "../backup/keeper.ts";
+import { closeMethod, type Loan, openMethod } from "../backup/methods.ts";
+import type { AppsComponents, AppsOptions } from "../components.ts";
+import type { adoptBackups } from "../node-procedures.ts";
+import { appRecordSchema, repositoriesCollection } from "../records.ts";
+import { BACKUPS_FOLDER } from "../root/places.ts";
+import { makeStateDirectory, stateFile } from "../state-files.ts";
+import { askingStep } from "../step-inputs.ts";
+import { TransferListener } from "../transfer/listener.ts";
+import type { Transfers } from "../transfer/transfers.ts";
+
+const FOLLOW_KIT_MS = 10 * 60_000;
+
+/** This node's transfer port, and the repositories that it keeps for apps. */
+export class KeeperService implements Service {
+  readonly name = "app backups";
+  readonly transfers: Transfers;
+  readonly #components: AppsComponents;
+  readonly #listener: TransferListener;
+  readonly #keeper: Keeper;
+  #timer: Timer | undefined;
+
+  constructor(components: AppsComponents, { transferPort, transfers }: AppsOptions) {
+    const { documents, nodes, ports, registry, vault } = components;
+    this.#components = components;
+    this.#listener = new TransferListener(components, { port: transferPort });
+    this.transfers = transfers ?? this.#listener;
+    this.#keeper = new Keeper(
+      {
+        self: nodes.self,
+        vault,
+        backups: ports.backups,
+        transfers: this.transfers,
+        reports: documents.own.collection(repositoriesCollection),
+        recordOf: (app) => registry.get(app),
+      },
+      { passwordsPath: stateFile(components, "passwords"), folder: BACKUPS_FOLDER },
+    );
+  }
+
+  async start(): Promise<void> {
+    await this.#keeper.start();
+    if (this.#components.documents.own.collection(repositoriesCollection).all().length > 0) this.use();
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    await this.#keeper.stop();
+    await this.#listener.stop();
+  }
+
+  /** Returns the keeper for work that may store a repository. From then on, its passwords follow the emergency kit. */
+  use(): Keeper {
+    const { clock, logger } = this.#components;
+    makeStateDirectory(this.#components);
+    this.#timer ??= repeat(
+      clock,
+      FOLLOW_KIT_MS,
+      () => this.#keeper.followKit(),
+      (error) =>
+        logger.warn({ error }, "Could not encrypt the passwords of apps' backups for the emergency kit"),
+    );
+    return this.#keeper;
+  }
+
+  answer(method: string, { from, payload }: IncomingRequest): Promise<Uint8Array> {
+    return method === openMethod.name
+      ? answerRequest(openMethod, payload, (input) => this.use().open(input, from))
+      : answerRequest(closeMethod, payload, (input) => this.#keeper.close(input));
+  }
+
+  /** @throws MeshError PERMISSION_DENIED unless the asking node's signed step restores from this node */
+  async lend(from: AskingNode): Promise<Loan> {
+    const step = askingStep(from, "apps.prepare-restore");
+    if (step?.keeper !== this.#components.nodes.self)
+      throw new MeshError("PERMISSION_DENIED", "That node is not restoring an app from this one");
+    this.#requireKept(step);
+    return this.#keeper.lend(step.repository);
+  }
+
+  async adopt({
+    key,
+    name,
+    target,
+  }: z.infer<typeof adoptBackups.input>): Promise<z.infer<typeof adoptBackups.output>> {
+    const repositories = [];
+    for (const report of await this.use().adopt(name, target, key)) {
+      const saved = await this.#keeper.recordIn(report.id).catch(() => undefined);
+      repositories.push({ ...report, record: appRecordSchema.safeParse(saved).data ?? null });
+    }
+    return { repositories };
+  }
+
+  async remove(input: { readonly name: string; readonly repository: string }): Promise<null> {
+    this.#requireKept(input);
+    await this.#keeper.remove(input.repository);
+    return null;
+  }
+
+  #requireKept({ name, repository }: { readonly name: string; readonly repository: string }): void {
+    if (this.#components.documents.own.collection(repositoriesCollection).get(repository)?.app !== name)
+      throw new MeshError("NOT_FOUND", `This node keeps no repository ${repository} of app ${name}`);
+  }
+}

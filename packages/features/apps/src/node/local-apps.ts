@@ -1,0 +1,165 @@
+// What this node remembers about its copies of apps. It is sealed, because it contains their bundles.
+import { SealedMap } from "@pi-controller/feature/sealed-map";
+import { SerialQueue } from "@pi-controller/runtime";
+import { MeshError, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { ownRepositorySchema } from "../backup/app-backups.ts";
+import { bundleSchema, type Pins } from "../bundle.ts";
+import type { AppsComponents } from "../components.ts";
+import { portSchema } from "../contract/index.ts";
+import { secretFilesOf } from "../files/index.ts";
+import { createMask, type Mask } from "../plan/index.ts";
+import { appRecordSchema } from "../records.ts";
+import { makeStateDirectory, stateFile } from "../state-files.ts";
+
+const imageSchema = z.object({
+  /** As the Compose file names it. */
+  reference: z.string(),
+  /** Docker's id on this node. */
+  id: z.string(),
+  /** The registry's digest; null if it is not from a registry. */
+  pin: z.string().nullable(),
+  /** The upload's digest; null if it was not uploaded. */
+  upload: z.string().nullable(),
+});
+export type InstalledImage = z.infer<typeof imageSchema>;
+
+/** Everything that is needed to install a revision again. */
+const deploymentSchema = z.object({
+  /** The signed record whose revision this is. */
+  record: appRecordSchema,
+  bundle: bundleSchema,
+  /** By service. */
+  images: z.record(z.string(), imageSchema),
+  /** The TCP ports that it publishes. */
+  ports: z.array(portSchema),
+  loopbackPort: portSchema,
+  /** Where the proxy finds it; null without a web port. */
+  upstreamPort: portSchema.nullable(),
+});
+export type Deployment = z.infer<typeof deploymentSchema>;
+
+/** A change that an operation has prepared. It is written before each effect, so that a restarted node can roll it back. */
+const changeSchema = z.object({
+  operation: ulidSchema,
+  kind: z.enum(["update", "undo", "move", "restore"]),
+  /** Published when the change takes effect. */
+  record: appRecordSchema,
+  /** Published if it is rolled back. */
+  fallback: appRecordSchema.nullable(),
+  next: deploymentSchema,
+  /** Kept data that replaces the current data. A duplicate also exists elsewhere, and is deleted if it is not used. */
+  incoming: z.object({ id: ulidSchema, isDuplicate: z.boolean() }).nullable(),
+  /** The id under which the current data is copied or set aside; null if it is neither. */
+  saved: ulidSchema.nullable(),
+  /** The id under which a rollback sets the changed data aside. */
+  rejected: ulidSchema,
+  /** The copy that the node had before; null if it had none. */
+  formerCopy: ulidSchema.nullable(),
+  /** The repository that comes with the data. */
+  repository: ownRepositorySchema.nullable(),
+  /** Whether the app may have been stopped or altered. */
+  hasBegun: z.boolean(),
+  problem: z.string().nullable(),
+});
+export type Change = z.infer<typeof changeSchema>;
+
+const localAppSchema = z.object({
+  current: deploymentSchema.optional(),
+  /** The operation that made it current, and its record. */
+  committed: z.object({ operation: ulidSchema, record: appRecordSchema }).optional(),
+  /** What an undo returns to. Data that is only a copy from before an update is deleted by the next update. */
+  previous: deploymentSchema.extend({ kept: ulidSchema.nullable(), isCopy: z.boolean() }).optional(),
+  change: changeSchema.optional(),
+  /** Set while a move holds the app stopped, and has not handed it over. */
+  departure: z
+    .object({ operation: ulidSchema, handOverVersion: z.int(), fallback: appRecordSchema })
+    .optional(),
+  /** Set once the copy has lost its place. Its data stays in its volumes. */
+  fenced: z.object({ copy: ulidSchema, at: timestampSchema, isDeleted: z.boolean() }).optional(),
+  /** The images of which a newer one exists. */
+  outdated: z.array(z.string()).optional(),
+});
+export type LocalApp = z.infer<typeof localAppSchema>;
+
+/** Whether an operation, and not the app's record, decides whether it runs. */
+export function isHeld({ change, departure }: LocalApp): boolean {
+  return change?.hasBegun === true || departure !== undefined;
+}
+
+export function pinsOf({ images }: Pick<Deployment, "images">): Pins {
+  return Object.fromEntries(
+    Object.values(images).flatMap(({ pin, reference }) => (pin === null ? [] : [[reference, pin]])),
+  );
+}
+
+export class LocalApps {
+  readonly #components: Pick<AppsComponents, "paths">;
+  readonly #file: SealedMap<LocalApp>;
+  readonly #writes = new SerialQueue();
+  /** By app: the end of the last work that was queued. */
+  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #masks = new WeakMap<LocalApp, Mask>();
+
+  constructor(components: Pick<AppsComponents, "paths" | "vault">) {
+    this.#components = components;
+    this.#file = new SealedMap(components, { path: stateFile(components, "copies"), schema: localAppSchema });
+  }
+
+  load(): Promise<void> {
+    return this.#file.load();
+  }
+
+  all(): readonly (readonly [string, LocalApp])[] {
+    return this.#file.all();
+  }
+
+  get(name: string): LocalApp {
+    return this.#file.get(name) ?? {};
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  current(name: string): Deployment {
+    const { current } = this.get(name);
+    if (current === undefined) throw new MeshError("NOT_FOUND", `This node has no files of app ${name}`);
+    return current;
+  }
+
+  /** Durable when it resolves. @param fields undefined clears one; null forgets the app */
+  update(name: string, fields: LocalApp | null): Promise<void> {
+    return this.#writes.run(() => {
+      makeStateDirectory(this.#components);
+      return this.#file.set(name, fields === null ? undefined : { ...this.get(name), ...fields });
+    });
+  }
+
+  /** Runs work that starts, stops or alters an app, after any other such work on it. */
+  exclusively<T>(name: string, work: () => Promise<T>): Promise<T> {
+    const result = (this.#turns.get(name) ?? Promise.resolve()).then(work);
+    const turn = Promise.allSettled([result]).finally(() => {
+      if (this.#turns.get(name) === turn) this.#turns.delete(name);
+    });
+    this.#turns.set(name, turn);
+    return result;
+  }
+
+  isBusy(name: string): boolean {
+    return this.#turns.has(name);
+  }
+
+  async settled(): Promise<void> {
+    await Promise.all(this.#turns.values());
+    await this.#writes.drained();
+  }
+
+  /** Hides the secrets of all revisions of an app that this node has. */
+  maskOf(name: string): Mask {
+    const app = this.get(name);
+    const bundles = [app.current, app.previous, app.change?.next].flatMap((each) => each?.bundle ?? []);
+    const mask =
+      this.#masks.get(app) ??
+      createMask(bundles.flatMap(({ composeFiles, files }) => secretFilesOf(composeFiles, files)));
+    this.#masks.set(app, mask);
+    return mask;
+  }
+}

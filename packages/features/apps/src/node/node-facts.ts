@@ -1,0 +1,58 @@
+import { lastingInterfaces } from "@pi-controller/runtime";
+import type { NodeFacts, UsedPort } from "../plan/index.ts";
+import type { NodeInspection } from "../root/index.ts";
+import type { ProxyPorts } from "../root/inputs.ts";
+import type { NodeComponents } from "./components.ts";
+
+/** Turns the helper's inspection into what a plan for an app needs. @param proxy the ports that the proxy would give up */
+export function factsOf(
+  { nodes, ports }: Pick<NodeComponents, "nodes" | "ports">,
+  app: string,
+  inspection: NodeInspection,
+  proxy: ProxyPorts | null,
+): NodeFacts {
+  const { containers, existingPaths, freeDiskBytes, memory, networks, platform, routes, volumes } =
+    inspection;
+  const cluster = ports.clusters.reserved();
+  const forwarded = cluster.tcpPorts.map(
+    (port): UsedPort => ({ address: "", port, protocol: "tcp", app: null, holder: "the cluster" }),
+  );
+  return {
+    id: nodes.self,
+    name: nodes.nameOf(nodes.self),
+    platform,
+    totalMemoryBytes: memory.totalBytes,
+    availableMemoryBytes: memory.availableBytes,
+    freeDiskBytes,
+    addresses: Object.values(lastingInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+    routes: [...routes, ...cluster.networks],
+    ports: [...usedPortsOf(inspection, proxy), ...forwarded],
+    paths: existingPaths,
+    containers,
+    networks,
+    volumes: volumes.map(({ name }) => name),
+    foreignVolumes: volumes
+      .filter((volume) => (volume.app ?? volume.project ?? app) !== app)
+      .map(({ name }) => name),
+  };
+}
+
+function usedPortsOf({ containers, listening }: NodeInspection, proxy: ProxyPorts | null): UsedPort[] {
+  // A stopped app keeps its ports.
+  const published = containers
+    .filter(({ app, state }) => app !== null || state === "running")
+    .flatMap(({ app, name, ports }) =>
+      ports.flatMap(({ address, protocol, published: port }) =>
+        port === null ? [] : [{ address, port, protocol, app, holder: `the container ${name}` }],
+      ),
+    );
+  const others = listening.filter(({ port, program, protocol }) => {
+    if (program === "caddy" && (port === proxy?.https || port === proxy?.http)) return false;
+    const isDocker = program === "docker-proxy" || program === "dockerd";
+    return !(isDocker && published.some((each) => each.port === port && each.protocol === protocol));
+  });
+  return [
+    ...published,
+    ...others.map(({ program, ...port }) => ({ ...port, app: null, ...(program && { holder: program }) })),
+  ];
+}

@@ -1,0 +1,81 @@
+import { isDeepStrictEqual } from "node:util";
+import { SerialQueue } from "@pi-controller/runtime";
+import { announcingNode } from "../names/hosts.ts";
+import { NameServer, type ServedApp, type ServedNames } from "../names/name-server.ts";
+import type { NamesPort } from "../ports.ts";
+import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts";
+import type { NodeComponents } from "./components.ts";
+import type { Deployment } from "./local-apps.ts";
+
+/** How often the proxy is checked without a change. That renews certificates, and notices a port that was taken. */
+const RECHECK_MS = 3_600_000;
+
+/** Keeps the proxy and mDNS in line with the copies that this node may run. */
+export class NodeNames {
+  readonly #components: NodeComponents;
+  readonly #server: NameServer;
+  readonly #queue = new SerialQueue();
+  #last: { readonly request: unknown; readonly atMs: number } | undefined;
+  served: ServedNames = { ports: new Map(), problems: new Map() };
+
+  constructor(components: NodeComponents, names: NamesPort) {
+    this.#components = components;
+    this.#server = new NameServer({ ...components, names });
+  }
+
+  stop(): void {
+    this.#server.stop();
+  }
+
+  /** Asks the helper only if something has changed or failed. Call it before starting an app, which may need the proxy's port. */
+  update(): Promise<void> {
+    return this.#queue.run(async () => {
+      const request = this.#wanted();
+      const atMs = this.#components.clock.monotonic();
+      const last = this.#last;
+      if (last !== undefined && atMs - last.atMs < RECHECK_MS && isDeepStrictEqual(request, last.request))
+        return;
+      this.#last = undefined;
+      this.served = await this.#server.serve(request.apps, request.reservedPorts);
+      if (this.served.problems.size === 0) this.#last = { request, atMs };
+    });
+  }
+
+  #wanted(): { apps: ServedApp[]; reservedPorts: number[] } {
+    const { apps, nodes, ports, registry } = this.#components;
+    const served: ServedApp[] = [];
+    const reservedPorts = [...ports.clusters.reserved().tcpPorts];
+    for (const [name, { change, committed, current }] of apps.all()) {
+      if (change?.hasBegun === true) reservedPorts.push(...change.next.ports);
+      const record = registry.get(name);
+      const copy = copyOn(record, nodes.self);
+      if (!record || !current || copy === undefined || copy !== copyOn(committed?.record, nodes.self))
+        continue;
+      reservedPorts.push(...current.ports);
+      served.push(...this.#routeOf(record, current));
+    }
+    return { apps: served, reservedPorts };
+  }
+
+  #routeOf(record: AppRecord, { bundle, record: { revision }, upstreamPort }: Deployment): ServedApp[] {
+    const { documents, nodes } = this.#components;
+    if (revision.web === null || upstreamPort === null) return [];
+    const isServing = (node: string): boolean =>
+      node === nodes.self ||
+      (nodes.isAlive(node) &&
+        (documents.node(node).collection(instanceReportsCollection).get(record.name)?.proxyPort ?? null) !==
+          null);
+    return [
+      {
+        app: record.name,
+        upstream: { loopbackPort: upstreamPort, scheme: revision.web.scheme },
+        authority: bundle.authority,
+        domain:
+          revision.domain === null || bundle.domain === null
+            ? null
+            : { host: revision.domain, ...bundle.domain },
+        isAnnounced: announcingNode(record, isServing) === nodes.self,
+      },
+    ];
+  }
+}

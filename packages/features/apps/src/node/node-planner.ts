@@ -1,0 +1,118 @@
+import { randomBytes } from "node:crypto";
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { NodePlan } from "../contract/index.ts";
+import { secretFilesOf } from "../files/index.ts";
+import { chooseProxyPorts } from "../names/proxy-ports.ts";
+import type { planHere } from "../node-procedures.ts";
+import { createMask, needsOf, type PlanInput, planOnNode, refusedPlan } from "../plan/index.ts";
+import { imageSchema } from "../root/inputs.ts";
+import { placesOf } from "../root/places.ts";
+import type { NodeComponents } from "./components.ts";
+import { describeImages } from "./images.ts";
+import { factsOf } from "./node-facts.ts";
+import { type RevisionFiles, resolve, stage } from "./revision-files.ts";
+
+type Request = Omit<z.infer<typeof planHere.input>, "node">;
+type Offer = z.infer<typeof planHere.output>;
+
+const MAX_PATHS = 256;
+const MAX_IMAGES = 100;
+
+/** Plans an app on this node. It changes nothing, and leaves no file behind. */
+export class NodePlanner {
+  readonly #components: NodeComponents;
+
+  constructor(components: NodeComponents) {
+    this.#components = components;
+  }
+
+  /** A node that cannot run apps refuses in its plan. */
+  async offer(request: Request): Promise<Offer> {
+    const { nodes, root } = this.#components;
+    const { composeFiles, files, name: app } = request;
+    // A name of its own, so that two plans of the same files do not remove each other's.
+    const revision = { ...request, app, digest: randomBytes(32).toString("hex") };
+    try {
+      await stage(root, revision);
+      return await this.#offer(request, revision);
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      const reason = createMask(secretFilesOf(composeFiles, files))(errorMessage(error));
+      const plan = refusedPlan(nodes.self, reason);
+      return { plan, web: null, availableMemoryBytes: 0, proxyPort: null };
+    } finally {
+      await root.unstageAppFiles({ app, digest: revision.digest }).catch(() => undefined);
+    }
+  }
+
+  async #offer(request: Request, revision: RevisionFiles): Promise<Offer> {
+    const { ports, root } = this.#components;
+    const { name } = request;
+    const folder = placesOf(name).project;
+    const [resolution, previous, proxy] = await Promise.all([
+      resolve(root, revision).catch((error: unknown) => this.#explain(error)),
+      this.#installed(name),
+      root.readAppProxy(),
+    ]);
+    const { config } = resolution;
+    const needs = config === undefined ? { images: [], paths: [] } : needsOf({ name, folder, config });
+    const references = needs.images
+      .filter((image) => imageSchema.safeParse(image).success)
+      .slice(0, MAX_IMAGES);
+    const paths = needs.paths.filter((path) => /^\/.{0,1023}$/.test(path)).slice(0, MAX_PATHS);
+    const inspection = await root.inspectAppNode({ paths, images: references });
+    if (inspection.problem !== null) throw new MeshError("FAILED_PRECONDITION", inspection.problem);
+    const node = factsOf(this.#components, name, inspection, proxy.ports);
+    const images = await describeImages(this.#components, name, references, inspection.images);
+    const { plan, web } = await this.#plan({ ...request, folder, resolution, node, images, previous });
+    const published = plan.services.flatMap((service) =>
+      service.ports.flatMap((port) => port.published ?? []),
+    );
+    const taken = [
+      ...proxy.busyPorts,
+      ...ports.clusters.reserved().tcpPorts,
+      ...node.ports.filter(({ app }) => app !== null && app !== name).map(({ port }) => port),
+      ...published,
+    ];
+    return {
+      plan: { ...plan, remarks: [...this.#remarksOn(name), ...plan.remarks] },
+      web,
+      availableMemoryBytes: node.availableMemoryBytes,
+      proxyPort: chooseProxyPorts(taken)?.https ?? null,
+    };
+  }
+
+  /** An update frees the memory that the app uses now. Measuring that takes seconds, so it is done only if it matters. */
+  async #plan(input: PlanInput): Promise<ReturnType<typeof planOnNode>> {
+    const result = planOnNode(input);
+    if (input.previous === undefined || !result.plan.refusals.some(({ cause }) => cause === "memory"))
+      return result;
+    const usage = await this.#components.root.measureAppUsage(input.name);
+    const availableMemoryBytes = usage.reduce(
+      (sum, { memoryBytes }) => sum + (memoryBytes ?? 0),
+      input.node.availableMemoryBytes,
+    );
+    return planOnNode({ ...input, node: { ...input.node, availableMemoryBytes } });
+  }
+
+  async #installed(name: string): Promise<PlanInput["previous"]> {
+    const { current, fenced } = this.#components.apps.get(name);
+    if (current === undefined || fenced !== undefined) return undefined;
+    const revision = { ...current.bundle, app: name, digest: current.record.revision.digest };
+    const resolution = await resolve(this.#components.root, revision).catch(() => undefined);
+    return resolution && { ...current.bundle, resolution };
+  }
+
+  /** Without Docker, Compose's failure says less than the inspection does. */
+  async #explain(error: unknown): Promise<never> {
+    const { problem } = await this.#components.root.inspectAppNode({ paths: [], images: [] });
+    throw problem === null ? error : new MeshError("FAILED_PRECONDITION", problem);
+  }
+
+  #remarksOn(name: string): NodePlan["remarks"] {
+    const { fenced } = this.#components.apps.get(name);
+    return fenced === undefined ? [] : [`${name} left its data on this node on ${fenced.at.slice(0, 10)}.`];
+  }
+}

@@ -1,0 +1,182 @@
+// Gets everything that a change needs onto this node, while the app keeps running.
+import type { StepContext } from "@pi-controller/operations";
+import { MeshError } from "@pi-controller/schema";
+import * as z from "zod";
+import { ownRepositorySchema } from "../backup/app-backups.ts";
+import { type Bundle, bundleDigest, bundleSchema, pinsSchema } from "../bundle.ts";
+import { secretFilesOf } from "../files/index.ts";
+import { type ComposeConfig, createMask } from "../plan/index.ts";
+import { publishedPortsOf } from "../plan/ports.ts";
+import type { AppRecord } from "../records.ts";
+import type { StepInput } from "../step-inputs.ts";
+import type { NodeComponents } from "./components.ts";
+import { fetchImages, type ImageChoice, imagesToFind } from "./images.ts";
+import { type Change, type Deployment, pinsOf } from "./local-apps.ts";
+import { resolve, stage } from "./revision-files.ts";
+
+/** Below Kubernetes' node ports and the kernel's ephemeral ports. */
+const FIRST_LOOPBACK_PORT = 28_000;
+
+/** The answer to `apps.bundle`. The repository is handed on only in a move. */
+export const handedOverSchema = z.object({
+  bundle: bundleSchema,
+  pins: pinsSchema.default({}),
+  repository: ownRepositorySchema.nullable().default(null),
+});
+
+export interface Revision {
+  /** The signed record whose revision the bundle is. */
+  readonly record: AppRecord;
+  readonly bundle: Bundle;
+}
+
+export type Intent = Pick<Change, "kind" | "record"> &
+  Partial<Pick<Change, "fallback" | "incoming" | "repository">> & { readonly saveData?: boolean };
+
+/** Call its methods inside `LocalApps.exclusively`. */
+export class Preparation {
+  readonly #components: NodeComponents;
+  /** Two new apps may be prepared at once, before either is stored. */
+  readonly #claimedPorts = new Set<number>();
+
+  constructor(components: NodeComponents) {
+    this.#components = components;
+  }
+
+  async forDeployment(input: StepInput<"apps.prepare">, step: StepContext): Promise<void> {
+    const { from, name, record, saveData, takesNewest } = input;
+    const { current } = this.#components.apps.get(name);
+    const isHere = current?.record.revision.digest === record.revision.digest;
+    const { bundle } = isHere ? current : await this.fetchBundle(record, from, step);
+    const known = Object.values(current?.images ?? {});
+    const choice = { known, pins: current === undefined ? {} : pinsOf(current), takesNewest };
+    await this.prepare({ record, bundle }, choice, { kind: "update", record, saveData }, step);
+  }
+
+  async forUndo(
+    { keepData, name, record }: StepInput<"apps.prepare-undo">,
+    step: StepContext,
+  ): Promise<void> {
+    const { apps, root } = this.#components;
+    const { current, previous } = apps.get(name);
+    const isWanted = (deployment: Deployment | undefined): deployment is Deployment =>
+      deployment?.record.revision.number === record.revision.number;
+    // The update never reached this node.
+    if (isWanted(current)) return this.#again(current, { kind: "undo", record }, step);
+    if (previous === undefined || !isWanted(previous))
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `This node no longer has revision ${record.revision.number} of ${name}`,
+      );
+    const kept = keepData ? undefined : (await root.listKeptAppData()).find(({ id }) => id === previous.kept);
+    if (!keepData && kept === undefined) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `This node has no data from before the last change. To go back with the current data, run: pictl apps undo ${name} --keep-data`,
+      );
+    }
+    const incoming = kept === undefined ? null : { id: kept.id, isDuplicate: false };
+    await this.#again(previous, { kind: "undo", record, incoming, saveData: true }, step);
+  }
+
+  /** Restores data that this node has set aside, with the files that it was last used with. */
+  async forKeptData(
+    { kept, name, record }: StepInput<"apps.prepare-kept">,
+    step: StepContext,
+  ): Promise<void> {
+    const { apps, root } = this.#components;
+    const { fenced, previous } = apps.get(name);
+    const isInPlace = fenced?.copy === kept;
+    if (!isInPlace && !(await root.listKeptAppData()).some(({ app, id }) => app === name && id === kept))
+      throw new MeshError("NOT_FOUND", `This node has no kept data ${kept} of app ${name}`);
+    const deployment = previous?.kept === kept ? previous : apps.current(name);
+    const incoming = isInPlace ? null : { id: kept, isDuplicate: false };
+    await this.#again(deployment, { kind: "restore", record, incoming }, step);
+  }
+
+  /** @throws MeshError DATA_LOSS unless the other node sends the bundle that the user signed */
+  async fetchBundle(
+    { name, revision }: AppRecord,
+    from: string,
+    { ask }: StepContext,
+  ): Promise<z.infer<typeof handedOverSchema>> {
+    const answer = handedOverSchema.safeParse(await ask(from, "apps.bundle", null)).data;
+    if (answer !== undefined && bundleDigest(answer.bundle) === revision.digest) return answer;
+    throw new MeshError(
+      "DATA_LOSS",
+      `${this.#components.nodes.nameOf(from)} sent other files than those of ${name}`,
+    );
+  }
+
+  /** Fetches the images, and stores the change. @throws MeshError without secrets */
+  async prepare(
+    { bundle, record }: Revision,
+    choice: ImageChoice,
+    intent: Intent,
+    step: StepContext,
+  ): Promise<void> {
+    const { apps, newId, root } = this.#components;
+    const { name, revision } = record;
+    const mask = createMask(secretFilesOf(bundle.composeFiles, bundle.files));
+    const files = { ...bundle, app: name, digest: revision.digest };
+    try {
+      await stage(root, files);
+      const [resolution, copies] = await Promise.all([resolve(root, files), root.listAppCopies()]);
+      if (resolution.config === undefined) throw new MeshError("INVALID_ARGUMENT", resolution.error);
+      const options = { signal: step.signal, onProgress: (text: string) => step.report(mask(text)) };
+      const node = await root.inspectAppNode({ paths: [], images: imagesToFind(resolution.config, choice) });
+      const images = await fetchImages(this.#components, resolution.config, node.images, choice, options);
+      const ports = tcpPortsOf(resolution.config);
+      const loopbackPort = this.#loopbackPortFor(name, [...node.listening.map(({ port }) => port), ...ports]);
+      const { fallback = null, incoming = null, kind, repository = null, saveData = false } = intent;
+      const formerCopy = copies.find(({ app }) => app === name)?.copy ?? null;
+      const isSaved = incoming !== null || (saveData && apps.get(name).current !== undefined);
+      const change: Change = {
+        ...{ kind, fallback, incoming, repository, formerCopy },
+        operation: step.operation,
+        record: intent.record,
+        next: { record, bundle, images, ports, loopbackPort, upstreamPort: null },
+        saved: isSaved ? newId() : null,
+        // A rollback puts incoming data back where it was.
+        rejected: incoming?.id ?? newId(),
+        hasBegun: false,
+        problem: null,
+      };
+      await apps.update(name, { change });
+    } catch (error) {
+      await root.unstageAppFiles({ app: name, digest: revision.digest }).catch(() => undefined);
+      throw error instanceof MeshError ? new MeshError(error.code, mask(error.message)) : error;
+    }
+  }
+
+  /** Prepares a deployment that this node has had before. */
+  #again(deployment: Deployment, intent: Intent, step: StepContext): Promise<void> {
+    const choice = { known: Object.values(deployment.images), pins: pinsOf(deployment), takesNewest: false };
+    return this.prepare(deployment, choice, intent, step);
+  }
+
+  /** An app keeps its port, because a new one would reload the proxy and close all WebSockets. */
+  #loopbackPortFor(name: string, listening: readonly number[]): number {
+    const { apps } = this.#components;
+    const { current, fenced } = apps.get(name);
+    if (current !== undefined && fenced === undefined) return current.loopbackPort;
+    const others = apps
+      .all()
+      .filter(([other]) => other !== name)
+      .flatMap(([, app]) => [app.current, app.change?.next].flatMap((each) => each ?? []));
+    const taken = new Set([
+      ...listening,
+      ...others.flatMap(({ loopbackPort, ports }) => [loopbackPort, ...ports]),
+    ]);
+    let port = FIRST_LOOPBACK_PORT;
+    while (taken.has(port) || this.#claimedPorts.has(port)) port++;
+    this.#claimedPorts.add(port);
+    return port;
+  }
+}
+
+function tcpPortsOf({ services }: ComposeConfig): number[] {
+  return services
+    .flatMap(publishedPortsOf)
+    .flatMap(({ protocol, published }) => (protocol === "tcp" ? (published ?? []) : []));
+}

@@ -1,0 +1,60 @@
+import { MeshError } from "@pi-controller/schema";
+import type { StepInput } from "../step-inputs.ts";
+import type { NodeComponents } from "./components.ts";
+import type { Supervisor } from "./supervisor.ts";
+
+/** Deletes apps and kept data from this node, at a user's request. */
+export class Removal {
+  readonly #components: NodeComponents;
+  readonly #supervisor: Supervisor;
+
+  constructor(components: NodeComponents, supervisor: Supervisor) {
+    this.#components = components;
+    this.#supervisor = supervisor;
+  }
+
+  /** Call it inside `LocalApps.exclusively`. */
+  async remove({ deleteData, name, record }: StepInput<"apps.remove">): Promise<void> {
+    const { nodes, registry } = this.#components;
+    await registry.publish(record);
+    if (registry.get(name)?.state !== "deleted")
+      throw new MeshError("ABORTED", `App ${name} was deployed again meanwhile`);
+    if (!record.instances.some(({ node }) => node === nodes.self)) return;
+    await this.#supervisor.adjust(name);
+    if (deleteData) await this.#erase(name);
+  }
+
+  /** @throws MeshError NOT_FOUND; ABORTED while an operation is changing the app */
+  async discard(id: string): Promise<null> {
+    const { apps, root, tasks } = this.#components;
+    const kept = await root.listKeptAppData();
+    const app =
+      kept.find((each) => each.id === id)?.app ??
+      apps.all().find(([, each]) => each.fenced?.copy === id)?.[0];
+    if (app === undefined) throw new MeshError("NOT_FOUND", `This node has no kept data ${id}`);
+    const requireIdle = (): void => {
+      if (apps.get(app).change !== undefined)
+        throw new MeshError("ABORTED", `An operation is changing app ${app}`);
+    };
+    requireIdle();
+    await apps.exclusively(app, async () => {
+      requireIdle();
+      if (apps.get(app).fenced?.copy !== id) return tasks.run({ kind: "discard", app, kept: id });
+      if (!kept.some((each) => each.app === app)) return this.#erase(app);
+      // The other kept data is in the same folder, and needs the app's files for a restore.
+      const others = kept.filter((each) => each.app === app).map((each) => each.id);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `First discard the other kept data of app ${app}: ${others.join(", ")}`,
+      );
+    });
+    return null;
+  }
+
+  async #erase(app: string): Promise<void> {
+    const { apps, backups, tasks } = this.#components;
+    await tasks.run({ kind: "remove", app, deleteData: true });
+    await backups.setRepository(app, undefined);
+    await apps.update(app, null);
+  }
+}

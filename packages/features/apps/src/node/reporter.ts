@@ -1,0 +1,133 @@
+import type { Collection } from "@pi-controller/document";
+import { expiryWarning } from "../names/domain-certificate.ts";
+import { copyOn, type InstanceReport, instanceReportsCollection } from "../records.ts";
+import type { CopyStatus } from "../root/index.ts";
+import { type AppHealth, CrashDetector, healthOf, serviceStatusOf, worstOf } from "./app-health.ts";
+import type { NodeComponents } from "./components.ts";
+import { isHeld } from "./local-apps.ts";
+import type { NodeNames } from "./node-names.ts";
+
+const isBad = (report: Pick<AppHealth, "state"> | undefined): boolean =>
+  report?.state === "unhealthy" || report?.state === "crashing";
+
+/** Writes the state of this node's apps into its document when it changes, and emits their health events. */
+export class Reporter {
+  /** By app: why it could not be started or stopped. */
+  readonly failures = new Map<string, string>();
+  readonly #components: NodeComponents;
+  readonly #names: NodeNames;
+  readonly #crashes = new CrashDetector();
+  /** By app; null after a good backup. Until the first, the last report tells. */
+  readonly #backupProblems = new Map<string, string | null>();
+
+  constructor(components: NodeComponents, names: NodeNames) {
+    this.#components = components;
+    this.#names = names;
+  }
+
+  get(name: string): InstanceReport | undefined {
+    return this.#reports.get(name);
+  }
+
+  noteBackup(name: string, problem: string | null): void {
+    this.#backupProblems.set(name, problem);
+  }
+
+  async report(copies: readonly CopyStatus[]): Promise<void> {
+    const { apps, clock, nodes, registry } = this.#components;
+    this.#crashes.observe(
+      copies.flatMap(({ containers }) => containers),
+      clock.monotonic(),
+    );
+    const names = new Set([...registry.all().map(({ name }) => name), ...apps.all().map(([name]) => name)]);
+    for (const name of names) {
+      const copy = copies.find(({ app }) => app === name);
+      if (copy !== undefined && copy.copy === copyOn(registry.get(name), nodes.self))
+        await this.#put(name, this.#describe(copy));
+      else if (!isHeld(apps.get(name)) && !apps.isBusy(name)) await this.#reports.delete(name);
+    }
+  }
+
+  /** Marks all apps, when Docker or the helper does not answer. */
+  async reportOutage(problem: string): Promise<void> {
+    for (const { name } of this.#components.registry.all()) {
+      const last = this.get(name);
+      if (last !== undefined && last.state !== "stopped")
+        await this.#put(name, { ...last, state: "unhealthy", problem: problem.slice(0, 1_024) });
+    }
+  }
+
+  get #reports(): Collection<InstanceReport> {
+    return this.#components.documents.own.collection(instanceReportsCollection);
+  }
+
+  async #put(app: string, report: InstanceReport): Promise<void> {
+    const { events, nodes } = this.#components;
+    const last = this.get(app);
+    await this.#reports.put(app, report);
+    if (isBad(report) && !isBad(last))
+      events.emit("apps.app.unhealthy", {
+        node: nodes.self,
+        data: { app, reason: report.problem ?? report.state },
+      });
+    else if (isBad(last) && report.state === "running")
+      events.emit("apps.app.recovered", { node: nodes.self, data: { app } });
+  }
+
+  #describe(status: CopyStatus): InstanceReport {
+    const { app, containers, copy } = status;
+    const { current, outdated = [] } = this.#components.apps.get(app);
+    const mask = this.#components.apps.maskOf(app);
+    const show = (text: string | null | undefined): string | null =>
+      text ? mask(text).slice(0, 1_024) : null;
+    const last = this.get(app);
+    const { problem, state } = this.#healthOf(status, last);
+    const ports = this.#names.served.ports.get(app);
+    const backupProblem = this.#backupProblems.has(app) ? this.#backupProblems.get(app) : last?.backupProblem;
+    return {
+      copy,
+      revision: current?.record.revision.number ?? 0,
+      state,
+      problem: show(problem ?? this.#warningOf(app)),
+      services: Object.entries(current?.images ?? {}).map(([name, { reference }]) => ({
+        name,
+        image: show(reference) ?? "",
+        hasNewerImage: outdated.includes(reference),
+        ...serviceStatusOf(
+          containers.filter(({ service }) => service === name),
+          this.#crashes,
+        ),
+      })),
+      proxyPort: ports?.https ?? null,
+      redirectPort: ports?.http ?? null,
+      backupProblem: this.#components.registry.get(app)?.backup === null ? null : show(backupProblem),
+    };
+  }
+
+  #healthOf({ app, containers, mode }: CopyStatus, last: InstanceReport | undefined): AppHealth {
+    const { apps, tasks } = this.#components;
+    // An app stays unhealthy until it is known to work, so that restarts do not end and repeat its alert.
+    const starting: AppHealth =
+      last !== undefined && isBad(last) ? last : { state: "starting", problem: null };
+    if (isHeld(apps.get(app))) return starting;
+    const failure = this.failures.get(app);
+    if (failure !== undefined) return { state: "unhealthy", problem: failure };
+    if (mode === "stopped") return { state: "stopped", problem: null };
+    const health = worstOf(containers.map((container) => healthOf(container, this.#crashes)));
+    const isInterrupted = mode !== "active" || apps.isBusy(app) || tasks.isRunning(app);
+    const isAnyDown = health === undefined || containers.some(({ state }) => state !== "running");
+    if (isInterrupted && isAnyDown) return starting;
+    if (health === undefined) return { state: "unhealthy", problem: "Its containers are gone" };
+    return health.state === "starting" ? starting : health;
+  }
+
+  #warningOf(app: string): string | undefined {
+    const { apps, now } = this.#components;
+    const { current } = apps.get(app);
+    if (current === undefined) return "This node has lost the app's files. Deploy them again";
+    const [host, domain] = [current.record.revision.domain, current.bundle.domain];
+    const expiry =
+      host === null || domain === null ? undefined : expiryWarning(host, domain.certificate, now());
+    return this.#names.served.problems.get(app) ?? expiry;
+  }
+}

@@ -1,0 +1,215 @@
+import { errorMessage, Reconciler, SingleTimer } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { copyOn } from "../records.ts";
+import type { CopyStatus } from "../root/index.ts";
+import type { AppMode } from "../root/inputs.ts";
+import type { NodeComponents } from "./components.ts";
+import { isHeld } from "./local-apps.ts";
+import type { NodeNames } from "./node-names.ts";
+import type { Reporter } from "./reporter.ts";
+
+const POLL_MS = 30_000;
+const STARTING_POLL_MS = 3_000;
+/** After a failure to start, such as for a USB device that is not there yet. */
+const RETRY_MS = 60_000;
+
+export interface SupervisorComponents extends NodeComponents {
+  readonly names: NodeNames;
+  readonly reporter: Reporter;
+  /** Whether this node has had its chance to hear what the mesh decided while it was off. */
+  readonly isInformed: () => boolean;
+  /** Rolls back an app's unfinished change if its operation is over. @returns whether there was one */
+  readonly rollBackIfOver: (name: string) => Promise<boolean>;
+  /** Called after each pass. */
+  readonly onPlaced: (hasApps: boolean) => void;
+}
+
+/** Makes each copy on this node do what the newest verified record says: run, stay stopped, or give up its place. */
+export class Supervisor {
+  readonly #components: SupervisorComponents;
+  readonly #passes: Reconciler;
+  readonly #poll: SingleTimer;
+  /** By app, in monotonic ms: when it may next be started. Docker restarts crashed containers, so a start is not repeated. */
+  readonly #startAfter = new Map<string, number>();
+  #copies: readonly CopyStatus[] = [];
+
+  constructor(components: SupervisorComponents) {
+    this.#components = components;
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#pass(),
+      failureMessage: "Could not check this node's apps",
+      retry: { initialMs: 2_000, maximumMs: POLL_MS, jitterFraction: 0.2 },
+    });
+    this.#poll = new SingleTimer(components.clock, () => this.trigger());
+  }
+
+  async stop(): Promise<void> {
+    this.#passes.stop();
+    await this.#passes.settled();
+    this.#poll.cancel();
+  }
+
+  trigger(): void {
+    this.#passes.trigger();
+  }
+
+  /** Resolves when the reports are current. @returns this node's copies. Never rejects */
+  async refresh(): Promise<readonly CopyStatus[]> {
+    this.trigger();
+    await this.#passes.settled();
+    return this.#copies;
+  }
+
+  /** Starts an app again if its containers are not running, as after a backup that was killed. */
+  recheck(name: string): void {
+    this.#startAfter.delete(name);
+    this.trigger();
+  }
+
+  /** Tells the supervisor that a step has started the app. */
+  noteStarted(name: string): void {
+    this.#startAfter.set(name, Infinity);
+    this.#components.reporter.failures.delete(name);
+  }
+
+  /** @throws MeshError ABORTED during an operation; FAILED_PRECONDITION if the app is stopped; Docker's errors */
+  async restart({
+    name,
+    service,
+  }: {
+    readonly name: string;
+    readonly service?: string | undefined;
+  }): Promise<null> {
+    const { apps, tasks } = this.#components;
+    if (isHeld(apps.get(name))) throw new MeshError("ABORTED", `An operation is changing app ${name}`);
+    try {
+      await tasks.cancelBackups(name);
+      await apps.exclusively(name, () => tasks.run({ kind: "restart", app: name, service }));
+      this.noteStarted(name);
+    } catch (error) {
+      throw error instanceof MeshError ? new MeshError(error.code, apps.maskOf(name)(error.message)) : error;
+    } finally {
+      await this.refresh();
+    }
+    return null;
+  }
+
+  /** Brings one copy in line with its record. Call it inside `LocalApps.exclusively`. */
+  async adjust(name: string): Promise<void> {
+    const { apps, clock, reporter, root } = this.#components;
+    try {
+      const copy = (await root.listAppCopies()).find(({ app }) => app === name);
+      const mode = copy === undefined || isHeld(apps.get(name)) ? undefined : this.#dueMode(copy);
+      if (copy === undefined || mode === undefined) return;
+      await (mode === "fenced" ? this.#fence(copy) : root.setAppMode({ app: name, copy: copy.copy, mode }));
+      if (mode === "active") await this.#start(name);
+      reporter.failures.delete(name);
+    } catch (error) {
+      reporter.failures.set(name, errorMessage(error));
+      this.#startAfter.set(name, clock.monotonic() + RETRY_MS);
+    }
+  }
+
+  async #pass(): Promise<void> {
+    const { apps, isInformed, names, nodes, onPlaced, registry, reporter, root } = this.#components;
+    if (apps.all().length === 0 && !registry.all().some((record) => copyOn(record, nodes.self))) return;
+    // A crash may have come between a commit and its record.
+    for (const [name, { committed }] of apps.all())
+      if (committed !== undefined && committed.record.version > (registry.get(name)?.version ?? 0))
+        await registry.publish(committed.record);
+    try {
+      this.#copies = await root.listAppCopies();
+    } catch (error) {
+      if (isInformed()) await reporter.reportOutage(errorMessage(error));
+      throw error;
+    }
+    for (const name of new Set([...this.#copies.map(({ app }) => app), ...apps.all().map(([app]) => app)]))
+      await this.#look(name);
+    if (!isInformed()) return;
+    try {
+      await names.update();
+    } finally {
+      await reporter.report(this.#copies);
+    }
+    const placed = this.#copies.filter(({ mode }) => mode !== "fenced");
+    const isChanging = apps.all().some(([, { change, departure }]) => (change ?? departure) !== undefined);
+    const isStarting = placed.some(({ app }) => reporter.get(app)?.state === "starting");
+    onPlaced(placed.length > 0);
+    if (placed.length > 0 || isChanging)
+      this.#poll.set(isStarting && !isChanging ? STARTING_POLL_MS : POLL_MS);
+  }
+
+  /** Slow work runs in the background, so that one app does not hold up the others. */
+  async #look(name: string): Promise<void> {
+    const { apps, isInformed, logger, rollBackIfOver, root } = this.#components;
+    const copy = this.#copies.find(({ app }) => app === name);
+    const local = apps.get(name);
+    if (copy?.mode === "active" && (apps.isBusy(name) || isHeld(local)) && this.#isOverruled(name))
+      await root.setAppMode({ app: name, copy: copy.copy, mode: "fenced" });
+    if (apps.isBusy(name)) return;
+    const isDue = copy !== undefined && !isHeld(local) && this.#dueMode(copy) !== undefined;
+    if (!isDue && !(isInformed() && (local.change ?? local.departure) !== undefined)) return;
+    void apps
+      .exclusively(name, async () => {
+        const wasRolledBack = isInformed() && (await rollBackIfOver(name));
+        if (isDue || wasRolledBack) await this.adjust(name);
+        return wasRolledBack || (isDue && !this.#components.reporter.failures.has(name));
+      })
+      .then((hasChanged) => this.#poll.set(hasChanged ? 0 : STARTING_POLL_MS))
+      .catch((error: unknown) =>
+        logger.warn(
+          { app: name, reason: apps.maskOf(name)(errorMessage(error)) },
+          "Could not roll back an app",
+        ),
+      );
+  }
+
+  /** Whether a record has taken the app from this node since the running change was signed. */
+  #isOverruled(name: string): boolean {
+    const { apps, nodes, registry } = this.#components;
+    const { change, committed } = apps.get(name);
+    const record = registry.get(name);
+    const signed = (change ?? committed)?.record.version ?? 0;
+    return record !== undefined && record.version > signed && copyOn(record, nodes.self) === undefined;
+  }
+
+  /** The mode that a copy has to be put in now; undefined if nothing is to be done. */
+  #dueMode({ app, containers, copy, installation, isGateOpen, mode }: CopyStatus): AppMode | undefined {
+    const { apps, clock, isInformed, nodes, registry, reporter } = this.#components;
+    const record = registry.get(app);
+    // Without a verified record, nobody has decided anything.
+    if (record === undefined) return undefined;
+    if (copyOn(record, nodes.self) !== copy) {
+      const { current, fenced } = apps.get(app);
+      return mode !== "fenced" || (current !== undefined && fenced === undefined) ? "fenced" : undefined;
+    }
+    if (record.state === "stopped") return mode === "stopped" ? undefined : "stopped";
+    if (installation === null || !isInformed()) return undefined;
+    const mayStart = clock.monotonic() >= (this.#startAfter.get(app) ?? 0);
+    if (reporter.failures.has(app)) return mayStart ? "active" : undefined;
+    if (mode !== "active" || !isGateOpen || containers.length === 0) return "active";
+    return mayStart && !containers.some(({ state }) => state === "running") ? "active" : undefined;
+  }
+
+  async #start(name: string): Promise<void> {
+    const { apps, names, tasks } = this.#components;
+    if (apps.get(name).fenced !== undefined) await apps.update(name, { fenced: undefined });
+    // An app without its name is better than none. The next pass reports the failure.
+    await names.update().catch(() => undefined);
+    await tasks.run({ kind: "up", app: name, waitSeconds: 0 });
+    this.noteStarted(name);
+  }
+
+  async #fence({ app, copy, mode }: CopyStatus): Promise<void> {
+    const { apps, events, nodes, now, registry, root, tasks } = this.#components;
+    const isDeleted = registry.get(app)?.state === "deleted";
+    await root.setAppMode({ app, copy, mode: "fenced" });
+    await tasks.cancelBackups(app);
+    // That frees its images. A moved app may still be handed back.
+    if (isDeleted) await tasks.run({ kind: "remove", app, deleteData: false });
+    if (apps.get(app).current === undefined) return;
+    await apps.update(app, { fenced: { copy, at: new Date(now()).toISOString(), isDeleted } });
+    if (isDeleted) events.emit("apps.app.deleted", { node: nodes.self, data: { app } });
+    else if (mode !== "held") events.emit("apps.app.fenced", { node: nodes.self, data: { app } });
+  }
+}

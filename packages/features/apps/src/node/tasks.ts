@@ -1,0 +1,61 @@
+import type { AppsComponents } from "../components.ts";
+import type { TaskResult } from "../root/index.ts";
+import { performTask, type TaskOptions } from "../root/task-client.ts";
+import type { TaskKind, TaskOf } from "../root/task-context.ts";
+
+type Components = Pick<AppsComponents, "clock" | "logger" | "newId" | "root">;
+
+/** Runs root tasks, and knows which are running. */
+export class Tasks {
+  readonly #components: Components;
+  readonly #stopped = new AbortController();
+  /** By id. */
+  readonly #running = new Map<string, { readonly kind: TaskKind; readonly app: string | undefined }>();
+
+  constructor(components: Components) {
+    this.#components = components;
+  }
+
+  /** Ends all waiting. The tasks go on. */
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  /**
+   * @param options.signal cancels the task
+   * @throws MeshError whose message may contain the app's secrets
+   */
+  async run<Kind extends TaskKind>(
+    task: TaskOf<Kind> & { readonly kind: Kind },
+    options: TaskOptions = {},
+  ): Promise<TaskResult<Kind>> {
+    const signal = AbortSignal.any([this.#stopped.signal, ...(options.signal ? [options.signal] : [])]);
+    signal.throwIfAborted();
+    const id = this.#components.newId();
+    this.#running.set(id, { kind: task.kind, app: "app" in task ? task.app : undefined });
+    try {
+      return await performTask<Kind>(this.#components, id, task, { ...options, signal });
+    } catch (error) {
+      // The app's next task waits for this one, so nobody else has to.
+      if (options.signal?.aborted === true) void this.#cancel(id);
+      throw error;
+    } finally {
+      this.#running.delete(id);
+    }
+  }
+
+  isRunning(app: string): boolean {
+    return [...this.#running.values()].some((task) => task.app === app);
+  }
+
+  /** An app runs one task at a time, so a change would otherwise leave it stopped for as long as a backup takes. */
+  async cancelBackups(app: string): Promise<void> {
+    for (const [id, task] of this.#running)
+      if (task.app === app && (task.kind === "backup" || task.kind === "trial")) await this.#cancel(id);
+  }
+
+  async #cancel(id: string): Promise<void> {
+    const { logger, root } = this.#components;
+    await root.cancelAppTask(id).catch((error: unknown) => logger.info({ error }, "Could not cancel a task"));
+  }
+}

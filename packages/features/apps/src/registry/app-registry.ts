@@ -1,0 +1,111 @@
+import { SealedMap } from "@pi-controller/feature/sealed-map";
+import type { Signer } from "@pi-controller/feature/signing";
+import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
+import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { AppsContext } from "../context.ts";
+import { deleteApp } from "../contract/index.ts";
+import { hostsOf } from "../names/hosts.ts";
+import { type AppRecord, appDigest, appRecordSchema, appsCollection } from "../records.ts";
+import { makeStateDirectory, stateFile } from "../state-files.ts";
+
+export type AppDraft = Omit<AppRecord, "signature" | "version">;
+
+/** The newest record of each app that this node has verified. */
+export class AppRegistry implements Service {
+  readonly name = "app records";
+  readonly records: VersionedCollection<AppRecord>;
+  readonly #context: AppsContext;
+  readonly #file: SealedMap<AppRecord>;
+  readonly #changes: Emitter<void>;
+  #hosts: readonly string[] = [];
+  /** The highest version signed here. An operation's records are signed long before they are published. */
+  #lastSigned = 0;
+
+  constructor(context: AppsContext) {
+    this.#context = context;
+    this.#changes = new Emitter((error) => context.logger.error({ error }, "A listener for apps failed"));
+    this.#file = new SealedMap(context, { path: stateFile(context, "records"), schema: appRecordSchema });
+    this.records = new VersionedCollection(context, {
+      kind: "app",
+      collection: appsCollection,
+      copy: { all: () => this.all(), get: (name) => this.get(name), put: (_, record) => this.#store(record) },
+      digestOf: appDigest,
+      keyOf: ({ name }) => name,
+      rightsOf: ({ name, state }) => ({
+        anyOf: [
+          { verb: "create", resource: "apps" },
+          { verb: state === "deleted" ? "delete" : "update", resource: "apps", name },
+        ],
+      }),
+      describe: ({ name, state }) => `App ${name} (${state})`,
+      isDeletion: ({ state }) => state === "deleted",
+      removerOf:
+        ({ name }) =>
+        (call) =>
+          context.calls.call(deleteApp, { name }, call),
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#file.load();
+    this.#hosts = this.all().flatMap(hostsOf);
+    await this.records.start();
+  }
+
+  stop(): Promise<void> {
+    return this.records.stop();
+  }
+
+  /** Includes deleted apps. */
+  all(): readonly AppRecord[] {
+    return this.#file.all().map(([, record]) => record);
+  }
+
+  get(name: string): AppRecord | undefined {
+    return this.#file.get(name);
+  }
+
+  /** @throws MeshError NOT_FOUND, also for a deleted app */
+  require(name: string): AppRecord {
+    const record = this.get(name);
+    if (record === undefined || record.state === "deleted")
+      throw new MeshError("NOT_FOUND", `App ${name} not found`);
+    return record;
+  }
+
+  /** The host names of all apps. */
+  hosts(): readonly string[] {
+    return this.#hosts;
+  }
+
+  observe(listener: () => void): Unsubscribe {
+    return this.#changes.on(listener);
+  }
+
+  /**
+   * Signs an app's next record without storing it. Versions follow the time, so that a later decision also outranks the
+   * unpublished records of a failed operation.
+   *
+   * @throws MeshError PERMISSION_DENIED
+   */
+  sign(draft: AppDraft, signer: Signer): Promise<AppRecord> {
+    const nowMs = Math.floor(this.#context.now());
+    this.#lastSigned = Math.max(this.records.nextVersion(draft.name), nowMs, this.#lastSigned + 1);
+    return this.records.sign({ ...draft, version: this.#lastSigned }, signer);
+  }
+
+  /** Stores a record that the user or a signed step has given, and publishes it, unless a newer one is known. */
+  async publish(record: AppRecord): Promise<void> {
+    await this.records.adopt();
+    await this.records.keep(record);
+    if (this.get(record.name)?.version === record.version) await this.records.publish(record.name);
+  }
+
+  async #store(record: AppRecord): Promise<void> {
+    makeStateDirectory(this.#context);
+    await this.#file.set(record.name, record);
+    this.#hosts = this.all().flatMap(hostsOf);
+    this.#changes.emit();
+  }
+}

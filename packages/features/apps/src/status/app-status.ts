@@ -1,0 +1,124 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { labelMatcher } from "@pi-controller/roster";
+import type { NodeId } from "@pi-controller/schema";
+import { backupsIn, repositoriesOf } from "../backup/backup-requests.ts";
+import type { AppsComponents } from "../components.ts";
+import type { AppSummary, AppView } from "../contract/index.ts";
+import { runningOperation } from "../deploy/app-operations.ts";
+import { urlsOf } from "../names/hosts.ts";
+import { worstOf } from "../node/app-health.ts";
+import { readInstance } from "../node-procedures.ts";
+import { type AppRecord, type InstanceReport, instanceReportsCollection } from "../records.ts";
+
+type Instance = AppView["instances"][number];
+
+const UNMEASURED = { restarts: null, cpuPercent: null, memoryBytes: null };
+
+/** Describes apps from their records and their nodes' reports. */
+export class AppStatus {
+  readonly #components: AppsComponents;
+
+  constructor(components: AppsComponents) {
+    this.#components = components;
+  }
+
+  list(): AppSummary[] {
+    return this.#components.registry
+      .all()
+      .filter(({ state }) => state !== "deleted")
+      .map((record) => this.#summaryOf(record, this.#instancesOf(record)));
+  }
+
+  /** Asks the app's nodes for CPU and memory. @throws MeshError NOT_FOUND */
+  async get(name: string, call: CallContext): Promise<AppView> {
+    const { calls, nodes, registry } = this.#components;
+    const record = registry.require(name);
+    const measure = async (instance: Instance): Promise<Instance> => {
+      const { node, state } = instance;
+      if (!nodes.isAlive(node) || state === "pending") return instance;
+      const live = await calls.call(readInstance, { node, name }, call).catch(() => instance);
+      return { ...live, node, problem: live.problem ?? (live.state === state ? instance.problem : null) };
+    };
+    return this.viewOf(record, await Promise.all(this.#instancesOf(record).map(measure)));
+  }
+
+  viewOf(record: AppRecord, instances: Instance[] = this.#instancesOf(record)): AppView {
+    const { backup, labels, name, revision } = record;
+    return {
+      ...this.#summaryOf(record, instances),
+      revision: revision.number,
+      labels,
+      web: revision.web,
+      isCertified: revision.isCertified,
+      backup,
+      operation: runningOperation(this.#components, name)?.id ?? null,
+      instances,
+    };
+  }
+
+  #summaryOf(record: AppRecord, instances: readonly Instance[]): AppSummary {
+    const { nodes } = this.#components;
+    const { name } = record;
+    const worst = worstOf(instances);
+    const serving = record.instances
+      .filter(({ node }) => nodes.isAlive(node))
+      .flatMap(({ node }) => this.#reportOf(record, node)?.proxyPort ?? []);
+    return {
+      name,
+      kind: "compose",
+      state: worst?.state ?? "unknown",
+      problem: worst?.problem ?? instances.find(({ problem }) => problem !== null)?.problem ?? null,
+      nodes: record.instances.map(({ node }) => node),
+      clusters: [],
+      urls: urlsOf(record, serving[0] ?? null),
+      hasNewerImage: instances.some(({ services }) => services.some(({ hasNewerImage }) => hasNewerImage)),
+      backedUpAt: backupsIn(repositoriesOf(this.#components, name))[0]?.at ?? null,
+    };
+  }
+
+  #instancesOf(record: AppRecord): Instance[] {
+    const { nodes, roster } = this.#components;
+    const { instances, labels, name } = record;
+    const labelled = labels === null ? [] : roster.all().filter(labelMatcher(labels));
+    const waiting = labelled
+      .filter(({ id }) => nodes.all().includes(id) && !instances.some(({ node }) => node === id))
+      .map(({ id }): Instance => {
+        const problem = `${nodes.nameOf(id)} has the labels, but not the app. Run: pictl apps up --name ${name}`;
+        return { node: id, state: "pending", problem, services: [] };
+      });
+    return [...instances.map(({ node }) => this.#instanceOn(record, node)), ...waiting];
+  }
+
+  #instanceOn(record: AppRecord, node: NodeId): Instance {
+    const { nodes } = this.#components;
+    const report = this.#reportOf(record, node);
+    const services = report?.services.map((service) => ({ ...service, ...UNMEASURED })) ?? [];
+    if (!nodes.isAlive(node)) {
+      const what = nodes.all().includes(node)
+        ? `${nodes.nameOf(node)} is down`
+        : "Its node has left the mesh";
+      return { node, state: "unknown", problem: what, services };
+    }
+    const isChanging = runningOperation(this.#components, record.name) !== undefined;
+    if (report === undefined) {
+      const problem = `${nodes.nameOf(node)} does not have the app. Deploy or restore it there`;
+      return {
+        node,
+        state: isChanging ? "starting" : "pending",
+        problem: isChanging ? null : problem,
+        services,
+      };
+    }
+    const { backupProblem, problem, revision, state } = report;
+    const isBehind = revision !== record.revision.number && !isChanging;
+    const behind = `${nodes.nameOf(node)} runs revision ${revision}. Deploy the app again to settle that`;
+    const backup = backupProblem && `The last backup failed: ${backupProblem}`.slice(0, 1_024);
+    return { node, state, problem: problem ?? backup ?? (isBehind ? behind : null), services };
+  }
+
+  /** A report about an earlier copy does not count. */
+  #reportOf({ instances, name }: AppRecord, node: NodeId): InstanceReport | undefined {
+    const report = this.#components.documents.node(node).collection(instanceReportsCollection).get(name);
+    return instances.some((each) => each.node === node && each.copy === report?.copy) ? report : undefined;
+  }
+}

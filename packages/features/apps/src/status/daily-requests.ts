@@ -1,0 +1,129 @@
+import type { OperationView } from "@pi-controller/operations";
+import type { CallContext } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { AppsComponents } from "../components.ts";
+import {
+  type AppView,
+  type getAppFiles,
+  inspectAppNode,
+  type openAppShell,
+  type readAppLogs,
+  type restartApp,
+} from "../contract/index.ts";
+import { liveNodesOf, requireAlive, requireIdle, step } from "../deploy/app-operations.ts";
+import { readFilesHere, readLogsHere, restartHere } from "../node-procedures.ts";
+import type { AppStatus } from "./app-status.ts";
+
+/** Everyday requests, which change no files or data. */
+export class DailyRequests {
+  readonly #components: AppsComponents;
+  readonly #status: AppStatus;
+
+  constructor(components: AppsComponents, status: AppStatus) {
+    this.#components = components;
+    this.#status = status;
+  }
+
+  /** The app's nodes follow when they get the record, even if they are down now. */
+  async setState(name: string, state: "running" | "stopped", call: CallContext): Promise<AppView> {
+    const { registry } = this.#components;
+    const record = registry.require(name);
+    requireIdle(this.#components, name);
+    if (record.state !== state) await registry.publish(await registry.sign({ ...record, state }, call));
+    return this.#status.viewOf(registry.require(name));
+  }
+
+  async restart(
+    { name, node: chosen, service }: z.infer<typeof restartApp.input>,
+    call: CallContext,
+  ): Promise<null> {
+    const { calls, registry } = this.#components;
+    const record = registry.require(name);
+    if (record.state === "stopped")
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `App ${name} is stopped. Start it with: pictl apps start ${name}`,
+      );
+    for (const node of liveNodesOf(this.#components, record, chosen))
+      await calls.call(restartHere, { node, name, service }, call);
+    return null;
+  }
+
+  async files(name: string, call: CallContext): Promise<z.infer<typeof getAppFiles.output>> {
+    const { calls, registry } = this.#components;
+    const [node] = liveNodesOf(this.#components, registry.require(name));
+    return calls.call(readFilesHere, { node, name }, call);
+  }
+
+  /** The cursor has the time of the last line from each instance, because their clocks differ. */
+  async logs(
+    input: z.infer<typeof readAppLogs.input>,
+    call: CallContext,
+  ): Promise<z.infer<typeof readAppLogs.output>> {
+    const { calls, registry } = this.#components;
+    const { cursor = "", limit, name, node: chosen, service, since } = input;
+    const record = registry.require(name);
+    const times = cursor.split(",");
+    if (times.some((time) => time !== "" && !timestampSchema.safeParse(time).success))
+      throw fieldError("Invalid request", "cursor", "must be the cursor of an earlier response");
+    const alive = liveNodesOf(this.#components, record, chosen);
+    const asked = record.instances.map(({ node }) => node).filter((node) => (chosen ?? node) === node);
+    const answers = await Promise.allSettled(
+      asked.map((node, index) =>
+        calls.call(
+          readLogsHere,
+          { node, name, service, since, after: times[index] || undefined, limit },
+          call,
+        ),
+      ),
+    );
+    const pages = answers.map((answer) => (answer.status === "fulfilled" ? answer.value : undefined));
+    const failure = answers[asked.indexOf(alive[0])];
+    if (pages.every((page) => page === undefined) && failure?.status === "rejected") throw failure.reason;
+    const items = pages
+      .flatMap((page) => page?.items ?? [])
+      .toSorted((one, other) => one.at.localeCompare(other.at));
+    return {
+      items: items.slice(-limit),
+      cursor: pages.map((page, index) => page?.last ?? times[index] ?? "").join(","),
+      unreachable: asked.filter((_, index) => pages[index] === undefined),
+    };
+  }
+
+  /** Without a service, it takes the one that the app's name leads to, or else the first. */
+  async shell(
+    { name, node: chosen, service, ...terminal }: z.infer<typeof openAppShell.input>,
+    call: CallContext,
+  ): Promise<z.infer<typeof openAppShell.output>> {
+    const { ports, registry } = this.#components;
+    const record = registry.require(name);
+    const [node] = liveNodesOf(this.#components, record, chosen);
+    const services = this.#status.viewOf(record).instances.find((each) => each.node === node)?.services ?? [];
+    const inside = service ?? record.revision.web?.service ?? services[0]?.name;
+    if (inside === undefined)
+      throw new MeshError("FAILED_PRECONDITION", `App ${name} has no running service`);
+    return ports.terminals.openInContainer({ ...terminal, node, app: name, service: inside }, call);
+  }
+
+  async setUp(node: NodeId, call: CallContext): Promise<OperationView> {
+    const { calls, nodes, operations } = this.#components;
+    requireAlive(this.#components, node);
+    const { isAllowed, problem } = await calls.call(inspectAppNode, { node }, call);
+    if (!isAllowed)
+      throw new MeshError("FAILED_PRECONDITION", problem ?? "The node's owner has not allowed apps");
+    const install = step(node, "apps.setup", {}, "Install Docker, Compose, Caddy and restic");
+    return operations.start(
+      {
+        kind: "apps.setup",
+        title: `Set ${nodes.nameOf(node)} up for apps`,
+        subject: { type: "node", id: node },
+        steps: [{ ...install, id: "setup", after: [] }],
+        remarks: [],
+        access: { verb: "create", resource: "apps" },
+        onFailure: "keep",
+      },
+      call,
+    );
+  }
+}

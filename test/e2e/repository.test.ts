@@ -113,6 +113,18 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       expect(await mainPid(other)).toBe(before);
     });
 
+    it("has an install script that allows apps, and finishes even if Docker cannot be installed", async () => {
+      const permission = () => readFileSync(other.path("/etc/pi-controller/apps.yaml"), "utf8");
+      // Only our own repository is left, which has no Docker.
+      await other.run(["rm", "/etc/apt/sources.list"]);
+      const { code, stdout, stderr } = await script(other, "--allow-apps");
+      expect(code, stdout + stderr).toBe(0);
+      expect(stderr).toContain("To try again: sudo pi-controller allow-apps");
+      expect(permission()).toContain("allow-apps: true");
+      await other.run(["sudo", "pi-controller", "allow-apps", "--off"]);
+      expect(permission()).toContain("allow-apps: false");
+    });
+
     it("has an install script that joins a mesh with a join token, also from a folder", async () => {
       await pi.run(["apt-get", "purge", "--yes", "pi-controller"]);
       const ask = askOver(pi, other, 8081);

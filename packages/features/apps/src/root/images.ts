@@ -1,4 +1,5 @@
 // Fetches images, and remembers them so that no others are ever pruned.
+import { isDeepStrictEqual } from "node:util";
 import { listFolder, type RootAccess, runChecked, type SourceFile } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { docker, inspect, list } from "./docker.ts";
@@ -6,7 +7,7 @@ import { addDockerManifest } from "./image-archive.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { requireAllowed } from "./permission.ts";
 import { APPS_FOLDER, IMAGES_FOLDER } from "./places.ts";
-import { pinnedName } from "./registries/image-name.ts";
+import { parseImageName, pinnedName } from "./registries/image-name.ts";
 import type { LocalImage } from "./results.ts";
 import { listInstallations } from "./state.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
@@ -20,6 +21,7 @@ const ARCHIVE = `${IMAGES_FOLDER}/upload.tar`;
 
 interface ImageDescription {
   readonly Id: string;
+  readonly RepoTags: readonly string[] | null;
   readonly RepoDigests: readonly string[] | null;
   readonly Os: string;
   readonly Architecture: string;
@@ -29,6 +31,8 @@ interface ImageDescription {
 interface FetchedImage {
   /** Null once an installation has used it. */
   readonly fetchedAtMs: number | null;
+  /** The names under which it was fetched. */
+  readonly references: readonly string[];
 }
 
 export async function describeImage(
@@ -114,9 +118,11 @@ async function remember(
   if (image === undefined)
     throw new MeshError("ABORTED", `Image ${reference} was removed right after it arrived`);
   const path = `${IMAGES_FOLDER}/${image.id}`;
-  if (!before.includes(image.id) || (await access.exists(path))) {
+  const known = await readJson<FetchedImage>(access, path);
+  if (!before.includes(image.id) || known !== undefined) {
+    const references = [...new Set([...(known?.references ?? []), reference])];
     await createImagesFolder(access);
-    await writeJson(access, path, { fetchedAtMs } satisfies FetchedImage);
+    await writeJson(access, path, { fetchedAtMs, references } satisfies FetchedImage);
   }
   return image;
 }
@@ -134,16 +140,32 @@ export async function pruneImages({ access, clock }: TaskContext): Promise<strin
   for (const id of await listFolder(access, IMAGES_FOLDER)) {
     const path = `${IMAGES_FOLDER}/${id}`;
     if (!/^sha256:[0-9a-f]{64}$/.test(id)) continue;
-    const fetchedAtMs = (await readJson<FetchedImage>(access, path))?.fetchedAtMs ?? null;
+    const { fetchedAtMs = null, references = [] } = (await readJson<FetchedImage>(access, path)) ?? {};
     if (used.includes(id)) {
-      if (fetchedAtMs !== null) await writeJson(access, path, { fetchedAtMs: null } satisfies FetchedImage);
+      if (fetchedAtMs !== null)
+        await writeJson(access, path, { fetchedAtMs: null, references } satisfies FetchedImage);
     } else if (fetchedAtMs === null || Math.abs(clock.now() - fetchedAtMs) >= UNUSED_GRACE_MS) {
-      // Docker refuses if a container uses it, or somebody has given it another name.
-      await access.run("docker", ["image", "rm", id], { timeoutMs: LOAD_TIMEOUT_MS });
+      if (await isWantedByOthers(access, id, references)) continue;
+      // Without force, Docker keeps an image that has several names.
+      await access.run("docker", ["image", "rm", "--force", id], { timeoutMs: LOAD_TIMEOUT_MS });
       if ((await describeImage(access, id)) !== undefined) continue;
       await access.remove(path);
       removed.push(id);
     }
   }
   return removed;
+}
+
+/** Whether a container uses an image, or somebody has given it a name of their own. */
+async function isWantedByOthers(
+  access: RootAccess,
+  id: string,
+  references: readonly string[],
+): Promise<boolean> {
+  const image = await describeImage(access, id);
+  if (image === undefined) return false;
+  const isOurs = (tag: string): boolean =>
+    references.some((reference) => isDeepStrictEqual(parseImageName(reference), parseImageName(tag)));
+  if (!(image.RepoTags ?? []).every(isOurs)) return true;
+  return (await docker(access, ["container", "ls", "--all", "--quiet", `--filter=ancestor=${id}`])) !== "";
 }

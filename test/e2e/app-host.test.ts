@@ -10,8 +10,8 @@ import { type AppsClient, appActions } from "@pi-controller/apps/root";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import { systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { AppTask } from "../../packages/features/apps/src/root/inputs.ts";
 import { performTask } from "../../packages/features/apps/src/root/task-client.ts";
-import type { TaskKind, TaskOf } from "../../packages/features/apps/src/root/task-context.ts";
 import { offerSchema } from "../../packages/features/apps/src/transfer/transfers.ts";
 import { repackImages } from "../../packages/features/images/src/archive/repack.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
@@ -73,8 +73,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
   });
 
   const root = (): AppsClient => helperClient(appActions, { socket: machine.path(HELPER_SOCKET) });
-  const perform = <Kind extends TaskKind>(task: TaskOf<Kind> & { readonly kind: Kind }) =>
-    performTask<Kind>({ clock, root: root() }, newId(), task);
+  const perform = <Task extends AppTask>(task: Task) => performTask({ clock, root: root() }, newId(), task);
   const shell = (script: string) => machine.run(["sh", "-ec", script]);
   const page = () => shell("curl --silent --fail http://127.0.0.1:20080/");
   const running = () => shell("docker ps --format '{{.Names}}' | sort");

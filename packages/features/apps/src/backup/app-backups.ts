@@ -6,9 +6,8 @@ import { MeshError, type NodeId, nodeIdSchema, timestampSchema, ulidSchema } fro
 import * as z from "zod";
 import { type Bundle, bundleDigest, bundleSchema, type Pins, pinsSchema } from "../bundle.ts";
 import { type AppRecord, appRecordSchema, MAX_LISTED_BACKUPS, repositoryReportSchema } from "../records.ts";
-import type { RepositoryAccess } from "../root/inputs.ts";
+import type { AppTask, RepositoryAccess } from "../root/inputs.ts";
 import type { SavedApp } from "../root/snapshots.ts";
-import type { TaskKind, TaskOf } from "../root/task-context.ts";
 import type { TaskResult } from "../root/task-runner.ts";
 import { type Offer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
 import { isTrialDue } from "./due.ts";
@@ -39,10 +38,10 @@ export interface AppBackupsComponents {
     close(keeper: NodeId, input: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>>;
   };
   /** Runs a root task under a new id until it ends, and cancels it if the signal aborts. */
-  readonly runTask: <Kind extends TaskKind>(
-    task: TaskOf<Kind> & { readonly kind: Kind },
+  readonly runTask: <Task extends AppTask>(
+    task: Task,
     signal: AbortSignal,
-  ) => Promise<TaskResult<Kind>>;
+  ) => Promise<TaskResult<Task["kind"]>>;
   /** The bundle of the record's revision, and the images that it runs. */
   readonly bundleOf: (record: AppRecord) => Promise<Bundle & { readonly pins?: Pins }>;
   /** The signed record to save, if this node runs another revision than the newest record names. */

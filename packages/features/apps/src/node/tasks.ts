@@ -1,7 +1,6 @@
 import type { AppsComponents } from "../components.ts";
-import type { TaskResult } from "../root/index.ts";
+import type { AppTask, TaskResult } from "../root/index.ts";
 import { performTask, type TaskOptions } from "../root/task-client.ts";
-import type { TaskKind, TaskOf } from "../root/task-context.ts";
 
 type Components = Pick<AppsComponents, "clock" | "logger" | "newId" | "root">;
 
@@ -10,7 +9,7 @@ export class Tasks {
   readonly #components: Components;
   readonly #stopped = new AbortController();
   /** By id. */
-  readonly #running = new Map<string, { readonly kind: TaskKind; readonly app: string | undefined }>();
+  readonly #running = new Map<string, { readonly kind: AppTask["kind"]; readonly app: string | undefined }>();
 
   constructor(components: Components) {
     this.#components = components;
@@ -25,16 +24,13 @@ export class Tasks {
    * @param options.signal cancels the task
    * @throws MeshError whose message may contain the app's secrets
    */
-  async run<Kind extends TaskKind>(
-    task: TaskOf<Kind> & { readonly kind: Kind },
-    options: TaskOptions = {},
-  ): Promise<TaskResult<Kind>> {
+  async run<Task extends AppTask>(task: Task, options: TaskOptions = {}): Promise<TaskResult<Task["kind"]>> {
     const signal = AbortSignal.any([this.#stopped.signal, ...(options.signal ? [options.signal] : [])]);
     signal.throwIfAborted();
     const id = this.#components.newId();
     this.#running.set(id, { kind: task.kind, app: "app" in task ? task.app : undefined });
     try {
-      return await performTask<Kind>(this.#components, id, task, { ...options, signal });
+      return await performTask(this.#components, id, task, { ...options, signal });
     } catch (error) {
       // The app's next task waits for this one, so nobody else has to.
       if (options.signal?.aborted === true) void this.#cancel(id);

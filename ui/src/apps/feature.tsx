@@ -18,7 +18,7 @@ const NodeAppsPanel = lazyPage(
 export const feature: UiFeature = {
   page: {
     title: "Apps",
-    manual: "guides/apps",
+    manual: "guides/compose",
     group: "compute",
     order: 32,
     needs: [

@@ -10,7 +10,7 @@ export function requireAccepted(plans: readonly NodePlan[], nameOf: (node: strin
     own.map(({ message }) => (plans.length > 1 ? `${nameOf(node)}: ${message}` : message)),
   );
   if (refusals.length > 0)
-    throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"), { manual: "guides/apps" });
+    throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"), { manual: "reference/compose#the-plan" });
 }
 
 /** @throws MeshError FAILED_PRECONDITION if the app writes to places that neither a move nor a backup copies */

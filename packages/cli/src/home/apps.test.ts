@@ -122,7 +122,7 @@ it("changes a setting without the files", async () => {
   expect(await apply("apps: [{name: wiki, backup-every: 6h, backupNode: pi-a}]")).toContain(
     "  backupNode: pi-b -> pi-a\n  backupEveryHours: 24 -> 6\n",
   );
-  expect(state.writes).toEqual([{ name: "wiki", backup: { keeper: PI_A, everyHours: 6 } }]);
+  expect(state.writes).toEqual([{ name: "wiki", backup: { keeper: PI_A, everyHours: 6 }, saveData: true }]);
 });
 
 it("refuses to deploy without a secret file that the app has", async () => {

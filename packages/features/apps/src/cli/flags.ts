@@ -42,6 +42,9 @@ export const planFlags = {
 
 export const upFlags = {
   ...planFlags,
+  "no-save-data": {
+    help: "Do not copy the data first; a rollback then brings back only the files and images",
+  },
   "dry-run": { help: "Show the plan, and change nothing" },
   yes: { ...yes, help: "Deploy without showing the plan or asking anything" },
   "no-wait": noWait,

@@ -2,6 +2,7 @@ import { type Completions, command, type FeatureCli, SAMPLE_ULID } from "@pi-con
 import {
   backUpApp,
   deleteApp,
+  deleteAppBackups,
   discardAppData,
   inspectAppNode,
   listApps,
@@ -105,6 +106,7 @@ export const cli: FeatureCli = {
           ? `Return ${name} to its previous revision, with its current data.\n`
           : `Return ${name} to its previous revision, and to the data that it had then. The current data is set aside.\n`,
     }),
+    command(deleteAppBackups, { ...SLOW_CALL, example: `wiki ${SAMPLE_ULID}` }),
     command(discardAppData, {
       ...SLOW_CALL,
       example: `kitchen ${SAMPLE_ULID}`,

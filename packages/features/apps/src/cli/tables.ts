@@ -118,7 +118,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Revision", of: ({ revision }) => revision },
       { title: "Size", of: ({ bytes }) => formatDiskBytes(bytes) },
       { title: "Trial restore", of: ({ testedAt }) => testedAt },
-      { title: "Repository", isWide: true, of: ({ repository }) => repository },
+      { title: "Repository", of: ({ repository }) => repository },
     ],
     emptyText: "The app has no backups yet",
   }),

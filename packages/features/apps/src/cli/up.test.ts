@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import type { AppPlan, NodePlan } from "../contract/index.ts";
 import { type FakeCliOptions, fakeCli, folderWith, KITCHEN, PORCH } from "../testing/cli.ts";
@@ -173,12 +173,31 @@ describe("pictl apps up", () => {
 
   it("sends only the given settings if there is a name and no file", async () => {
     const { inputOf, run } = setUp({ exists: true });
-    await run("up", "--name", "wiki", "--backup-every", "2d", "--web", "none", "--no-profiles", "-y");
-    expect(inputOf("apps.up")).toEqual({ name: "wiki", backup: { everyHours: 48 }, web: null, profiles: [] });
+    await run(
+      "up",
+      "--name",
+      "wiki",
+      "--backup-every",
+      "2d",
+      "--web",
+      "none",
+      "--no-profiles",
+      "--no-save-data",
+      "-y",
+    );
+    expect(inputOf("apps.up")).toEqual({
+      name: "wiki",
+      backup: { everyHours: 48 },
+      web: null,
+      profiles: [],
+      saveData: false,
+    });
   });
 
   it("asks for the files if the name is unknown", async () => {
-    const answers = { "apps.up": () => Promise.reject(new MeshError("NOT_FOUND", "There is no app wiki.")) };
+    const answers = {
+      "apps.up": () => Promise.reject(fieldError("Invalid app", "files", "a Compose file is needed")),
+    };
     await expect(setUp({ answers }).run("up", "--name", "wiki", "-y")).rejects.toThrow(
       "apps up . --name wiki",
     );

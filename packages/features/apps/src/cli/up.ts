@@ -60,8 +60,9 @@ async function run(
       if (values.yes !== true || values["dry-run"] === true) return await planFirst(request, session);
       return await deployUnasked(request, session);
     } catch (error) {
-      if (!(error instanceof MeshError && error.code === "NOT_FOUND") || request.files !== undefined)
-        throw error;
+      if (!(error instanceof MeshError) || request.files !== undefined) throw error;
+      const lacksFiles = error.details.fields?.some(({ field }) => field === "files") === true;
+      if (error.code !== "NOT_FOUND" && !lacksFiles) throw error;
       const advice = `To deploy a new app, give its file or folder: pictl apps up . --name ${request.name}`;
       throw new MeshError(error.code, `${error.message}\n${advice}`, { ...error.details, cause: error });
     }
@@ -109,7 +110,8 @@ async function deployUnasked(request: AppRequest, session: Session): Promise<num
 async function deploy(request: Deployment, isSelfSigned: boolean, session: Session): Promise<number> {
   const { mesh, terminal, values } = session;
   const { name } = request;
-  const started = await mesh.call(deployApp, request, SLOW_CALL).catch(rethrowWithAdvice);
+  const input = values["no-save-data"] === true ? { ...request, saveData: false } : request;
+  const started = await mesh.call(deployApp, input, SLOW_CALL).catch(rethrowWithAdvice);
   if (values.yes === true)
     for (const remark of started.remarks) terminal.note(`Note: ${plainText(remark)}\n`);
   const waits = values["no-wait"] !== true;

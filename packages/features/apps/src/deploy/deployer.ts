@@ -92,10 +92,9 @@ export class Deployer {
       call,
     );
     const title = `Deploy app ${name}`;
-    return this.#rollOut(
-      { kind: "apps.up", title, record, bundle, nodes: chosen, saveData, remarks: view.remarks },
-      call,
-    );
+    // A caller that asked for no plan sees only these.
+    const remarks = [...new Set([...view.nodes.flatMap((plan) => plan.remarks), ...view.remarks])];
+    return this.#rollOut({ kind: "apps.up", title, record, bundle, nodes: chosen, saveData, remarks }, call);
   }
 
   async certify({ name, password }: Input<typeof certifyApp>, call: CallContext): Promise<OperationView> {

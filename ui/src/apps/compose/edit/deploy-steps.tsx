@@ -10,6 +10,7 @@ import { filledIn } from "../../../forms/filled-in.ts";
 import { Form } from "../../../forms/form.tsx";
 import { StartedOperation } from "../../../operations/operation-panel.tsx";
 import { usePolled } from "../../../session/use-polled.ts";
+import { SaveDataChoice } from "../confirmations.tsx";
 import { AppLinks, useComposeChanges, WAITS_FOR_DOCKER } from "../parts.tsx";
 import { composeAppPath } from "../paths.ts";
 import { PlanView } from "./plan-view.tsx";
@@ -26,11 +27,16 @@ export function Review({ request, plan, isNew, onStarted, onBack }: ReviewProper
   const client = useClient();
   const { canUnseal } = usePrincipal();
   const [password, setPassword] = useState("");
+  const [saveData, setSaveData] = useState(true);
   // Free memory changes, and the app must not go to another node than the plan has shown.
   const node = isNew && request.labels === undefined ? plan.nodes[0]?.node : undefined;
   const deploy = async () =>
     onStarted(
-      await client.call(deployApp, { ...request, ...filledIn({ node, password }) }, WAITS_FOR_DOCKER),
+      await client.call(
+        deployApp,
+        { ...request, saveData, ...filledIn({ node, password }) },
+        WAITS_FOR_DOCKER,
+      ),
     );
   return (
     <Panel title={`Plan for ${plan.name}`} label="Plan">
@@ -43,10 +49,10 @@ export function Review({ request, plan, isNew, onStarted, onBack }: ReviewProper
           secondary={<Button text="Back" onClick={onBack} />}
         >
           {!isNew && (
-            <p>
-              The app stops briefly while its data is saved. If it does not become healthy, the change is
-              rolled back.
-            </p>
+            <>
+              <p>The app stops briefly. If it does not become healthy, the change is rolled back.</p>
+              <SaveDataChoice value={saveData} onChange={setSaveData} />
+            </>
           )}
           {plan.needsPassword && (
             <p>

@@ -12,7 +12,7 @@ import { useState } from "preact/hooks";
 import { useClient } from "../../../context.ts";
 import { Checkbox } from "../../../forms/fields.tsx";
 import { FormDialog, PasswordDialog } from "../../../forms/form.tsx";
-import { NameConfirmation } from "../confirmations.tsx";
+import { NameConfirmation, SaveDataChoice } from "../confirmations.tsx";
 import { WAITS_FOR_DOCKER } from "../parts.tsx";
 import { MoveDialog, RestoreDialog } from "./relocation-dialogs.tsx";
 
@@ -63,20 +63,7 @@ export function AppDialogs({ app, dialog: { backup, kind }, onChange, onStarted,
         </FormDialog>
       );
     case "update":
-      return (
-        <FormDialog
-          {...started}
-          title={`Update ${name}?`}
-          action="Update app"
-          busyText="Starting…"
-          onSubmit={() => client.call(updateApp, { name }, WAITS_FOR_DOCKER)}
-        >
-          <p>
-            It gets the newest images of its tags. Its data is saved first, and the update is rolled back if
-            the app does not become healthy.
-          </p>
-        </FormDialog>
-      );
+      return <UpdateDialog name={name} {...started} />;
     case "certify":
       return (
         <PasswordDialog
@@ -107,6 +94,23 @@ interface NamedProperties {
   readonly name: string;
   readonly onDone: (operation: OperationView) => void;
   readonly onClose: () => void;
+}
+
+function UpdateDialog({ name, ...dialog }: NamedProperties) {
+  const client = useClient();
+  const [saveData, setSaveData] = useState(true);
+  return (
+    <FormDialog
+      {...dialog}
+      title={`Update ${name}?`}
+      action="Update app"
+      busyText="Starting…"
+      onSubmit={() => client.call(updateApp, { name, saveData }, WAITS_FOR_DOCKER)}
+    >
+      <p>It gets the newest images of its tags. If it does not become healthy, the update is rolled back.</p>
+      <SaveDataChoice value={saveData} onChange={setSaveData} />
+    </FormDialog>
+  );
 }
 
 function UndoDialog({ name, ...dialog }: NamedProperties) {

@@ -17,6 +17,7 @@ import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import {
   type Effect,
+  kindsThatNeedDocker,
   type Scene,
   type Send,
   type SignedKind,
@@ -61,7 +62,7 @@ beforeAll(async () => {
 
 it("has an entry in support/signed-kinds.ts for every declared kind", async () => {
   const declared = (await clientOf(office).call(listSignatures, {})).kinds;
-  expect(Object.keys(signedKinds).sort()).toEqual(declared.toSorted());
+  expect([...Object.keys(signedKinds), ...kindsThatNeedDocker].sort()).toEqual(declared.toSorted());
 });
 
 it("lists a second admin's record of each kind", { timeout: 5 * PATIENCE_MS }, async () => {

@@ -82,6 +82,9 @@ functions:
     provision_config: { container_image: "hello:1.0", port: 8080 }
 `;
 
+/** Only a node with Docker can make these. Their feature's own tests cover a lapsed signature. */
+export const kindsThatNeedDocker: readonly string[] = ["app"];
+
 /** Records are made, and restored, in this order. */
 export const signedKinds: Readonly<Record<string, SignedKind>> = {
   flag: {

@@ -1,6 +1,6 @@
 // The one place that knows all features, and connects them to each other.
 import { securityProcedures, usersBackupPart } from "@pi-controller/access";
-import { type AppsPorts, appsFeature } from "@pi-controller/apps";
+import { type AppsFeature, type AppsPorts, appsFeature } from "@pi-controller/apps";
 import { firewallPorts } from "@pi-controller/apps/firewall-ports";
 import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
@@ -84,6 +84,12 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     pins: jobPinsPorts(member, pins.local),
     signAsUser: (...args) => security.signAsUser(...args),
   });
+  const { apps, deployments, images } = createApps(member, context, {
+    backups: backups.storage,
+    clusters,
+    pins,
+    terminals: jobs.terminals,
+  });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -94,25 +100,27 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
     interfacesFeature(context(manifests.machine), pins.local),
-    createDoctor(member, context),
+    createDoctor(member, context, apps),
     releases,
     clusters,
     workloadsFeature(context(manifests.workloads), clusters.access),
     createKubernetes(member, context, { clusters, meshPins: pins.remote, ownPins: pins.local }),
     backups,
-    provisioningFeature(context(manifests.provisioning), {
-      clusters: clusterMembership(member.procedures),
-      enrolment: security.enrolment,
-      apiUrls: member.apiUrls,
-      certificate: () => security.certificates.served().leaf,
-    }),
+    createProvisioning(member, context),
     createUpgrades(member, context),
     power,
     clusterLocks,
     locks,
     jobs,
-    ...createApps(member, context, { backups: backups.storage, clusters, pins, terminals: jobs.terminals }),
-    ...createHomeFeatures(member, context, { jobs, pins: pins.local, downtimeOf: power.downtimeOf }),
+    images,
+    deployments,
+    apps,
+    ...createHomeFeatures(member, context, {
+      jobs,
+      pins: pins.local,
+      downtimeOf: power.downtimeOf,
+      appProblems: apps.oversight.problems,
+    }),
     address,
     flags,
     topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
@@ -123,13 +131,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       addressPeers: () => address.peers(),
       apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort),
     }),
-    nodesFeature({
-      ...context(manifests.roster),
-      nodes: member.nodes,
-      events: member.eventLog,
-      wear: member.wear,
-      activityOf: power.activityOf,
-    }),
+    createNodes(member, context, power),
     createSecurity(member),
     signaturesFeature(context(manifests.signatures), {
       sources: () => features.flatMap(({ signedRecords = [] }) => signedRecords),
@@ -141,6 +143,30 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
 function createTimeZone({ procedures }: Member, context: Context): MemberFeature {
   return timeZoneFeature(context(manifests.roster), {
     zonedItems: async (call) => (await import("./member/zoned-items.ts")).zonedItems(procedures, call),
+  });
+}
+
+function createProvisioning(member: Member, context: Context): MemberFeature {
+  const { security } = member;
+  return provisioningFeature(context(manifests.provisioning), {
+    clusters: clusterMembership(member.procedures),
+    enrolment: security.enrolment,
+    apiUrls: member.apiUrls,
+    certificate: () => security.certificates.served().leaf,
+  });
+}
+
+function createNodes(
+  member: Member,
+  context: Context,
+  power: ReturnType<typeof powerFeature>,
+): MemberFeature {
+  return nodesFeature({
+    ...context(manifests.roster),
+    nodes: member.nodes,
+    events: member.eventLog,
+    wear: member.wear,
+    activityOf: power.activityOf,
   });
 }
 
@@ -189,13 +215,16 @@ function createApps(
     pins,
     ...ports
   }: { readonly clusters: Clusters; readonly pins: PinsFeature } & Pick<AppsPorts, "backups" | "terminals">,
-): readonly MemberFeature[] {
+): { readonly apps: AppsFeature; readonly deployments: MemberFeature; readonly images: MemberFeature } {
   const images = imagesFeature(
     context(manifests.images),
     {
       isInCluster: (node) => clusters.maintenance.clusterOf(node) !== undefined,
       ownNode: clusters.ownNode,
-      imageUsers: () => deployments.imageUsers(),
+      imageUsers: async () => [
+        ...(await deployments.imageUsers()),
+        ...apps.oversight.images().map(({ app, image }) => ({ image, deployment: `${app} (Compose app)` })),
+      ],
     },
     { spoolDirectory: member.config.dataDir },
   );
@@ -212,23 +241,24 @@ function createApps(
     ownNode: clusters.ownNode,
   });
   const appsContext = context(manifests.apps);
-  const apps = appsFeature(
+  const apps: AppsFeature = appsFeature(
     appsContext,
     {
       ...ports,
       names: async () => (await import("./member/app-names.ts")).appNamesPort(member),
       images: images.archives,
-      clusters: { listApps: deployments.listApps, reserved: clusters.reserved },
+      clusters: { listApps: deployments.listApps, hosts: deployments.hosts, reserved: clusters.reserved },
     },
     { transferPort: appsContext.settings.appsTransferPort },
   );
-  return [images, deployments, apps];
+  return { apps, deployments, images };
 }
 
-function createDoctor(member: Member, context: Context): MemberFeature {
+function createDoctor(member: Member, context: Context, { oversight }: AppsFeature): MemberFeature {
   const machine = context(manifests.machine);
   return doctorFeature(machine, {
     setup: peerSetup(member.config),
+    apps: oversight.diagnose,
     ports: () => [member.ports().port, member.ports().meshPort],
     async pins(call) {
       const { reservedPins } = await import("./doctor/reserved-pins.ts");

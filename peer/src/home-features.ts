@@ -29,6 +29,7 @@ export interface HomePorts {
     readonly triggers: RulesPorts["jobs"] & RuleSignaturesPorts["jobs"];
   };
   readonly pins: PinsFeature["local"];
+  readonly appProblems: AlertsPorts["appProblems"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
 }
 
@@ -36,7 +37,7 @@ export interface HomePorts {
 export function createHomeFeatures(
   member: Member,
   context: Context,
-  { downtimeOf, pins, jobs }: HomePorts,
+  { appProblems, downtimeOf, pins, jobs }: HomePorts,
 ): readonly MemberFeature[] {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const devicesContext = context(manifests.devices);
@@ -56,6 +57,7 @@ export function createHomeFeatures(
   });
   const alerts = alertsFeature(context(manifests.alerts), {
     devices: devices.directory,
+    appProblems,
     downtimeOf,
     observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
   });

@@ -52,6 +52,7 @@ export function createFeatures({ contextOf, eventLog, node }: PeerParts, board: 
     delivery: () => transport,
     devices: devices.directory,
     downtimeOf: () => undefined,
+    appProblems: () => [],
     observeEvents: (listener) => eventLog.observe(({ event }) => listener(event)),
   });
   for (const method of METHODS) context.network.handle(method, (request) => alerting.answer(method, request));

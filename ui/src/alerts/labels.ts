@@ -28,7 +28,7 @@ export const topicLabels: Readonly<Record<Topic, string>> = {
   temperature: "Overheating",
   disks: "Full or worn disk",
   backups: "Failed backup",
-  jobs: "Failed job",
+  jobs: "Failed job or app",
   stops: "Emergency stop",
   sensors: "Failed sensor or device",
   rules: "Alerts from rules",

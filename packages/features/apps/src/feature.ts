@@ -12,6 +12,7 @@ import type { AppNode } from "./node/app-node.ts";
 import type { KeeperService } from "./node/keeper-service.ts";
 import * as here from "./node-procedures.ts";
 import type { AppsPorts } from "./ports.ts";
+import { type AppOversight, appOversight } from "./problems/app-oversight.ts";
 import { copyOn, repositoriesCollection } from "./records.ts";
 import { AppRegistry } from "./registry/app-registry.ts";
 import { appsBackupPart } from "./registry/backup-part.ts";
@@ -20,6 +21,10 @@ import { appActions } from "./root/index.ts";
 import { BACKUPS_FOLDER } from "./root/places.ts";
 import { stateFile } from "./state-files.ts";
 import { QUESTIONS, type StepName, stepInputs } from "./step-inputs.ts";
+
+export interface AppsFeature extends Feature {
+  readonly oversight: AppOversight;
+}
 
 interface Parts {
   /** Takes users' requests, on any node. */
@@ -31,7 +36,7 @@ interface Parts {
 }
 
 /** Runs Compose apps. Everything but the signed records is imported on first use. */
-export function appsFeature(context: AppsContext, ports: AppsPorts, options: AppsOptions): Feature {
+export function appsFeature(context: AppsContext, ports: AppsPorts, options: AppsOptions): AppsFeature {
   const registry = new AppRegistry(context);
   const components: AppsComponents = { ...context, ports, registry, root: context.rootClient(appActions) };
   const startedMs = context.clock.monotonic();
@@ -53,6 +58,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     actions: stepActions(parts),
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
+    oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
     services: [registry, keeper, node, requests, loadOnDemand(components, parts)],
   };

@@ -1,3 +1,3 @@
 export type { AppsOptions } from "./components.ts";
-export { appsFeature } from "./feature.ts";
+export { type AppsFeature, appsFeature } from "./feature.ts";
 export type { AppsPorts } from "./ports.ts";

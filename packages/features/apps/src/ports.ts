@@ -73,6 +73,8 @@ export interface BackupsPort {
 export interface ClustersPort {
   /** The apps in clusters that the caller may see. */
   listApps(call: CallContext): Promise<readonly AppSummary[]>;
+  /** By host name, the deployment that has it. */
+  hosts(): Promise<ReadonlyMap<string, string>>;
   /** What this node's cluster uses. Traefik's ports are forwarded, so no listening socket reveals them. */
   reserved(): { readonly tcpPorts: readonly number[]; readonly networks: readonly string[] };
 }

@@ -16,6 +16,8 @@ import { createSignedRegistry } from "./registry/signed-registry.ts";
 export interface DeploymentsFeature extends Feature {
   /** The images that deployments run, or may roll back to. */
   readonly imageUsers: () => Promise<ImageUser[]>;
+  /** By host name, the deployment that has it. */
+  readonly hosts: () => Promise<ReadonlyMap<string, string>>;
   /** The deployments for the list of all apps; none for a caller who may not list deployments. */
   readonly listApps: (call: CallContext) => Promise<ClusterApp[]>;
 }
@@ -89,6 +91,16 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     ],
     backupParts: [registryBackupPart(registry)],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
+    async hosts() {
+      const all = registry.isEmpty() ? [] : (await store.load()).all();
+      return new Map(
+        all.flatMap(({ name, revisions }) =>
+          (revisions.at(-1)?.request.functions ?? []).flatMap(({ host }) =>
+            host === undefined ? [] : [[host, name] as const],
+          ),
+        ),
+      );
+    },
     async listApps({ requester }) {
       if (registry.isEmpty() || requester.refusal({ verb: "list", resource: "deployments" }) !== undefined)
         return [];

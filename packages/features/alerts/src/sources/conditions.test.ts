@@ -165,3 +165,32 @@ it("reports a node that booted from an old copy of its SD card", async () => {
     { alerts: [{ title: "b booted from an old copy of its SD card" }] },
   ]);
 });
+
+it("reports a crashing app once across a restart, and then its recovery", async () => {
+  const mesh = await meshWithChannel("ab");
+  const node = mesh.pi("b");
+  const app = { name: "wiki", backup: null, certificate: null };
+  const crashing = { isCrashing: true, reason: "web exited with code 1" };
+  for (const health of [crashing, undefined, crashing, null]) {
+    node.apps = [{ ...app, health }];
+    mesh.crash(node.name);
+    await mesh.start(node.name);
+    await mesh.minutes(7);
+  }
+  expect(mesh.receiver.titles).toEqual([
+    ["The app wiki on b keeps crashing"],
+    ["The app wiki on b is healthy again"],
+  ]);
+  expect(mesh.receiver.received[0]?.text).toContain(crashing.reason);
+});
+
+it("reports an app's overdue backup and its expiring certificate", async () => {
+  const mesh = await meshWithChannel("a");
+  const backup = { hasFailed: false, reason: "It has no backup yet." };
+  mesh.pi("a").apps = [{ name: "wiki", health: null, backup, certificate: "It expires soon" }];
+  await mesh.minutes(2);
+  expect(mesh.receiver.titles.flat().sort()).toEqual([
+    "The app wiki on a needs a new certificate",
+    "The backup of the app wiki on a is overdue",
+  ]);
+});

@@ -21,7 +21,7 @@ export interface Condition {
 
 export interface ConditionSources
   extends Pick<AlertsContext, "clock" | "nodes" | "roster">,
-    Pick<AlertsPorts, "devices"> {
+    Pick<AlertsPorts, "appProblems" | "devices"> {
   readonly alarms: Readonly<Alarms>;
   readonly sensorWarnings: SensorWarnings;
 }
@@ -34,7 +34,7 @@ const DIPS_WITHIN_MS = 10 * 60_000;
 
 /** Each node judges its own hardware and devices, so nothing has to be streamed to the holders. */
 export function ownConditions(sources: ConditionSources): readonly Condition[] {
-  return [...machineConditions(sources), ...deviceConditions(sources)];
+  return [...machineConditions(sources), ...deviceConditions(sources), ...appConditions(sources)];
 }
 
 function machineConditions({ alarms, clock, nodes, roster }: ConditionSources): Condition[] {
@@ -113,5 +113,42 @@ function deviceConditions({ devices, nodes, sensorWarnings }: ConditionSources):
     };
     if (kind === "cover") return [failed, stuck];
     return kind === "sensor" ? [failed, unreliable] : [failed];
+  });
+}
+
+/** Apps have no topic of their own: release ca314f6b would refuse a channel that has it, and existing channels would lack it. */
+function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
+  const isBad = (problem: unknown) => (problem === undefined ? undefined : problem !== null);
+  return appProblems().flatMap(({ backup, certificate, health, name }): Condition[] => {
+    const app = `app ${name} on ${nodes.nameOf(nodes.self)}`;
+    return [
+      {
+        key: `app ${name}`,
+        topic: "jobs",
+        severity: "warning",
+        isBad: isBad(health),
+        title: `The ${app} ${health?.isCrashing ? "keeps crashing" : "is unhealthy"}`,
+        text: health?.reason ?? "",
+        recoveryTitle: `The ${app} is healthy again`,
+      },
+      {
+        key: `app backup ${name}`,
+        topic: "backups",
+        severity: "warning",
+        isBad: isBad(backup),
+        title: `The backup of the ${app} ${backup?.hasFailed ? "failed" : "is overdue"}`,
+        text: backup?.reason ?? "",
+        recoveryTitle: `The ${app} is being backed up again`,
+      },
+      {
+        key: `app certificate ${name}`,
+        topic: "jobs",
+        severity: "warning",
+        isBad: isBad(certificate),
+        title: `The ${app} needs a new certificate`,
+        text: certificate ?? "",
+        recoveryTitle: `The ${app} no longer needs a new certificate`,
+      },
+    ];
   });
 }

@@ -82,6 +82,15 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
   ["rules.rule.suspended", stopped("rule", "was suspended")],
   ["rules.rule.failed", stopped("rule", "has stopped working")],
   [
+    "apps.app.rolled-back",
+    ({ field, node }) => ({
+      topic: "jobs",
+      severity: "warning",
+      title: `The app ${field("app")} on ${node} was rolled back`,
+      text: field("reason"),
+    }),
+  ],
+  [
     "storage.card.outdated",
     ({ node }) => ({
       topic: "disks",

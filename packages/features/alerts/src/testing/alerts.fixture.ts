@@ -10,7 +10,7 @@ import { type ChannelEntry, channelEntrySchema } from "../channels/channel-file.
 import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import type { Alarms, SealedFile } from "../ports.ts";
+import type { Alarms, AppProblems, SealedFile } from "../ports.ts";
 import { type SavedState, savedStateSchema } from "../queue/alert-state.ts";
 import type { Message } from "../queue/message.ts";
 import { DeliveryError, type Receipt } from "../queue/transport.ts";
@@ -51,6 +51,7 @@ export class Pi {
   readonly listeners = new Set<(event: MeshEvent) => void>();
   /** The latest that was started. */
   alerting!: Alerting;
+  apps: readonly AppProblems[] = [];
   downtime: "restart" | "shutdown" | undefined;
   hasInternet = true;
   /** Replaces its answers to other nodes. */
@@ -99,6 +100,7 @@ function alertsOn(
       list: () => [...pi.devices].map(([name, state]) => deviceOf(name, pi.id, state)),
       stateOf: (name) => pi.devices.get(name) ?? { status: "unknown", values: {} },
     },
+    appProblems: () => pi.apps,
     downtimeOf: (id) => pis.get(id)?.downtime,
     observeEvents(listener) {
       pi.listeners.add(listener);

@@ -51,7 +51,7 @@ export class AppPlanner {
     const domain =
       request.domain === undefined ? (running?.revision.domain ?? null) : (request.domain?.host ?? null);
     const named = { name, state: "running", revision: { web, domain } } as const;
-    const refusals = hostRefusals(named, registry.all(), this.#names).map((message) => ({
+    const refusals = hostRefusals(named, registry.all(), await this.#takenNames()).map((message) => ({
       cause: "name" as const,
       message,
     }));
@@ -73,6 +73,17 @@ export class AppPlanner {
       ],
     };
     return { view, bundle, domain, candidates, running };
+  }
+
+  /** The names of nodes, and the hosts of apps in clusters. */
+  async #takenNames(): Promise<Pick<NamesPort, "refusalOf">> {
+    const deployments = await this.#components.ports.clusters.hosts();
+    return {
+      refusalOf: (host) =>
+        deployments.has(host)
+          ? `Deployment ${deployments.get(host)} already has ${host}`
+          : this.#names.refusalOf(host),
+    };
   }
 
   #candidatesFor(request: AppRequest, record: AppRecord | undefined): Candidates {

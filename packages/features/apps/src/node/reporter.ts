@@ -101,6 +101,7 @@ export class Reporter {
       proxyPort: ports?.https ?? null,
       redirectPort: ports?.http ?? null,
       backupProblem: this.#components.registry.get(app)?.backup === null ? null : show(backupProblem),
+      ...(current && { certificateProblem: show(this.#expiryOf(app)) }),
     };
   }
 
@@ -122,12 +123,15 @@ export class Reporter {
   }
 
   #warningOf(app: string): string | undefined {
+    const { current } = this.#components.apps.get(app);
+    if (current === undefined) return "This node has lost the app's files. Deploy them again";
+    return this.#names.served.problems.get(app) ?? this.#expiryOf(app);
+  }
+
+  #expiryOf(app: string): string | undefined {
     const { apps, now } = this.#components;
     const { current } = apps.get(app);
-    if (current === undefined) return "This node has lost the app's files. Deploy them again";
-    const [host, domain] = [current.record.revision.domain, current.bundle.domain];
-    const expiry =
-      host === null || domain === null ? undefined : expiryWarning(host, domain.certificate, now());
-    return this.#names.served.problems.get(app) ?? expiry;
+    const [host, domain] = [current?.record.revision.domain, current?.bundle.domain];
+    return host && domain ? expiryWarning(host, domain.certificate, now()) : undefined;
   }
 }

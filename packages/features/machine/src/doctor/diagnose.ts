@@ -56,14 +56,24 @@ const FOR_SIMULATED_BOARDS: readonly Examination[] = [
   checkIdentity,
 ];
 
-/** Runs all checks at once. Never rejects: a check that cannot be made is reported as skipped, with the reason. */
-export async function diagnose(machine: ExaminedMachine): Promise<Diagnosis> {
+/**
+ * Runs all checks at once. Never rejects: a check that cannot be made is reported as skipped, with the reason.
+ *
+ * @param checkApps resolves to undefined if there is nothing to check
+ */
+export async function diagnose(
+  machine: ExaminedMachine,
+  checkApps?: () => Promise<Finding | undefined>,
+): Promise<Diagnosis> {
   const { kernel, model, operatingSystem, simulated } = machine.board;
+  const checkingApps = checkApps?.().catch(notChecked);
   const checks = await Promise.all(
     Object.entries(examinations).map(async ([name, examination]) =>
       checkOf(name, await run(examination, machine), places.get(examination) ?? "reference/doctor"),
     ),
   );
+  const apps = await checkingApps;
+  if (apps !== undefined) checks.push(checkOf("Apps", apps, "reference/doctor"));
   return { version: machine.peer.version, model, operatingSystem, kernel, simulated, checks };
 }
 
@@ -74,6 +84,10 @@ async function run(examination: Examination, machine: ExaminedMachine): Promise<
   try {
     return await examination(machine);
   } catch (error) {
-    return skipped(`Could not be checked: ${error instanceof Error ? error.message : String(error)}`);
+    return notChecked(error);
   }
+}
+
+function notChecked(error: unknown): Finding {
+  return skipped(`Could not be checked: ${error instanceof Error ? error.message : String(error)}`);
 }

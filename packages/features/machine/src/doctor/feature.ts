@@ -4,6 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { diagnoseNode, testPins } from "../contract/index.ts";
 import { machineActions } from "../root/index.ts";
 import type { PeerSetup } from "./examine.ts";
+import type { Finding } from "./finding.ts";
 import type { TestPins } from "./jumper-test.ts";
 
 export interface DoctorPorts {
@@ -12,12 +13,14 @@ export interface DoctorPorts {
   readonly ports: () => readonly number[];
   /** This node's pins, reserved on behalf of the caller. */
   readonly pins: (context: CallContext) => Promise<TestPins>;
+  /** Checks Compose apps and their programs; undefined on a node that does not allow apps. */
+  readonly apps: () => Promise<Finding | undefined>;
 }
 
 /** Checks a node. The checks are loaded on first use. */
 export function doctorFeature(
   { clock, hasRoot, isSimulated, nodes, rootClient, roster }: FeatureContext,
-  { pins, ports, setup }: DoctorPorts,
+  { apps, pins, ports, setup }: DoctorPorts,
 ): Feature {
   const procedures = [
     implement(diagnoseNode, async () => {
@@ -35,7 +38,7 @@ export function doctorFeature(
         ports: ports(),
         user: undefined,
       });
-      return diagnose(machine);
+      return diagnose(machine, apps);
     }),
     implement(testPins, async (jumper, context) => {
       const { jumperTest } = await import("./jumper-test.ts");

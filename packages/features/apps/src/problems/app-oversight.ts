@@ -1,0 +1,56 @@
+// What other features ask about apps. The code behind it is imported only where there are apps, or where they are allowed.
+import { localAccess } from "@pi-controller/hosts";
+import type { AppsComponents } from "../components.ts";
+import { instanceReportsCollection } from "../records.ts";
+import type { AppsFinding } from "./doctor-check.ts";
+import type { AppProblems, OwnProblems } from "./own-problems.ts";
+
+export interface AppOversight {
+  /** For alerts. Empty until the first call has loaded its code. */
+  readonly problems: () => readonly AppProblems[];
+  /** For the doctor; undefined on a node that does not allow apps. @throws MeshError if the root helper fails */
+  readonly diagnose: () => Promise<AppsFinding | undefined>;
+  /** The images that apps run, as their Compose files name them. */
+  readonly images: () => { readonly app: string; readonly image: string }[];
+}
+
+export function appOversight(components: AppsComponents): AppOversight {
+  const { documents, logger, nodes, registry, root } = components;
+  const ownReports = () => documents.own.collection(instanceReportsCollection);
+  let loading: Promise<void> | undefined;
+  let own: OwnProblems | undefined;
+  async function load(): Promise<void> {
+    const { OwnProblems } = await import("./own-problems.ts");
+    own = new OwnProblems({ ...components, records: () => registry.all() });
+  }
+  return {
+    problems() {
+      if (ownReports().all().length === 0) return [];
+      loading ??= load().catch((error: unknown) => logger.error({ error }, "Could not load apps' alerts"));
+      return own?.list() ?? [];
+    },
+    async diagnose() {
+      const { allowsApps } = await import("@pi-controller/hosts/app-permission");
+      if (components.isSimulated || !(await allowsApps(localAccess()))) return undefined;
+      const { appsFinding } = await import("./doctor-check.ts");
+      const reports = registry.all().flatMap(({ name }) => {
+        const report = ownReports().get(name);
+        return report === undefined ? [] : [[name, report] as const];
+      });
+      return appsFinding(await root.inspectAppNode({ images: [], paths: [] }), new Map(reports));
+    },
+    images: () =>
+      registry
+        .all()
+        .filter(({ state }) => state !== "deleted")
+        .flatMap(({ instances, name }) =>
+          instances
+            .filter(({ node }) => nodes.all().includes(node))
+            .flatMap(
+              ({ node }) =>
+                documents.node(node).collection(instanceReportsCollection).get(name)?.services ?? [],
+            )
+            .map(({ image }) => ({ app: name, image })),
+        ),
+  };
+}

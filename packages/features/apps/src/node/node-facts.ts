@@ -6,7 +6,7 @@ import type { NodeComponents } from "./components.ts";
 
 /** Turns the helper's inspection into what a plan for an app needs. @param proxy the ports that the proxy would give up */
 export function factsOf(
-  { nodes, ports }: Pick<NodeComponents, "nodes" | "ports">,
+  { apiUrl, nodes, ports }: Pick<NodeComponents, "apiUrl" | "nodes" | "ports">,
   app: string,
   inspection: NodeInspection,
   proxy: ProxyPorts | null,
@@ -17,6 +17,11 @@ export function factsOf(
   const forwarded = cluster.tcpPorts.map(
     (port): UsedPort => ({ address: "", port, protocol: "tcp", app: null, holder: "the cluster" }),
   );
+  const pagePort = Number(new URL(apiUrl()).port);
+  // The socket's program is only "node".
+  const used = usedPortsOf(inspection, proxy).map((each) =>
+    each.port === pagePort && each.holder === "node" ? { ...each, holder: "Pi-Controller's own page" } : each,
+  );
   return {
     id: nodes.self,
     name: nodes.nameOf(nodes.self),
@@ -26,7 +31,7 @@ export function factsOf(
     freeDiskBytes,
     addresses: Object.values(lastingInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
     routes: [...routes, ...cluster.networks],
-    ports: [...usedPortsOf(inspection, proxy), ...forwarded],
+    ports: [...used, ...forwarded],
     paths: existingPaths,
     containers,
     networks,

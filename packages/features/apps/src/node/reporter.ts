@@ -75,7 +75,12 @@ export class Reporter {
   }
 
   #describe(status: CopyStatus): InstanceReport {
-    const { app, containers, copy } = status;
+    const { app, copy, installation } = status;
+    // The proxy's way in is not one of the user's ports.
+    const containers = status.containers.map((container) => ({
+      ...container,
+      ports: container.ports.filter(({ published }) => published !== installation?.web?.loopbackPort),
+    }));
     const { current, outdated = [] } = this.#components.apps.get(app);
     const mask = this.#components.apps.maskOf(app);
     const show = (text: string | null | undefined): string | null =>

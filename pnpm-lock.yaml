@@ -1121,12 +1121,18 @@ importers:
       '@pi-controller/hardware':
         specifier: workspace:*
         version: link:../../core/hardware
+      '@pi-controller/hosts':
+        specifier: workspace:*
+        version: link:../../core/hosts
       '@pi-controller/kube':
         specifier: workspace:*
         version: link:../../core/kube
       '@pi-controller/mesh':
         specifier: workspace:*
         version: link:../../core/mesh
+      '@pi-controller/operations':
+        specifier: workspace:*
+        version: link:../../core/operations
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures

@@ -113,8 +113,9 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     locks,
     jobs,
     images,
-    deployments,
+    // Deployments stop before apps, because their backups use the apps' repositories.
     apps,
+    deployments,
     ...createHomeFeatures(member, context, {
       jobs,
       pins: pins.local,
@@ -239,6 +240,11 @@ function createApps(
     nodeKubeconfig: () => member.host.k3s.nodeKubeconfig(),
     clusters: clusters.access,
     ownNode: clusters.ownNode,
+    repositories: {
+      backupsOf: (name) => apps.clusterData.backupsOf(name),
+      nodeOfTarget: (target) => apps.clusterData.nodeOfTarget(target),
+      load: () => apps.clusterData.load(),
+    },
   });
   const appsContext = context(manifests.apps);
   const apps: AppsFeature = appsFeature(
@@ -247,7 +253,12 @@ function createApps(
       ...ports,
       names: async () => (await import("./member/app-names.ts")).appNamesPort(member),
       images: images.archives,
-      clusters: { listApps: deployments.listApps, hosts: deployments.hosts, reserved: clusters.reserved },
+      clusters: {
+        listApps: deployments.listApps,
+        hosts: deployments.hosts,
+        reserved: clusters.reserved,
+        backupGrantFor: deployments.backupGrantFor,
+      },
     },
     { transferPort: appsContext.settings.appsTransferPort },
   );

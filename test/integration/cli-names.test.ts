@@ -90,7 +90,7 @@ describe("every command", () => {
         .filter(({ flag, type }) => flag !== "correlation-id" && firstType(type).kind === "text")
         .map(({ flag }) => `${command.name} ${flag}`),
     );
-    // A new cluster's id is its name, and apps' data, overruled revisions, signatures and terminals have no names. A chat is Telegram's.
+    // A new cluster's id is its name, and apps' data and backups, overruled revisions, signatures and terminals have no names. A chat is Telegram's.
     expect(plain.toSorted()).toEqual([
       "alerts.create-channel chat-id",
       "alerts.update-channel chat-id",
@@ -98,6 +98,7 @@ describe("every command", () => {
       "apps.restore backup",
       "clusters.create id",
       "deployments.export overruled-id",
+      "deployments.restore-data backup",
       "deployments.undo overruled-id",
       "signatures.delete id",
       "terminals.close id",

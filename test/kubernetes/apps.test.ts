@@ -8,6 +8,7 @@ import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 import { describeAppsPage } from "./describe-apps-page.ts";
 import { describeCalls } from "./describe-calls.ts";
+import { describeDataBackups } from "./describe-data-backups.ts";
 import { describeRollouts } from "./describe-rollouts.ts";
 import { describeVolumes } from "./describe-volumes.ts";
 
@@ -142,4 +143,5 @@ describe.skipIf(skip)("apps on two clusters", () => {
 
   describeRollouts(() => clusters);
   describeVolumes(() => clusters);
+  describeDataBackups(() => clusters);
 });

@@ -43,7 +43,7 @@ export function describeVolumes(clusters: () => TwoClusters): void {
   describe("an app with a volume and a host", () => {
     beforeAll(async () => {
       const archive = join(cleanup.temporaryDirectory(), `${NAME}.tar`);
-      await writeProgramImage(archive, { reference: IMAGE, files: {}, command: SERVE });
+      await writeProgramImage(archive, { reference: IMAGE, files: { "data/.keep": "" }, command: SERVE });
       await clusters().machines[0].copy(archive, `/root/${NAME}.tar`);
       await clusters().pictl("images", "upload", `/root/${NAME}.tar`);
       await apply("a", { clusters: ["edge"] });

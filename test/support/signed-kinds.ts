@@ -211,6 +211,10 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: persists,
     about: /hello/,
   },
+  "deployment-backup-policy": {
+    make: ({ send }) => send("PUT", "deployments/hello/backup-policy", { keep: 3 }),
+    whenLapsed: persists,
+  },
   "deployment-deletion": {
     async make(scene) {
       await deploy(scene, "gone");

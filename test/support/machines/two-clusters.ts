@@ -35,7 +35,11 @@ export async function startTwoClusters(cleanup: Cleanup): Promise<TwoClusters> {
 }
 
 /** K3s provisions a directory on the pod's node for each claim. These clusters have no provisioner, so they get a fixed stock. */
-async function addVolumes(mesh: MachineMesh, admin: ClusterAdmin, nodes: readonly string[]): Promise<void> {
+export async function addVolumes(
+  mesh: MachineMesh,
+  admin: ClusterAdmin,
+  nodes: readonly string[],
+): Promise<void> {
   const numbers = Array.from({ length: VOLUMES_PER_NODE }, (_, index) => index);
   for (const node of nodes) {
     await mesh.machine(node).run(["mkdir", "--parents", "--mode=0777", ...numbers.map(volumePath)]);
@@ -54,7 +58,7 @@ async function addVolumes(mesh: MachineMesh, admin: ClusterAdmin, nodes: readonl
 }
 
 function volumePath(number: number): string {
-  return `/var/lib/rancher/volumes/${number}`;
+  return `/var/lib/rancher/k3s/storage/${number}`;
 }
 
 function volume(node: string, number: number): object {

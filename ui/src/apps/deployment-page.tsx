@@ -10,6 +10,7 @@ import { useMay } from "../context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { ActivityPanel } from "./activity-panel.tsx";
 import { CallPanel } from "./call-panel.tsx";
+import { DataBackupsPanel } from "./data-backups-panel.tsx";
 import { DeleteDeploymentDialog } from "./delete-deployment-dialog.tsx";
 import { UpdateDialog } from "./deploy-dialog.tsx";
 import { DeploymentBadge, useAppChanges } from "./parts.tsx";
@@ -81,6 +82,7 @@ function Details({
         {may("create", "calls", id) && <CallPanel deployment={deployment} />}
       </div>
       <VolumesPanel deployment={deployment} />
+      {revision !== null && <DataBackupsPanel id={id} />}
       {revision !== null && <ScalingPanel units={status.units} />}
       {plan !== null && (
         <Panel title="Plan" manual="reference/deployment-plans">

@@ -23,7 +23,7 @@ export function VolumesPanel({ deployment: { functions, status } }: { readonly d
       />
       <p class="muted">
         {nodes.size > 0 && `The files are on ${[...nodes].join(" and ")}. `}
-        Volumes are neither replicated nor backed up.
+        Volumes are not replicated.
       </p>
     </Panel>
   );

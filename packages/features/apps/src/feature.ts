@@ -5,6 +5,9 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type StepAction, stepAction } from "@pi-controller/operations";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, Reconciler, type Service } from "@pi-controller/runtime";
+import type { ClusterDataService } from "./cluster-data/cluster-data-service.ts";
+import type { ClusterDataPort } from "./cluster-data/port.ts";
+import { storedBackups } from "./cluster-data/stored-backups.ts";
 import type { AppsComponents, AppsOptions } from "./components.ts";
 import type { AppsContext } from "./context.ts";
 import * as api from "./contract/index.ts";
@@ -24,6 +27,7 @@ import { QUESTIONS, type StepName, stepInputs } from "./step-inputs.ts";
 
 export interface AppsFeature extends Feature {
   readonly oversight: AppOversight;
+  readonly clusterData: ClusterDataPort;
 }
 
 interface Parts {
@@ -33,6 +37,8 @@ interface Parts {
   readonly node: LazyService<AppNode>;
   /** Stores other nodes' backups. */
   readonly keeper: LazyService<KeeperService>;
+  /** Backs up the data of apps in clusters. */
+  readonly clusterData: LazyService<ClusterDataService>;
 }
 
 /** Runs Compose apps. Everything but the signed records is imported on first use. */
@@ -52,15 +58,24 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     const { createRequests } = await import("./requests.ts");
     return createRequests(components, await ports.names());
   });
-  const parts = { keeper, node, requests };
+  const clusterData = new LazyService("backups of apps in clusters", async () => {
+    const { clusterDataService } = await import("./cluster-data/cluster-data-service.ts");
+    return clusterDataService(components, await keeper.load());
+  });
+  const parts = { clusterData, keeper, node, requests };
   return {
+    clusterData: {
+      backupsOf: (name) => storedBackups(context, name),
+      nodeOfTarget: (target) => ports.backups.nodeOfTarget(target),
+      load: async () => (await clusterData.load()).backups,
+    },
     procedures: [...userProcedures(components, parts), ...nodeProcedures(parts)],
     actions: stepActions(parts),
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
-    services: [registry, keeper, node, requests, loadOnDemand(components, parts)],
+    services: [registry, keeper, clusterData, node, requests, loadOnDemand(components, parts)],
   };
 }
 
@@ -129,7 +144,7 @@ function stepActions({ node }: Parts): StepAction[] {
 }
 
 /** Loads the parts when a record or another node needs them. */
-function loadOnDemand(components: AppsComponents, { keeper, node, requests }: Parts): Service {
+function loadOnDemand(components: AppsComponents, { clusterData, keeper, node, requests }: Parts): Service {
   const { documents, network, nodes, operations, registry } = components;
   const hasCopies = (): boolean =>
     registry.all().some((record) => copyOn(record, nodes.self) !== undefined) ||
@@ -148,6 +163,9 @@ function loadOnDemand(components: AppsComponents, { keeper, node, requests }: Pa
       registry.observe(() => passes.trigger()),
       ...["apps.repository.open", "apps.repository.close"].map((method) =>
         network.handle(method, async (request) => (await keeper.load()).answer(method, request)),
+      ),
+      network.handle("apps.repository.open-shared", async (request) =>
+        (await clusterData.load()).answer(request),
       ),
       ...QUESTIONS.map((question) =>
         operations.handle(question, async (payload, from) => {

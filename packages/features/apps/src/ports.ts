@@ -77,6 +77,8 @@ export interface ClustersPort {
   hosts(): Promise<ReadonlyMap<string, string>>;
   /** What this node's cluster uses. Traefik's ports are forwarded, so no listening socket reveals them. */
   reserved(): { readonly tcpPorts: readonly number[]; readonly networks: readonly string[] };
+  /** Where a node may store backups of a cluster's data on this node; undefined if it may not. */
+  backupGrantFor(dataSet: string, from: NodeId): Promise<{ readonly target: string | null } | undefined>;
 }
 
 export interface TerminalsPort {

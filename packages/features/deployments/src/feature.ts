@@ -1,6 +1,8 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type CallContext, implement } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import { backupEntryPoints } from "./backup/entry-points.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster } from "./planning/cluster-procedure.ts";
 import { reportUptime } from "./planning/uptime-procedure.ts";
@@ -20,12 +22,17 @@ export interface DeploymentsFeature extends Feature {
   readonly hosts: () => Promise<ReadonlyMap<string, string>>;
   /** The deployments for the list of all apps; none for a caller who may not list deployments. */
   readonly listApps: (call: CallContext) => Promise<ClusterApp[]>;
+  /** Where a node may store backups of a deployment's data on this node; undefined if it may not. */
+  readonly backupGrantFor: (
+    dataSet: string,
+    from: NodeId,
+  ) => Promise<{ readonly target: string | null } | undefined>;
 }
 
 /** Turns packages into services on clusters. Everything but the signed records and `RecordWatch` is imported on first use. */
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
   const signed = createSignedRegistry(context);
-  const signedRecords = [signed.packages, signed.revisions, signed.deletions];
+  const signedRecords = [signed.packages, signed.revisions, signed.deletions, signed.backupPolicies];
   const store = new LazyService("deployments", async () => {
     const { DeploymentStore } = await import("./registry/deployment-store.ts");
     return new DeploymentStore({
@@ -47,8 +54,13 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
   const gateway = gatewayFeature({ ...context, ...ports }, components);
   const cluster = new LazyService("deployments in this cluster", async () => {
     const { clusterServices } = await import("./cluster-services.ts");
-    return clusterServices(await components());
+    return clusterServices(await components(), async () => (await backups.load()).schedule());
   });
+  const backups = new LazyService("backups of deployments", async () => {
+    const { BackupService } = await import("./backup/backup-service.ts");
+    return new BackupService({ ...(await components()), signed });
+  });
+  const backupEntries = backupEntryPoints(context, () => backups.load());
   let loadedRegistry: Registry | undefined;
   const registry: LazyRegistry = {
     async load() {
@@ -80,6 +92,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
   return {
     procedures: [
       ...registryProcedures(registry),
+      ...backupEntries.procedures,
       implement(reportUptime, async () => {
         const { uptimeReport } = await import("./planning/uptime-report.ts");
         return uptimeReport({ ...context, ...ports });
@@ -89,6 +102,9 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
         return ports.clusters.withApi(input.cluster, (kube) => readCluster(kube, input.deployment));
       }),
     ],
+    actions: backupEntries.actions,
+    backupGrantFor: async (dataSet, from) =>
+      registry.isEmpty() ? undefined : (await backups.load()).grantFor(dataSet, from),
     backupParts: [registryBackupPart(registry)],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
     async hosts() {
@@ -104,15 +120,18 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     async listApps({ requester }) {
       if (registry.isEmpty() || requester.refusal({ verb: "list", resource: "deployments" }) !== undefined)
         return [];
-      const [{ clusterApp }, { deployments }] = await Promise.all([
+      const [{ clusterApp }, { deployments }, data] = await Promise.all([
         import("./registry/cluster-apps.ts"),
         registry.load(),
+        backups.load(),
       ]);
-      return deployments.list().map((summary) => clusterApp(summary, ports.findCluster));
+      return deployments
+        .list()
+        .map((summary) => clusterApp(summary, ports.findCluster, data.backedUpAt(summary.id)));
     },
     relays: gateway.relays,
     metrics: gateway.metrics,
     signedRecords,
-    services: [...signedRecords, store, gateway.service, cluster, watch],
+    services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   };
 }

@@ -3,6 +3,7 @@ import * as z from "zod";
 
 const unit = { deployment: z.string(), cluster: z.string() };
 const unitRevision = { ...unit, revision: z.int() };
+const backup = { deployment: z.string(), data: z.string() };
 const scaling = { ...unit, function: z.string(), from: z.int(), to: z.int(), reason: z.string() };
 
 export const manifest = defineManifest({
@@ -96,6 +97,13 @@ export const manifest = defineManifest({
       eventText.warning(
         `cannot meet a requirement of ${deployment} by scaling ${key} in cluster ${cluster}. ${reason}`,
       ),
+    ),
+    "deployments.backup.succeeded": meshEvent(backup, ({ data, deployment }) =>
+      eventText.good(`backed up ${deployment} (${data})`),
+    ),
+    "deployments.backup.failed": meshEvent(
+      { ...backup, reason: z.string() },
+      ({ data, deployment, reason }) => eventText.bad(`failed to back up ${deployment} (${data}): ${reason}`),
     ),
     "deployments.unit.restored": meshEvent(unit, ({ cluster, deployment }) =>
       eventText.warning(

@@ -7,6 +7,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { EventLog } from "@pi-controller/telemetry";
+import type { RepositoriesPort } from "./backup/port.ts";
 import type { NodeFigures } from "./gateway/call-figures.ts";
 import type { manifest } from "./manifest.ts";
 import type { Deployments } from "./registry/revisions.ts";
@@ -38,6 +39,7 @@ export interface DeploymentsPorts {
   /** Reads the kubelet's kubeconfig, which every node of a cluster has. */
   readonly nodeKubeconfig: () => Promise<string>;
   readonly images: UploadedImages;
+  readonly repositories: RepositoriesPort;
   /** The host names of Compose apps. */
   readonly appHosts: () => readonly string[];
   /** Asks a node for its pins and buses. @throws MeshError */

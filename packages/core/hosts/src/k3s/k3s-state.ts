@@ -5,10 +5,10 @@ import { listFolder } from "../actions/folders.ts";
 import { runChecked, withoutSecrets } from "../actions/run-checked.ts";
 import { UNIT_FOLDER, UNIT_MARK } from "../actions/systemd.ts";
 import type { RootAccess } from "../root-access.ts";
-import { K3S_VOLUMES_FOLDER, type K3sState, k3sVersionSchema } from "./k3s-types.ts";
+import { K3S_PROGRAM, K3S_VOLUMES_FOLDER, type K3sState, k3sVersionSchema } from "./k3s-types.ts";
 
 // K3s' files (K3s documentation, "Configuration options" and "Uninstalling K3s").
-export const PROGRAM = "/usr/local/bin/k3s";
+export const PROGRAM = K3S_PROGRAM;
 export const SETTINGS_FOLDER = "/etc/rancher/k3s";
 export const SETTINGS = `${SETTINGS_FOLDER}/config.yaml`;
 /** Written by every server for its admin. */

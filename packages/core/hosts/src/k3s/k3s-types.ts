@@ -22,6 +22,7 @@ export const k3sStateSchema = z.object({
 });
 export type K3sState = z.infer<typeof k3sStateSchema>;
 
+export const K3S_PROGRAM = "/usr/local/bin/k3s";
 /** Where K3s' default storage class, `local-path`, keeps one folder for each volume. */
 export const K3S_VOLUMES_FOLDER = "/var/lib/rancher/k3s/storage";
 

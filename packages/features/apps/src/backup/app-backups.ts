@@ -6,12 +6,13 @@ import { MeshError, type NodeId, nodeIdSchema, timestampSchema, ulidSchema } fro
 import * as z from "zod";
 import { type Bundle, bundleDigest, bundleSchema, type Pins, pinsSchema } from "../bundle.ts";
 import { type AppRecord, appRecordSchema, MAX_LISTED_BACKUPS, repositoryReportSchema } from "../records.ts";
-import type { AppTask, RepositoryAccess } from "../root/inputs.ts";
+import type { AppTask } from "../root/inputs.ts";
 import type { SavedApp } from "../root/snapshots.ts";
 import type { TaskResult } from "../root/task-runner.ts";
-import { type Offer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
+import { type Transfers, tokenSchema } from "../transfer/transfers.ts";
 import { isTrialDue } from "./due.ts";
 import type { closeMethod, Loan, openMethod } from "./methods.ts";
+import { usingRepository } from "./using-repository.ts";
 
 /** An instance's repository. It is a secret, and follows the data to other nodes. */
 export const ownRepositorySchema = z.object({
@@ -142,7 +143,7 @@ export class AppBackups {
   ): Promise<SavedRevision & { readonly repository: OwnRepository }> {
     const { id, offer, password, target } = loan;
     const own = { id, keeper, target, password, trials: {} };
-    const saved = await this.#using(own, offer, signal, (repository) =>
+    const saved = await usingRepository(this.#components, { ...own, offer }, signal, (repository) =>
       this.#components.runTask({ kind: "restore", app, repository, snapshot, kept }, signal),
     );
     // The next backup waits for its usual time, so that restoring the wrong one does not push out the right one.
@@ -173,7 +174,7 @@ export class AppBackups {
       test === true || isTrialDue(lastTrial === undefined ? undefined : Date.parse(lastTrial), now());
     const last = { atMs: now(), version };
     const problems: string[] = [];
-    await this.#using(own, offer, signal, async (repository, report) => {
+    await usingRepository(this.#components, { ...own, offer }, signal, async (repository, report) => {
       const details = {
         isNew,
         keep,
@@ -205,35 +206,6 @@ export class AppBackups {
     if (this.#repositories.get(app)?.id === own.id) await this.setRepository(app, { ...own, trials, last });
     if (problems.length > 0)
       throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
-  }
-
-  /** Works with a repository that its keeper has opened, and always closes it. */
-  async #using<T>(
-    { id, keeper, password }: OwnRepository,
-    offer: Offer,
-    signal: AbortSignal,
-    use: (repository: RepositoryAccess, report: (backups: unknown) => void) => Promise<T>,
-  ): Promise<T> {
-    const { keepers, transfers } = this.#components;
-    let backups: PeerInput<typeof closeMethod>["backups"] = null;
-    const close = () => keepers.close(keeper, { id, token: offer.token, backups });
-    let result: T;
-    try {
-      result = await use({ ...(await transfers.reach(offer, signal)), password }, (listed) => {
-        backups = repositoryReportSchema.shape.backups.parse(listed);
-      });
-    } catch (error) {
-      // restic sees only a status code, while the keeper knows that its drive is full or missing.
-      const { problem } = await close().catch(() => ({ problem: null }));
-      throw problem === null || signal.aborted
-        ? error
-        : new MeshError("UNAVAILABLE", `${problem} (${errorMessage(error)})`);
-    }
-    // A backup counts only once its keeper lists it. A restore is complete without the keeper.
-    await close().catch((error: unknown) => {
-      if (backups !== null) throw error;
-    });
-    return result;
   }
 }
 

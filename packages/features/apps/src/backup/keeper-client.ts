@@ -4,7 +4,7 @@ import type { Keeper } from "./keeper.ts";
 import { closeMethod, openMethod } from "./methods.ts";
 
 /** The keeper may first have to log in to a slow server, or finish another node's request. */
-const REQUEST = { timeoutMs: 180_000 };
+export const KEEPER_REQUEST = { timeoutMs: 180_000 };
 
 /** Sends the requests to a keeper, which may be this node. */
 export function keeperClient(
@@ -15,10 +15,10 @@ export function keeperClient(
     open: async (node, input) =>
       node === network.self
         ? (await ownKeeper()).open(input, node)
-        : askPeer(network, node, openMethod, input, REQUEST),
+        : askPeer(network, node, openMethod, input, KEEPER_REQUEST),
     close: async (node, input) =>
       node === network.self
         ? (await ownKeeper()).close(input)
-        : askPeer(network, node, closeMethod, input, REQUEST),
+        : askPeer(network, node, closeMethod, input, KEEPER_REQUEST),
   };
 }

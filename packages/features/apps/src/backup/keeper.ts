@@ -1,4 +1,4 @@
-import { hash } from "node:crypto";
+import { hash, randomBytes } from "node:crypto";
 import type { Collection } from "@pi-controller/document";
 import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
@@ -7,7 +7,7 @@ import { MeshError, type NodeId, ulidSchema } from "@pi-controller/schema";
 import type { BackupsPort, Storage } from "../ports.ts";
 import { type AppRecord, type RepositoryReport, repositoryReportSchema } from "../records.ts";
 import { type Transfer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
-import type { closeMethod, Loan, openMethod } from "./methods.ts";
+import type { closeMethod, Loan, openMethod, openSharedMethod } from "./methods.ts";
 import {
   folderOfApp,
   openRepository,
@@ -82,21 +82,28 @@ export class Keeper {
     { app, id, password }: PeerInput<typeof openMethod>,
     from: NodeId,
   ): Promise<PeerOutput<typeof openMethod>> {
+    return this.#queue.run(async () => this.#open({ app, id, target: this.#targetFor(app, from) }, password));
+  }
+
+  /**
+   * Answers `openSharedMethod`, with the newest repository at that place. Call it only for a node that may read those backups.
+   *
+   * @param newId the id for the repository if there is none yet
+   * @throws MeshError ABORTED during a restore; the storage's errors
+   */
+  openShared(
+    app: string,
+    target: string | null,
+    newId: string,
+  ): Promise<PeerOutput<typeof openSharedMethod>> {
     return this.#queue.run(async () => {
-      const place = { app, id, target: this.#targetFor(app, from) };
-      this.#requireOwner(place, password);
-      if (this.#sessions.get(id)?.isReadOnly === true)
-        throw new MeshError("ABORTED", `App ${app} is being restored from this repository`);
-      await this.#sessions.get(id)?.transfer.close();
-      let isNew = false;
-      const { offer } = await this.#serve(place, false, async (storage) => {
-        isNew = await recover(storage);
-        await storage.write(RECORD_FILE, Buffer.from(JSON.stringify(this.#components.recordOf(app) ?? null)));
-        if (this.#passwords.get(id) === undefined) await this.#passwords.set(id, password);
-        const known = isNew ? undefined : this.#components.reports.get(id);
-        await this.#sealForKit(storage, known ?? { ...place, kitRecipient: null, backups: [] }, password);
-      });
-      return { offer, isNew };
+      const ids = this.#components.reports
+        .all()
+        .filter((each) => each.app === app && each.target === target && this.#passwords.get(each.id))
+        .map((each) => each.id);
+      const id = ids.toSorted().at(-1) ?? newId;
+      const password = this.#passwords.get(id) ?? randomBytes(32).toString("base64url");
+      return { ...(await this.#open({ app, id, target }, password)), id, password };
     });
   }
 
@@ -211,6 +218,23 @@ export class Keeper {
       await this.#components.reports.delete(id);
       await this.#passwords.set(id, undefined);
     });
+  }
+
+  async #open(place: RepositoryPlace, password: string): Promise<PeerOutput<typeof openMethod>> {
+    const { app, id } = place;
+    this.#requireOwner(place, password);
+    if (this.#sessions.get(id)?.isReadOnly === true)
+      throw new MeshError("ABORTED", `App ${app} is being restored from this repository`);
+    await this.#sessions.get(id)?.transfer.close();
+    let isNew = false;
+    const { offer } = await this.#serve(place, false, async (storage) => {
+      isNew = await recover(storage);
+      await storage.write(RECORD_FILE, Buffer.from(JSON.stringify(this.#components.recordOf(app) ?? null)));
+      if (this.#passwords.get(id) === undefined) await this.#passwords.set(id, password);
+      const known = isNew ? undefined : this.#components.reports.get(id);
+      await this.#sealForKit(storage, known ?? { ...place, kitRecipient: null, backups: [] }, password);
+    });
+    return { offer, isNew };
   }
 
   #targetFor(app: string, from: NodeId): string | null {

@@ -13,6 +13,13 @@ export const openMethod = peerMethod({
   output: z.object({ offer: offerSchema, isNew: z.boolean() }),
 });
 
+/** The same for data in a cluster. Several nodes may back that up in turn, so the keeper chooses the password. */
+export const openSharedMethod = peerMethod({
+  name: "apps.repository.open-shared",
+  input: z.object({ app: appNameSchema }),
+  output: openMethod.output.extend({ id: ulidSchema, password: tokenSchema }),
+});
+
 /** Ends a backup or a restore. */
 export const closeMethod = peerMethod({
   name: "apps.repository.close",

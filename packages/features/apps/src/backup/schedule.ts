@@ -1,32 +1,39 @@
 import { type Clock, SingleTimer, timeZoneOrUtc } from "@pi-controller/runtime";
 import type { AppRecord } from "../records.ts";
-import type { AppBackups } from "./app-backups.ts";
+import type { OwnRepository } from "./app-backups.ts";
 import { nextBackupMs, retryDelayMs, SETTLE_MS } from "./due.ts";
 
 /** Checks at a fixed interval, because the wall clock may jump. */
 const CHECK_EVERY_MS = 60_000;
 
-export interface BackupScheduleComponents {
+export interface ScheduledApp extends Pick<AppRecord, "name" | "state" | "version"> {
+  readonly backup: { readonly everyHours: number } | null;
+}
+
+export interface BackupScheduleComponents<App extends ScheduledApp = AppRecord> {
   readonly clock: Clock;
   readonly now: () => number;
   readonly timeZone: () => string | undefined;
-  readonly backups: Pick<AppBackups, "backUp" | "lastBackup">;
+  readonly backups: {
+    backUp(app: App, options: { readonly signal: AbortSignal }): Promise<void>;
+    lastBackup(app: App): OwnRepository["last"];
+  };
   /** The records of the apps that are installed on this node and still belong here. */
-  readonly apps: () => readonly AppRecord[];
+  readonly apps: () => readonly App[];
   /** Whether an operation is changing the app. */
   readonly isBusy: (app: string) => boolean;
 }
 
 /** Backs up this node's apps when they are due, one at a time. Start it only on a node that has apps. */
-export class BackupSchedule {
-  readonly #components: BackupScheduleComponents;
+export class BackupSchedule<App extends ScheduledApp = AppRecord> {
+  readonly #components: BackupScheduleComponents<App>;
   readonly #timer: SingleTimer;
   readonly #stopped = new AbortController();
   /** By app; in monotonic ms. */
   readonly #delays = new Map<string, { readonly failures: number; readonly untilMs: number }>();
   #pass: Promise<void> | undefined;
 
-  constructor(components: BackupScheduleComponents) {
+  constructor(components: BackupScheduleComponents<App>) {
     this.#components = components;
     this.#timer = new SingleTimer(components.clock, () => {
       this.#pass = this.#backUpDue().finally(() => this.start());
@@ -67,7 +74,7 @@ export class BackupSchedule {
     }
   }
 
-  #isDue(record: AppRecord): boolean {
+  #isDue(record: App): boolean {
     const { backups, isBusy, now, timeZone } = this.#components;
     if (record.backup === null || isBusy(record.name)) return false;
     const last = backups.lastBackup(record);

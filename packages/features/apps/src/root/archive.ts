@@ -61,7 +61,8 @@ export function importData(
   });
 }
 
-async function responseTo(request: ClientRequest): Promise<IncomingMessage> {
+/** @throws Error unless the status is 200 */
+export async function responseTo(request: ClientRequest): Promise<IncomingMessage> {
   const [response] = (await once(request, "response")) as [IncomingMessage];
   if (response.statusCode !== 200)
     throw new Error(`the other node answered with status ${response.statusCode}`);

@@ -85,6 +85,14 @@ const imagesSchema = z.strictObject({
 });
 const kind = <Kind extends string>(name: Kind) => ({ kind: z.literal(name) });
 
+/** `folder` is a folder in K3s' storage folder. */
+const clusterVolumes = z
+  .array(z.strictObject({ name: appNameSchema, folder: z.string().regex(/^\w[\w.-]{0,254}$/) }))
+  .min(1)
+  .max(16);
+/** The peer's own transfer port, at which it sends or takes a store's objects. */
+const clusterObjects = z.strictObject({ objects: endpointSchema });
+
 const taskSchema = z.discriminatedUnion("kind", [
   z.strictObject(kind("setup")),
   imagesSchema.extend(kind("pull")),
@@ -134,6 +142,21 @@ const taskSchema = z.discriminatedUnion("kind", [
   }),
   withRepository.extend({ ...kind("trial"), snapshot: snapshotIdSchema }),
   withRepository.extend({ ...kind("restore"), snapshot: snapshotIdSchema.optional(), kept: ulidSchema }),
+  // The data of apps in clusters. These need K3s instead of the permission for apps, and install restic if it is missing.
+  withRepository.extend({
+    ...kind("cluster-backup"),
+    isNew: z.boolean(),
+    keep: z.int().min(1).max(365),
+    node: nodeIdSchema,
+    revision: z.int(),
+    source: z.union([z.strictObject({ pod: z.guid(), volumes: clusterVolumes }), clusterObjects]),
+  }),
+  withRepository.extend({ ...kind("cluster-trial"), snapshot: snapshotIdSchema }),
+  withRepository.extend({
+    ...kind("cluster-restore"),
+    snapshot: snapshotIdSchema,
+    destination: z.union([z.strictObject({ volumes: clusterVolumes }), clusterObjects]),
+  }),
 ]);
 export type AppTask = z.infer<typeof taskSchema>;
 export type InstallTask = Extract<AppTask, { readonly kind: "install" }>;

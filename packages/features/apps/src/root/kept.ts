@@ -179,7 +179,7 @@ function summaryOf({ access, kept }: AppData, id: string): Promise<KeptSummary |
 }
 
 /** Moves a folder, also between disks. It can be repeated after an interruption: a `to` that is not empty is complete. */
-async function move(access: RootAccess, from: string, to: string): Promise<void> {
+export async function move(access: RootAccess, from: string, to: string): Promise<void> {
   if ((await ifThere(stat(from))) === undefined) return;
   if (((await ifThere(readdir(to))) ?? []).length === 0) {
     await ifThere(rmdir(to));

@@ -6,6 +6,8 @@ export const APPS_FOLDER = "/var/lib/pi-controller-apps";
 export const IMAGES_FOLDER = `${APPS_FOLDER}/.images`;
 /** Where a keeper stores repositories that have no backup target. */
 export const BACKUPS_FOLDER = "/var/lib/pi-controller-app-backups";
+/** Work in progress for the backups of apps in clusters. */
+export const CLUSTER_DATA_FOLDER = `${APPS_FOLDER}/.clusters`;
 /** In RAM, so every boot empties it. */
 export const LIVE_FOLDER = "/run/pi-controller-apps";
 export const STAGING_FOLDER = `${LIVE_FOLDER}/staged`;

@@ -4,6 +4,7 @@ import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { startUndecidedApps } from "./boot.ts";
 import { setAppsAllowed } from "./permission.ts";
+import { podFreezer } from "./pod-freezer.ts";
 import { setUp } from "./programs.ts";
 import { runTask } from "./task-runner.ts";
 
@@ -34,6 +35,7 @@ export async function runAppsProgram(
   const [command, id] = args;
   if (command === "task" && id !== undefined)
     return runTask({ access, clock, id, signal: catchTermination() });
+  if (command === "thaw" && id !== undefined) return void (await podFreezer(id)?.thaw());
   switch (args.join(" ")) {
     case "boot":
       return startUndecidedApps(access);

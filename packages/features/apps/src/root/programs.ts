@@ -6,6 +6,13 @@ import type { AppNode } from "../contract/index.ts";
 export type Versions = AppNode["versions"];
 
 const APT_TIMEOUT_MS = 3_600_000;
+const INSTALL = [
+  "install",
+  "--yes",
+  "--no-install-recommends",
+  "--no-remove",
+  "--option=DPkg::Lock::Timeout=600",
+];
 const OLD_COMPOSE =
   "Apps need Docker Compose 2, which this system's package sources do not have. Install docker-compose-plugin as https://docs.docker.com/engine/install/debian/ describes, or upgrade to Debian 13";
 
@@ -64,12 +71,23 @@ export async function setUp(
     await progress(`Installing ${packages.join(", ")}`);
     // Debian's unit would serve a placeholder on port 80. Masking it keeps the package from starting it.
     if (versions.caddy === null) await runChecked(access, "systemctl", ["mask", "caddy.service"]);
-    const flags = ["--yes", "--no-install-recommends", "--no-remove", "--option=DPkg::Lock::Timeout=600"];
-    await apt(access, "The programs for apps could not be installed", ["install", ...flags, ...packages]);
+    await apt(access, "The programs for apps could not be installed", [...INSTALL, ...packages]);
   }
   // A Docker that was installed in another way has no such unit. An inspection shows whether it runs.
   await access.run("systemctl", ["enable", "--now", "docker.service"], { timeoutMs: APT_TIMEOUT_MS });
   return findVersions(access);
+}
+
+/** For a node that backs up data of its cluster. @throws MeshError FAILED_PRECONDITION with the cause */
+export async function installRestic(
+  access: RootAccess,
+  progress: (text: string) => Promise<void>,
+): Promise<void> {
+  if ((await access.run("restic", ["version"])).exitCode === 0) return;
+  await progress("Installing restic");
+  // If the lists are unusable, the installation says so.
+  await apt(access, "The package lists could not be updated", ["update"]).catch(() => undefined);
+  await apt(access, "Backups need restic, which could not be installed", [...INSTALL, "restic"]);
 }
 
 async function findCandidates(access: RootAccess): Promise<ReadonlyMap<string, string>> {

@@ -1,6 +1,7 @@
 // Runs a task inside its unit.
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { clusterTasks } from "./cluster-data.ts";
 import { restartApp } from "./containers.ts";
 import { dataTasks } from "./data.ts";
 import { pruneImages, pull } from "./images.ts";
@@ -27,6 +28,7 @@ const handlers = {
   remove,
   "prune-images": pruneImages,
   ...dataTasks,
+  ...clusterTasks,
 } satisfies { readonly [Kind in TaskKind]?: Handler<Kind> };
 
 /** What a task of this kind returns. */

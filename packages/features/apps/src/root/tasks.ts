@@ -1,5 +1,6 @@
 // Starts and watches tasks: transient units that outlive the helper and the peer, but not a boot.
-import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import { K3S_PROGRAM, type RootAccess, runChecked } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
 import type { AppTask } from "./inputs.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { requireAllowed } from "./permission.ts";
@@ -10,9 +11,10 @@ import type { TaskOutcome, TaskState } from "./results.ts";
 const CANCEL_WITHIN_SECONDS = 600;
 const KEEP_OUTCOME_MINUTES = 24 * 60;
 
-/** @throws MeshError PERMISSION_DENIED unless the node allows apps, or the task only takes an app down */
+/** @throws MeshError PERMISSION_DENIED unless the node allows apps, or the task only takes an app down or serves its cluster */
 export async function startTask(access: RootAccess, id: string, task: AppTask): Promise<void> {
-  if (task.kind !== "remove" || task.deleteData) await requireAllowed(access);
+  if (task.kind.startsWith("cluster-")) await requireCluster(access);
+  else if (task.kind !== "remove" || task.deleteData) await requireAllowed(access);
   const { state } = await readTask(access, id);
   if (state === "running" || state === "succeeded") return;
   const { folder, input, unit } = taskPlacesOf(id);
@@ -27,8 +29,21 @@ export async function startTask(access: RootAccess, id: string, task: AppTask): 
     ...["--quiet", "--collect", "--service-type=exec", `--property=TimeoutStopSec=${CANCEL_WITHIN_SECONDS}`],
     // Docker is then still there when a shutdown cancels the task.
     "--property=After=docker.service",
+    ...cleanUpOf(task),
     ...["--", "flock", "--no-fork", lockOf(task, folder), ...APPS_PROGRAM, "task", id],
   ]);
+}
+
+/** Whoever controls a node's cluster can already run a privileged pod there. */
+async function requireCluster(access: RootAccess): Promise<void> {
+  if (!(await access.exists(K3S_PROGRAM)))
+    throw new MeshError("PERMISSION_DENIED", "This node is not in a cluster");
+}
+
+/** systemd runs this however the task ends, so that not even SIGKILL leaves a pod paused. */
+function cleanUpOf(task: AppTask): readonly string[] {
+  if (task.kind !== "cluster-backup" || !("pod" in task.source)) return [];
+  return [`--property=ExecStopPost=${APPS_PROGRAM.join(" ")} thaw ${task.source.pod}`];
 }
 
 function summarizeTask(task: AppTask): string {

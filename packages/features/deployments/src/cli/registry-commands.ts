@@ -12,6 +12,7 @@ import {
   listPackages,
   listRevisions,
 } from "../contract/index.ts";
+import { backupCommands } from "./backup-commands.ts";
 import { applyFlags, packageFlags, undoFlags } from "./flags.ts";
 import {
   deploymentColumns,
@@ -87,5 +88,6 @@ export const registryCli = {
       waitFor: removal,
       text: async ({ id, status }) => lines(`${id}: ${status.summary}`),
     }),
+    ...backupCommands,
   ],
 } satisfies FeatureCli;

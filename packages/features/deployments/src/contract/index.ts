@@ -1,3 +1,4 @@
+export * from "./backups.ts";
 export * from "./deployments.ts";
 export * from "./packages.ts";
 export * from "./plan.ts";

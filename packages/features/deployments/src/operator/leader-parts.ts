@@ -5,6 +5,7 @@ import { Scaler } from "../scaling/scaler.ts";
 import { deleteStoreData } from "../store/store-data.ts";
 import { storeExtension } from "../store/store-extension.ts";
 import { PrimaryRouting } from "../store/valkey/primary-routing.ts";
+import { deleteSetAsideVolumes } from "../volumes/restored-volumes.ts";
 import { deleteVolumes, retainVolumes } from "../volumes/volume-claims.ts";
 import type { LeaderComponents } from "./leader.ts";
 
@@ -26,7 +27,10 @@ export function leaderParts(
             deleteObjects: (name) => deleteStoreData(kube, name),
             volumes: {
               retain: (name, atMs) => retainVolumes(kube, name, atMs),
-              delete: (name, atMs) => deleteVolumes(kube, name, atMs),
+              async delete(name, atMs) {
+                await deleteVolumes(kube, name, atMs);
+                await deleteSetAsideVolumes(kube, name, atMs);
+              },
             },
           },
           cluster,

@@ -86,7 +86,11 @@ function clusterObstacles(request: DeploymentRequest, cluster: PlanCluster): str
     if (nodes.length > 1)
       return [`${subject}, and one replica cannot reach them all. Give those of one node new names.`];
     const isGone = nodes.some((node) => !cluster.nodes.some(({ name }) => name === node));
-    return isGone ? [`${subject}, which has left ${id}. Add that node again, ${START_AGAIN}.`] : [];
+    return isGone
+      ? [
+          `${subject}, which has left ${id}. Add that node again, restore them with "pictl deployments restore-data", ${START_AGAIN}.`,
+        ]
+      : [];
   });
 }
 

@@ -14,7 +14,7 @@ export interface ClusterApp {
   readonly clusters: string[];
   readonly urls: string[];
   readonly hasNewerImage: false;
-  readonly backedUpAt: null;
+  readonly backedUpAt: string | null;
 }
 
 const MAX_PROBLEM_LENGTH = 1_024;
@@ -31,6 +31,7 @@ const STATES: Readonly<Record<DeploymentStatus["state"], ClusterApp["state"]>> =
 export function clusterApp(
   { id, status }: DeploymentSummary,
   findCluster: DeploymentsPorts["findCluster"],
+  backedUpAt: string | null = null,
 ): ClusterApp {
   const { rollout, state, summary, units, urls = [] } = status;
   const hasProblem = state === "Degraded" || state === "Deleting" || rollout === "rolled-back";
@@ -48,7 +49,7 @@ export function clusterApp(
     clusters: units.map(({ cluster }) => cluster),
     urls,
     hasNewerImage: false,
-    backedUpAt: null,
+    backedUpAt,
   };
 }
 

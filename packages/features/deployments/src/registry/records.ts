@@ -39,5 +39,10 @@ export const deletionsCollection = registryCollection("deployment-deletions", {
   verb: "delete",
   resource: "deployments",
 });
+/** By the deployment's name. Not part of a revision, because earlier releases refuse new fields there. */
+export const backupPoliciesCollection = registryCollection("deployment-backup-policies", {
+  verb: "create",
+  resource: "deployments",
+});
 
 export const SIGNED_COLLECTIONS = [packagesCollection, revisionsCollection, deletionsCollection];

@@ -12,6 +12,7 @@ import { deleteDeployment } from "../contract/deployments.ts";
 import { deletePackage } from "../contract/packages.ts";
 import type { DeploymentsContext } from "../ports.ts";
 import {
+  backupPoliciesCollection,
   deletionsCollection,
   packagesCollection,
   type RegistryCollection,
@@ -41,6 +42,7 @@ export interface SignedRegistry {
   readonly packages: SignedCollection<SignedRecord, Header<z.infer<typeof packageHeaderSchema>>>;
   readonly revisions: SignedCollection<SignedRecord, EntryHeader>;
   readonly deletions: SignedCollection<SignedRecord, EntryHeader>;
+  readonly backupPolicies: SignedCollection<SignedRecord, Header<{ readonly name: string }>>;
 }
 
 export function createSignedRegistry(
@@ -85,7 +87,15 @@ export function createSignedRegistry(
       return now() - createdAtMs > DELETION_APPLIED_WITHIN_MS;
     },
   });
-  return { packages, revisions, deletions };
+  const backupPolicies: SignedRegistry["backupPolicies"] = new SignedCollection(components, {
+    ...storageOf(backupPoliciesCollection, entryHeaderSchema.pick({ name: true })),
+    kind: "deployment-backup-policy",
+    keyOf: ({ name }) => name,
+    describe: ({ name }) => `Backup settings of the deployment ${name}`,
+    isObsolete: async ({ name }) =>
+      !(await revisions.read()).inEffect.some((revision) => revision.name === name),
+  });
+  return { packages, revisions, deletions, backupPolicies };
 }
 
 export function revisionKey({ id, name, number }: Pick<EntryHeader, "id" | "name" | "number">): string {

@@ -1,16 +1,8 @@
 // The claims of a deployment's volumes. They have no owner, so they outlive its ClassRuntime.
 import type { KubeApi } from "@pi-controller/kube";
-import { childrenPath } from "../operator/paths.ts";
 import type { LiveChild } from "../runtime/children.ts";
-import {
-  NAMESPACE,
-  RETAINED_AT_ANNOTATION,
-  RUNTIME_LABEL,
-  retainedAtMs,
-  VOLUME_LABEL,
-} from "../runtime/names.ts";
-
-const CLAIMS = childrenPath("PersistentVolumeClaim", NAMESPACE);
+import { RETAINED_AT_ANNOTATION, RUNTIME_LABEL, retainedAtMs, VOLUME_LABEL } from "../runtime/names.ts";
+import { CLAIMS } from "./volume-folders.ts";
 
 /** Leaves out the claims of the object store, and those that are being deleted. @throws KubeError */
 export async function listClaims(kube: Pick<KubeApi, "get">, deployment: string): Promise<LiveChild[]> {

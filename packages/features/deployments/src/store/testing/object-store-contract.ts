@@ -1,11 +1,13 @@
+import { Readable } from "node:stream";
 import { expect, it } from "vitest";
+import { exportObjects, importObjects } from "../../backup/object-lines.ts";
 import { MAX_ENTRIES, MAX_OBJECT_BYTES, type ObjectEntries, type ObjectStore } from "../object-store.ts";
 
 export function entriesOf(values: Readonly<Record<string, string>>): ObjectEntries {
   return new Map(Object.entries(values).map(([key, value]) => [key, Buffer.from(value)]));
 }
 
-/** Declares the tests that every `ObjectStore` must pass. They use partitions 100 to 102, and 1020. */
+/** Declares the tests that every `ObjectStore` must pass. They use partitions 100 to 103, and 1020. */
 export function describeObjectStoreContract(store: () => ObjectStore): void {
   const at = (id: string) => ({ partition: 100, id });
 
@@ -17,6 +19,27 @@ export function describeObjectStoreContract(store: () => ObjectStore): void {
     await store().delete(at("cart"));
     await store().delete(at("cart"));
     expect(await store().get(at("cart"))).toBeUndefined();
+  });
+
+  it("gets exported objects back, and replaces current ones only on request", async () => {
+    const partitions = [103];
+    const put = (id: string, entries: ObjectEntries) => store().put({ partition: 103, id }, entries);
+    const exported = async () =>
+      (await Readable.from(exportObjects(store(), partitions)).toArray()).map(String).toSorted();
+    await put("lost", new Map([["__proto__", Buffer.of(0, 10, 255)]]));
+    await Promise.all(Array.from({ length: 20 }, (_, index) => put(String(index), new Map())));
+    const saved = await exported();
+    const restore = (replace: boolean) =>
+      importObjects(store(), Readable.from(saved), { partitions, replace });
+    await store().delete({ partition: 103, id: "lost" });
+    await put("1", entriesOf({ is: "changed" }));
+    await put("newer", new Map());
+
+    await restore(false);
+    expect(await exported()).toHaveLength(22);
+    expect(await store().get({ partition: 103, id: "1" })).toEqual(entriesOf({ is: "changed" }));
+    await restore(true);
+    expect(await exported()).toEqual(saved);
   });
 
   it("distinguishes an empty object from a missing one, per partition", async () => {

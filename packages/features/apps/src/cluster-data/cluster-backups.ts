@@ -1,0 +1,181 @@
+import type { MeshContext } from "@pi-controller/feature";
+import type { PeerOutput } from "@pi-controller/mesh";
+import { errorMessage, rendezvousOrder } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { isTrialDue } from "../backup/due.ts";
+import type { Keeper } from "../backup/keeper.ts";
+import { loanSchema, type openSharedMethod } from "../backup/methods.ts";
+import { BackupSchedule } from "../backup/schedule.ts";
+import { type OpenRepository, type RepositoryUser, usingRepository } from "../backup/using-repository.ts";
+import { MAX_LISTED_BACKUPS } from "../records.ts";
+import type { AppTask } from "../root/inputs.ts";
+import type { TaskOf } from "../root/task-context.ts";
+import type { TaskResult } from "../root/task-runner.ts";
+import type { Transfers } from "../transfer/transfers.ts";
+import { receiveLines, sendLines, serving } from "./object-stream.ts";
+import type {
+  BackupToRestore,
+  DataBackups,
+  DataDestination,
+  DataSet,
+  DataSource,
+  StoredBackup,
+} from "./port.ts";
+
+type BackupOptions = Parameters<DataBackups["backUp"]>[2];
+
+export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "nodes" | "now" | "timeZone"> {
+  readonly transfers: Transfers;
+  /** This node's own. */
+  readonly keeper: Pick<Keeper, "adopt" | "lend">;
+  readonly keepers: RepositoryUser["keepers"] & {
+    openShared(keeper: NodeId, name: string): Promise<PeerOutput<typeof openSharedMethod>>;
+  };
+  readonly backupsOf: (name: string) => readonly StoredBackup[];
+  /** Runs a root task under a new id until it ends, and cancels it if the signal aborts. */
+  readonly runTask: <Task extends AppTask>(
+    task: Task,
+    signal: AbortSignal,
+  ) => Promise<TaskResult<Task["kind"]>>;
+}
+
+/** Backs up and restores the data of apps in clusters. It stores nothing, so any node can take over from another. */
+export class ClusterBackups implements DataBackups {
+  readonly #components: ClusterBackupsComponents;
+  /** When this node last made a backup, by data set and place, because the keeper's report may take a while to arrive. */
+  readonly #madeMs = new Map<string, number>();
+
+  constructor(components: ClusterBackupsComponents) {
+    this.#components = components;
+  }
+
+  backUp(dataSet: DataSet, source: DataSource, options: BackupOptions): Promise<void> {
+    if ("volumes" in source)
+      return this.#backUp(dataSet, { pod: source.pod, volumes: [...source.volumes] }, options);
+    return serving(this.#components.transfers, sendLines(source.objects), options.signal, (objects) =>
+      this.#backUp(dataSet, { objects }, options),
+    );
+  }
+
+  schedule<Each extends DataSet>(
+    dataSets: () => readonly Each[],
+    backUp: (dataSet: Each, signal: AbortSignal) => Promise<void>,
+  ): { stop(): Promise<void> } {
+    const scheduled = (dataSet: Each) =>
+      ({ dataSet, name: dataSet.name, backup: dataSet.policy, state: "running", version: 0 }) as const;
+    const schedule = new BackupSchedule<ReturnType<typeof scheduled>>({
+      ...this.#components,
+      apps: () => dataSets().map(scheduled),
+      isBusy: () => false,
+      backups: {
+        backUp: ({ dataSet }, { signal }) => backUp(dataSet, signal),
+        lastBackup: ({ dataSet }) => {
+          const [newest] = this.#backupsAtPlace(dataSet);
+          const atMs = Math.max(Date.parse(newest?.at ?? "") || 0, this.#madeMs.get(placeOf(dataSet)) ?? 0);
+          return atMs === 0 ? undefined : { atMs, version: 0 };
+        },
+      },
+    });
+    schedule.start();
+    return schedule;
+  }
+
+  lend(repository: string): Promise<unknown> {
+    return this.#components.keeper.lend(repository);
+  }
+
+  adopt(name: string, target: string | null, key: string): Promise<unknown> {
+    return this.#components.keeper.adopt(name, target, key);
+  }
+
+  restore(
+    { keeper, loan, name: app, snapshot }: BackupToRestore,
+    to: DataDestination,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { runTask, transfers } = this.#components;
+    return usingRepository(this.#components, { ...loanSchema.parse(loan), keeper }, signal, (repository) => {
+      const run = (destination: TaskOf<"cluster-restore">["destination"]) =>
+        runTask({ kind: "cluster-restore", app, repository, snapshot, destination }, signal);
+      return "volumes" in to
+        ? run({ volumes: [...to.volumes] })
+        : serving(transfers, receiveLines(to.objects), signal, (objects) => run({ objects }));
+    });
+  }
+
+  async #backUp(
+    dataSet: DataSet,
+    source: TaskOf<"cluster-backup">["source"],
+    { signal, test }: BackupOptions,
+  ): Promise<void> {
+    const { backupsOf, nodes, now, runTask } = this.#components;
+    const { name: app, policy, revision } = dataSet;
+    const { isNew, ...opened } = await this.#open(dataSet);
+    const earlier = backupsOf(app).filter(({ repository }) => repository === opened.id);
+    const trials = new Map(earlier.flatMap(({ id, testedAt }) => (testedAt ? [[id, testedAt]] : [])));
+    const lastTrial = [...trials.values()].toSorted().at(-1);
+    const needsTrial =
+      test === true || isTrialDue(lastTrial === undefined ? undefined : Date.parse(lastTrial), now());
+    const problems: string[] = [];
+    await usingRepository(this.#components, opened, signal, async (repository, report) => {
+      const details = { app, repository, source, isNew, revision, keep: policy.keep, node: nodes.self };
+      const { backups, problem } = await runTask({ kind: "cluster-backup", ...details }, signal);
+      if (problem !== null) problems.push(`older ones were not removed: ${problem}`);
+      const snapshot = backups[0]?.id;
+      if (needsTrial && snapshot !== undefined)
+        await runTask({ kind: "cluster-trial", app, repository, snapshot }, signal).then(
+          () => trials.set(snapshot, new Date(now()).toISOString()),
+          // The backup still counts. Retrying it every few hours would push out older ones, which may be good.
+          (error: unknown) => problems.push(`its trial restore failed: ${errorMessage(error)}`),
+        );
+      const listed = backups.slice(0, MAX_LISTED_BACKUPS);
+      report(listed.map((each) => ({ ...each, testedAt: trials.get(each.id) ?? null })));
+    });
+    this.#madeMs.set(placeOf(dataSet), now());
+    if (problems.length > 0)
+      throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
+  }
+
+  /** Opens the repository at the first keeper that can take it. A node of an earlier release cannot. */
+  async #open(dataSet: DataSet): Promise<OpenRepository & { readonly isNew: boolean }> {
+    const { keepers, nodes } = this.#components;
+    let failure: unknown;
+    for (const keeper of this.#candidates(dataSet)) {
+      try {
+        return { ...(await keepers.openShared(keeper, dataSet.name)), keeper };
+      } catch (error) {
+        // The keeper works, but is restoring from this repository.
+        if (error instanceof MeshError && error.code === "ABORTED") throw error;
+        const reason =
+          error instanceof MeshError && error.code === "UNIMPLEMENTED"
+            ? "it needs an upgrade"
+            : errorMessage(error);
+        failure ??= new MeshError(
+          "UNAVAILABLE",
+          `${nodes.nameOf(keeper)} cannot store the backup: ${reason}`,
+        );
+      }
+    }
+    throw failure ?? new MeshError("UNAVAILABLE", "No other node is up to store the backup");
+  }
+
+  /** By default other nodes, starting with those that already have backups. Only a node that is alone keeps its own. */
+  #candidates(dataSet: DataSet): readonly NodeId[] {
+    const { nodes } = this.#components;
+    if (dataSet.policy.keeper !== null) return [dataSet.policy.keeper];
+    if (nodes.all().length === 1) return [nodes.self];
+    const used = this.#backupsAtPlace(dataSet).map(({ keeper }) => keeper);
+    const all = new Set([...used, ...rendezvousOrder(`${dataSet.name}/`, nodes.all())]);
+    return [...all].filter((node) => node !== nodes.self && nodes.isAlive(node));
+  }
+
+  #backupsAtPlace({ name, policy }: DataSet): readonly StoredBackup[] {
+    return this.#components
+      .backupsOf(name)
+      .filter(({ keeper, target }) => target === policy.target && keeper === (policy.keeper ?? keeper));
+  }
+}
+
+function placeOf({ name, policy }: DataSet): string {
+  return `${name}/${policy.keeper}/${policy.target}`;
+}

@@ -1,0 +1,50 @@
+import { answerRequest, askPeer, type IncomingRequest, type PeerOutput } from "@pi-controller/mesh";
+import type { Service } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { KEEPER_REQUEST, keeperClient } from "../backup/keeper-client.ts";
+import { openSharedMethod } from "../backup/methods.ts";
+import type { AppsComponents } from "../components.ts";
+import type { KeeperService } from "../node/keeper-service.ts";
+import { Tasks } from "../node/tasks.ts";
+import { ClusterBackups } from "./cluster-backups.ts";
+import type { DataBackups } from "./port.ts";
+import { storedBackups } from "./stored-backups.ts";
+
+export interface ClusterDataService extends Service {
+  readonly backups: DataBackups;
+  /** Answers `openSharedMethod`. */
+  answer(request: IncomingRequest): Promise<Uint8Array>;
+}
+
+/** This node's part in the backups of apps in clusters, as their source and as their keeper. */
+export function clusterDataService(components: AppsComponents, keeper: KeeperService): ClusterDataService {
+  const { network, newId, nodes, ports } = components;
+  const tasks = new Tasks(components);
+  const openHere = async (name: string, from: NodeId): Promise<PeerOutput<typeof openSharedMethod>> => {
+    const grant = await ports.clusters.backupGrantFor(name, from);
+    if (grant === undefined)
+      throw new MeshError("PERMISSION_DENIED", "The deployment does not let that node store backups here");
+    return keeper.use().openShared(name, grant.target, newId());
+  };
+  const backups = new ClusterBackups({
+    ...components,
+    transfers: keeper.transfers,
+    keeper: { lend: (id) => keeper.use().lend(id), adopt: (...request) => keeper.use().adopt(...request) },
+    keepers: {
+      ...keeperClient(network, async () => keeper.use()),
+      openShared: (node, app) =>
+        node === nodes.self
+          ? openHere(app, node)
+          : askPeer(network, node, openSharedMethod, { app }, KEEPER_REQUEST),
+    },
+    backupsOf: (name) => storedBackups(components, name),
+    runTask: (task, signal) => tasks.run(task, { signal }),
+  });
+  return {
+    name: "backups of apps in clusters",
+    backups,
+    answer: ({ from, payload }) => answerRequest(openSharedMethod, payload, ({ app }) => openHere(app, from)),
+    start: async () => undefined,
+    stop: async () => tasks.stop(),
+  };
+}

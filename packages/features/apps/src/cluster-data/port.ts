@@ -1,0 +1,76 @@
+// What this feature offers for the data of apps in clusters. Their own feature knows what to back up, and when to restore it.
+import type { NodeId } from "@pi-controller/schema";
+
+/** The volumes of one function, or the objects of one store. Each has a repository of its own. */
+export interface DataSet {
+  /** A DNS label, which names the repository. */
+  readonly name: string;
+  readonly revision: number;
+  readonly policy: {
+    /** Null lets the node that has the data choose. */
+    readonly keeper: NodeId | null;
+    readonly target: string | null;
+    readonly everyHours: number;
+    readonly keep: number;
+  };
+}
+
+/** `folder` is the name of a folder in K3s' storage folder. */
+export type VolumeFolders = readonly { readonly name: string; readonly folder: string }[];
+
+export type DataSource =
+  /** The pod with this uid is paused for the second pass. */
+  | { readonly pod: string; readonly volumes: VolumeFolders }
+  /** Lines of text, without their line breaks. */
+  | { readonly objects: AsyncIterable<string> };
+
+export type DataDestination =
+  | { readonly volumes: VolumeFolders }
+  | { readonly objects: (lines: AsyncIterable<string>) => Promise<void> };
+
+export interface StoredBackup {
+  readonly id: string;
+  readonly at: string;
+  readonly bytes: number;
+  readonly revision: number;
+  readonly testedAt: string | null;
+  readonly repository: string;
+  readonly keeper: NodeId;
+  readonly target: string | null;
+}
+
+export interface BackupToRestore {
+  readonly name: string;
+  readonly keeper: NodeId;
+  /** From the keeper's `lend`. */
+  readonly loan: unknown;
+  readonly snapshot: string;
+}
+
+/** Methods throw MeshError. */
+export interface DataBackups {
+  /** Makes a backup on this node, and tries to restore it if that is due or `test` is set. */
+  backUp(
+    dataSet: DataSet,
+    source: DataSource,
+    options: { readonly signal: AbortSignal; readonly test?: boolean },
+  ): Promise<void>;
+  /** Starts calling `backUp` for each data set whose backup is due. It must report its own failures. */
+  schedule<Each extends DataSet>(
+    dataSets: () => readonly Each[],
+    backUp: (dataSet: Each, signal: AbortSignal) => Promise<void>,
+  ): { stop(): Promise<void> };
+  /** On the keeper, and only for a step of a signed restore. @returns a secret */
+  lend(repository: string): Promise<unknown>;
+  restore(backup: BackupToRestore, destination: DataDestination, signal: AbortSignal): Promise<void>;
+  /** Finds repositories on this node's disk or target with the emergency kit's key, and keeps them from now on. */
+  adopt(name: string, target: string | null, key: string): Promise<unknown>;
+}
+
+export interface ClusterDataPort {
+  /** A data set's backups at all keepers, newest first. */
+  backupsOf(name: string): readonly StoredBackup[];
+  /** The node that has a target's credentials; undefined for an unknown target. */
+  nodeOfTarget(target: string): NodeId | undefined;
+  load(): Promise<DataBackups>;
+}

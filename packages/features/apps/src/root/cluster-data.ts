@@ -1,0 +1,166 @@
+// The tasks for the data of apps in clusters: the volumes of one function, or the objects of one store.
+import { createReadStream, createWriteStream } from "node:fs";
+import { chmod, lstat, mkdir } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
+import { K3S_VOLUMES_FOLDER } from "@pi-controller/hosts";
+import { ifThere } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { requestTo } from "../transfer/client.ts";
+import type { Endpoint } from "../transfer/transfers.ts";
+import { type AppData, flush, type Part, removeFolder, requireRoom } from "./app-data.ts";
+import { responseTo } from "./archive.ts";
+import { move, partsIn } from "./kept.ts";
+import { CLUSTER_DATA_FOLDER, taskPlacesOf } from "./places.ts";
+import { podFreezer } from "./pod-freezer.ts";
+import { installRestic } from "./programs.ts";
+import { type Restic, withRestic } from "./restic.ts";
+import { backUp, restore, tryRestore } from "./snapshots.ts";
+import type { TaskContext, TaskOf } from "./task-context.ts";
+
+const OBJECTS_FILE = "project/objects.jsonl";
+
+type ClusterTask = TaskOf<"cluster-backup" | "cluster-restore" | "cluster-trial">;
+type Volumes = readonly { readonly name: string; readonly folder: string }[];
+
+/** Only tests change these. */
+export interface ClusterPlaces {
+  readonly work: string;
+  readonly volumes: string;
+  readonly secrets: (task: string) => string;
+  readonly freezerOf: typeof podFreezer;
+}
+
+const PLACES: ClusterPlaces = {
+  work: CLUSTER_DATA_FOLDER,
+  volumes: K3S_VOLUMES_FOLDER,
+  secrets: (task) => `${taskPlacesOf(task).folder}/restic`,
+  freezerOf: podFreezer,
+};
+
+export const clusterTasks = {
+  "cluster-backup": (context: TaskContext, task: TaskOf<"cluster-backup">, places = PLACES) =>
+    working(context, task, places, async (idle, restic) => {
+      const { app, revision, source } = task;
+      if ("objects" in source) await receiveObjects(idle, source.objects, context.signal);
+      const data = "objects" in source ? idle : await withVolumes(context, idle, source, places);
+      const saved = { record: { name: app, revision }, bundle: null };
+      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved });
+    }),
+
+  "cluster-trial": (context: TaskContext, task: TaskOf<"cluster-trial">, places = PLACES) =>
+    working(context, task, places, async (data, restic) => {
+      await tryRestore(data, restic, task.snapshot);
+    }),
+
+  "cluster-restore": (context: TaskContext, task: TaskOf<"cluster-restore">, places = PLACES) =>
+    working(context, task, places, async (data, restic) => {
+      const { clock, id, signal } = context;
+      const { destination, snapshot } = task;
+      await restore(data, restic, snapshot, {
+        id,
+        reason: "restore",
+        at: new Date(clock.now()).toISOString(),
+      });
+      const restored = `${data.kept}/${id}`;
+      if ("objects" in destination) await sendObjects(restored, destination.objects, signal);
+      else await createVolumes(data, await partsIn(restored), destination.volumes, places);
+    }),
+};
+
+/** Lends restic and an empty `project/`. Nothing but restic's cache stays, since all of it is a copy. */
+async function working<T>(
+  { access, id, progress, signal }: TaskContext,
+  { app, kind, repository }: ClusterTask,
+  places: ClusterPlaces,
+  use: (data: AppData, restic: Restic) => Promise<T>,
+): Promise<T> {
+  await installRestic(access, progress);
+  const folder = `${places.work}/${app}/work`;
+  const project = { name: "project", path: `${folder}/project` };
+  await removeFolder(access, folder);
+  await mkdir(project.path, { recursive: true, mode: 0o700 });
+  const data: AppData = {
+    access,
+    folder,
+    kept: `${folder}/kept`,
+    parts: async () => [project],
+    claim: async () => project.path,
+    isRunning: async () => false,
+    stop: async () => undefined,
+    resume: async () => undefined,
+  };
+  // A restore must prove that the keeper has everything.
+  const cache = kind === "cluster-backup" && { cache: `${places.work}/${app}/cache` };
+  try {
+    const options = { repository, secrets: places.secrets(id), signal, ...cache };
+    return await withRestic(access, options, (restic) => use(data, restic));
+  } finally {
+    await removeFolder(access, folder);
+  }
+}
+
+async function withVolumes(
+  { clock }: TaskContext,
+  data: AppData,
+  { pod, volumes }: { readonly pod: string; readonly volumes: Volumes },
+  places: ClusterPlaces,
+): Promise<AppData> {
+  const parts = volumes.map(({ folder, name }) => ({
+    name: `volumes/${name}`,
+    path: `${places.volumes}/${folder}`,
+  }));
+  for (const { path } of parts)
+    if ((await ifThere(lstat(path)))?.isDirectory() !== true)
+      throw new MeshError("NOT_FOUND", `The volume's folder ${path} does not exist`);
+  const freezer = places.freezerOf(pod);
+  if (freezer === undefined) throw new MeshError("ABORTED", "The replica is not running");
+  return {
+    ...data,
+    parts: async () => [...(await data.parts()), ...parts],
+    isRunning: async () => true,
+    stop: () => freezer.freeze(clock),
+    async resume() {
+      // Its successor may have written to the files while they were read.
+      if (!(await freezer.thaw()))
+        throw new MeshError("ABORTED", "The replica was replaced during the backup");
+    },
+  };
+}
+
+/** A folder that already has files is left as it is. A volume that the backup lacks starts empty. */
+async function createVolumes(
+  { access }: AppData,
+  restored: readonly Part[],
+  volumes: Volumes,
+  places: ClusterPlaces,
+): Promise<void> {
+  await mkdir(places.volumes, { recursive: true, mode: 0o700 });
+  for (const { folder, name } of volumes) {
+    const to = `${places.volumes}/${folder}`;
+    const part = restored.find((each) => each.name === `volumes/${name}`);
+    if (part !== undefined) await move(access, part.path, to);
+    // The same mode as the provisioner's, since a container may run as any user.
+    else if ((await mkdir(to, { recursive: true })) !== undefined) await chmod(to, 0o777);
+  }
+  await flush(access, places.volumes);
+}
+
+async function receiveObjects({ folder }: AppData, endpoint: Endpoint, signal: AbortSignal): Promise<void> {
+  async function* whileThereIsRoom(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+    for await (const chunk of chunks) {
+      await requireRoom(folder, chunk.length);
+      yield chunk;
+    }
+  }
+  const response = await responseTo(requestTo(endpoint, { method: "GET", signal }).end());
+  await pipeline(response, whileThereIsRoom, createWriteStream(`${folder}/${OBJECTS_FILE}`));
+}
+
+async function sendObjects(restored: string, endpoint: Endpoint, signal: AbortSignal): Promise<void> {
+  const file = `${restored}/${OBJECTS_FILE}`;
+  // A keeper could have put a link to one of this node's files there.
+  if ((await ifThere(lstat(file)))?.isFile() !== true)
+    throw new MeshError("DATA_LOSS", "The backup contains no objects");
+  const request = requestTo(endpoint, { method: "PUT", signal });
+  await Promise.all([pipeline(createReadStream(file), request), responseTo(request)]);
+}

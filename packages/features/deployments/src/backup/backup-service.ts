@@ -1,0 +1,117 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { type Service, Subscriptions } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import * as z from "zod";
+import { type DataBackupPolicy, dataBackupPolicySchema } from "../contract/backups.ts";
+import type { DeploymentsComponents } from "../ports.ts";
+import { authorShape, contentReader, textOf } from "../registry/record-content.ts";
+import type { SignedRegistry } from "../registry/signed-registry.ts";
+import { StatusReader } from "../rollout/status-reader.ts";
+import { BackupApi } from "./backup-api.ts";
+import { BackupWork } from "./backup-work.ts";
+import { type DataSet, dataSetsOf, serversOf } from "./data-sets.ts";
+
+const DEFAULT_POLICY: DataBackupPolicy = {
+  enabled: true,
+  keeper: null,
+  target: null,
+  everyHours: 24,
+  keep: 14,
+};
+
+const storedPolicySchema = z.object({ name: z.string(), policy: dataBackupPolicySchema, ...authorShape });
+
+export interface BackupServiceComponents extends DeploymentsComponents {
+  readonly signed: Pick<SignedRegistry, "backupPolicies">;
+}
+
+/** The backups of deployments' volumes and objects. */
+export class BackupService implements Service {
+  readonly name = "backups of deployments";
+  readonly api: BackupApi;
+  readonly work: BackupWork;
+  readonly #components: BackupServiceComponents;
+  readonly #statusReader: StatusReader;
+  readonly #subscriptions = new Subscriptions();
+  #policies = new Map<string, DataBackupPolicy>();
+  #schedule: { stop(): Promise<void> } | undefined;
+
+  constructor(components: BackupServiceComponents) {
+    this.#components = components;
+    this.#statusReader = new StatusReader(components);
+    this.work = new BackupWork({ ...components, findDataSet: (name) => this.#find(name) });
+    this.api = new BackupApi({
+      ...components,
+      dataSetsOf: (deployment) => this.#dataSetsOf(deployment),
+      policyOf: (deployment) => this.#policyOf(deployment),
+      putPolicy: (deployment, policy, call) => this.#putPolicy(deployment, policy, call),
+    });
+  }
+
+  async start(): Promise<void> {
+    const { logger, signed } = this.#components;
+    const read = contentReader(storedPolicySchema, logger);
+    const adopt = ({ inEffect }: Awaited<ReturnType<typeof signed.backupPolicies.read>>): void => {
+      const stored = inEffect.flatMap((header) => read(header) ?? []);
+      this.#policies = new Map(stored.map(({ name, policy }) => [name, policy]));
+    };
+    this.#subscriptions.add(signed.backupPolicies.observe(adopt));
+    adopt(await signed.backupPolicies.read());
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    await this.#schedule?.stop();
+  }
+
+  /** From now on, backs up the data that is on this node when that is due. */
+  async schedule(): Promise<void> {
+    const { nodes, repositories } = this.#components;
+    const own = () => this.#all().filter(({ node, policy }) => node === nodes.self && policy.enabled);
+    const loaded = await repositories.load();
+    this.#schedule ??= loaded.schedule(own, ({ name }, signal) => this.work.backUp(name, { signal }));
+  }
+
+  /** Where a node may store a data set's backups on this one; undefined if it may not. A cluster's servers can read all its data. */
+  grantFor(name: string, from: NodeId): { readonly target: string | null } | undefined {
+    const { self } = this.#components.nodes;
+    const dataSet = this.#find(name);
+    if (dataSet === undefined || ![dataSet.node, ...serversOf(dataSet)].includes(from)) return undefined;
+    const { enabled, keeper, target } = dataSet.policy;
+    return enabled && (keeper ?? self) === self ? { target } : undefined;
+  }
+
+  /** When all of a deployment's data was last backed up; null if some never was, or if it has none. */
+  backedUpAt(deployment: string): string | null {
+    const { repositories } = this.#components;
+    const times = this.#dataSetsOf(deployment)?.map(({ name }) => repositories.backupsOf(name)[0]?.at ?? "");
+    return times?.toSorted()[0] || null;
+  }
+
+  #policyOf(deployment: string): DataBackupPolicy {
+    return this.#policies.get(deployment) ?? DEFAULT_POLICY;
+  }
+
+  async #putPolicy(name: string, policy: DataBackupPolicy, call: CallContext): Promise<void> {
+    const { now, signed } = this.#components;
+    const author = { createdBy: call.requester.userName, createdAtMs: Math.round(now()) };
+    await signed.backupPolicies.put({ text: textOf(storedPolicySchema, { name, policy, ...author }) }, call);
+    await signed.backupPolicies.settled();
+  }
+
+  #dataSetsOf(deployment: string): DataSet[] | undefined {
+    const { deployments, findCluster } = this.#components;
+    const stored = deployments.get(deployment);
+    if (stored === undefined || stored.revisions.length === 0) return undefined;
+    const policyOf = (name: string) => this.#policyOf(name);
+    return dataSetsOf({ findCluster, policyOf, statusReader: this.#statusReader }, stored);
+  }
+
+  #all(): DataSet[] {
+    return this.#components.deployments.all().flatMap(({ name }) => this.#dataSetsOf(name) ?? []);
+  }
+
+  #find(name: string): DataSet | undefined {
+    return this.#all().find((dataSet) => dataSet.name === name);
+  }
+}

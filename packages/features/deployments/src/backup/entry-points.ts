@@ -1,0 +1,64 @@
+// The procedures and steps for backups of volumes and objects. They load the rest when they are first used.
+import type { Feature } from "@pi-controller/feature";
+import { asStepFailure, type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
+import { implement } from "@pi-controller/procedures";
+import { Subscriptions } from "@pi-controller/runtime";
+import type * as z from "zod";
+import {
+  backUpData,
+  findDataBackups,
+  listDataBackups,
+  restoreData,
+  setDataBackupPolicy,
+} from "../contract/backups.ts";
+import type { DeploymentsContext } from "../ports.ts";
+import type { BackupService } from "./backup-service.ts";
+import { LOAN_QUESTION, steps } from "./steps.ts";
+
+export function backupEntryPoints(
+  { operations }: Pick<DeploymentsContext, "operations">,
+  load: () => Promise<BackupService>,
+): Required<Pick<Feature, "actions" | "procedures" | "services">> {
+  const action = <Input extends z.ZodObject>(
+    step: { readonly name: string; readonly input: Input },
+    run: (work: BackupService["work"], input: z.infer<Input>, context: StepContext) => Promise<void>,
+  ): StepAction =>
+    stepAction({
+      ...step,
+      async run(input, context) {
+        try {
+          await run((await load()).work, input, context);
+        } catch (error) {
+          throw asStepFailure(error);
+        }
+      },
+    });
+  const subscriptions = new Subscriptions();
+  return {
+    procedures: [
+      implement(listDataBackups, async ({ id }) => (await load()).api.list(id)),
+      implement(backUpData, async (input, call) => (await load()).api.backUp(input, call)),
+      implement(restoreData, async (input, call) => (await load()).api.restore(input, call)),
+      implement(setDataBackupPolicy, async (input, call) => (await load()).api.setPolicy(input, call)),
+      implement(findDataBackups, async (input) => (await load()).api.find(input)),
+    ],
+    actions: [
+      action(steps.backUp, (work, { name, test }, { signal }) => work.backUp(name, { signal, test })),
+      action(steps.restoreObjects, (work, input, context) => work.restoreObjects(input, context)),
+      action(steps.restoreVolumes, (work, input, context) => work.restoreVolumes(input, context)),
+      action(steps.mountVolumes, (work, input, { signal }) => work.mountVolumes(input, signal)),
+    ],
+    services: [
+      {
+        name: "loans of deployments' backups",
+        start: async () =>
+          subscriptions.add(
+            operations.handle(LOAN_QUESTION, async (payload, from) =>
+              (await load()).work.lend(payload, from),
+            ),
+          ),
+        stop: async () => subscriptions.end(),
+      },
+    ],
+  };
+}

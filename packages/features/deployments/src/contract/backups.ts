@@ -1,0 +1,126 @@
+import { operationViewSchema } from "@pi-controller/operations/contract";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+const policyFields = {
+  enabled: z.boolean().describe("Whether backups are made"),
+  keeper: nodeIdSchema.nullable().describe("The node that stores the backups; null for any other node"),
+  target: z
+    .string()
+    .min(1)
+    .max(64)
+    .nullable()
+    .describe("The id of a backup target; null for a node's own disk"),
+  everyHours: z.int().min(1).max(720).describe("Hours between backups"),
+  keep: z.int().min(1).max(365).describe("How many backups to keep"),
+};
+export const dataBackupPolicySchema = z.object(policyFields);
+export type DataBackupPolicy = z.infer<typeof dataBackupPolicySchema>;
+
+const backupId = z.string().regex(/^[0-9a-f]{8,64}$/, "must be the id of a backup");
+const data = z.string().describe("What is backed up, such as `volumes of web` or `objects in home`");
+
+const dataBackupSchema = z.object({
+  id: backupId,
+  data,
+  at: timestampSchema,
+  bytes: z.number(),
+  revision: z.int(),
+  keeper: nodeIdSchema,
+  target: policyFields.target,
+  testedAt: timestampSchema.nullable().describe("When a trial restore last succeeded"),
+});
+export type DataBackup = z.infer<typeof dataBackupSchema>;
+
+const dataBackupsSchema = z.object({
+  items: z.array(dataBackupSchema),
+  policy: dataBackupPolicySchema,
+  dataSets: z.array(
+    z.object({
+      data,
+      /** The name of its folder below `apps/` at a keeper or target. */
+      folder: z.string(),
+      backedUpAt: timestampSchema.nullable(),
+      /** Why its last backup failed. */
+      problem: z.string().nullable(),
+    }),
+  ),
+});
+export type DataBackups = z.infer<typeof dataBackupsSchema>;
+
+const id = z.string().min(1).max(128).describe("The deployment's name");
+const path = "/api/v1/deployments/{id}";
+export const DATA_RIGHT = { verb: "create", resource: "deployments" } as const;
+
+export const listDataBackups = procedure({
+  name: "deployments.backups",
+  summary: "List the backups of a deployment's volumes and objects, newest first",
+  input: z.strictObject({ id }),
+  output: dataBackupsSchema,
+  right: { verb: "get", resource: "deployments" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/backups` },
+});
+
+export const backUpData = procedure({
+  name: "deployments.backup",
+  summary: "Back up a deployment's volumes and objects now",
+  description: "A function with volumes is paused briefly, so that its files are consistent.",
+  input: z.strictObject({ id, test: z.boolean().default(false).describe("Also run a trial restore") }),
+  output: operationViewSchema,
+  right: DATA_RIGHT,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${path}/backups`, status: 202 },
+});
+
+export const restoreData = procedure({
+  name: "deployments.restore-data",
+  summary: "Restore a deployment's volumes and objects from their backups",
+  description:
+    "Volumes are restored into new folders, and the current ones are kept. Existing objects stay as they are, unless " +
+    "`replaceObjects` is set.",
+  input: z.strictObject({
+    id,
+    backup: backupId.optional().describe("Restore only this backup; by default the newest of everything"),
+    node: nodeIdSchema.optional().describe("The node for the volumes; by default their own, if it is up"),
+    replaceObjects: z
+      .boolean()
+      .default(false)
+      .describe("Also overwrite objects that have changed, and delete those that the backup lacks"),
+  }),
+  output: operationViewSchema,
+  right: DATA_RIGHT,
+  effect: "destructive",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path: `${path}/restore`, status: 202 },
+});
+
+export const setDataBackupPolicy = procedure({
+  name: "deployments.set-backups",
+  summary: "Change where and how often a deployment's data is backed up",
+  description: "An omitted field keeps its value. By default, 14 daily backups are kept on another node.",
+  input: z.strictObject({ id, ...dataBackupPolicySchema.partial().shape }),
+  output: dataBackupPolicySchema,
+  right: DATA_RIGHT,
+  errors: ["NOT_FOUND"],
+  http: { method: "PUT", path: `${path}/backup-policy` },
+});
+
+export const findDataBackups = procedure({
+  name: "deployments.find-backups",
+  summary: "Find a deployment's backups with the emergency kit, after their keeper was lost",
+  input: z.strictObject({
+    id,
+    node: nodeIdSchema.describe("The node that has the backups' folder, or the target's credentials"),
+    target: policyFields.target.unwrap().optional().describe("The id of the backup target to look in"),
+    key: z.string().min(1).max(4_096).describe("The emergency kit's key"),
+  }),
+  output: dataBackupsSchema,
+  right: DATA_RIGHT,
+  at: ({ node }) => node,
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "POST", path: `${path}/backups/find` },
+});

@@ -6,7 +6,7 @@ import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-cont
 import { manifests } from "@pi-controller/catalog/manifests";
 import { type Clusters, clusterMembership, clustersFeature, releasesFeature } from "@pi-controller/clusters";
 import { k3sActions } from "@pi-controller/clusters/root";
-import { type DeploymentsFeature, deploymentsFeature } from "@pi-controller/deployments";
+import { type DeploymentsFeature, deploymentsFeature, hasDeployments } from "@pi-controller/deployments";
 import { firewallFeature, peerPorts } from "@pi-controller/firewall";
 import { flagsFeature } from "@pi-controller/flags";
 import { watchDpkg } from "@pi-controller/hosts/package";
@@ -130,7 +130,9 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       ownPorts: () => peerPorts(config, member.ports()),
       clusterPlace: () => clusters.place(),
       addressPeers: () => address.peers(),
-      apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort),
+      apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort, () =>
+        hasDeployments(member.documents),
+      ),
     }),
     createNodes(member, context, power),
     createSecurity(member),

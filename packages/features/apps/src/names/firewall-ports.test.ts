@@ -2,17 +2,25 @@ import { describe, expect, it } from "vitest";
 import { appsCollection } from "../records.ts";
 import { firewallPorts } from "./firewall-ports.ts";
 
-function portsWith(records: readonly object[], reports: readonly object[]) {
+function portsWith(records: readonly object[], reports: readonly object[], hasClusterApps = false) {
   const document = {
     collection: (wanted: unknown) => ({ all: () => (wanted === appsCollection ? records : reports) }),
   };
   const documents = { mesh: document, own: document, node: () => document };
-  return firewallPorts(documents as unknown as Parameters<typeof firewallPorts>[0], 4_180);
+  return firewallPorts(
+    documents as unknown as Parameters<typeof firewallPorts>[0],
+    4_180,
+    () => hasClusterApps,
+  );
 }
 
 describe("firewallPorts", () => {
   it("opens nothing in a mesh without apps", () => {
     expect(portsWith([], []).ownPorts()).toEqual({ proxy: [], transfer: null });
+  });
+
+  it("opens the transfer port for the backups of apps in clusters", () => {
+    expect(portsWith([], [], true).ownPorts()).toEqual({ proxy: [], transfer: 4_180 });
   });
 
   it("opens each of the proxy's ports once", () => {

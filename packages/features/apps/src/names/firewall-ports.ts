@@ -7,13 +7,18 @@ import { appsCollection, instanceReportsCollection } from "../records.ts";
  * Tells the firewall about apps. It reads stored reports, so that no port closes while the peer restarts.
  *
  * @param transferPort open in any mesh with apps, since any node may become a keeper or a move's destination
+ * @param hasClusterApps their backups use that port too
  */
-export function firewallPorts(documents: Pick<Documents, "mesh" | "node" | "own">, transferPort: number) {
+export function firewallPorts(
+  documents: Pick<Documents, "mesh" | "node" | "own">,
+  transferPort: number,
+  hasClusterApps = (): boolean => false,
+) {
   return {
     ownPorts(): { proxy: number[]; transfer: number | null } {
       const reports = documents.own.collection(instanceReportsCollection).all();
       const proxy = reports.flatMap(({ proxyPort, redirectPort }) => [proxyPort, redirectPort]);
-      const hasApps = documents.mesh.collection(appsCollection).all().length > 0;
+      const hasApps = documents.mesh.collection(appsCollection).all().length > 0 || hasClusterApps();
       return {
         proxy: [...new Set(proxy.filter((port) => port !== null))].sort((one, other) => one - other),
         transfer: hasApps ? transferPort : null,

@@ -1,5 +1,5 @@
 // How packages and deployments are kept in the mesh document. Every peer loads this file, so it parses no definitions.
-import { type CollectionDefinition, defineCollection } from "@pi-controller/document";
+import { type CollectionDefinition, type Documents, defineCollection } from "@pi-controller/document";
 import type { Access } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -46,3 +46,8 @@ export const backupPoliciesCollection = registryCollection("deployment-backup-po
 });
 
 export const SIGNED_COLLECTIONS = [packagesCollection, revisionsCollection, deletionsCollection];
+
+/** Whether the mesh has a deployment, verified or not. */
+export function hasDeployments({ mesh }: Pick<Documents, "mesh">): boolean {
+  return mesh.collection(revisionsCollection).all().length > 0;
+}

@@ -24,7 +24,7 @@ async function start({ containers = "wiki-web-2 bbb\nwiki-web-1 aaa\n", isAllowe
   const access: Pick<RootAccess, "exists" | "read" | "remove" | "run" | "write"> = {
     exists: async (path) => files.has(path),
     read: async (path) => files.get(path),
-    write: async (path, text) => void files.set(path, String(text)),
+    write: async (path, text) => void files.set(path, text),
     remove: async (path) => void files.delete(path),
     async run(program, args) {
       commands.push([program, ...args].join(" "));

@@ -21,6 +21,7 @@ export interface ContainerDescription {
     readonly Health?: { readonly Status: ContainerStatus["health"] };
   };
   readonly HostConfig: {
+    readonly NetworkMode: string;
     readonly PortBindings: PortMap | null;
     readonly RestartPolicy: { readonly Name: string };
   };
@@ -78,4 +79,16 @@ export function inStopOrder<Container extends Pick<ContainerStatus, "service" | 
   // Containers of different revisions can form a cycle.
   if (first.length === 0) return [containers];
   return [first, ...inStopOrder(containers.filter(({ service }) => needed.has(service)))];
+}
+
+/** Adds the containers that use the network of these, as a VPN's clients do. They lose it for good when its owner restarts. */
+export function withNetworkUsers(
+  ids: readonly string[],
+  all: readonly { readonly Id: string; readonly HostConfig: { readonly NetworkMode: string } }[],
+): readonly string[] {
+  const modes = ids.map((id) => `container:${id}`);
+  return [
+    ...ids,
+    ...all.filter(({ HostConfig }) => modes.includes(HostConfig.NetworkMode)).map(({ Id }) => Id),
+  ];
 }

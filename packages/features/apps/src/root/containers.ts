@@ -2,7 +2,7 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { composeArguments, composeEnvironment } from "./compose.ts";
-import { type ContainerDescription, inStopOrder, statusOf } from "./container-status.ts";
+import { type ContainerDescription, inStopOrder, statusOf, withNetworkUsers } from "./container-status.ts";
 import { dockerFailure, dockerOn, inspect, list } from "./docker.ts";
 import { APP_LABEL, placesOf, revisionFolder } from "./places.ts";
 import type { ContainerStatus } from "./results.ts";
@@ -85,9 +85,13 @@ export async function restartApp(access: RootAccess, app: string, service?: stri
   }
   await requireOpenGate(access, app);
   const containers = await listContainers(access, app);
+  const ids = withNetworkUsers(
+    idsOf(containers.filter((container) => service === undefined || container.service === service)),
+    await inspect<ContainerDescription>(access, "container", idsOf(containers)),
+  );
   await stopContainers(
     access,
-    containers.filter((container) => service === undefined || container.service === service),
+    containers.filter(({ id }) => ids.includes(id)),
   );
   await startApp(access, app);
 }

@@ -1,5 +1,4 @@
 // Fetches images, and remembers them so that no others are ever pruned.
-import { isDeepStrictEqual } from "node:util";
 import { listFolder, type RootAccess, runChecked, type SourceFile } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { docker, inspect, list } from "./docker.ts";
@@ -7,7 +6,7 @@ import { addDockerManifest } from "./image-archive.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { requireAllowed } from "./permission.ts";
 import { APPS_FOLDER, IMAGES_FOLDER } from "./places.ts";
-import { parseImageName, pinnedName } from "./registries/image-name.ts";
+import { isSameName, pinnedName } from "./registries/image-name.ts";
 import type { LocalImage } from "./results.ts";
 import { listInstallations } from "./state.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
@@ -25,7 +24,11 @@ interface ImageDescription {
   readonly RepoDigests: readonly string[] | null;
   readonly Os: string;
   readonly Architecture: string;
-  readonly Config: { readonly Volumes?: object | null; readonly ExposedPorts?: object | null } | null;
+  readonly Config: {
+    readonly User?: string;
+    readonly Volumes?: object | null;
+    readonly ExposedPorts?: object | null;
+  } | null;
 }
 
 interface FetchedImage {
@@ -164,8 +167,7 @@ async function isWantedByOthers(
 ): Promise<boolean> {
   const image = await describeImage(access, id);
   if (image === undefined) return false;
-  const isOurs = (tag: string): boolean =>
-    references.some((reference) => isDeepStrictEqual(parseImageName(reference), parseImageName(tag)));
+  const isOurs = (tag: string): boolean => references.some((reference) => isSameName(reference, tag));
   if (!(image.RepoTags ?? []).every(isOurs)) return true;
   return (await docker(access, ["container", "ls", "--all", "--quiet", `--filter=ancestor=${id}`])) !== "";
 }

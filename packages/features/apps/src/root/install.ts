@@ -1,16 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
-import { listContainers } from "./containers.ts";
+import { listContainers, takeDown } from "./containers.ts";
 import { inspect, linesOf, list } from "./docker.ts";
 import { describeImage } from "./images.ts";
 import type { InstallTask } from "./inputs.ts";
 import { readJson, writeJson } from "./json-files.ts";
-import { type ComposeConfig, createOverride, networksWithoutSubnet, type OverrideInput } from "./override.ts";
+import { findNewMounts, giveMountsToOwners } from "./mount-owners.ts";
+import {
+  type ComposeConfig,
+  changesNetworks,
+  createOverride,
+  networksWithoutSubnet,
+  type Override,
+  type OverrideInput,
+} from "./override.ts";
 import { placesOf } from "./places.ts";
 import { removeOtherRevisions, storeRevision, updateProject } from "./project-files.ts";
 import type { Installation } from "./results.ts";
 import { resolveApp } from "./sandbox.ts";
+import { findFiles } from "./staging.ts";
 import { createAppFolder, listInstallations, readInstallation, readMode, writeMode } from "./state.ts";
 import { chooseSubnet, isIpv4Network, listRoutes } from "./subnets.ts";
 import type { TaskContext } from "./task-context.ts";
@@ -42,12 +51,16 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   const last = await readInstallation(access, app);
   const images = await findImages(access, config, task);
   const subnets = await chooseSubnets(access, config, avoidNetworks, last);
-  const { file, upstreamPort, volumes } = createOverride({ app, config, images, subnets, web });
+  const variables = await access.read(`${await findFiles(access, task)}/.env`);
+  const { file, upstreamPort, volumes } = createOverride({ app, config, images, subnets, variables, web });
   const imageIds = Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id]));
   const previous = previousOf(last, { digest, imageIds });
   const installation: Installation = { ...settings, imageIds, volumes, subnets, upstreamPort, previous };
 
   const places = placesOf(app);
+  const newMounts = await findNewMounts(access, places.project, { config, images });
+  const lastFile = await readJson<Override["file"]>(access, places.override);
+  if (lastFile !== undefined && changesNetworks(lastFile, file)) await takeDown(access, app);
   await createAppFolder(access, app);
   if ((await readMode(access, app)) === undefined) await writeMode(access, app, { copy, mode: "held" });
   await storeRevision(access, app, digest);
@@ -57,6 +70,7 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
     digest,
     (last ?? (await readJson<Installation>(access, places.lastInstallation)))?.digest,
   );
+  await giveMountsToOwners(access, places.project, newMounts);
   await runChecked(access, "ln", [
     "--symbolic",
     "--force",
@@ -92,7 +106,8 @@ async function findImages(
     if (description === undefined) {
       throw new MeshError("FAILED_PRECONDITION", `This node does not have the image of service ${service}`);
     }
-    found[service] = { id: description.Id, volumes: Object.keys(description.Config?.Volumes ?? {}) };
+    const { Config, Id } = description;
+    found[service] = { id: Id, volumes: Object.keys(Config?.Volumes ?? {}), user: Config?.User };
   }
   return found;
 }

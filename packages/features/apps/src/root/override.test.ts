@@ -1,5 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { type ComposeConfig, createOverride, networksWithoutSubnet, type Override } from "./override.ts";
+import {
+  type ComposeConfig,
+  changesNetworks,
+  createOverride,
+  networksWithoutSubnet,
+  type Override,
+} from "./override.ts";
 
 function overrideOf(services: ComposeConfig["services"], imageVolumes: readonly string[] = []): Override {
   return createOverride({
@@ -52,5 +58,44 @@ describe("the override", () => {
       proxy: { name: "proxy", external: true },
     };
     expect(networksWithoutSubnet({ services: {}, networks })).toEqual(["wiki_default"]);
+  });
+});
+
+describe("settings whose change Compose overlooks", () => {
+  const fileOf = (config: Partial<ComposeConfig>, variables = ""): Override["file"] =>
+    createOverride({
+      app: "wiki",
+      config: { services: {}, ...config },
+      images: {},
+      subnets: {},
+      variables,
+      web: null,
+    }).file;
+
+  it("change only the service that uses an inline config", () => {
+    const services = { db: {}, web: { configs: [{ source: "site" }] } };
+    const [before, after] = ["old", "new"].map(
+      (content) => fileOf({ services, configs: { site: { content } } }).services,
+    );
+    expect(after?.web).not.toEqual(before?.web);
+    expect(after?.db).toEqual(before?.db);
+  });
+
+  it("change a service whose secret comes from a variable", () => {
+    const config = {
+      services: { db: { secrets: [{ source: "key" }] } },
+      secrets: { key: { environment: "KEY" } },
+    };
+    expect(fileOf(config, "KEY=new")).not.toEqual(fileOf(config, "KEY=old"));
+  });
+
+  const dns = { name: "wiki_dns", ipam: { config: [{ subnet: "10.1.0.0/24" }] } };
+
+  it.each([
+    ["gets another subnet", { dns: { ...dns, ipam: { config: [{ subnet: "10.2.0.0/24" }] } } }, true],
+    ["is renamed", { other: { ...dns, name: "wiki_other" } }, true],
+    ["is joined by a second one", { dns, other: { name: "wiki_other" } }, false],
+  ])("decide whether to create the networks again if one %s", (_case, networks, expected) => {
+    expect(changesNetworks(fileOf({ networks: { dns } }), fileOf({ networks }))).toBe(expected);
   });
 });

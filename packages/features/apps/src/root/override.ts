@@ -1,5 +1,6 @@
 // Generates the one Compose file that is merged over the user's.
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { MeshError } from "@pi-controller/schema";
 import type { InstallTask } from "./inputs.ts";
 import { APP_LABEL, IMAGE_LABEL, placesOf } from "./places.ts";
@@ -9,13 +10,30 @@ export interface ComposeConfig {
   readonly services: Readonly<Record<string, Service>>;
   readonly networks?: Readonly<Record<string, Network>>;
   readonly volumes?: Readonly<Record<string, Resource>>;
+  readonly configs?: Readonly<Record<string, FileSource>>;
+  readonly secrets?: Readonly<Record<string, FileSource>>;
+}
+
+interface FileSource {
+  readonly content?: string;
+  readonly environment?: string;
+}
+
+interface Mount {
+  readonly type: string;
+  readonly source?: string;
+  readonly target: string;
+  readonly read_only?: boolean;
 }
 
 interface Service {
   readonly image?: string;
+  readonly user?: string;
+  readonly configs?: readonly { readonly source: string }[];
+  readonly secrets?: readonly { readonly source: string }[];
   readonly network_mode?: string;
   readonly logging?: { readonly driver?: string; readonly options?: Readonly<Record<string, string>> };
-  readonly volumes?: readonly { readonly type: string; readonly source?: string; readonly target: string }[];
+  readonly volumes?: readonly Mount[];
   readonly volumes_from?: readonly string[];
   readonly tmpfs?: readonly string[];
   readonly scale?: number;
@@ -34,8 +52,15 @@ interface Network extends Resource {
 
 export interface OverrideInput extends Pick<InstallTask, "app" | "web"> {
   readonly config: ComposeConfig;
-  /** By service: the image's id, and the paths that it declares as volumes. */
-  readonly images: Readonly<Record<string, { readonly id: string; readonly volumes: readonly string[] }>>;
+  /** By service: the image's id, the paths that it declares as volumes, and its user. */
+  readonly images: Readonly<
+    Record<
+      string,
+      { readonly id: string; readonly volumes: readonly string[]; readonly user?: string | undefined }
+    >
+  >;
+  /** The text of `.env`. */
+  readonly variables?: string | undefined;
   /** By the Docker network's name. */
   readonly subnets: Readonly<Record<string, string>>;
 }
@@ -48,6 +73,8 @@ export interface Override {
 }
 
 const GATE_TARGET = "/.pi-controller-gate";
+/** Holds a hash of settings whose changes Compose overlooks. */
+const SETTINGS_LABEL = "io.pi-controller.settings";
 const LOG_ROTATION = { "max-size": "5m", "max-file": "3" };
 
 /** The Docker names of the networks for which Docker would choose a subnet. */
@@ -60,7 +87,7 @@ export function networksWithoutSubnet({ networks = {} }: ComposeConfig): readonl
 }
 
 /** @throws MeshError INVALID_ARGUMENT if the web service does not exist */
-export function createOverride({ app, config, images, subnets, web }: OverrideInput): Override {
+export function createOverride({ app, config, images, subnets, variables, web }: OverrideInput): Override {
   const labels = { [APP_LABEL]: app };
   const publisher = web && findPublisher(config, web.service);
   const volumes = new Map(ownResources(config.volumes).map(([key, { name }]) => [key, name]));
@@ -82,15 +109,20 @@ export function createOverride({ app, config, images, subnets, web }: OverrideIn
     services[name] = {
       image: images[name]?.id,
       pull_policy: "never",
-      labels: { ...labels, [IMAGE_LABEL]: service.image },
+      labels: {
+        ...labels,
+        [IMAGE_LABEL]: service.image,
+        [SETTINGS_LABEL]: hashOfCopiedFiles(config, service, variables),
+      },
       logging: loggingOf(service),
       volumes: [gate, ...mounts],
       ports: web && name === publisher ? [`127.0.0.1:${web.loopbackPort}:${web.port}`] : undefined,
     };
   }
-  const networks = ownResources(config.networks).map(([key, { name }]): [string, object] => {
-    const subnet = subnets[name];
-    return [key, subnet === undefined ? { labels } : { labels, ipam: { config: [{ subnet }] } }];
+  const networks = ownResources(config.networks).map(([key, network]): [string, object] => {
+    const subnet = subnets[network.name];
+    const ipam = subnet !== undefined && { ipam: { config: [{ subnet }] } };
+    return [key, { labels: { ...labels, [SETTINGS_LABEL]: hashOf(network) }, ...ipam }];
   });
   return {
     file: {
@@ -101,6 +133,30 @@ export function createOverride({ app, config, images, subnets, web }: OverrideIn
     volumes: [...volumes.values()],
     upstreamPort: web && (publisher === undefined ? web.port : web.loopbackPort),
   };
+}
+
+/** Whether a network is changed or dropped. Compose 2.26 keeps an existing network whatever the file says about it. */
+export function changesNetworks(last: Override["file"], next: Override["file"]): boolean {
+  return Object.entries(last.networks).some(
+    ([key, network]) => !isDeepStrictEqual(network, next.networks[key]),
+  );
+}
+
+/**
+ * Covers the configs and secrets that are not mounted files. Compose 2.26 copies them into a container only when it creates it,
+ * and their change is no reason for it to create one.
+ */
+function hashOfCopiedFiles(config: ComposeConfig, service: Service, variables = ""): string | undefined {
+  const copied = (["configs", "secrets"] as const)
+    .flatMap((kind) => (service[kind] ?? []).flatMap(({ source }) => config[kind]?.[source] ?? []))
+    .flatMap(({ content, environment }) =>
+      environment === undefined ? (content ?? []) : [environment, variables],
+    );
+  return copied.length === 0 ? undefined : hashOf(copied);
+}
+
+function hashOf(settings: object): string {
+  return hash("sha256", JSON.stringify(settings)).slice(0, 16);
 }
 
 function ownResources(resources: Readonly<Record<string, Resource>> = {}): readonly [string, Resource][] {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseImageName, pinnedName } from "./image-name.ts";
+import { isSameName, parseImageName, pinnedName } from "./image-name.ts";
 
 describe("parseImageName", () => {
   it.each([
@@ -26,4 +26,12 @@ describe("pinnedName", () => {
     expect(pinnedName("nginx", names, "sha256:2")).toBe("nginx@sha256:2");
     expect(pinnedName("nginx:1@sha256:2", names)).toBe("nginx@sha256:2");
   });
+});
+
+it.each([
+  ["docker.io/valkey/valkey:8@sha256:1", "valkey/valkey@sha256:1", true],
+  ["nginx", "nginx:latest", true],
+  ["nginx:1", "nginx:2", false],
+])("tells whether %s is the name that Docker lists as %s", (reference, listed, expected) => {
+  expect(isSameName(reference, listed)).toBe(expected);
 });

@@ -21,6 +21,15 @@ export function parseImageName(reference: string): ImageName {
   return { registry, repository, tag, digest };
 }
 
+/** A digest overrides the tag. With containerd's image store, Docker lists `NAME@DIGEST` among the tags after pulling `NAME:TAG@DIGEST`. */
+export function isSameName(one: string, other: string): boolean {
+  const normal = (reference: string): string => {
+    const { digest, registry, repository, tag } = parseImageName(reference);
+    return `${registry}/${repository}:${digest ?? tag}`;
+  };
+  return normal(one) === normal(other);
+}
+
 /**
  * Chooses the name that pins an image on every node. An image has several if it came from several repositories, or if its
  * index was published again because another platform changed.

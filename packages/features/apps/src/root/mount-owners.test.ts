@@ -1,0 +1,76 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { localAccess, type RootAccess } from "@pi-controller/hosts";
+import { describe, expect, it } from "vitest";
+import { temporaryFolder } from "../testing/folder-data.ts";
+import { findNewMounts, giveMountsToOwners } from "./mount-owners.ts";
+
+interface Case {
+  readonly imageUser?: string;
+  readonly user?: string;
+  readonly source?: string;
+  readonly isReadOnly?: boolean;
+}
+
+/** @returns the owner that `chown` is given, which only root could really run */
+async function ownerGiven(
+  { imageUser = "", isReadOnly = false, source = "data", user = "" }: Case,
+  project = temporaryFolder(),
+): Promise<string | undefined> {
+  const image = temporaryFolder();
+  writeFileSync(`${image}/passwd`, "node:x:1000:1000::/:/bin/sh\nnode-red:x:1001:1002::/:/bin/sh\n");
+  const local = localAccess();
+  let owner: string | undefined;
+  const access: RootAccess = {
+    ...local,
+    async run(program, args, options) {
+      if (program !== "docker" && program !== "chown") return local.run(program, args, options);
+      if (program === "chown") owner = args.at(-2);
+      const stdout =
+        args[0] === "cp" ? execFileSync("tar", ["-cf-", "-C", image, "passwd"]).toString() : "id";
+      return { exitCode: 0, stdout, stderr: "" };
+    },
+  };
+  const volumes = [{ type: "bind", source: `${project}/${source}`, target: "/data", read_only: isReadOnly }];
+  const mounts = await findNewMounts(access, project, {
+    config: { services: { web: { user, volumes } } },
+    images: { web: { id: "sha256:1", volumes: [], user: imageUser } },
+  });
+  await giveMountsToOwners(access, project, mounts);
+  return owner;
+}
+
+describe("a relative mount", () => {
+  it.each<[Case, string]>([
+    [{ imageUser: "node-red" }, "1001:1002"],
+    [{ imageUser: "node" }, "1000:1000"],
+    [{ imageUser: "472" }, "472"],
+    [{ imageUser: "472", user: "1000:20" }, "1000:20"],
+  ])("is created for the user of %j", async (service, owner) => {
+    const project = temporaryFolder();
+    expect(await ownerGiven(service, project)).toBe(owner);
+    expect(existsSync(`${project}/data`)).toBe(true);
+  });
+
+  it.each<[string, Case]>([
+    ["the service runs as root", { imageUser: "node-red", user: "0:0" }],
+    ["the image has no such user", { user: "stranger" }],
+    ["it is read-only", { user: "1000", isReadOnly: true }],
+    ["it is outside the project", { user: "1000", source: "../elsewhere" }],
+  ])("is left to Docker if %s", async (_case, service) => {
+    expect(await ownerGiven(service)).toBeUndefined();
+  });
+
+  it("keeps its owner once it exists", async () => {
+    const project = temporaryFolder();
+    mkdirSync(`${project}/data`);
+    expect(await ownerGiven({ user: "1000" }, project)).toBeUndefined();
+  });
+
+  it("is not created behind a symbolic link", async () => {
+    const [project, other] = [temporaryFolder(), temporaryFolder()];
+    symlinkSync(other, `${project}/data`);
+    expect(await ownerGiven({ user: "1000", source: "data/new" }, project)).toBeUndefined();
+    expect(existsSync(`${other}/new`)).toBe(false);
+  });
+});

@@ -84,6 +84,7 @@ const resourceSchema = z.looseObject({
   driver_opts: z.record(z.string(), text).default({}),
 });
 const networkSchema = resourceSchema.extend({
+  internal: z.boolean().default(false),
   ipam: z.object({ config: z.array(z.object({ subnet: text.default("") })).default([]) }).prefault({}),
 });
 const fileSchema = resourceSchema.extend({ file: text.optional() });

@@ -1,5 +1,6 @@
 // Checks the app's containers, volumes and networks against those that the node has.
 import { BlockList, isIPv4 } from "node:net";
+import { isDeepStrictEqual } from "node:util";
 import { type ComposeApp, type Finding, type NodeFacts, refusal } from "./facts.ts";
 
 /** Refuses names that belong to something else, because Compose would take it over or fail halfway. */
@@ -40,6 +41,23 @@ export function* checkNames({ name: app, config }: ComposeApp, node: NodeFacts):
           `The volume ${name} on ${node.name} does not belong to this app. Rename it in the file, or share it with "external: true".`,
         );
     }
+  }
+}
+
+/** Refuses new options for an existing volume. Compose would ignore them, and the data would not be where the file says. */
+export function* checkVolumeChanges(
+  { config }: ComposeApp,
+  previous: ComposeApp,
+  node: NodeFacts,
+): Generator<Finding> {
+  for (const [key, { driver, driver_opts: options, external, name }] of Object.entries(config.volumes)) {
+    const old = Object.values(previous.config.volumes).find((volume) => volume.name === name);
+    if (old === undefined || old.external || external || !node.volumes.includes(name)) continue;
+    if (!isDeepStrictEqual([driver || "local", options], [old.driver || "local", old.driver_opts]))
+      yield refusal(
+        "file",
+        `Docker cannot change the driver or driver_opts of the existing volume ${key}. Give the volume another name, and copy any data that you need.`,
+      );
   }
 }
 

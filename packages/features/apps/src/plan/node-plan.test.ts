@@ -334,6 +334,24 @@ describe("root grants", () => {
   });
 });
 
+describe("new options for a volume", () => {
+  const share = webWith(
+    "volumes: [nas:/n]",
+    'volumes: { nas: { driver_opts: { type: nfs, device: ":/x" } } }',
+  );
+  const local = webWith("volumes: [nas:/n]", "volumes: { nas: }");
+
+  it("are refused while the volume exists, because Compose would ignore them", () => {
+    expect(refusalsOf(share, { previous: revisionOf(local), node: { volumes: ["wiki_nas"] } })).toContain(
+      "existing volume nas",
+    );
+  });
+
+  it("are accepted once the volume is gone", () => {
+    expect(refusalsOf(share, { previous: revisionOf(local) })).toBe("");
+  });
+});
+
 describe("remarks", () => {
   it.each([
     ["data outside the app", webWith("volumes: [/mnt/photos:/p]"), "Data in /mnt/photos is not backed up"],
@@ -403,6 +421,22 @@ describe("the web port", () => {
 
   it("is never a database's or a broker's", () => {
     expect(planOf(webWith('ports: ["5432:5432", "1883:1883"]')).web).toBeNull();
+  });
+
+  it.each(["driver: macvlan", "internal: true"])(
+    "is not on a network with %s, which publishes no ports",
+    (option) => {
+      const compose = webWith("expose: [80], networks: [lan]", `networks: { lan: { ${option} } }`);
+      expect(planOf(compose).web).toBeNull();
+      expect(refusalsOf(compose, { web: { service: "web", port: 80, scheme: "http" } })).toContain(
+        "publishes no ports",
+      );
+    },
+  );
+
+  it("may belong to a service that uses the network of a VPN", () => {
+    const compose = webWith('network_mode: "service:vpn"', "  vpn: { image: gluetun }");
+    expect(refusalsOf(compose, { web: { service: "web", port: 8080, scheme: "http" } })).toBe("");
   });
 
   it("must belong to a service of the file", () => {

@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { AppFile, NodePlan } from "../contract/index.ts";
 import { findReferences, isWithin, secretFilesOf } from "../files/index.ts";
 import type { ComposeConfig, ComposeService, Resolution } from "./compose-config.ts";
-import { checkNames, checkSubnets } from "./docker-objects.ts";
+import { checkNames, checkSubnets, checkVolumeChanges } from "./docker-objects.ts";
 import { type ComposeApp, type Finding, type Images, type NodeFacts, remark } from "./facts.ts";
 import {
   checkFileKinds,
@@ -103,7 +103,9 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
     ...checkDisk(app, node, images),
     ...checkSubnets(app, node),
     ...(web === null ? [] : checkWeb(config, web)),
-    ...(before === undefined ? [] : checkDroppedData(app, before)),
+    ...(before === undefined
+      ? []
+      : [...checkVolumeChanges(app, before, node), ...checkDroppedData(app, before)]),
     ...checkVariables(resolution.unsetVariables, composeFiles, secretFiles),
     ...checkMounts(
       app,

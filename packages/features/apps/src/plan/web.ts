@@ -17,17 +17,29 @@ const OTHER_PORTS = new Set([
 const FRONT_NAME = /web|front|proxy|nginx|caddy|(?:^|[-_])(?:ui|app)$/;
 
 /** Why the proxy cannot reach a service; undefined if it can. */
-function obstacleOf(service: ComposeService): string | undefined {
+function obstacleOf(config: ComposeConfig, service: ComposeService): string | undefined {
   if (replicasOf(service) !== 1) return "does not have exactly one container";
   const [, owner] = /^(?:service|container):(.+)/.exec(service.network_mode) ?? [];
-  if (owner !== undefined) return `uses the network of ${owner}`;
+  if (owner !== undefined) {
+    // The port is published on the service that owns the network.
+    const publisher = config.services.find(({ name }) => service.network_mode === `service:${name}`);
+    return publisher && obstacleOf(config, publisher) === undefined
+      ? undefined
+      : `uses the network of ${owner}`;
+  }
+  const networks = Object.keys(service.networks).flatMap((name) => config.networks[name] ?? []);
+  if (
+    networks.length > 0 &&
+    networks.every(({ driver, internal }) => internal || /^(?:mac|ip)vlan$/.test(driver))
+  )
+    return "is only on internal, macvlan or ipvlan networks, where Docker publishes no ports";
   return service.network_mode === "none" ? "has no network" : undefined;
 }
 
 /** Guesses what the app's name should lead to. @returns null if no port looks like a website */
-export function guessWeb({ services }: ComposeConfig, images: Images): Web | null {
-  const candidates = services
-    .filter((service) => obstacleOf(service) === undefined)
+export function guessWeb(config: ComposeConfig, images: Images): Web | null {
+  const candidates = config.services
+    .filter((service) => obstacleOf(config, service) === undefined)
     .flatMap(({ name, ports, expose, image = "" }) => {
       const facts = images.get(image);
       // A port that the author published is meant for people; an exposed one may be internal.
@@ -61,12 +73,13 @@ export function guessWeb({ services }: ComposeConfig, images: Images): Web | nul
 }
 
 /** Refuses a chosen web service that the proxy cannot reach. */
-export function* checkWeb({ services }: ComposeConfig, web: Web): Generator<Finding> {
+export function* checkWeb(config: ComposeConfig, web: Web): Generator<Finding> {
+  const { services } = config;
   const service = services.find(({ name }) => name === web.service);
   const problem =
     service === undefined
       ? `is not a service. The file has ${listed(services.map(({ name }) => name))}`
-      : obstacleOf(service);
+      : obstacleOf(config, service);
   if (problem !== undefined)
     yield refusal("file", `The app's name cannot lead to ${web.service}, which ${problem}.`);
 }

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { MeshError } from "@pi-controller/schema";
+import { type Access, MeshError } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
 import type { OperationStore, StoredOperation } from "./operation-store.ts";
 import type { OperationRecord } from "./records.ts";
@@ -8,7 +8,7 @@ import type { OperationRecord } from "./records.ts";
 /** An operation has to end within this time: the user's signature is not valid for longer. */
 export const LIFETIME_MS = 12 * 3_600_000;
 
-export interface SignaturesComponents extends Pick<OperationsComponents, "evidence"> {
+export interface SignaturesComponents extends Pick<OperationsComponents, "action" | "evidence"> {
   readonly store: OperationStore;
 }
 
@@ -22,7 +22,15 @@ export function objectionTo(
   components: SignaturesComponents,
   operation: StoredOperation,
 ): Promise<string | undefined> {
-  return refusalOf(components, operation, operation.signature, planDigest(operation));
+  const { access, steps } = operation.plan;
+  const rights = steps.flatMap((step) => {
+    const action = components.action(step.action);
+    if (action?.rightOf === undefined) return [];
+    // A step with invalid input never runs.
+    const input = action.input.safeParse(step.input).data;
+    return input === undefined ? [] : [action.rightOf(input)];
+  });
+  return refusalOf(components, [access, ...rights], operation.signature, planDigest(operation));
 }
 
 /** Whether an authorised user has cancelled the operation. */
@@ -33,17 +41,18 @@ export async function isCancelled(
   const cancellation = components.store.cancellation(operation.id);
   if (cancellation === undefined) return false;
   const digest = cancellationDigest(operation.id);
-  return (await refusalOf(components, operation, cancellation.signature, digest)) === undefined;
+  return (await refusalOf(components, [operation.plan.access], cancellation.signature, digest)) === undefined;
 }
 
 async function refusalOf(
   { evidence }: SignaturesComponents,
-  { plan }: StoredOperation,
+  rights: readonly Access[],
   signature: string,
   digest: string,
 ): Promise<string | undefined> {
   try {
-    return (await evidence.verifyIntent(signature, digest)).refusal(plan.access);
+    const signer = await evidence.verifyIntent(signature, digest);
+    return rights.map((right) => signer.refusal(right)).find((refusal) => refusal !== undefined);
   } catch (error) {
     if (error instanceof MeshError) return error.message;
     throw error;

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 
 /** Passed to an action while it runs on the step's node. */
@@ -30,6 +30,11 @@ export interface StepAction<Input extends z.ZodObject = z.ZodObject> {
   readonly isPreparation?: boolean;
   /** A finished step is not rolled back when the operation fails, so nobody waits for its node, which may be off by then. */
   readonly isIrreversible?: boolean;
+  /**
+   * The right that the operation's signer needs for this step, besides the plan's `access`. The node that makes a plan chooses
+   * that, so a stolen one could otherwise have any of its users sign any step.
+   */
+  rightOf?(input: z.infer<Input>): Access;
   /** Whether the step's result already exists, in which case `run` is skipped. */
   isDone?(input: z.infer<Input>, context: StepContext): Promise<boolean>;
   /** @throws StepFailure with a message for users; any other error is logged, and shown as a generic failure */

@@ -66,7 +66,7 @@ export const dataTasks = {
   },
 };
 
-function dataOf({ access }: TaskContext, app: string): AppData {
+export function dataOf({ access }: TaskContext, app: string): AppData {
   const { folder, gate, kept, project } = placesOf(app);
   const parts = async () => [
     { name: "project", path: project },

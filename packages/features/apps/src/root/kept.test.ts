@@ -2,7 +2,7 @@ import { chmodSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync
 import type { RootAccess } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
 import { folderData, temporaryFolder } from "../testing/folder-data.ts";
-import { activate, discard, keep, listKept, save, withScratch } from "./kept.ts";
+import { activate, discard, finishActivation, keep, listKept, save, withScratch } from "./kept.ts";
 
 const label = (digit: number) =>
   ({ id: `0${String(digit).repeat(25)}`, reason: "update", at: new Date(0).toISOString() }) as const;
@@ -65,6 +65,19 @@ it.for([
     }
   },
 );
+
+it("loses nothing if files are installed after an interrupted swap was finished", async () => {
+  const data = await updatedApp();
+  const run: RootAccess["run"] = (program, ...rest) =>
+    program === "sync" && existsSync(`${data.kept}/${ASIDE.id}/summary.json`)
+      ? Promise.reject(new Error("power cut"))
+      : data.access.run(program, ...rest);
+  await expect(activate({ ...data, access: { ...data.access, run } }, UNDO)).rejects.toThrow("power cut");
+  await finishActivation(data);
+  data.write("project/compose.yaml", "services: {}");
+  await activate(data, UNDO);
+  expectUndone(data);
+});
 
 it("changes nothing if the kept data was discarded", async () => {
   const data = await updatedApp();

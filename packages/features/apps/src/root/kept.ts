@@ -124,8 +124,7 @@ export async function isInScratch(data: AppData, path: string): Promise<boolean>
 export async function activate(data: AppData, activation: Activation): Promise<KeptSummary> {
   const { access, folder } = data;
   const { kept, setAside } = activation;
-  const interrupted = await readJson<Activation>(access, activationFile(folder));
-  if (interrupted !== undefined) await swap(data, interrupted);
+  await finishActivation(data);
   const done = await summaryOf(data, setAside.id);
   if (done !== undefined) return done;
   if (kept !== null && (await summaryOf(data, kept)) === undefined)
@@ -135,6 +134,15 @@ export async function activate(data: AppData, activation: Activation): Promise<K
   await writeJson(access, activationFile(folder), activation);
   await flush(access, folder);
   return swap(data, activation);
+}
+
+/**
+ * Finishes an interrupted `activate`, if there is one. Nothing may be written to the app's folders before that, or the swap
+ * would take them for the kept data that it has already moved, and delete that.
+ */
+export async function finishActivation(data: AppData): Promise<void> {
+  const interrupted = await readJson<Activation>(data.access, activationFile(data.folder));
+  if (interrupted !== undefined) await swap(data, interrupted);
 }
 
 async function swap(data: AppData, { kept, setAside }: Activation): Promise<KeptSummary> {

@@ -3,11 +3,12 @@ import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { clusterTasks } from "./cluster-data.ts";
 import { restartApp } from "./containers.ts";
-import { dataTasks } from "./data.ts";
+import { dataOf, dataTasks } from "./data.ts";
 import { pruneImages, pull } from "./images.ts";
 import type { AppTask } from "./inputs.ts";
 import { install } from "./install.ts";
 import { readJson, writeJson } from "./json-files.ts";
+import { finishActivation } from "./kept.ts";
 import { remove, up } from "./lifecycle.ts";
 import { taskPlacesOf } from "./places.ts";
 import { setUp } from "./programs.ts";
@@ -22,7 +23,10 @@ const handlers = {
   setup: ({ access, progress }) => setUp(access, progress),
   pull,
   "look-up": lookUp,
-  install,
+  async install(context: TaskContext, task: TaskOf<"install">) {
+    await finishActivation(dataOf(context, task.app));
+    return install(context, task);
+  },
   up,
   restart: ({ access }, { app, service }) => restartApp(access, app, service),
   remove,

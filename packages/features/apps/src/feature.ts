@@ -1,10 +1,11 @@
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { type StepAction, stepAction } from "@pi-controller/operations";
+import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
 import { type Implementation, implement } from "@pi-controller/procedures";
-import { backgroundService, Reconciler, type Service } from "@pi-controller/runtime";
+import { abortable, backgroundService, Reconciler, type Service } from "@pi-controller/runtime";
 import type { ClusterDataService } from "./cluster-data/cluster-data-service.ts";
 import type { ClusterDataPort } from "./cluster-data/port.ts";
 import { storedBackups } from "./cluster-data/stored-backups.ts";
@@ -13,6 +14,7 @@ import type { AppsContext } from "./context.ts";
 import * as api from "./contract/index.ts";
 import type { AppNode } from "./node/app-node.ts";
 import type { KeeperService } from "./node/keeper-service.ts";
+import type { Steps } from "./node/steps.ts";
 import * as here from "./node-procedures.ts";
 import type { AppsPorts } from "./ports.ts";
 import { type AppOversight, appOversight } from "./problems/app-oversight.ts";
@@ -23,7 +25,7 @@ import type { Requests } from "./requests.ts";
 import { appActions } from "./root/index.ts";
 import { BACKUPS_FOLDER } from "./root/places.ts";
 import { stateFile } from "./state-files.ts";
-import { QUESTIONS, type StepName, stepInputs } from "./step-inputs.ts";
+import { QUESTIONS, rightToRun, type StepName, stepInputs } from "./step-inputs.ts";
 
 export interface AppsFeature extends Feature {
   readonly oversight: AppOversight;
@@ -63,6 +65,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     return clusterDataService(components, await keeper.load());
   });
   const parts = { clusterData, keeper, node, requests };
+  const steps = stepActions(parts);
   return {
     clusterData: {
       backupsOf: (name) => storedBackups(context, name),
@@ -70,12 +73,12 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       load: async () => (await clusterData.load()).backups,
     },
     procedures: [...userProcedures(components, parts), ...nodeProcedures(parts)],
-    actions: stepActions(parts),
+    actions: steps.actions,
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
-    services: [registry, keeper, clusterData, node, requests, loadOnDemand(components, parts)],
+    services: [registry, keeper, clusterData, node, requests, loadOnDemand(components, parts), steps.service],
   };
 }
 
@@ -130,17 +133,43 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
   ];
 }
 
-/** Every step is undone by rolling back whatever its operation has left unfinished on that node. */
-function stepActions({ node }: Parts): StepAction[] {
-  return (Object.keys(stepInputs) as StepName[]).map((name) =>
+/**
+ * Every step is undone by rolling back whatever its operation has left unfinished on that node.
+ *
+ * @returns the actions, and a service that must start after the parts
+ */
+function stepActions({ node }: Parts): { actions: StepAction[]; service: Service } {
+  const started = Promise.withResolvers<void>();
+  const stopped = new AbortController();
+  // Operations start before features and stop after them. A step must not fail because of that, but run again later.
+  const whileRunning = async (
+    step: StepContext,
+    work: (steps: Steps, step: StepContext) => Promise<void>,
+  ) => {
+    await abortable(started.promise, step.signal);
+    try {
+      const signal = AbortSignal.any([step.signal, stopped.signal]);
+      await work((await node.load()).steps, { ...step, signal });
+    } catch (error) {
+      if (stopped.signal.aborted && !step.signal.aborted) await once(step.signal, "abort");
+      throw error;
+    }
+  };
+  const actions = (Object.keys(stepInputs) as StepName[]).map((name) =>
     stepAction({
       name,
       input: stepInputs[name],
       isIrreversible: name === "apps.apply",
-      run: async (input, step) => (await node.load()).steps.run(name, input, step),
-      undo: async (_, step) => (await node.load()).steps.undo(step),
+      rightOf: (input) => rightToRun(name, input),
+      run: (input, step) => whileRunning(step, (steps, context) => steps.run(name, input, context)),
+      undo: (_, step) => whileRunning(step, (steps, context) => steps.undo(context)),
     }),
   );
+  const service = backgroundService("app steps", (subscriptions) => {
+    subscriptions.add(() => stopped.abort());
+    started.resolve();
+  });
+  return { actions, service };
 }
 
 /** Loads the parts when a record or another node needs them. */

@@ -1,6 +1,6 @@
 // The steps of operations on apps. Their inputs are in the mesh document, so they contain no secrets.
 import type { AskingNode } from "@pi-controller/operations";
-import { nodeIdSchema, ulidSchema } from "@pi-controller/schema";
+import { type Access, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appNameSchema, snapshotIdSchema } from "./contract/index.ts";
 import { appRecordSchema } from "./records.ts";
@@ -36,6 +36,14 @@ export const stepInputs = {
 
 export type StepName = keyof typeof stepInputs;
 export type StepInput<Name extends StepName> = z.infer<(typeof stepInputs)[Name]>;
+
+/** The right that the user who signs a step needs. */
+export function rightToRun(action: StepName, input: object): Access {
+  const name = "name" in input ? String(input.name) : "";
+  if (action === "apps.remove") return { verb: "delete", resource: "apps", name };
+  if (action === "apps.back-up") return { verb: "update", resource: "apps", name };
+  return { verb: "create", resource: "apps" };
+}
 
 /** What steps ask other nodes for, because it is secret. */
 export const QUESTIONS = ["apps.bundle", "apps.export", "apps.loan"] as const;

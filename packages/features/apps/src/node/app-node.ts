@@ -169,8 +169,8 @@ function createBackups(
         return installed.revision.digest === record.revision.digest ? record : installed;
       },
       onOutcome(app, problem) {
-        // An operation has cancelled it.
-        if (problem !== null && apps.isBusy(app)) return;
+        const wasCancelled = tasks.cancelledBackups.delete(app) || apps.isBusy(app);
+        if (problem !== null && wasCancelled) return;
         const reason = problem && apps.maskOf(app)(problem);
         if (reason === null) events.emit("apps.backup.succeeded", { node: nodes.self, data: { app } });
         else events.emit("apps.backup.failed", { node: nodes.self, data: { app, reason } });

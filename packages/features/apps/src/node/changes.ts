@@ -1,10 +1,10 @@
 // Applies a prepared change to this node's copy of an app, or rolls it back. Both can be repeated after a crash at any point.
 import { isDeepStrictEqual } from "node:util";
 import type { StepContext } from "@pi-controller/operations";
-import { errorMessage } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { errorMessage, sleep } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasSameFiles } from "../bundle.ts";
-import { type AppRecord, copyOn } from "../records.ts";
+import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts";
 import type { LogLine } from "../root/index.ts";
 import type { TaskOptions } from "../root/task-client.ts";
 import type { NodeComponents } from "./components.ts";
@@ -15,6 +15,9 @@ import { stage } from "./revision-files.ts";
 /** How long a service without a health check must run without a restart. It is longer where a rollback depends on it. */
 const SETTLE_SECONDS = { update: 10, other: 2 };
 const KEPT_LOG_LINES = 200;
+/** Bounded, because any member can claim to run an app. */
+const FENCING_WAIT_MS = 60_000;
+const FENCING_POLL_MS = 500;
 
 export interface ChangesComponents extends NodeComponents {
   readonly names: NodeNames;
@@ -69,6 +72,7 @@ export class Changes {
     // A restore takes the app from a node that is down. That node must learn of it before there is a second copy.
     const commitsFirst = kind === "restore" || (kind === "update" && current === undefined);
     if (commitsFirst) await this.#commit(name, change, installed);
+    if (kind === "restore") await this.#awaitFencing(record, signal);
     try {
       await this.#start(record, options, kind === "move" || commitsFirst ? "other" : "update");
     } catch (error) {
@@ -82,7 +86,7 @@ export class Changes {
   /** Brings back the files, images and data from before an unfinished change. The app's record then decides whether it runs. */
   async rollBack(name: string): Promise<void> {
     const { apps, events, nodes, registry, tasks } = this.#components;
-    const { change, current, departure } = apps.get(name);
+    const { change, current, departure, fenced } = apps.get(name);
     if (departure !== undefined) {
       // Once the app is handed over, only its new node may give it back.
       if ((registry.get(name)?.version ?? 0) < departure.handOverVersion)
@@ -94,14 +98,35 @@ export class Changes {
     const reason = apps
       .maskOf(name)(problem ?? `its ${kind} did not finish`)
       .slice(0, 1_024);
-    if (hasBegun) await this.#revert(name, change, current);
-    // Only now, when this copy is stopped for good.
+    if (hasBegun) await this.#halt(name, change);
+    // Only now, when this copy is stopped for good. The other node must not have to wait for the rest, which may keep failing.
     if (fallback !== null) await registry.publish(fallback);
-    if (!hasBegun && incoming?.isDuplicate === true)
+    // A deleted app has no installation to go back to, and its images may be gone.
+    if (hasBegun) await this.#revert(name, change, fenced?.isDeleted === true ? undefined : current);
+    // A source that is down may never return, and then this is the only copy.
+    const isKept = hasBegun || fallback?.instances.some(({ node }) => !nodes.isAlive(node)) === true;
+    if (!isKept && incoming?.isDuplicate === true)
       await tasks.run({ kind: "discard", app: name, kept: incoming.id });
-    await apps.update(name, { change: undefined });
+    // Restoring that data needs its files.
+    const received = isKept && kind === "move" && incoming !== null;
+    await apps.update(name, {
+      change: undefined,
+      ...(received && { previous: { ...change.next, kept: incoming.id, isCopy: false } }),
+    });
     if (hasBegun && current !== undefined && kind !== "move")
       events.emit("apps.app.rolled-back", { node: nodes.self, data: { app: name, reason } });
+  }
+
+  /** A node that has returned during a restore is running the old copy. It drops its report once it has stopped that. */
+  async #awaitFencing(record: AppRecord, signal: AbortSignal): Promise<void> {
+    const { clock, documents, nodes } = this.#components;
+    const isServing = (node: NodeId): boolean =>
+      nodes.isAlive(node) &&
+      copyOn(record, node) === undefined &&
+      documents.node(node).collection(instanceReportsCollection).get(record.name) !== undefined;
+    const deadlineMs = clock.monotonic() + FENCING_WAIT_MS;
+    while (nodes.all().some(isServing) && clock.monotonic() < deadlineMs)
+      await sleep(clock, FENCING_POLL_MS, signal);
   }
 
   #needsNoRestart(name: string, { formerCopy, incoming, next, record }: Change): boolean {
@@ -131,12 +156,23 @@ export class Changes {
     return installed;
   }
 
+  /** Stops what the change has started, durably. */
+  async #halt(app: string, { record }: Change): Promise<void> {
+    const { apps, root } = this.#components;
+    const lines = await root.readAppLogs({ app, limit: KEPT_LOG_LINES }).catch(() => []);
+    // Now, because the rollback forgets the secrets of the new revision.
+    const mask = apps.maskOf(app);
+    this.lastWords.set(
+      app,
+      lines.map((line) => ({ ...line, text: mask(line.text) })),
+    );
+    await root.setAppMode({ app, copy: this.#copyIn(record), mode: "held" });
+  }
+
   async #revert(app: string, change: Change, current: Deployment | undefined): Promise<void> {
     const { root, tasks } = this.#components;
     const { formerCopy, record, rejected, saved } = change;
     const copy = formerCopy ?? this.#copyIn(record);
-    this.lastWords.set(app, await root.readAppLogs({ app, limit: KEPT_LOG_LINES }).catch(() => []));
-    await root.setAppMode({ app, copy: this.#copyIn(record), mode: "held" });
     if (current !== undefined) await this.#install(current, record, {});
     if (saved !== null) {
       await tasks
@@ -244,8 +280,8 @@ function previousAfter({ incoming, kind, saved }: Change, { current }: LocalApp)
 }
 
 /** The only data that is deleted without asking: the copy from before the last update, and an empty folder that was set aside. */
-function obsoleteAfter({ formerCopy, kind, saved }: Change, { previous }: LocalApp): string[] {
-  if (formerCopy === null) return saved === null ? [] : [saved];
+function obsoleteAfter({ hadData, kind, saved }: Change, { previous }: LocalApp): string[] {
+  if (!hadData) return saved === null ? [] : [saved];
   return kind === "update" && previous?.isCopy === true && previous.kept !== null ? [previous.kept] : [];
 }
 

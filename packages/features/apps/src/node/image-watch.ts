@@ -41,9 +41,16 @@ export class ImageWatch {
 
   /** Never rejects. */
   async prune(): Promise<void> {
-    const { logger, tasks } = this.#components;
+    const { apps, logger, tasks } = this.#components;
+    // The helper knows only the last two installations, which a failed update or a new certificate uses up.
+    const keep = apps
+      .all()
+      .flatMap(([, { fenced, previous }]) =>
+        fenced === undefined ? Object.values(previous?.images ?? {}) : [],
+      )
+      .map(({ id }) => id);
     await tasks
-      .run({ kind: "prune-images" })
+      .run({ kind: "prune-images", keep })
       .catch((error: unknown) =>
         logger.info({ reason: errorMessage(error) }, "Could not remove unused images"),
       );

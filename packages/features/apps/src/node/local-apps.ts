@@ -56,6 +56,8 @@ const changeSchema = z.object({
   rejected: ulidSchema,
   /** The copy that the node had before; null if it had none. */
   formerCopy: ulidSchema.nullable(),
+  /** Whether the node had data under this name, also in the volumes of a Compose project that was no app. */
+  hadData: z.boolean(),
   /** The repository that comes with the data. */
   repository: ownRepositorySchema.nullable(),
   /** Whether the app may have been stopped or altered. */
@@ -68,7 +70,10 @@ const localAppSchema = z.object({
   current: deploymentSchema.optional(),
   /** The operation that made it current, and its record. */
   committed: z.object({ operation: ulidSchema, record: appRecordSchema }).optional(),
-  /** What an undo returns to. Data that is only a copy from before an update is deleted by the next update. */
+  /**
+   * What an undo returns to, or what a failed move has brought here. Data that is only a copy from before an update is deleted by
+   * the next update.
+   */
   previous: deploymentSchema.extend({ kept: ulidSchema.nullable(), isCopy: z.boolean() }).optional(),
   change: changeSchema.optional(),
   /** Set while a move holds the app stopped, and has not handed it over. */

@@ -130,9 +130,11 @@ export class Preparation {
       const loopbackPort = this.#loopbackPortFor(name, [...node.listening.map(({ port }) => port), ...ports]);
       const { fallback = null, incoming = null, kind, repository = null, saveData = false } = intent;
       const formerCopy = copies.find(({ app }) => app === name)?.copy ?? null;
+      const volumes = Object.values(resolution.config.volumes).map((volume) => volume.name);
+      const hadData = formerCopy !== null || node.volumes.some((volume) => volumes.includes(volume.name));
       const isSaved = incoming !== null || (saveData && apps.get(name).current !== undefined);
       const change: Change = {
-        ...{ kind, fallback, incoming, repository, formerCopy },
+        ...{ kind, fallback, incoming, repository, formerCopy, hadData },
         operation: step.operation,
         record: intent.record,
         next: { record, bundle, images, ports, loopbackPort, upstreamPort: null },

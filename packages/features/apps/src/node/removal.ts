@@ -1,4 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
+import { runningOperation } from "../deploy/app-operations.ts";
 import type { StepInput } from "../step-inputs.ts";
 import type { NodeComponents } from "./components.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -33,13 +34,20 @@ export class Removal {
       apps.all().find(([, each]) => each.fenced?.copy === id)?.[0];
     if (app === undefined) throw new MeshError("NOT_FOUND", `This node has no kept data ${id}`);
     const requireIdle = (): void => {
-      if (apps.get(app).change !== undefined)
+      // A move that has taken the app from here may still give it back.
+      if (apps.get(app).change !== undefined || runningOperation(this.#components, app) !== undefined)
         throw new MeshError("ABORTED", `An operation is changing app ${app}`);
     };
     requireIdle();
     await apps.exclusively(app, async () => {
       requireIdle();
-      if (apps.get(app).fenced?.copy !== id) return tasks.run({ kind: "discard", app, kept: id });
+      const { current, fenced, previous } = apps.get(app);
+      if (fenced?.copy !== id) {
+        await tasks.run({ kind: "discard", app, kept: id });
+        // Nothing else needs the files that a failed move has left.
+        if (current === undefined && previous?.kept === id) await apps.update(app, { previous: undefined });
+        return;
+      }
       if (!kept.some((each) => each.app === app)) return this.#erase(app);
       // The other kept data is in the same folder, and needs the app's files for a restore.
       const others = kept.filter((each) => each.app === app).map((each) => each.id);

@@ -115,15 +115,18 @@ export class Reporter {
     // An app stays unhealthy until it is known to work, so that restarts do not end and repeat its alert.
     const starting: AppHealth =
       last !== undefined && isBad(last) ? last : { state: "starting", problem: null };
-    if (isHeld(apps.get(app))) return starting;
     const failure = this.failures.get(app);
     if (failure !== undefined) return { state: "unhealthy", problem: failure };
+    if (isHeld(apps.get(app))) return starting;
     if (mode === "stopped") return { state: "stopped", problem: null };
     const health = worstOf(containers.map((container) => healthOf(container, this.#crashes)));
     const isInterrupted = mode !== "active" || apps.isBusy(app) || tasks.isRunning(app);
     const isAnyDown = health === undefined || containers.some(({ state }) => state !== "running");
     if (isInterrupted && isAnyDown) return starting;
     if (health === undefined) return { state: "unhealthy", problem: "Its containers are gone" };
+    // Each of them alone would pass for a one-off service that has finished.
+    if (health.state === "running" && containers.every(({ state }) => state === "exited"))
+      return { state: "unhealthy", problem: "None of its containers is running" };
     return health.state === "starting" ? starting : health;
   }
 

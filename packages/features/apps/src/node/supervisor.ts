@@ -156,12 +156,12 @@ export class Supervisor {
         return wasRolledBack || (isDue && !this.#components.reporter.failures.has(name));
       })
       .then((hasChanged) => this.#poll.set(hasChanged ? 0 : STARTING_POLL_MS))
-      .catch((error: unknown) =>
-        logger.warn(
-          { app: name, reason: apps.maskOf(name)(errorMessage(error)) },
-          "Could not roll back an app",
-        ),
-      );
+      .catch((error: unknown) => {
+        const reason = apps.maskOf(name)(errorMessage(error));
+        this.#components.reporter.failures.set(name, `Cannot roll back its last change: ${reason}`);
+        this.#startAfter.delete(name);
+        logger.warn({ app: name, reason }, "Could not roll back an app");
+      });
   }
 
   /** Whether a record has taken the app from this node since the running change was signed. */

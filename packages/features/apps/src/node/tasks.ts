@@ -6,6 +6,8 @@ type Components = Pick<AppsComponents, "clock" | "logger" | "newId" | "root">;
 
 /** Runs root tasks, and knows which are running. */
 export class Tasks {
+  /** The apps whose backup `cancelBackups` has ended. Whoever reports that backup's outcome removes the entry. */
+  readonly cancelledBackups = new Set<string>();
   readonly #components: Components;
   readonly #stopped = new AbortController();
   /** By id. */
@@ -46,8 +48,11 @@ export class Tasks {
 
   /** An app runs one task at a time, so a change would otherwise leave it stopped for as long as a backup takes. */
   async cancelBackups(app: string): Promise<void> {
-    for (const [id, task] of this.#running)
-      if (task.app === app && (task.kind === "backup" || task.kind === "trial")) await this.#cancel(id);
+    for (const [id, task] of this.#running) {
+      if (task.app !== app || (task.kind !== "backup" && task.kind !== "trial")) continue;
+      this.cancelledBackups.add(app);
+      await this.#cancel(id);
+    }
   }
 
   async #cancel(id: string): Promise<void> {

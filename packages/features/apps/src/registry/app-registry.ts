@@ -95,6 +95,21 @@ export class AppRegistry implements Service {
     return this.records.sign({ ...draft, version: this.#lastSigned }, signer);
   }
 
+  /**
+   * Signs a record that only starts or stops an app. It repeats where the app runs, so it must not outrank a move or restore
+   * that this node has not heard of: the old copy would serve again.
+   *
+   * @param afterMs when the last known operation on the app ended, as Unix time in ms. It outranks that operation's records
+   * @throws MeshError PERMISSION_DENIED
+   */
+  signState(record: AppRecord, afterMs: number, signer: Signer): Promise<AppRecord> {
+    const least = Math.floor(Math.min(afterMs, this.#context.now()));
+    return this.records.sign(
+      { ...record, version: Math.max(this.records.nextVersion(record.name), least) },
+      signer,
+    );
+  }
+
   /** Stores a record that the user or a signed step has given, and publishes it, unless a newer one is known. */
   async publish(record: AppRecord): Promise<void> {
     await this.records.adopt();

@@ -135,7 +135,10 @@ async function createImagesFolder(access: RootAccess): Promise<void> {
 }
 
 /** Removes the fetched images that neither an installation nor its predecessor uses. @returns their ids */
-export async function pruneImages({ access, clock }: TaskContext): Promise<string[]> {
+export async function pruneImages(
+  { access, clock }: TaskContext,
+  { keep = [] }: TaskOf<"prune-images">,
+): Promise<string[]> {
   const used = (await listInstallations(access)).flatMap(({ imageIds, previous }) =>
     [imageIds, previous?.imageIds ?? {}].flatMap((ids) => Object.values(ids)),
   );
@@ -144,7 +147,7 @@ export async function pruneImages({ access, clock }: TaskContext): Promise<strin
     const path = `${IMAGES_FOLDER}/${id}`;
     if (!/^sha256:[0-9a-f]{64}$/.test(id)) continue;
     const { fetchedAtMs = null, references = [] } = (await readJson<FetchedImage>(access, path)) ?? {};
-    if (used.includes(id)) {
+    if (used.includes(id) || keep.includes(id)) {
       if (fetchedAtMs !== null)
         await writeJson(access, path, { fetchedAtMs: null, references } satisfies FetchedImage);
     } else if (fetchedAtMs === null || Math.abs(clock.now() - fetchedAtMs) >= UNUSED_GRACE_MS) {

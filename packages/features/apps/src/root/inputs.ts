@@ -115,7 +115,8 @@ const taskSchema = z.discriminatedUnion("kind", [
   }),
   app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("remove"), deleteData: z.boolean() }),
-  z.strictObject(kind("prune-images")),
+  // `keep` has the ids of further images to spare.
+  z.strictObject({ ...kind("prune-images"), keep: z.array(imageSchema).max(1_000).optional() }),
   // Stops the app, and copies its data to `kept/`.
   app.extend({ ...kind("save"), kept: ulidSchema, reason: keptDataSchema.shape.reason }),
   // Makes kept, received or restored data current, after setting the current data aside. A null `kept` only sets it aside.

@@ -27,10 +27,16 @@ export class DailyRequests {
 
   /** The app's nodes follow when they get the record, even if they are down now. */
   async setState(name: string, state: "running" | "stopped", call: CallContext): Promise<AppView> {
-    const { registry } = this.#components;
+    const { operations, registry } = this.#components;
     const record = registry.require(name);
     requireIdle(this.#components, name);
-    if (record.state !== state) await registry.publish(await registry.sign({ ...record, state }, call));
+    // A backup signs no record.
+    const last = operations
+      .list({ subject: name, limit: 200 })
+      .items.find(({ kind, subject }) => subject.type === "app" && kind !== "apps.backup");
+    const afterMs = last?.endedAt ? Date.parse(last.endedAt) : 0;
+    if (record.state !== state)
+      await registry.publish(await registry.signState({ ...record, state }, afterMs, call));
     return this.#status.viewOf(registry.require(name));
   }
 

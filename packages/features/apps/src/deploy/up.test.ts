@@ -1,0 +1,145 @@
+import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { certifyApp, deployApp, getAppFiles, listApps, planApp } from "../contract/index.ts";
+import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
+import { GIB } from "../testing/plans.ts";
+
+const ON_A = { ...WIKI, files: wikiFiles(), node: idOf("a") };
+const GARDEN = { room: "garden" };
+
+describe("a new app", () => {
+  it("runs on the named node, under its name", async () => {
+    const mesh = await AppMesh.of();
+    await mesh.up(ON_A, { at: "b" });
+    expect(mesh.serving()).toEqual(["a"]);
+    expect(await mesh.view({ at: "c" })).toMatchObject({
+      state: "running",
+      revision: 1,
+      urls: ["https://wiki.local"],
+    });
+    expect([...mesh.ports.announcements]).toEqual([{ host: "wiki.local", node: "a" }]);
+    expect(mesh.record()?.backup?.keeper).not.toBe(idOf("a"));
+    expect(mesh.eventTypes()).toEqual(["app.deployed"]);
+    expect(mesh.problems).toEqual([]);
+  });
+
+  it("runs on each node that has the labels", async () => {
+    const mesh = await AppMesh.of([{ name: "a", labels: GARDEN }, "b", { name: "c", labels: GARDEN }]);
+    await mesh.up({ files: wikiFiles(), labels: "room=garden" });
+    expect(mesh.serving()).toEqual(["a", "c"]);
+    expect(mesh.ports.announcements.size).toBe(1);
+  });
+
+  it("does not run on a node that labels itself later, until it is deployed again", async () => {
+    const mesh = await AppMesh.of([{ name: "a", labels: GARDEN }, "b"]);
+    await mesh.up({ files: wikiFiles(), labels: "room=garden" });
+    await mesh.describe("b", { labels: GARDEN });
+    await mesh.clock.advance(60_000);
+    expect(mesh.serving()).toEqual(["a"]);
+    await mesh.up({});
+    expect(mesh.serving()).toEqual(["a", "b"]);
+    expect(mesh.machine("a").starts).toBe(1);
+  });
+
+  it("runs on the node with the most free memory among those where it fits", async () => {
+    const mesh = await AppMesh.of();
+    mesh.machine("a").availableBytes = GIB;
+    mesh.machine("b").availableBytes = 2 * GIB;
+    mesh.machine("c").listening = [{ address: "0.0.0.0", port: 8_080, protocol: "tcp", program: "nginx" }];
+    await mesh.up({ files: wikiFiles() });
+    expect(mesh.serving()).toEqual(["b"]);
+  });
+
+  it("changes nothing if its plan has a refusal", async () => {
+    const mesh = await AppMesh.of();
+    const machine = mesh.machine("a");
+    machine.listening = [{ address: "0.0.0.0", port: 8_080, protocol: "tcp", program: "nginx" }];
+    expect(await mesh.call(planApp, ON_A)).toMatchObject({ isAccepted: false });
+    await expect(mesh.call(deployApp, ON_A)).rejects.toThrow("8080");
+    await mesh.clock.advance(1_000);
+    expect([machine.apps.size, machine.images.size, machine.memory.staged.size]).toEqual([0, 0, 0]);
+    expect(mesh.record()).toBeUndefined();
+  });
+
+  it("is refused on a node whose owner does not allow apps", async () => {
+    const mesh = await AppMesh.of();
+    mesh.machine("a").isAllowed = false;
+    await expect(mesh.call(deployApp, ON_A)).rejects.toThrow("sudo pi-controller allow-apps");
+  });
+
+  it("stays listed if it does not become healthy, and is repaired by deploying it again", async () => {
+    const mesh = await AppMesh.of();
+    const failed = await mesh.operate(deployApp, { ...ON_A, files: wikiFiles("broken") });
+    expect(failed.problem?.message).toContain("fails its health check");
+    expect(await mesh.call(listApps, {})).toMatchObject({ items: [{ state: "unhealthy" }] });
+    await mesh.up(ON_A);
+    expect(mesh.imageOn("a")).toBe("wiki:1");
+  });
+});
+
+describe("deploying an app again", () => {
+  it.each([
+    ["nothing has changed", { files: wikiFiles() }],
+    ["only a setting has changed", { backup: { keep: 3 } }],
+  ])("restarts nothing if %s", async (_what, request) => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.up(request);
+    expect(mesh.machine("a").starts).toBe(1);
+    expect(mesh.machine("a").calls).not.toContain("save");
+    expect(mesh.record()).toMatchObject({ revision: { number: 1 }, backup: { keeper: idOf("c") } });
+  });
+
+  it("takes over the files in keepFiles", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.up({ files: wikiFiles("2").slice(0, 1), keepFiles: [".env"] }, { at: "b" });
+    expect(mesh.imageOn("a")).toBe("wiki:2");
+    const { files, secretFiles } = await mesh.call(getAppFiles, WIKI, { at: "b" });
+    expect({ files, secretFiles }).toEqual({ files: wikiFiles("2").slice(0, 1), secretFiles: [".env"] });
+  });
+
+  it("refuses another node, which would leave the data behind", async () => {
+    const mesh = await AppMesh.withWiki();
+    await expect(mesh.call(deployApp, { ...WIKI, node: idOf("b") })).rejects.toThrow("pictl apps move");
+  });
+
+  it("does not stop the app if the new image cannot be downloaded", async () => {
+    const mesh = await AppMesh.withWiki();
+    mesh.machine("a").failures.set("pull", new MeshError("UNAVAILABLE", "Cannot pull wiki:2"));
+    expect(await mesh.operate(deployApp, { ...WIKI, files: wikiFiles("2") })).toMatchObject({
+      state: "failed",
+    });
+    expect([mesh.serving(), mesh.machine("a").starts]).toEqual([["a"], 1]);
+  });
+
+  it("keeps the app running if there is no room to save its data", async () => {
+    const mesh = await AppMesh.withWiki();
+    mesh.machine("a").failures.set("save", new MeshError("RESOURCE_EXHAUSTED", "No free disk space"));
+    const { problem } = await mesh.operate(deployApp, { ...WIKI, files: wikiFiles("2") });
+    expect(problem?.message).toContain("No free disk space");
+    expect([mesh.serving(), mesh.imageOn("a")]).toEqual([["a"], "wiki:1"]);
+    expect(mesh.data("a")).toEqual(mesh.world.writes);
+  });
+});
+
+describe("certifying an app's name", () => {
+  const chainLength = (mesh: AppMesh) =>
+    mesh
+      .machine("a")
+      .routes.get("wiki")
+      ?.hosts[0]?.certificate.match(/BEGIN CERTIFICATE/g)?.length;
+
+  it("replaces the self-signed certificate without restarting the app", async () => {
+    const mesh = await AppMesh.withWiki();
+    expect(chainLength(mesh)).toBe(1);
+    await mesh.succeed(certifyApp, { ...WIKI, password: TEST_PASSWORD }, { at: "b" });
+    expect(await mesh.view()).toMatchObject({ isCertified: true });
+    expect([chainLength(mesh), mesh.machine("a").starts]).toEqual([2, 1]);
+  });
+
+  it("lasts through an update without a password", async () => {
+    const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });
+    await mesh.up({ files: wikiFiles("2") });
+    expect(chainLength(mesh)).toBe(2);
+  });
+});

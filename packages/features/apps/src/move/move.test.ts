@@ -1,0 +1,136 @@
+import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import { MeshError } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import {
+  discardAppData,
+  inspectAppNode,
+  listAppBackups,
+  moveApp,
+  restoreApp,
+  startApp,
+  stopApp,
+} from "../contract/index.ts";
+import { AppMesh, idOf, MINUTE_MS, WIKI } from "../testing/app-mesh.ts";
+
+const TO_B = { ...WIKI, node: idOf("b") };
+
+async function keptOn(mesh: AppMesh, name: string): Promise<string> {
+  const { keptData } = await mesh.call(inspectAppNode, { node: idOf(name) });
+  expect(keptData).toHaveLength(1);
+  return keptData[0]?.id ?? "";
+}
+
+it("moves an app with its data, name, certificate and backups", async () => {
+  const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });
+  await mesh.backUp();
+  await mesh.succeed(moveApp, TO_B, { at: "c" });
+  expect([mesh.serving(), mesh.data("b")]).toEqual([["b"], mesh.world.writes]);
+  expect([...mesh.ports.announcements]).toEqual([{ host: "wiki.local", node: "b" }]);
+  expect([mesh.machine("a").routes.size, mesh.kept("b")]).toEqual([0, []]);
+  expect(await mesh.view()).toMatchObject({ state: "running", isCertified: true, nodes: [idOf("b")] });
+  await mesh.backUp();
+  const { items } = await mesh.call(listAppBackups, WIKI);
+  expect(items).toMatchObject([{ node: idOf("b"), repository: items[1]?.repository }, { node: idOf("a") }]);
+  expect(mesh.problems).toEqual([]);
+});
+
+it("moves the image that wrote the data, and not the newest of its tag", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.world.push("wiki:1");
+  await mesh.succeed(moveApp, TO_B);
+  expect(new Set(mesh.data("b").map(({ image }) => image)).size).toBe(1);
+});
+
+it("moves an app back with its newest data", async () => {
+  const mesh = await AppMesh.withWiki();
+  await mesh.succeed(moveApp, TO_B);
+  await mesh.succeed(moveApp, { ...WIKI, node: idOf("a") });
+  expect([mesh.serving(), mesh.data("a")]).toEqual([["a"], mesh.world.writes]);
+});
+
+it("leaves a stopped app stopped", async () => {
+  const mesh = await AppMesh.withWiki();
+  await mesh.call(stopApp, WIKI);
+  await mesh.succeed(moveApp, TO_B);
+  expect([mesh.serving(), mesh.data("b")]).toEqual([[], mesh.world.writes]);
+});
+
+it("does not stop an app that the destination's plan refuses", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("b").listening = [{ address: "0.0.0.0", port: 8_080, protocol: "tcp", program: "nginx" }];
+  await expect(mesh.call(moveApp, TO_B)).rejects.toThrow("8080");
+  expect([mesh.serving(), mesh.machine("a").starts]).toEqual([["a"], 1]);
+});
+
+it.each(["import", "install", "activate", "up"])(
+  "gives the app back if the task %s keeps failing on the destination",
+  async (task) => {
+    const mesh = await AppMesh.withWiki();
+    mesh.machine("b").failures.set(task, new MeshError("RESOURCE_EXHAUSTED", "No space left"));
+    expect((await mesh.operate(moveApp, TO_B)).problem?.message).toContain("No space left");
+    expect([mesh.serving(), mesh.data("a")]).toEqual([["a"], mesh.world.writes]);
+  },
+);
+
+it("keeps the volumes of a Compose project that the destination had before", async () => {
+  const mesh = await AppMesh.withWiki();
+  const data = mesh.data("a").slice(0, 1);
+  mesh.machine("b").formerProject = { name: "wiki", data };
+  await mesh.succeed(moveApp, TO_B);
+  expect(mesh.kept("b")).toEqual([data]);
+});
+
+it("can start from the received data if the source is destroyed before it hands over", async () => {
+  const mesh = await AppMesh.withWiki();
+  const move = await mesh.call(moveApp, TO_B, { at: "c" });
+  await mesh.until(() => mesh.kept("b").length > 0, 5);
+  mesh.powerOff("a");
+  expect(await mesh.finish(move, "c")).toMatchObject({ state: "failed" });
+  await mesh.succeed(restoreApp, { ...TO_B, kept: await keptOn(mesh, "b") });
+  expect([mesh.serving(), mesh.data("b")]).toEqual([["b"], mesh.world.writes]);
+});
+
+it("can start from the source's data if the destination is destroyed after the hand-over", async () => {
+  const mesh = await AppMesh.withWiki();
+  const move = await mesh.call(moveApp, TO_B, { at: "c" });
+  await mesh.reach(move, "apply");
+  await mesh.remove("b");
+  await mesh.finish(move, "c");
+  await mesh.succeed(restoreApp, { ...WIKI, node: idOf("a"), kept: await keptOn(mesh, "a") });
+  expect([mesh.serving(), mesh.data("a")]).toEqual([["a"], mesh.world.writes]);
+});
+
+it("lets the source's data be discarded only once the move has ended", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("b").durations.set("up", MINUTE_MS);
+  const move = await mesh.call(moveApp, TO_B);
+  await mesh.clock.advance(20_000);
+  const discard = { node: idOf("a"), id: await keptOn(mesh, "a") };
+  await expect(mesh.call(discardAppData, discard)).rejects.toMatchObject({ code: "ABORTED" });
+  await mesh.finish(move);
+  await mesh.call(discardAppData, discard);
+  expect([mesh.serving(), mesh.machine("a").apps.size]).toEqual([["b"], 0]);
+});
+
+it("is not reverted by a stop and start on a node that has not heard of it", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.partition(["c"]);
+  await mesh.succeed(moveApp, TO_B, { at: "a" });
+  await mesh.call(stopApp, WIKI, { at: "c" });
+  await mesh.call(startApp, WIKI, { at: "c" });
+  mesh.heal();
+  await mesh.clock.advance(MINUTE_MS);
+  expect([mesh.serving(), mesh.machine("a").starts]).toEqual([["b"], 1]);
+});
+
+it("does not restart an app that was stopped after the move failed, when the destination returns", async () => {
+  const mesh = await AppMesh.withWiki();
+  const move = await mesh.call(moveApp, TO_B, { at: "c" });
+  await mesh.reach(move, "receive");
+  mesh.powerOff("b");
+  await mesh.finish(move, "c");
+  await mesh.call(stopApp, WIKI);
+  await mesh.start("b");
+  await mesh.clock.advance(MINUTE_MS);
+  expect(mesh.serving()).toEqual([]);
+});

@@ -1,0 +1,165 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { inspect } from "node:util";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import type { StepAction } from "@pi-controller/operations";
+import { MeshError } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import * as api from "../contract/index.ts";
+import { step } from "../deploy/app-operations.ts";
+import { type AppRecord, appsCollection } from "../records.ts";
+import { AppMesh, DB_PASSWORD, idOf, MINUTE_MS, WIKI, wikiFiles } from "../testing/app-mesh.ts";
+
+const TO_B = { ...WIKI, node: idOf("b") };
+const DENIED = { code: "PERMISSION_DENIED" };
+
+function recordIn(mesh: AppMesh): AppRecord {
+  const record = mesh.record();
+  if (record === undefined) throw new Error("The app has no record");
+  return record;
+}
+
+describe("rights", () => {
+  it("to update apps let a user stop, start, restart and back up an app", async () => {
+    const mesh = await AppMesh.withWiki();
+    mesh.users.setRights("carl", ({ resource, verb }) => resource === "apps" && verb === "update");
+    const options = { user: "carl", at: "b" };
+    await mesh.call(api.stopApp, WIKI, options);
+    await mesh.clock.advance(2_000);
+    expect(mesh.serving()).toEqual([]);
+    await mesh.call(api.startApp, WIKI, options);
+    await mesh.clock.advance(2_000);
+    await mesh.call(api.restartApp, WIKI, options);
+    await mesh.succeed(api.backUpApp, WIKI, options);
+    expect(mesh.serving()).toEqual(["a"]);
+  });
+
+  it.each(["operator", "monitor"])(
+    "let the %s see an app, but neither deploy it nor read its contents",
+    async (user) => {
+      const mesh = await AppMesh.withWiki();
+      expect(await mesh.view({ user, at: "b" })).toMatchObject({ state: "running" });
+      const calls = [
+        () => mesh.call(api.deployApp, WIKI, { user }),
+        () => mesh.call(api.updateApp, WIKI, { user }),
+        () => mesh.call(api.undoApp, WIKI, { user }),
+        () => mesh.call(api.moveApp, TO_B, { user }),
+        () => mesh.call(api.restoreApp, TO_B, { user }),
+        () => mesh.call(api.deleteApp, WIKI, { user }),
+        () => mesh.call(api.readAppLogs, WIKI, { user }),
+        () => mesh.call(api.getAppFiles, WIKI, { user }),
+      ];
+      for (const call of calls) await expect(call()).rejects.toMatchObject(DENIED);
+    },
+  );
+});
+
+describe("a stolen node", () => {
+  const write = (mesh: AppMesh, record: AppRecord) =>
+    mesh.node("b").documents.mesh.collection(appsCollection).put("wiki", record);
+
+  it("cannot stop or take an app with a forged record", async () => {
+    const mesh = await AppMesh.withWiki();
+    const record = recordIn(mesh);
+    const instances = record.instances.map((instance) => ({ ...instance, node: idOf("b") }));
+    await write(mesh, { ...record, version: record.version + 1, instances });
+    await mesh.clock.advance(MINUTE_MS);
+    expect([mesh.serving(), mesh.machine("b").calls]).toEqual([["a"], []]);
+    await mesh.call(api.stopApp, WIKI);
+    await mesh.clock.advance(2_000);
+    expect(mesh.serving()).toEqual([]);
+  });
+
+  it("cannot bring back an old copy with an earlier record", async () => {
+    const mesh = await AppMesh.withWiki();
+    const earlier = recordIn(mesh);
+    await mesh.succeed(api.moveApp, { ...WIKI, node: idOf("c") });
+    await write(mesh, earlier);
+    await mesh.clock.advance(MINUTE_MS);
+    expect([mesh.serving(), mesh.record()?.instances[0]?.node]).toEqual([["c"], idOf("c")]);
+  });
+
+  it("gets no bundle with a step that the user signed for something else", async () => {
+    const mesh = await AppMesh.withWiki();
+    const answers: unknown[] = [];
+    const setUp = mesh.peer("b").features.apps.actions?.find(({ name }) => name === "apps.setup");
+    const run: StepAction["run"] = async (_, { ask }) => {
+      for (const question of ["apps.bundle", "apps.export", "apps.loan"])
+        for (const node of ["a", "c"])
+          answers.push(await ask(idOf(node), question, WIKI).catch(() => "refused"));
+    };
+    Object.assign(setUp ?? {}, { run });
+    await mesh.succeed(api.setUpAppNode, { node: idOf("b") });
+    expect(new Set(answers)).toEqual(new Set(["refused"]));
+  });
+
+  it("cannot use the login of a user with few rights to sign the steps of a move", async () => {
+    const mesh = await AppMesh.withWiki();
+    const record = recordIn(mesh);
+    const input = { ...WIKI, record, fallback: record, from: idOf("a") };
+    const plan = {
+      kind: "apps.move",
+      title: "Fetch the files",
+      subject: { type: "app", id: "wiki" },
+      steps: [{ ...step(idOf("b"), "apps.prepare-move", input, "Fetch the files"), id: "fetch", after: [] }],
+      remarks: [],
+      access: { verb: "list", resource: "apps" },
+      onFailure: "keep",
+    } as const;
+    const started = await mesh.operations("b").start(plan, mesh.caller({ at: "b", user: "monitor" }));
+    expect(await mesh.finish(started)).toMatchObject({ state: "failed" });
+    expect(mesh.machine("b").calls).toEqual([]);
+  });
+});
+
+it("puts no secret into a document, event, log, audit record or plain file", async () => {
+  const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });
+  await mesh.backUp();
+  const { failures } = mesh.machine("a");
+  const answers: unknown[] = [];
+  for (const task of ["pull", "install", "up", "backup"]) {
+    failures.set(task, new MeshError("INTERNAL", `invalid value ${DB_PASSWORD}`));
+    const request = { ...WIKI, files: wikiFiles("2") };
+    answers.push(
+      await (task === "backup" ? mesh.operate(api.backUpApp, WIKI) : mesh.operate(api.deployApp, request)),
+    );
+    await mesh.clock.advance(MINUTE_MS);
+    answers.push(await mesh.view());
+    failures.clear();
+    await mesh.clock.advance(2 * MINUTE_MS);
+  }
+  answers.push(await mesh.succeed(api.moveApp, TO_B), await mesh.call(api.planApp, WIKI));
+  const stored = mesh.nodes.map(({ audited, directory, replica }) => {
+    const files = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((file) =>
+      file.isFile(),
+    );
+    return [
+      audited,
+      replica.versions(),
+      files.map((file) => readFileSync(join(file.parentPath, file.name), "utf8")),
+    ];
+  });
+  const limits = { depth: null, maxArrayLength: null, maxStringLength: null };
+  const text = inspect([answers, stored, mesh.events, mesh.problems], limits);
+  const secrets = [
+    DB_PASSWORD,
+    wikiFiles()[1]?.content ?? "",
+    "PRIVATE KEY",
+    TEST_PASSWORD,
+    ...mesh.world.repositories.keys(),
+  ];
+  expect(text).toContain("invalid value ***");
+  expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
+});
+
+it("saves in the mesh's backup where an app's own backups are, and says how to restore it", async () => {
+  const mesh = await AppMesh.withWiki();
+  const [part] = mesh.peer("b").features.apps.backupParts ?? [];
+  const saved = part?.schema.parse(await part.save());
+  expect(saved).toEqual([{ name: "wiki", nodes: ["a"], backup: { keeper: "c", target: null } }]);
+  await mesh.succeed(api.deleteApp, WIKI);
+  expect(await part?.compare?.(saved, {} as PartRestoreRequest)).toMatchObject({
+    differences: [{ name: "wiki", problem: expect.stringContaining("pictl apps restore wiki") }],
+  });
+});

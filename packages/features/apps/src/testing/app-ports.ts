@@ -1,0 +1,94 @@
+// The other features, as apps see them in a test mesh.
+import { generateKeyPairSync } from "node:crypto";
+import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { buildCertificate } from "@pi-controller/trust/x509";
+import type { AppsPorts, BackupsPort, Storage } from "../ports.ts";
+
+export const KIT_KEY = "AGE-SECRET-KEY-TEST";
+
+export class TestPorts {
+  /** The names of the nodes that announce each host by mDNS. */
+  readonly announcements = new Set<{ readonly host: string; readonly node: string }>();
+  /** The node that has each backup target's credentials. */
+  readonly targets = new Map<string, NodeId>();
+  /** The files of each target and of each node's own folder. */
+  readonly #storages = new Map<string, Map<string, Uint8Array>>();
+
+  /** @param signal ends the node's announcements */
+  forNode(node: string, signal: AbortSignal): AppsPorts {
+    return {
+      names: async () => ({
+        refusalOf: () => undefined,
+        async certify(host, password) {
+          if (password !== TEST_PASSWORD) throw new MeshError("UNAUTHENTICATED", "The password is wrong");
+          return authorityFor(host);
+        },
+        announce: (host) => {
+          const announcement = { host, node };
+          const end = () => void this.announcements.delete(announcement);
+          this.announcements.add(announcement);
+          signal.addEventListener("abort", end);
+          return end;
+        },
+      }),
+      images: {
+        find: async () => undefined,
+        fetch: () => Promise.reject(new MeshError("NOT_FOUND", "No node has the image")),
+      },
+      backups: this.#backupsOf(node),
+      clusters: { listApps: async () => [], reserved: () => ({ tcpPorts: [], networks: [] }) },
+      terminals: {
+        openInContainer: async (request) => ({ node: request.node, id: "0".repeat(26), key: "key" }),
+      },
+    };
+  }
+
+  #backupsOf(node: string): BackupsPort {
+    return {
+      kitRecipient: async () => "age1test",
+      encrypt: async (content) => Buffer.from(content).toString("hex"),
+      async decrypt(file, key) {
+        if (key !== KIT_KEY) throw new MeshError("INVALID_ARGUMENT", "This is not the emergency kit's key");
+        return Buffer.from(file, "hex");
+      },
+      nodeOfTarget: (target) => this.targets.get(target),
+      openTarget: async (target) => this.#open(`target ${target}`),
+      openFolder: async () => this.#open(`node ${node}`),
+    };
+  }
+
+  #open(name: string): Storage {
+    const files = this.#storages.get(name) ?? new Map<string, Uint8Array>();
+    this.#storages.set(name, files);
+    return {
+      list: async (folder) =>
+        [...files]
+          .filter(([path]) => path.startsWith(`${folder}/`))
+          .map(([path, { length }]) => ({ path: path.slice(folder.length + 1), bytes: length })),
+      sizeOf: async (path) => files.get(path)?.length,
+      read: async (path) =>
+        files.get(path) ?? Promise.reject(new MeshError("NOT_FOUND", `${path} not found`)),
+      write: async (path, content) => void files.set(path, content),
+      remove: async (path) => void files.delete(path),
+      close() {},
+    };
+  }
+}
+
+function authorityFor(host: string): { certificate: string; key: string } {
+  const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const commonName = `${host} authority`;
+  const validity = { notBeforeMs: 0, notAfterMs: Date.UTC(9_999, 0) };
+  const certificate = buildCertificate(
+    {
+      commonName,
+      subjectKey: keys.publicKey,
+      ...validity,
+      usage: "server",
+      names: { dnsNames: [host], ipAddresses: [] },
+    },
+    { commonName, ...keys },
+  );
+  return { certificate, key: keys.privateKey.export({ format: "pem", type: "pkcs8" }).toString() };
+}

@@ -14,6 +14,7 @@ export const slowTests: readonly string[] = [
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
   "packages/core/telemetry/src/metrics/large-mesh.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
+  "packages/features/apps/src/move/faults.test.ts",
   "test/integration/app-data.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/cli.test.ts",

@@ -5,7 +5,7 @@ import { scenarios } from "../testing/fault-scenarios.ts";
 import { faultsOf, survive } from "../testing/fault-sweep.ts";
 
 const seed = Number(process.env.SEED ?? 1);
-const count = Number(process.env.SWEEP ?? 4);
+const count = Number(process.env.SWEEP ?? 25);
 
 it.each(Object.entries(scenarios))(
   `%s that is killed at any step loses nothing, never has two copies serving, and ends with one (seed ${seed})`,

@@ -37,7 +37,12 @@ export class TestPorts {
         fetch: () => Promise.reject(new MeshError("NOT_FOUND", "No node has the image")),
       },
       backups: this.#backupsOf(node),
-      clusters: { listApps: async () => [], reserved: () => ({ tcpPorts: [], networks: [] }) },
+      clusters: {
+        listApps: async () => [],
+        hosts: async () => new Map(),
+        backupGrantFor: async () => undefined,
+        reserved: () => ({ tcpPorts: [], networks: [] }),
+      },
       terminals: {
         openInContainer: async (request) => ({ node: request.node, id: "0".repeat(26), key: "key" }),
       },

@@ -17,7 +17,12 @@ export interface TaskRun {
   readonly work: (what: string) => Promise<void>;
 }
 
-type Tasks = { readonly [Kind in TaskKind]: (run: TaskRun, task: TaskOf<Kind>) => Promise<TaskResult<Kind>> };
+type Tasks = {
+  readonly [Kind in Exclude<TaskKind, `cluster-${string}`>]: (
+    run: TaskRun,
+    task: TaskOf<Kind>,
+  ) => Promise<TaskResult<Kind>>;
+};
 
 export const machineTasks: Tasks = {
   setup: ({ work }) => work("installing programs").then(() => VERSIONS),

@@ -42,11 +42,13 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       const { command, home, machines, pictl } = clusters();
       // The machines reach no package mirror.
       const restic = realpathSync(findProgram("restic") ?? "");
-      await Promise.all(
-        machines.map((machine) => machine.copy(restic, "/usr/bin/restic")),
-      );
+      await Promise.all(machines.map((machine) => machine.copy(restic, "/usr/bin/restic")));
       const archive = join(cleanup.temporaryDirectory(), `${NAME}.tar`);
-      await writeProgramImage(archive, { reference: `${NAME}:1`, files: { "data/.keep": "" }, command: SERVE });
+      await writeProgramImage(archive, {
+        reference: `${NAME}:1`,
+        files: { "data/.keep": "" },
+        command: SERVE,
+      });
       await machines[0].copy(archive, `/root/${NAME}.tar`);
       await pictl("images", "upload", `/root/${NAME}.tar`);
       const app = { name: NAME, image: `${NAME}:1`, port: 8080, clusters: ["home"] };
@@ -76,12 +78,25 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       const { machine, pictl } = clusters();
       const inVolumes = (script: string) =>
         machine(first).run(["sh", "-c", `cd /var/lib/rancher/k3s/storage; ${script}`]);
-      await inVolumes("echo -n later >> $(ls */index.html)");
-      await pictl("objects", "delete", NAME, "order", "--yes");
+      await inVolumes("echo -n later >> $(grep --files-with-matches --line-regexp x */index.html)");
+      await pictl("objects", "delete", NAME, "order");
       await run("restore", {});
       await serves("xx");
       expect(await pictl("objects", "get", NAME, "order", "item")).toBe("tea");
       expect(await inVolumes("cat */index.html")).toContain("xlater");
+    });
+
+    it("appear in the list of apps", async () => {
+      const { items } = await clusters().command<{ items: object[] }>("GET", "apps");
+      expect(items).toContainEqual(expect.objectContaining({ name: NAME, backedUpAt: expect.any(String) }));
+    });
+
+    it("keep their other settings when one is changed", async () => {
+      const { command, pictl } = clusters();
+      await pictl("deployments", "set-backups", NAME, "--keeper", "pi-a");
+      await pictl("deployments", "set-backups", NAME, "--keep", "3");
+      const { policy } = await command<DataBackups>("GET", `${path}/backups`);
+      expect(policy).toMatchObject({ keeper: expect.stringMatching(/^12D3/), keep: 3, everyHours: 24 });
     });
 
     it("restore a volume on another node when its own is down", async () => {

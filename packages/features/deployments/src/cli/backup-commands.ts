@@ -34,5 +34,5 @@ export const backupCommands = [
     note: noteOf,
   }),
   command(restoreData, { example: "kuma" }),
-  command(setDataBackupPolicy, { example: "kuma --every-hours 6 --keep 28" }),
+  command(setDataBackupPolicy, { example: "kuma --every 6h --keep 28" }),
 ];

@@ -15,6 +15,7 @@ export const slowTests: readonly string[] = [
   "packages/core/telemetry/src/metrics/large-mesh.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
   "packages/features/apps/src/move/faults.test.ts",
+  "packages/features/apps/src/node/supervisor.test.ts",
   "test/integration/app-data.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/cli.test.ts",

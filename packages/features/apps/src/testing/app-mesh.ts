@@ -214,7 +214,7 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: Feature 
       return response;
     };
     return appsFeature(
-      { ...context, hasRoot: () => true, rootClient: () => root as never },
+      { ...context, hasRoot: () => true, rootClient: () => root },
       this.ports.forNode(node.name, signal),
       { transferPort: 4_180, transfers: this.world.transfersOf(node.name, signal) },
     );

@@ -226,6 +226,39 @@ spec:
                             type: string
                             maxLength: 253
                         description: Where replicas may run
+                      volumes:
+                        description: They outlive the ClassRuntime, and limit the function to one replica
+                        minItems: 1
+                        maxItems: 16
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([a-z0-9-]{0,28}[a-z0-9])?$
+                            path:
+                              type: string
+                              pattern: ^\/
+                              description: Where the container sees it
+                            size:
+                              type: string
+                              maxLength: 32
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$
+                              description: Only used when the volume is created
+                          required:
+                            - name
+                            - path
+                            - size
+                      host:
+                        description: The host name of an Ingress for the function
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      tlsSecret:
+                        description: The Secret with the host's certificate
+                        type: string
+                        maxLength: 253
                     required:
                       - key
                       - image
@@ -411,6 +444,9 @@ spec:
                         description: What adds replicas beyond the number that the scaler decided on
                       url:
                         description: The address of a Knative Service inside the cluster
+                        type: string
+                      volumeNode:
+                        description: The node of the replica, if the function has volumes
                         type: string
                     required:
                       - state

@@ -48,6 +48,17 @@ describe("an update", () => {
     expect(await mesh.view()).toMatchObject({ state: "running" });
   });
 
+  it("takes an image that was built again on a node with containerd's image store", async () => {
+    const mesh = await AppMesh.withWiki();
+    // That store gives every image a digest, which is also its id.
+    const digest = `sha256:${"b".repeat(64)}`;
+    const built = { name: "wiki:1", id: digest, digest, isBroken: false };
+    mesh.world.registry.delete(built.name);
+    mesh.machine("a").images.set(built.name, built).set(built.id, built);
+    await mesh.succeed(updateApp, WIKI);
+    expect(mesh.machine("a").apps.get("wiki")?.installation?.imageIds.web).toBe(digest);
+  });
+
   it("stops at the first node on which it fails", async () => {
     const mesh = await wikiOnTwoNodes();
     await mesh.operate(deployApp, BROKEN);

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { errorMessage, repeat, type Timer } from "@pi-controller/runtime";
 import { copyOn } from "../records.ts";
 import type { NodeComponents } from "./components.ts";
+import { usesDigestAsId } from "./images.ts";
 
 /** Soon enough for a node that restarts daily, and late enough for its network to be up. */
 const FIRST_CHECK_MS = 15 * 60_000;
@@ -79,6 +80,17 @@ export class ImageWatch {
       ? []
       : await tasks.run({ kind: "look-up", images: [...pinned.keys()] })) {
       const { reference } = remote;
+      const own = local.find((each) => each.reference === reference);
+      // An image that was built on the node has a pin too if Docker uses containerd's image store.
+      if (
+        remote.state === "missing" &&
+        own !== undefined &&
+        usesDigestAsId(own) &&
+        own.id !== pinned.get(reference)
+      ) {
+        outdated.push(reference);
+        continue;
+      }
       if (remote.state !== "available")
         problem = mask(`Cannot look up ${reference}: ${remote.reason}`).slice(0, 1_024);
       if (remote.state === "available" ? remote.digest !== pinned.get(reference) : before.includes(reference))

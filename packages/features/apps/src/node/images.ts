@@ -93,6 +93,10 @@ async function fetchImage(
   const own = local.find((each) => each.reference === reference);
   const isOwnRight = pin === undefined ? !takesNewest || own?.pinned === null : digestOf(own) === pin;
   if (own !== undefined && isOwnRight) return { reference, id: own.id, pin: digestOf(own), upload: null };
+  if (takesNewest && own !== undefined && usesDigestAsId(own)) {
+    const [remote] = await tasks.run({ kind: "look-up", images: [reference] }, options);
+    if (remote?.state === "missing") return { reference, id: own.id, pin: own.id, upload: null };
+  }
   // Its upload was deleted, and no registry has ever had it.
   if (kept?.pin === null) return kept;
   // Only the digest comes from another node, so that node cannot choose the repository.
@@ -102,6 +106,11 @@ async function fetchImage(
   const [pulled] = await tasks.run({ kind: "pull", images: [name], platforms }, options);
   if (pulled === undefined) throw new MeshError("INTERNAL", `Docker did not pull ${reference}`);
   return { reference, id: pulled.id, pin: pin ?? digestOf(pulled), upload: null };
+}
+
+/** True with containerd's image store. There an image that was built on the node has a digest too, and only its registry can tell. */
+export function usesDigestAsId(image: LocalImage): boolean {
+  return digestOf(image) === image.id;
 }
 
 function digestOf(image: Pick<LocalImage, "pinned"> | undefined): string | null {

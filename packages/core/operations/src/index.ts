@@ -3,7 +3,14 @@ export * from "./contract/index.ts";
 export type { OperationsOptions } from "./coordinator/operation-runner.ts";
 export { createOperations, defaultOperationsOptions } from "./create-operations.ts";
 export { OperationStore } from "./operation-store.ts";
-export { asStepFailure, type StepAction, type StepContext, StepFailure, stepAction } from "./step-action.ts";
+export {
+  asStepFailure,
+  oneOf,
+  type StepAction,
+  type StepContext,
+  StepFailure,
+  stepAction,
+} from "./step-action.ts";
 export {
   type AskingNode,
   type OperationPlan,

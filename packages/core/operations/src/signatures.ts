@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { type Access, MeshError } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
 import type { OperationStore, StoredOperation } from "./operation-store.ts";
 import type { OperationRecord } from "./records.ts";
@@ -18,19 +18,21 @@ export interface SignaturesComponents extends Pick<OperationsComponents, "action
  *
  * @returns why the operation must not run; undefined if it may
  */
-export function objectionTo(
+export async function objectionTo(
   components: SignaturesComponents,
   operation: StoredOperation,
 ): Promise<string | undefined> {
   const { access, steps } = operation.plan;
-  const rights = steps.flatMap((step) => {
+  const uncovered = steps.find((step) => {
     const action = components.action(step.action);
-    if (action?.rightOf === undefined) return [];
+    if (action?.isCoveredBy === undefined) return false;
     // A step with invalid input never runs.
     const input = action.input.safeParse(step.input).data;
-    return input === undefined ? [] : [action.rightOf(input)];
+    return input !== undefined && !action.isCoveredBy(access, input);
   });
-  return refusalOf(components, [access, ...rights], operation.signature, planDigest(operation));
+  if (uncovered !== undefined)
+    return `The right to ${access.verb} ${access.resource} does not allow the step ${uncovered.action}`;
+  return refusalOf(components, operation, operation.signature, planDigest(operation));
 }
 
 /** Whether an authorised user has cancelled the operation. */
@@ -41,18 +43,17 @@ export async function isCancelled(
   const cancellation = components.store.cancellation(operation.id);
   if (cancellation === undefined) return false;
   const digest = cancellationDigest(operation.id);
-  return (await refusalOf(components, [operation.plan.access], cancellation.signature, digest)) === undefined;
+  return (await refusalOf(components, operation, cancellation.signature, digest)) === undefined;
 }
 
 async function refusalOf(
   { evidence }: SignaturesComponents,
-  rights: readonly Access[],
+  { plan }: StoredOperation,
   signature: string,
   digest: string,
 ): Promise<string | undefined> {
   try {
-    const signer = await evidence.verifyIntent(signature, digest);
-    return rights.map((right) => signer.refusal(right)).find((refusal) => refusal !== undefined);
+    return (await evidence.verifyIntent(signature, digest)).refusal(plan.access);
   } catch (error) {
     if (error instanceof MeshError) return error.message;
     throw error;

@@ -31,16 +31,21 @@ export interface StepAction<Input extends z.ZodObject = z.ZodObject> {
   /** A finished step is not rolled back when the operation fails, so nobody waits for its node, which may be off by then. */
   readonly isIrreversible?: boolean;
   /**
-   * The right that the operation's signer needs for this step, besides the plan's `access`. The node that makes a plan chooses
-   * that, so a stolen one could otherwise have any of its users sign any step.
+   * Whether a plan with this `access` may contain the step. The node that makes a plan chooses its access, so a stolen one could
+   * otherwise have any user who logs in there sign any step. Omit it only if the step can do no harm without that node's help.
    */
-  rightOf?(input: z.infer<Input>): Access;
+  isCoveredBy?(access: Access, input: z.infer<Input>): boolean;
   /** Whether the step's result already exists, in which case `run` is skipped. */
   isDone?(input: z.infer<Input>, context: StepContext): Promise<boolean>;
   /** @throws StepFailure with a message for users; any other error is logged, and shown as a generic failure */
   run(input: z.infer<Input>, context: StepContext): Promise<void>;
   /** Rolls back `run`, even a partial one. Omit it if there is nothing to roll back. */
   undo?(input: z.infer<Input>, context: StepContext): Promise<void>;
+}
+
+/** Creates an `isCoveredBy` for steps that belong to plans with one of these rights, for whichever object. */
+export function oneOf(...rights: readonly Access[]): (access: Access) => boolean {
+  return ({ resource, verb }) => rights.some((right) => right.resource === resource && right.verb === verb);
 }
 
 /** Infers the input type from the schema, and erases it for the list of actions. */

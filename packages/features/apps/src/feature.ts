@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
@@ -160,7 +161,7 @@ function stepActions({ node }: Parts): { actions: StepAction[]; service: Service
       name,
       input: stepInputs[name],
       isIrreversible: name === "apps.apply",
-      rightOf: (input) => rightToRun(name, input),
+      isCoveredBy: (access, input) => isDeepStrictEqual({ ...access }, rightToRun(name, input)),
       run: (input, step) => whileRunning(step, (steps, context) => steps.run(name, input, context)),
       undo: (_, step) => whileRunning(step, (steps, context) => steps.undo(context)),
     }),

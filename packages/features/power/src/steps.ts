@@ -1,4 +1,4 @@
-import { type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
+import { oneOf, type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
@@ -27,6 +27,7 @@ function restartStep(components: StepComponents): StepAction {
   const { bootId, machine, nodeName } = components;
   return stepAction({
     name: "power.restart",
+    isCoveredBy: oneOf({ verb: "create", resource: "power" }),
     input: inputSchema,
     isIrreversible: true,
     isDone: async (planned) => (await bootId()) !== planned.bootId,
@@ -47,6 +48,7 @@ function shutdownStep(components: StepComponents): StepAction {
   const { bootId, nodeName } = components;
   return stepAction({
     name: "power.shutdown",
+    isCoveredBy: oneOf({ verb: "create", resource: "power" }),
     input: inputSchema,
     isIrreversible: true,
     async run(planned) {

@@ -3,7 +3,7 @@ import type { FileStore } from "@pi-controller/files";
 import type { Host } from "@pi-controller/hosts";
 import { packageVersionSchema } from "@pi-controller/hosts/contract";
 import type { PackageFacts } from "@pi-controller/hosts/package";
-import { type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
+import { oneOf, type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
 import type { Clock } from "@pi-controller/runtime";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -40,6 +40,7 @@ export function upgradeSteps(parts: StepParts): readonly StepAction[] {
 function fetchStep({ files, host, packages }: StepParts): StepAction {
   return stepAction({
     name: "upgrades.fetch",
+    isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
     input: fileSchema,
     isDone: async () => false,
     async run({ version, ...file }, context) {
@@ -101,6 +102,7 @@ function installStep({ clock, files, host, isSimulated, nodes, packages, watch }
   });
   return stepAction({
     name: "upgrades.install",
+    isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
     input: fileSchema.extend({ healthyWithinMs: z.number() }),
     async isDone(input, { operation }) {
       const upgrade = await upgradeOf(upgradeTo(input), operation);

@@ -1,4 +1,4 @@
-import type { StepAction } from "@pi-controller/operations";
+import { oneOf, type StepAction } from "@pi-controller/operations";
 import { awaitReady } from "./await-ready.ts";
 import { enterCluster, forgetCluster, noteChange } from "./change-record.ts";
 import { moveToEtcd, saveSnapshot } from "./datastore.ts";
@@ -15,6 +15,12 @@ import {
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
 import { LocalK3s, type NodeComponents } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
+
+const CHANGES = (["create", "update", "delete"] as const).map(
+  (verb) => ({ verb, resource: "clusters" }) as const,
+);
+/** Restarting or shutting down a node drains it too. */
+const DOWNTIME_STEPS = new Set([awaitReady, drainNode, undrainNode]);
 
 export function clusterSteps(components: NodeComponents): readonly StepAction[] {
   const k3s = new LocalK3s(components);
@@ -38,5 +44,10 @@ export function clusterSteps(components: NodeComponents): readonly StepAction[] 
     forgetNode,
     removeNode,
     forgetCluster,
-  ].map((make) => make({ ...components, k3s }));
+  ].map((make) => ({
+    ...make({ ...components, k3s }),
+    isCoveredBy: DOWNTIME_STEPS.has(make)
+      ? oneOf(...CHANGES, { verb: "create", resource: "power" })
+      : oneOf(...CHANGES),
+  }));
 }

@@ -1,11 +1,18 @@
 // The procedures and steps for backups of volumes and objects. They load the rest when they are first used.
 import type { Feature } from "@pi-controller/feature";
-import { asStepFailure, type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
+import {
+  asStepFailure,
+  oneOf,
+  type StepAction,
+  type StepContext,
+  stepAction,
+} from "@pi-controller/operations";
 import { implement } from "@pi-controller/procedures";
 import { Subscriptions } from "@pi-controller/runtime";
 import type * as z from "zod";
 import {
   backUpData,
+  DATA_RIGHT,
   findDataBackups,
   listDataBackups,
   restoreData,
@@ -25,6 +32,7 @@ export function backupEntryPoints(
   ): StepAction =>
     stepAction({
       ...step,
+      isCoveredBy: oneOf(DATA_RIGHT),
       async run(input, context) {
         try {
           await run((await load()).work, input, context);

@@ -1,5 +1,5 @@
 import type { KnownNodes } from "@pi-controller/feature";
-import { type StepAction, stepAction } from "@pi-controller/operations";
+import { oneOf, type StepAction, stepAction } from "@pi-controller/operations";
 import type { Clock } from "@pi-controller/runtime";
 import * as z from "zod";
 import { debianReleaseSchema } from "../contract/machine-state.ts";
@@ -43,6 +43,7 @@ export function systemSteps({ clock, host, nodes, watch }: SystemStepParts): rea
   return [
     stepAction({
       name: "upgrades.make-system",
+      isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
       input: inputSchema,
       isPreparation: true,
       isDone: async (input, { operation }) =>
@@ -52,6 +53,7 @@ export function systemSteps({ clock, host, nodes, watch }: SystemStepParts): rea
     }),
     stepAction({
       name: "upgrades.try-system",
+      isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
       input: inputSchema,
       isDone: async (input, { operation }) =>
         (await upgradeOf(upgradeWith(input), operation))?.stage === "kept",

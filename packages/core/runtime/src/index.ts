@@ -22,6 +22,7 @@ export {
 } from "./limited-read.ts";
 export { type Logger, LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 export {
+  dockerAddresses,
   isLoopback,
   lastingInterfaces,
   normalIp,

@@ -1,5 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { plainAddress, senderOf, transientAddressesIn, virtualAddressesIn } from "./network-addresses.ts";
+import {
+  dockerAddresses,
+  plainAddress,
+  senderOf,
+  transientAddressesIn,
+  virtualAddressesIn,
+} from "./network-addresses.ts";
 
 describe("plainAddress", () => {
   it.each([
@@ -56,22 +62,33 @@ describe("transientAddressesIn", () => {
   });
 });
 
-describe("virtualAddressesIn", () => {
-  const at = (cidr: string) =>
-    ({
-      address: cidr.split("/")[0] ?? "",
-      cidr,
-      family: "IPv4",
-      internal: false,
-      mac: "",
-      netmask: "",
-    }) as const;
+const at = (cidr: string) =>
+  ({
+    address: cidr.split("/")[0] ?? "",
+    cidr,
+    family: "IPv4",
+    internal: false,
+    mac: "",
+    netmask: "",
+  }) as const;
 
+describe("virtualAddressesIn", () => {
   it("returns /32 addresses, unless the interface has no others", () => {
     const interfaces = {
       eth0: [at("192.168.1.20/24"), at("192.168.1.50/32")],
       ppp0: [at("203.0.113.7/32")],
     };
     expect(virtualAddressesIn(interfaces)).toEqual(["192.168.1.50"]);
+  });
+});
+
+describe("dockerAddresses", () => {
+  it("returns the addresses on Docker's bridges, and not those on a bridge to the LAN", () => {
+    const interfaces = {
+      "br-lan": [at("192.168.1.7/24")],
+      "br-0b623e0c9cfc": [at("172.27.57.1/24")],
+      docker0: [at("172.17.0.1/16")],
+    };
+    expect(dockerAddresses(interfaces)).toEqual(["172.27.57.1", "172.17.0.1"]);
   });
 });

@@ -78,6 +78,13 @@ export function transientAddresses(interfaces = networkInterfaces()): ReadonlySe
   }
 }
 
+/** This machine's addresses on Docker's bridges. Only its own containers reach them, and other machines have the same ones. */
+export function dockerAddresses(interfaces = networkInterfaces()): readonly string[] {
+  return Object.entries(interfaces)
+    .filter(([name]) => /^(?:docker0|br-[0-9a-f]{12})$/.test(name))
+    .flatMap(([, infos = []]) => infos.map(({ address }) => address));
+}
+
 /** Finds /32 addresses on an interface that also has a subnet, which is how programs such as keepalived add virtual ones. */
 export function virtualAddressesIn(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): readonly string[] {
   return Object.values(interfaces).flatMap((infos = []) => {

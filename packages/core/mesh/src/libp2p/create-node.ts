@@ -12,7 +12,13 @@ import type {
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
-import { type Clock, errorMessage, type Logger, transientAddresses } from "@pi-controller/runtime";
+import {
+  type Clock,
+  dockerAddresses,
+  errorMessage,
+  type Logger,
+  transientAddresses,
+} from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { createLibp2p } from "libp2p";
 import type { NetworkKeys } from "../gating/ports.ts";
@@ -161,15 +167,15 @@ export async function createNode(
 }
 
 /**
- * Drops temporary addresses unless they were configured explicitly. They change daily and would have to be
- * re-announced each time.
+ * Drops temporary addresses and Docker's, unless they were configured explicitly. The former change daily and would have
+ * to be re-announced each time. A node that dials one of the latter may reach itself.
  */
 function lasting(own: readonly Multiaddr[], listen: readonly string[]): Multiaddr[] {
   const asked = new Set(listen.map(machineOf));
-  const transient = transientAddresses();
+  const hidden = new Set([...transientAddresses(), ...dockerAddresses()]);
   return own.filter((address) => {
     const host = machineOf(address.toString());
-    return asked.has(host) || !transient.has(host.replace("ip6/", ""));
+    return asked.has(host) || !hidden.has(host.replace(/^ip[46]\//, ""));
   });
 }
 

@@ -4,6 +4,10 @@ export const HTTP_PORT = 80;
 /** Best first. */
 export const HTTPS_PORTS: readonly number[] = [443, 8_443, 8_444, 8_445, 8_446];
 
+export function isProxyPort(port: number): boolean {
+  return port === HTTP_PORT || HTTPS_PORTS.includes(port);
+}
+
 /**
  * Chooses the proxy's ports. It yields to every other program, because apps such as Pi-hole need these ports themselves.
  *

@@ -71,6 +71,7 @@ export async function createAppNode(
       if (!hasApps) return;
       schedule.start();
       imageWatch.start();
+      void imageWatch.checkUploads().then((hasFound) => hasFound && supervisor.trigger());
     },
   });
   const changes = new Changes({ ...shared, names, onStarted: (name) => supervisor.noteStarted(name) });

@@ -4,6 +4,7 @@ import type { StepContext } from "@pi-controller/operations";
 import { errorMessage, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { hasSameFiles } from "../bundle.ts";
+import { isProxyPort } from "../names/proxy-ports.ts";
 import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts";
 import type { LogLine } from "../root/index.ts";
 import type { TaskOptions } from "../root/task-client.ts";
@@ -217,10 +218,13 @@ export class Changes {
     options: TaskOptions,
     purpose: "update" | "other" = "other",
   ): Promise<void> {
-    const { names, nodes, onStarted, registry, root, tasks } = this.#components;
+    const { apps, names, nodes, onStarted, registry, root, tasks } = this.#components;
     const { name: app, waitSeconds } = record;
     const copy = this.#copyIn(record);
-    await names.update().catch(() => undefined);
+    // The proxy starts while the containers do, unless it may have to give them a port first.
+    const named = names.update().catch(() => undefined);
+    const { change, current } = apps.get(app);
+    if ((change?.next ?? current)?.ports.some(isProxyPort) === true) await named;
     const known = registry.get(app);
     const newest = known !== undefined && known.version > record.version ? known : record;
     if (copyOn(newest, nodes.self) !== copy)
@@ -229,6 +233,7 @@ export class Changes {
     if (newest.state !== "running") return;
     onStarted(app);
     await tasks.run({ kind: "up", app, waitSeconds, settleSeconds: SETTLE_SECONDS[purpose] }, options);
+    await named;
   }
 
   /** One write makes the change final. @param installed says where the proxy finds the app */

@@ -57,6 +57,27 @@ export class ImageWatch {
       );
   }
 
+  /** Checks the apps whose image has been uploaded again, which a user expects to see at once. Never rejects. @returns whether there were any */
+  async checkUploads(): Promise<boolean> {
+    const { apps, logger, nodes, ports, registry } = this.#components;
+    let hasFound = false;
+    try {
+      for (const [name, { current, outdated = [] }] of apps.all()) {
+        if (apps.isBusy(name) || copyOn(registry.get(name), nodes.self) === undefined) continue;
+        for (const { reference, upload } of Object.values(current?.images ?? {})) {
+          if (upload === null || outdated.includes(reference)) continue;
+          if (((await ports.images.find(reference))?.digest ?? upload) === upload) continue;
+          await this.check(name);
+          hasFound = true;
+          break;
+        }
+      }
+    } catch {
+      logger.info({}, "Could not look for newer uploads of apps' images");
+    }
+    return hasFound;
+  }
+
   /** @returns `problem` if a registry could not tell. @throws MeshError NOT_FOUND */
   async check(name: string): Promise<{ hasNewer: boolean; problem: string | null }> {
     const { apps, events, nodes, ports, root, tasks } = this.#components;

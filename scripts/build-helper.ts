@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { builtinsWhenUsed } from "./bundle-plugins.ts";
 import { repositoryRoot } from "./processes.ts";
 
 /** Programs that run as root, each bundled into one small file. The helper starts on demand, and card.mjs before the peer. */
@@ -34,7 +35,8 @@ export async function buildHelper(directory: string): Promise<void> {
       platform: "node",
       format: "esm",
       target: "node24",
-      plugins: [onlyWhatIsUsed],
+      // apps.mjs starts for each task, and most tasks need neither HTTP nor TLS.
+      plugins: [...(name === "apps" ? [builtinsWhenUsed] : []), onlyWhatIsUsed],
       // For dependencies that are CommonJS inside.
       banner: {
         js: 'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);',

@@ -65,6 +65,7 @@ const record: AppRecord = {
     state: "running",
     previous: null,
     labels: null,
+    isNameless: false,
     waitSeconds: 300,
     signature: "",
   },

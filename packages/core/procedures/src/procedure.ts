@@ -118,6 +118,8 @@ export interface ProcedureDefinition<
   readonly idempotency?: "handler" | "none";
   /** The call has no deadline: it waits for something slow, such as a password check, a disk or an unknown machine. */
   readonly isUntimed?: true;
+  /** With `isUntimed`, for a read that runs slow programs: another node gets as long for it as for a change. */
+  readonly isSlow?: true;
   /** Exempt from the limits on requests per user and on calls in flight, as an emergency stop must be. */
   readonly isUrgent?: true;
   /**

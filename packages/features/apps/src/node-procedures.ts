@@ -20,7 +20,7 @@ import { appRecordSchema, repositoryReportSchema } from "./records.ts";
 const onNode = z.strictObject({ node: nodeIdSchema, name: appNameSchema });
 const at = ({ node }: { readonly node: string }): string => node;
 const deploy = { verb: "create", resource: "apps" } as const;
-const slowRead = { effect: "read", isUntimed: true, at } as const;
+const slowRead = { effect: "read", isUntimed: true, isSlow: true, at } as const;
 const part = { isPart: true, idempotency: "none", isUntimed: true, at } as const;
 
 export const planHere = procedure({

@@ -38,6 +38,8 @@ export const appRecordSchema = z.object({
   labels: z.string().max(1_024).nullable(),
   /** A move or restore makes a new copy, so older data on the same node never counts as current. */
   instances: z.array(z.object({ node: nodeIdSchema, copy: ulidSchema })).max(500),
+  /** Whether the user has asked for no name. Otherwise new files are searched for a web port again. */
+  isNameless: z.boolean(),
   backup: backupPolicySchema.nullable(),
   waitSeconds: z.int().positive(),
   signature: z.string().max(8_192),

@@ -93,7 +93,8 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       );
     }
     const isTimed = definition.isUntimed !== true;
-    const untimedMs = definition.effect === "read" ? UNTIMED_READ_MS : MAX_TIMEOUT_MS;
+    const untimedMs =
+      definition.effect === "read" && definition.isSlow !== true ? UNTIMED_READ_MS : MAX_TIMEOUT_MS;
     const timeoutMs = isTimed ? Math.min(context.timeoutMs, MAX_TIMEOUT_MS) : untimedMs;
     const call = {
       procedure: definition.name,

@@ -66,6 +66,8 @@ export const inspectAppNode = procedure({
   output: appNodeSchema,
   right: { verb: "list", resource: "apps" },
   at: ({ node }) => node,
+  isUntimed: true,
+  isSlow: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
   http: { method: "GET", path: nodePath },
 });

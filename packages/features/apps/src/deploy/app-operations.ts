@@ -31,7 +31,7 @@ export function step<Name extends StepName>(
 
 /** @throws MeshError as `Operations.start` */
 export function startOperation(
-  { operations }: Pick<AppsComponents, "operations">,
+  { nodes, operations }: Pick<AppsComponents, "nodes" | "operations">,
   { access = { verb: "create", resource: "apps" }, kind, name, remarks = [], stages, title }: AppOperation,
   call: CallContext,
 ): Promise<OperationView> {
@@ -40,6 +40,7 @@ export function startOperation(
   for (const stage of stages) {
     const planned = stage.map((each, index) => ({
       ...each,
+      title: `${nodes.nameOf(each.node)}: ${each.title}`,
       id: `${each.action.replace("apps.", "")}.${steps.length + index + 1}`,
       after,
     }));

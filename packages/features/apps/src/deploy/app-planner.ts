@@ -16,6 +16,8 @@ import { bundleFor, findRevision, type RunningRevision } from "./revisions.ts";
 
 type Offer = z.infer<typeof planHere.output>;
 
+const WEB_ADVICE = "To name one, add: --web SERVICE:PORT";
+
 /** A plan, and what is needed to carry it out. It contains secrets. */
 export interface Planned {
   readonly view: AppPlan;
@@ -44,17 +46,22 @@ export class AppPlanner {
     const candidates = this.#candidatesFor(request, record);
     const running = record && (await findRevision(this.#components, record, call));
     const bundle = bundleFor(request, running?.bundle);
-    const offers = await this.#collectOffers(request, bundle, running?.revision, candidates, call);
+    const keptWeb = record?.isNameless === true ? null : (running?.revision.web ?? undefined);
+    const offers = await this.#collectOffers(request, bundle, keptWeb, candidates, call);
     const chosen = choosePlans(candidates, offers);
     const first = offers.find(({ plan }) => plan === chosen.nodes[0]);
     const web = first?.web ?? null;
     const domain =
       request.domain === undefined ? (running?.revision.domain ?? null) : (request.domain?.host ?? null);
     const named = { name, state: "running", revision: { web, domain } } as const;
-    const refusals = hostRefusals(named, registry.all(), await this.#takenNames()).map((message) => ({
-      cause: "name" as const,
-      message,
-    }));
+    const hasNoPort = chosen.isAccepted && web === null;
+    const refusals = [
+      ...hostRefusals(named, registry.all(), await this.#takenNames()),
+      ...(hasNoPort && request.domain
+        ? [`The app has no web port to serve at ${domain}. ${WEB_ADVICE}`]
+        : []),
+    ].map((message) => ({ cause: "name" as const, message }));
+    const isGuessed = request.web === undefined && keptWeb === undefined;
     const isAccepted = chosen.isAccepted && refusals.length === 0;
     const appNodes = chosen.nodes.map(({ node }) => node);
     const choice = { requested: request.backup, current: record?.backup, appNodes };
@@ -69,6 +76,9 @@ export class AppPlanner {
       needsPassword: web !== null && bundle.authority === null,
       remarks: [
         ...candidates.remarks,
+        ...(hasNoPort && isGuessed
+          ? [`No port looks like a website, so the app gets no name. ${WEB_ADVICE}`]
+          : []),
         ...(isAccepted ? policyRemarks(backup, appNodes, (node) => nodes.nameOf(node)) : []),
       ],
     };
@@ -95,11 +105,11 @@ export class AppPlanner {
     return findCandidates(request, record, members, (labels) => labelMatcher(labels, "labels"));
   }
 
-  /** The app's name keeps leading to the same port. It is guessed again only if new files no longer have that service. */
+  /** @param kept where the app's name has led so far. It is guessed again only if new files no longer have that service */
   async #collectOffers(
     { name, web }: AppRequest,
     bundle: Bundle,
-    revision: AppRecord["revision"] | undefined,
+    kept: Offer["web"] | undefined,
     { nodes }: Candidates,
     call: CallContext,
   ): Promise<readonly Offer[]> {
@@ -107,10 +117,10 @@ export class AppPlanner {
       Promise.all(
         nodes.map((node) => askForPlan(this.#components, { node, name, bundle, web: wanted }, call)),
       );
-    if (web !== undefined || revision === undefined) return ask(web);
-    const offers = await ask(revision.web);
+    if (web !== undefined || kept === undefined) return ask(web);
+    const offers = await ask(kept);
     const isGone = offers.some(({ plan }) =>
-      plan.services.some((service) => service.name === revision.web?.service && service.change === "remove"),
+      plan.services.some((service) => service.name === kept?.service && service.change === "remove"),
     );
     return isGone ? ask(undefined) : offers;
   }

@@ -84,6 +84,7 @@ export class Deployer {
         state: "running",
         ...this.#revisionsAfter(before, { bundle, domain, web: view.web }, isSame ? running : undefined),
         labels: candidates.labels,
+        isNameless: request.web === undefined ? (before?.isNameless ?? false) : request.web === null,
         // The first instance announces the name, so the order stays.
         instances: instances.toSorted((one, other) => rankIn(before, one.node) - rankIn(before, other.node)),
         backup: view.backup,

@@ -1,4 +1,4 @@
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, within } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { backupsIn, repositoriesOf } from "../backup/backup-requests.ts";
@@ -12,6 +12,8 @@ import { type AppRecord, type InstanceReport, instanceReportsCollection } from "
 
 type Instance = AppView["instances"][number];
 
+/** Of a request's time. */
+const MEASURING_SHARE = 0.7;
 const UNMEASURED = { restarts: null, cpuPercent: null, memoryBytes: null };
 
 /** Describes apps from their records and their nodes' reports. */
@@ -29,17 +31,27 @@ export class AppStatus {
       .map((record) => this.#summaryOf(record, this.#instancesOf(record)));
   }
 
-  /** Asks the app's nodes for CPU and memory. @throws MeshError NOT_FOUND */
+  /** Asks the app's nodes for CPU and memory. A node that is too busy is shown without them. @throws MeshError NOT_FOUND */
   async get(name: string, call: CallContext): Promise<AppView> {
-    const { calls, nodes, registry } = this.#components;
+    const { calls, clock, nodes, registry } = this.#components;
+    const asked = registry.require(name).instances.filter(({ node }) => nodes.isAlive(node));
+    const measured = await Promise.all(
+      asked.map(({ node }) => {
+        const measurement = calls.call(readInstance, { node, name }, call);
+        return within(clock, call.timeoutMs * MEASURING_SHARE, "Measuring", measurement).catch(
+          () => undefined,
+        );
+      }),
+    );
+    // The app may have changed meanwhile.
     const record = registry.require(name);
-    const measure = async (instance: Instance): Promise<Instance> => {
-      const { node, state } = instance;
-      if (!nodes.isAlive(node) || state === "pending") return instance;
-      const live = await calls.call(readInstance, { node, name }, call).catch(() => instance);
-      return { ...live, node, problem: live.problem ?? (live.state === state ? instance.problem : null) };
-    };
-    return this.viewOf(record, await Promise.all(this.#instancesOf(record).map(measure)));
+    const instances = this.#instancesOf(record).map((instance) => {
+      const live = measured[asked.findIndex(({ node }) => node === instance.node)];
+      if (live === undefined || instance.state === "pending") return instance;
+      const problem = live.problem ?? (live.state === instance.state ? instance.problem : null);
+      return { ...live, node: instance.node, problem };
+    });
+    return this.viewOf(record, instances);
   }
 
   viewOf(record: AppRecord, instances: Instance[] = this.#instancesOf(record)): AppView {

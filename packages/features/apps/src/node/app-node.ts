@@ -20,6 +20,7 @@ import { Preparation } from "./preparation.ts";
 import { Queries } from "./queries.ts";
 import { Removal } from "./removal.ts";
 import { Reporter } from "./reporter.ts";
+import { Resolver } from "./resolver.ts";
 import { Steps } from "./steps.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Tasks } from "./tasks.ts";
@@ -49,7 +50,14 @@ export async function createAppNode(
     reporter.noteBackup(app, problem);
     supervisor.recheck(app);
   });
-  const shared: NodeComponents = { ...base, apps, tasks, backups, transfers: base.keeper.transfers };
+  const shared: NodeComponents = {
+    ...base,
+    apps,
+    tasks,
+    backups,
+    resolver: new Resolver(base),
+    transfers: base.keeper.transfers,
+  };
   const names = new NodeNames(shared, await base.ports.names());
   const reporter = new Reporter(shared, names);
   const imageWatch = new ImageWatch(shared);
@@ -120,6 +128,7 @@ export async function createAppNode(
       await Promise.all([supervisor.stop(), schedule.stop()]);
       await apps.settled();
       imageWatch.stop();
+      shared.resolver.stop();
       names.stop();
     },
   };

@@ -44,8 +44,24 @@ export async function describeImages(
 }
 
 /** The names and ids to look for in Docker before `fetchImages`. */
-export function imagesToFind({ services }: ComposeConfig, { known }: ImageChoice): string[] {
-  return [...new Set([...services.flatMap(({ image }) => image ?? []), ...known.map(({ id }) => id)])];
+export function imagesToFind(
+  apps: Components["apps"],
+  { services }: ComposeConfig,
+  { known }: ImageChoice,
+): string[] {
+  const references = services.flatMap(({ image }) => image ?? []);
+  const loaded = loadedUploads(apps).filter(({ reference }) => references.includes(reference));
+  return [...new Set([...references, ...[...known, ...loaded].map(({ id }) => id)])];
+}
+
+/** The uploads that this node has loaded for any app. Loading one again would take minutes on a card. */
+function loadedUploads(apps: Components["apps"]): InstalledImage[] {
+  return apps
+    .all()
+    .flatMap(([, { current, previous }]) =>
+      [current, previous].flatMap((each) => Object.values(each?.images ?? {})),
+    )
+    .filter(({ upload }) => upload !== null);
 }
 
 /** Brings a revision's images to this node. @returns them by service. @throws MeshError, which may contain secrets */
@@ -73,7 +89,7 @@ interface WantedImage {
 }
 
 async function fetchImage(
-  { ports, root, tasks }: Components,
+  { apps, ports, root, tasks }: Components,
   { local, platform, reference }: WantedImage,
   { known, pins, takesNewest }: ImageChoice,
   options: TaskOptions & { readonly signal: AbortSignal },
@@ -82,7 +98,10 @@ async function fetchImage(
   if (kept !== undefined && !takesNewest) return kept;
   const upload = await ports.images.find(reference);
   if (upload !== undefined) {
-    if (kept?.upload === upload.digest) return kept;
+    const loaded = loadedUploads(apps).find(
+      (each) => each.upload === upload.digest && local.some(({ id }) => id === each.id),
+    );
+    if (loaded !== undefined) return { ...loaded, reference };
     options.onProgress?.(`Loading ${reference}`);
     const { id } = await root.loadAppImage({
       archive: await ports.images.fetch(upload.digest, options.signal),

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -12,7 +11,7 @@ import { placesOf } from "../root/places.ts";
 import type { NodeComponents } from "./components.ts";
 import { describeImages } from "./images.ts";
 import { factsOf } from "./node-facts.ts";
-import { type RevisionFiles, resolve, stage } from "./revision-files.ts";
+import { resolve } from "./revision-files.ts";
 
 type Request = Omit<z.infer<typeof planHere.input>, "node">;
 type Offer = z.infer<typeof planHere.output>;
@@ -30,29 +29,24 @@ export class NodePlanner {
 
   /** A node that cannot run apps refuses in its plan. */
   async offer(request: Request): Promise<Offer> {
-    const { nodes, root } = this.#components;
-    const { composeFiles, files, name: app } = request;
-    // A name of its own, so that two plans of the same files do not remove each other's.
-    const revision = { ...request, app, digest: randomBytes(32).toString("hex") };
+    const { nodes } = this.#components;
+    const { composeFiles, files } = request;
     try {
-      await stage(root, revision);
-      return await this.#offer(request, revision);
+      return await this.#offer(request);
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
       const reason = createMask(secretFilesOf(composeFiles, files))(errorMessage(error));
       const plan = refusedPlan(nodes.self, reason);
       return { plan, web: null, availableMemoryBytes: 0, proxyPort: null };
-    } finally {
-      await root.unstageAppFiles({ app, digest: revision.digest }).catch(() => undefined);
     }
   }
 
-  async #offer(request: Request, revision: RevisionFiles): Promise<Offer> {
-    const { ports, root } = this.#components;
+  async #offer(request: Request): Promise<Offer> {
+    const { ports, resolver, root } = this.#components;
     const { name } = request;
     const folder = placesOf(name).project;
     const [resolution, previous, proxy] = await Promise.all([
-      resolve(root, revision).catch((error: unknown) => this.#explain(error)),
+      resolver.resolve({ ...request, app: name }).catch((error: unknown) => this.#explain(error)),
       this.#installed(name),
       root.readAppProxy(),
     ]);

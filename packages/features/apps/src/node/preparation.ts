@@ -12,7 +12,6 @@ import type { StepInput } from "../step-inputs.ts";
 import type { NodeComponents } from "./components.ts";
 import { fetchImages, type ImageChoice, imagesToFind } from "./images.ts";
 import { type Change, type Deployment, pinsOf } from "./local-apps.ts";
-import { resolve, stage } from "./revision-files.ts";
 
 /** Below Kubernetes' node ports and the kernel's ephemeral ports. */
 const FIRST_LOOPBACK_PORT = 28_000;
@@ -115,16 +114,20 @@ export class Preparation {
     intent: Intent,
     step: StepContext,
   ): Promise<void> {
-    const { apps, newId, root } = this.#components;
-    const { name, revision } = record;
+    const { apps, newId, resolver, root } = this.#components;
+    const { name } = record;
     const mask = createMask(secretFilesOf(bundle.composeFiles, bundle.files));
-    const files = { ...bundle, app: name, digest: revision.digest };
     try {
-      await stage(root, files);
-      const [resolution, copies] = await Promise.all([resolve(root, files), root.listAppCopies()]);
+      const [resolution, copies] = await Promise.all([
+        resolver.resolve({ ...bundle, app: name }),
+        root.listAppCopies(),
+      ]);
       if (resolution.config === undefined) throw new MeshError("INVALID_ARGUMENT", resolution.error);
       const options = { signal: step.signal, onProgress: (text: string) => step.report(mask(text)) };
-      const node = await root.inspectAppNode({ paths: [], images: imagesToFind(resolution.config, choice) });
+      const node = await root.inspectAppNode({
+        paths: [],
+        images: imagesToFind(apps, resolution.config, choice),
+      });
       const images = await fetchImages(this.#components, resolution.config, node.images, choice, options);
       const ports = tcpPortsOf(resolution.config);
       const loopbackPort = this.#loopbackPortFor(name, [...node.listening.map(({ port }) => port), ...ports]);
@@ -146,7 +149,6 @@ export class Preparation {
       };
       await apps.update(name, { change });
     } catch (error) {
-      await root.unstageAppFiles({ app: name, digest: revision.digest }).catch(() => undefined);
       throw error instanceof MeshError ? new MeshError(error.code, mask(error.message)) : error;
     }
   }

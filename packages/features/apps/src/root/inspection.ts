@@ -52,12 +52,20 @@ function describeMissing(versions: Versions): string | undefined {
 
 async function inspectDocker(access: RootAccess, references: readonly string[]): Promise<DockerFacts> {
   try {
-    const containers = await listContainers(access);
-    const networks = linesOf(await docker(access, ["network", "ls", "--format={{.Name}}"]));
-    const images = [];
-    for (const reference of references) images.push(await findImage(access, reference));
     const format = `--format={{.Name}} {{.Label "${APP_LABEL}"}} {{.Label "com.docker.compose.project"}}`;
-    const volumes = linesOf(await docker(access, ["volume", "ls", format])).map((line) => {
+    const findImages = async () => {
+      const found = [];
+      // One at a time, because an app may have a hundred.
+      for (const reference of references) found.push(await findImage(access, reference));
+      return found;
+    };
+    const [containers, networks, volumeLines, images] = await Promise.all([
+      listContainers(access),
+      docker(access, ["network", "ls", "--format={{.Name}}"]).then(linesOf),
+      docker(access, ["volume", "ls", format]).then(linesOf),
+      findImages(),
+    ]);
+    const volumes = volumeLines.map((line) => {
       const [name = "", app, project] = line.split(" ");
       return { name, app: app || null, project: project || null };
     });

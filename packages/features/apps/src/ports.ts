@@ -32,6 +32,8 @@ export interface UploadedImage {
   readonly digest: string;
   /** Such as `linux/arm64`. */
   readonly platforms: readonly string[];
+  /** The TCP ports of its `EXPOSE` instructions. They are not signed, so they serve only as a hint. */
+  readonly exposedPorts: readonly number[];
 }
 
 export interface ImagesPort {

@@ -29,7 +29,9 @@ beforeEach(async () => {
   mesh = new ImageMesh();
   uploader = await mesh.addNode("a");
   for (const name of NAMES.slice(1)) await mesh.addNode(name);
-  const { items } = await uploader.upload([{ names: ["nginx:latest"], layer: "one", architecture: "arm64" }]);
+  const { items } = await uploader.upload([
+    { names: ["nginx:latest"], layer: "one", architecture: "arm64", exposes: ["80/tcp"] },
+  ]);
   digest = items[0]?.digest ?? "";
   await eventually(() => expect(holders()).toHaveLength(3));
 });
@@ -38,9 +40,16 @@ describe("an upload to a mesh without a cluster", () => {
   it("is found by any name that Docker takes for the same image", async () => {
     const { archives } = imagesAt("e");
     for (const name of ["nginx", "library/nginx:latest", "docker.io/nginx"])
-      expect(await archives.find(name)).toEqual({ digest, platforms: ["linux/arm64"] });
+      expect(await archives.find(name)).toEqual({ digest, platforms: ["linux/arm64"], exposedPorts: [80] });
     for (const name of ["nginx:1", "ghcr.io/nginx", "nginx:"])
       expect(await archives.find(name)).toBeUndefined();
+  });
+
+  it("stays validly signed without its ports, which older nodes drop", async () => {
+    const records = mesh.node("a").documents.mesh.collection(imagesCollection);
+    for (const { exposedPorts: _dropped, ...record } of records.all())
+      await records.put(idOf(record), record);
+    expect(await imagesAt("a").archives.find("nginx")).toMatchObject({ digest, exposedPorts: [] });
   });
 
   it("goes only to its keepers and the node that fetches it, until it is deleted", async () => {

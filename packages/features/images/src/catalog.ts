@@ -1,13 +1,13 @@
 import type { Signer } from "@pi-controller/feature/signing";
 import type { ImageReference } from "@pi-controller/kube/images";
 import type { ImagesComponents } from "./ports.ts";
-import { imagesCollection, type Upload } from "./records.ts";
+import { type ImageRecord, imagesCollection, type Upload } from "./records.ts";
 import { type ImageName, idOf } from "./signed-images.ts";
 
 /** A node that was offline for more deletions than this keeps the older images. */
 const KEPT_DELETIONS = 100;
 
-export interface CatalogImage extends ImageName, Upload {
+export interface CatalogImage extends ImageName, Upload, Pick<ImageRecord, "exposedPorts"> {
   readonly uploadedAt: string;
   readonly isConfirmed: boolean;
   /** Whether the tag points to this image. */
@@ -54,9 +54,17 @@ export class ImageCatalog {
   }
 
   /** @param upload null deletes the image. @throws MeshError as `SignedCollection.put` */
-  async put({ digest, name }: Pick<ImageName, "digest" | "name">, upload: Upload | null, signer: Signer) {
+  async put(
+    { digest, exposedPorts = [], name }: Pick<ImageRecord, "digest" | "exposedPorts" | "name">,
+    upload: Upload | null,
+    signer: Signer,
+  ) {
     const { documents, now, signedImages } = this.#components;
-    await signedImages.put({ name, digest, changedAt: new Date(now()).toISOString(), upload }, signer);
+    const hint = upload !== null && exposedPorts.length > 0 && { exposedPorts };
+    await signedImages.put(
+      { name, digest, changedAt: new Date(now()).toISOString(), upload, ...hint },
+      signer,
+    );
     const deletions = documents.mesh
       .collection(imagesCollection)
       .all()

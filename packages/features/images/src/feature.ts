@@ -18,7 +18,9 @@ export interface ImagesFeature
   /** For Compose apps, whose nodes download only the images that they run. */
   readonly archives: {
     /** As `UploadedImages.find`. A platform is a name such as `linux/arm64`. */
-    find(reference: string): Promise<{ digest: string; platforms: string[] } | undefined>;
+    find(
+      reference: string,
+    ): Promise<{ digest: string; platforms: string[]; exposedPorts: readonly number[] } | undefined>;
     /** See `ImageLibrary.fetch`. */
     fetch(digest: string, signal: AbortSignal): Promise<SourceFile>;
   };
@@ -54,10 +56,10 @@ export function imagesFeature(
     images: { find: async (reference) => (await library()).find(reference) },
     archives: {
       async find(reference) {
-        const image = await (await library()).find(reference);
-        return (
-          image && { digest: image.digest, platforms: image.architectures.map((name) => `linux/${name}`) }
-        );
+        const image = await (await library()).resolve(reference);
+        if (image === undefined) return undefined;
+        const { architectures, digest, exposedPorts = [] } = image;
+        return { digest, platforms: architectures.map((name) => `linux/${name}`), exposedPorts };
       },
       async fetch(digest, signal) {
         const archive = await (await library()).fetch(digest, signal);

@@ -47,15 +47,21 @@ export class ImageLibrary implements UploadedImages {
   }
 
   async find(text: string): Promise<UploadedImage | undefined> {
+    const image = await this.resolve(text);
+    if (image === undefined) return undefined;
+    const { architectures, digest, pinnedReference } = image;
+    return { architectures, digest, pinnedReference };
+  }
+
+  /** As `find`, with everything that is recorded about the image. */
+  async resolve(text: string): Promise<CatalogImage | undefined> {
     const { images } = await this.#catalog.read();
     // Podman names the images that it builds `localhost/NAME`, and lets its users leave that out.
     const [image] = [text, `localhost/${text}`].flatMap((name) => {
       const reference = parseImageReference(name);
       return (reference && resolveImage(images, reference)) ?? [];
     });
-    if (image === undefined) return undefined;
-    const { architectures, digest, pinnedReference } = image;
-    return { architectures, digest, pinnedReference };
+    return image;
   }
 
   /**
@@ -154,7 +160,7 @@ export class ImageLibrary implements UploadedImages {
 
   async #record(
     name: string,
-    { architectures, digest, file }: RepackedImage & { readonly file: StoredFile },
+    { architectures, digest, exposedPorts, file }: RepackedImage & { readonly file: StoredFile },
     caller: ImageCaller,
   ): Promise<void> {
     const earlier = (await this.#catalog.read()).images.filter((image) => image.name === name);
@@ -167,7 +173,7 @@ export class ImageLibrary implements UploadedImages {
       by: caller.requester.userName,
       keepers: chooseKeepers(this.#components, digest),
     };
-    await this.#catalog.put({ name, digest }, upload, caller);
+    await this.#catalog.put({ name, digest, exposedPorts: [...exposedPorts] }, upload, caller);
     const { images } = await this.#catalog.read();
     for (const old of expiredUploads(name, images, await this.#components.imageUsers()))
       await this.#catalog.put(old, null, caller);

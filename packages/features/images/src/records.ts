@@ -4,6 +4,8 @@ import { nodeIdSchema, sha256Schema, timestampSchema } from "@pi-controller/sche
 import * as z from "zod";
 import { imageStates } from "./contract/index.ts";
 
+export const MAX_EXPOSED_PORTS = 32;
+
 const uploadSchema = z.object({
   /** Counts the uploads of the tag; the highest one is current. Clocks play no part. */
   sequence: z.int().min(1),
@@ -22,7 +24,12 @@ const recordSchema = z.object({
   changedAt: timestampSchema,
   /** Null once a user has deleted the image. */
   upload: uploadSchema.nullable(),
-  /** The user's signature over all other fields. */
+  /**
+   * The TCP ports of the image's `EXPOSE` instructions, as a hint. They are not signed, because older nodes drop the field before
+   * they verify the record. So an invalid list must not invalidate the record either.
+   */
+  exposedPorts: z.array(z.int().min(1).max(65_535)).max(MAX_EXPOSED_PORTS).catch([]).optional(),
+  /** The user's signature over all other fields, except `exposedPorts`. */
   signature: z.string().max(8_192),
 });
 export type ImageRecord = z.infer<typeof recordSchema>;

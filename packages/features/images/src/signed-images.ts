@@ -24,7 +24,7 @@ export interface ImageName {
 }
 
 /** An upload or a deletion. */
-export type ImageChange = ImageName & Pick<ImageRecord, "changedAt" | "upload">;
+export type ImageChange = ImageName & Pick<ImageRecord, "changedAt" | "exposedPorts" | "upload">;
 export type SignedImages = SignedCollection<ImageRecord, ImageChange>;
 
 export function createSignedImages(
@@ -37,7 +37,8 @@ export function createSignedImages(
     kind: "image",
     collection: imagesCollection,
     whenLapsed: "persists",
-    digestOf: (record) => hash("sha256", canonicalJson({ kind: "container image", ...record })),
+    digestOf: ({ exposedPorts: _unsigned, ...record }) =>
+      hash("sha256", canonicalJson({ kind: "container image", ...record })),
     parse,
     keyOf: ({ id }) => id,
     // An upload also deletes the oldest images of its tag.
@@ -59,11 +60,11 @@ export function idOf({ digest, name }: Pick<ImageRecord, "digest" | "name">): st
   return hash("sha256", `${name}@${digest}`).slice(0, 32);
 }
 
-function parse({ changedAt, digest, name, upload }: ImageRecord): ImageChange | undefined {
+function parse({ changedAt, digest, exposedPorts, name, upload }: ImageRecord): ImageChange | undefined {
   const reference = parseImageReference(name);
   if (reference?.name !== name || reference.digest !== undefined) return undefined;
   const pinnedReference = `${reference.repository}@${digest}`;
-  return { id: idOf({ digest, name }), name, digest, pinnedReference, changedAt, upload };
+  return { id: idOf({ digest, name }), name, digest, pinnedReference, changedAt, exposedPorts, upload };
 }
 
 /** A reference that matches no other upload. A tag can have several images, and an image several tags. */

@@ -31,7 +31,7 @@ export async function describeImages(
   for (const reference of references) {
     const upload = await ports.images.find(reference);
     const image = local.find((each) => each.reference === reference);
-    if (upload !== undefined) facts.set(reference, { state: "available", platforms: upload.platforms });
+    if (upload !== undefined) facts.set(reference, { ...upload, state: "available" });
     else if (image !== undefined)
       facts.set(reference, { ...image, state: "present", platforms: [image.platform] });
     else if (inUse.some((each) => each.reference === reference))

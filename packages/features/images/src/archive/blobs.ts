@@ -33,6 +33,8 @@ export interface PlatformImage {
   readonly names: readonly string[];
   /** Such as `linux/arm64`. */
   readonly platform: string;
+  /** The TCP ports of its `EXPOSE` instructions. */
+  readonly exposedPorts: readonly number[];
   readonly manifest: ImageBlob;
   readonly mediaType: string;
   /** The configuration and, for a platform that nodes can have, the layers. */
@@ -117,7 +119,15 @@ export const configSchema = z.object({
   os: platformPart.default(""),
   architecture: platformPart.default(""),
   rootfs: z.object({ diff_ids: z.array(z.string()).nullish() }).optional(),
+  // Only a hint, so a malformed one is no reason to refuse the image.
+  config: z.object({ ExposedPorts: z.record(z.string(), z.unknown()) }).catch({ ExposedPorts: {} }),
 });
+
+export function exposedPortsOf({ config }: z.infer<typeof configSchema>): number[] {
+  return Object.keys(config.ExposedPorts)
+    .map((port) => Number(/^(\d+)(?:\/tcp)?$/.exec(port)?.[1]))
+    .filter((port) => port >= 1 && port <= 65_535);
+}
 
 export function platformOf({ architecture, os }: z.infer<typeof configSchema>): string {
   return `${os || "unknown"}/${architecture || "unknown"}`;

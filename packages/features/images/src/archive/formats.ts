@@ -9,6 +9,7 @@ import {
   damaged,
   describe,
   descriptorSchema,
+  exposedPortsOf,
   type ImageBlob,
   jsonBlob,
   mediaTypes,
@@ -120,12 +121,20 @@ async function readOciImage(
   const manifest = await files.verified(descriptor);
   const { config, layers } = await files.json(blobPath(descriptor.digest), manifestSchema);
   const content = [await files.verified(config)];
-  const platform = platformOf(await files.json(blobPath(config.digest), configSchema));
+  const settings = await files.json(blobPath(config.digest), configSchema);
+  const platform = platformOf(settings);
   // Other platforms are dropped, so their layers are not worth hashing.
   if (imageArchitectures.some((architecture) => platform === `linux/${architecture}`)) {
     for (const layer of layers ?? []) content.push(await files.verified(layer));
   }
-  return { names, platform, manifest, mediaType: descriptor.mediaType, content };
+  return {
+    names,
+    platform,
+    exposedPorts: exposedPortsOf(settings),
+    manifest,
+    mediaType: descriptor.mediaType,
+    content,
+  };
 }
 
 /** This format has no manifests, so one is made here. Otherwise each node's containerd would make its own. */
@@ -158,7 +167,14 @@ async function readDockerImage(
     config: describe(mediaTypes.config, config),
     layers,
   });
-  return { names: image.RepoTags ?? [], platform: platformOf(settings), manifest, mediaType, content };
+  return {
+    names: image.RepoTags ?? [],
+    platform: platformOf(settings),
+    exposedPorts: exposedPortsOf(settings),
+    manifest,
+    mediaType,
+    content,
+  };
 }
 
 async function firstChunk(blob: ImageBlob): Promise<Uint8Array> {

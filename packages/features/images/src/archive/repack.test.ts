@@ -49,6 +49,13 @@ describe("reading an image archive", () => {
     ]);
   });
 
+  it("reads the 32 lowest TCP ports that an image exposes", async () => {
+    const range = Array.from({ length: 100 }, (_, index) => 10_000 + index);
+    const exposes = [...range.map((port) => `${port}/tcp`), "80", "80/tcp", "53/udp", "0/tcp", "70000", "x"];
+    const [image] = await repack(dockerFiles({ ...APP, exposes }));
+    expect(image?.exposedPorts).toEqual([80, ...range.slice(0, 31)]);
+  });
+
   it("keeps supported architectures and drops attestations", async () => {
     const [image] = await repack(ociFiles(OCI_NAME, ["arm64", "s390x", "amd64", "unknown"]));
     expect(image).toMatchObject({ names: ["ghcr.io/acme/app:1"], architectures: ["amd64", "arm64"] });

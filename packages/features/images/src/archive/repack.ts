@@ -1,5 +1,6 @@
 import type { FileHandle } from "node:fs/promises";
 import { type ImageArchitecture, imageArchitectures, parseImageReference } from "@pi-controller/kube/images";
+import { MAX_EXPOSED_PORTS } from "../records.ts";
 import { ArchiveFiles, blobPath, describe, jsonBlob, mediaTypes, type PlatformImage } from "./blobs.ts";
 import { readImages } from "./formats.ts";
 import { indexTar, invalidArchive, packTar, type TarEntry } from "./tar.ts";
@@ -10,6 +11,8 @@ export interface RepackedImage {
   readonly names: readonly string[];
   readonly digest: string;
   readonly architectures: readonly ImageArchitecture[];
+  /** The lowest TCP ports of its `EXPOSE` instructions. */
+  readonly exposedPorts: readonly number[];
   /** An OCI archive that holds this image alone, without a name. It reads from the uploaded file. */
   readonly archive: TarEntry;
 }
@@ -90,6 +93,9 @@ function repack(name: string, platforms: readonly PlatformImage[]): RepackedImag
     names: name === UNNAMED ? [] : [name],
     digest: index.digest,
     architectures: chosen.map(({ architecture }) => architecture),
+    exposedPorts: [...new Set(chosen.flatMap(({ exposedPorts }) => exposedPorts))]
+      .toSorted((a, b) => a - b)
+      .slice(0, MAX_EXPOSED_PORTS),
     archive: packTar(files),
   };
 }

@@ -11,6 +11,8 @@ export interface TestImage {
   readonly architecture?: string;
   /** The content of its only layer. */
   readonly layer?: string;
+  /** Such as `80/tcp`. */
+  readonly exposes?: readonly string[];
 }
 
 export const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
@@ -21,8 +23,9 @@ export async function tarOf(files: Files): Promise<Buffer> {
   return await buffer(packTar(entries).read());
 }
 
-function configOf({ architecture = "arm64", layer = "layer" }: TestImage): Buffer {
-  return json({ os: "linux", architecture, rootfs: { type: "layers", diff_ids: [digestOf(layer)] } });
+function configOf({ architecture = "arm64", exposes, layer = "layer" }: TestImage): Buffer {
+  const config = exposes && { ExposedPorts: Object.fromEntries(exposes.map((port) => [port, {}])) };
+  return json({ os: "linux", architecture, config, rootfs: { type: "layers", diff_ids: [digestOf(layer)] } });
 }
 
 /** As `docker save` wrote them before version 25. */

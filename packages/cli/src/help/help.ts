@@ -3,7 +3,7 @@ import { manualUrl } from "@pi-controller/schema";
 import { builtIn, builtInNames } from "../built-in.ts";
 import type { commonOptions } from "../command-line.ts";
 import { type Command, nounOf, nouns, proceduresOf, verbOf, verbsOf } from "../commands.ts";
-import { commonCommands } from "../features.ts";
+import { commonCommands, optionsOf } from "../features.ts";
 import { type Field, fieldsOf, isNeeded, shownFlag, type ValueType } from "../input/fields.ts";
 import { argumentName, referenceName } from "../input/read-input.ts";
 import { selectorField } from "../input/selector.ts";
@@ -131,11 +131,17 @@ export function describeProcedure(definition: Command): CommandHelp {
     text.replaceAll(/`([\w.]+)`/g, (whole, name: string) =>
       flagOf.has(name) ? `--${flagOf.get(name)}` : whole,
     );
+  const { negatedFlags = {} } = optionsOf(definition.name);
   return {
     summary,
     description: description && withFlags(description),
     usage: usageOf(definition),
-    flags: lines.map(([left, field]) => [left, withFlags(describeField(field))]),
+    flags: lines.map(([left, field]) => {
+      const negated = negatedFlags[field.flag];
+      return negated === undefined
+        ? [left, withFlags(describeField(field))]
+        : [`--no-${field.flag}`, negated];
+    }),
     commonFlags: commonFlagsOf(definition),
     example: exampleOf(definition),
   };

@@ -22,6 +22,8 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
   readonly example?: string;
   /** Optional fields that may be typed without their flag, after the required arguments. */
   readonly positional?: readonly string[];
+  /** Switches that are on by default, which the help lists as `--no-FLAG`: the help of that form, by flag. */
+  readonly negatedFlags?: Readonly<Record<string, string>>;
   /** Completes an argument that depends on the ones before it. @returns undefined to use the default completion */
   complete?(values: Completions, words: readonly string[]): Promise<readonly string[]> | undefined;
 

@@ -92,6 +92,7 @@ export const cli: FeatureCli = {
   commands: [
     ...tables,
     command([backUpApp, deleteApp, moveApp, undoApp, updateApp], SLOW_CALL),
+    command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),
     command([startApp, stopApp], SLOW_CALL),
     command(restartApp, { ...SLOW_CALL, positional: ["service"] }),
     command(deleteApp, {

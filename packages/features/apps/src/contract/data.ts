@@ -39,7 +39,7 @@ export const deleteAppBackups = procedure({
   name: "apps.delete-backups",
   summary: "Delete one of an app's repositories, with all backups in it",
   input: namedSchema.extend({
-    repository: ulidSchema.describe("The repository, as the list of backups names it"),
+    repository: ulidSchema.describe("The repository, as pictl apps backups NAME -o wide shows it"),
   }),
   output: z.null(),
   right: { verb: "delete", resource: "apps", name: "name" },

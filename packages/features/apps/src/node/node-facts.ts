@@ -28,6 +28,7 @@ export function factsOf(
     platform,
     totalMemoryBytes: memory.totalBytes,
     availableMemoryBytes: memory.availableBytes,
+    canLimitMemory: memory.canLimit,
     freeDiskBytes,
     addresses: Object.values(lastingInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
     routes: [...routes, ...cluster.networks],

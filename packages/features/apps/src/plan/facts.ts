@@ -30,6 +30,8 @@ export interface NodeFacts {
   readonly totalMemoryBytes: number;
   /** Includes what the app uses now, because an update stops it first. */
   readonly availableMemoryBytes: number;
+  /** Whether the kernel has the memory cgroup. Raspberry Pi OS turns it off. */
+  readonly canLimitMemory: boolean;
   readonly freeDiskBytes: number;
   readonly addresses: readonly string[];
   /** The networks that the node reaches without Docker, such as its LAN and its cluster's, in CIDR notation. */

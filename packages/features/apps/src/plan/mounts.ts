@@ -83,6 +83,12 @@ export function* checkMounts(app: ComposeApp, node: NodeFacts, files: readonly s
           );
       } else if (isWithin(path, "/dev"))
         yield refusal("device", `${subject}, which ${node.name} does not have.`);
+      // Debian 13 has none. Docker would leave a folder in /etc, and fail to mount it on an image's file.
+      else if (path === "/etc/timezone")
+        yield refusal(
+          "file",
+          `${subject}, which does not exist on ${node.name}. Remove that line and set TZ, or run there: timedatectl show -P Timezone | sudo tee /etc/timezone`,
+        );
       else if (isFile) yield refusal("file", `${subject}, which does not exist on ${node.name}.`);
       else yield remark(`${source} does not exist on ${node.name}, so Docker creates it as an empty folder.`);
     }

@@ -352,7 +352,23 @@ describe("new options for a volume", () => {
   });
 });
 
+describe("a mount of /etc/timezone", () => {
+  it("is refused only on a node without that file", () => {
+    const compose = webWith("volumes: [/etc/timezone:/etc/timezone:ro]");
+    expect(refusalsOf(compose)).toBe("");
+    expect(refusalsOf(compose, { node: { paths: [] } })).toContain("Remove that line and set TZ");
+  });
+});
+
 describe("remarks", () => {
+  it("warns of memory limits only on a node that ignores them", () => {
+    const compose = webWith("mem_limit: 8g, mem_reservation: 100m");
+    const remarksOf = (canLimitMemory: boolean) =>
+      planOf(compose, { node: { canLimitMemory } }).remarks.join();
+    expect(remarksOf(false)).toContain("pi-a ignores memory limits");
+    expect(remarksOf(true)).not.toContain("ignores");
+  });
+
   it.each([
     ["data outside the app", webWith("volumes: [/mnt/photos:/p]"), "Data in /mnt/photos is not backed up"],
     [

@@ -60,6 +60,10 @@ export function* checkMemory(app: ComposeApp, node: NodeFacts): Generator<Findin
         `${service.name} may use ${size(limit)} of memory, but ${node.name} has ${size(node.totalMemoryBytes)} in all. Lower the limit, or state what it needs with mem_reservation.`,
       );
   }
+  if (allowed > 0 && !node.canLimitMemory)
+    yield remark(
+      `${node.name} ignores memory limits. On a Pi, add cgroup_enable=memory to the line in /boot/firmware/cmdline.txt, and reboot.`,
+    );
   const available = `${node.name} has ${size(node.availableMemoryBytes)} available`;
   if (needed > node.availableMemoryBytes)
     yield refusal("memory", `The app needs at least ${size(needed)} of memory, but ${available}.`);

@@ -10,6 +10,7 @@ const steady: Observation = {
   restartsOnFailure: false,
   newRestarts: 0,
   steadyMs: 10_000,
+  unhealthyMs: 0,
 };
 
 describe("an app that was started", () => {
@@ -21,8 +22,16 @@ describe("an app that was started", () => {
     ["waiting", "has crashed once", { state: "restarting", exitCode: 1, newRestarts: 1 }],
     ["failed", "keeps crashing", { state: "restarting", exitCode: 1, newRestarts: 5 }],
     ["failed", "has crashed for good", { state: "exited", exitCode: 1 }],
-    ["failed", "fails its health check", { health: "unhealthy" }],
+    ["waiting", "has been unhealthy for less than a minute", { health: "unhealthy", unhealthyMs: 59_999 }],
+    ["failed", "has been unhealthy for a minute", { health: "unhealthy", unhealthyMs: 60_000 }],
   ])("is %s if a service %s", (state, _case, changes) => {
     expect(judgeApp([steady, { ...steady, ...changes }], 10_000).state).toBe(state);
+  });
+
+  it("fails if a service is unhealthy at the deadline", () => {
+    expect(judgeApp([{ ...steady, health: "unhealthy" }], 10_000, true)).toEqual({
+      state: "failed",
+      reason: "Service db fails its health check",
+    });
   });
 });

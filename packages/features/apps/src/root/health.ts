@@ -3,6 +3,8 @@ import type { ContainerStatus } from "./results.ts";
 
 /** An app may crash a few times while its database starts. */
 const MAX_RESTARTS = 5;
+/** On a slow card, a service may fail its first checks and then recover. */
+const UNHEALTHY_GRACE_MS = 60_000;
 
 export type Verdict =
   | { readonly state: "ready" }
@@ -17,18 +19,23 @@ export interface Observation
   readonly newRestarts: number;
   /** How long it has run without a restart. */
   readonly steadyMs: number;
+  /** How long it has been unhealthy without interruption. */
+  readonly unhealthyMs: number;
 }
 
-/** @param settleMs how long a container without a health check must run */
-export function judgeApp(containers: readonly Observation[], settleMs: number): Verdict {
-  const verdicts = containers.map((container) => judgeContainer(container, settleMs));
+/**
+ * @param settleMs how long a container without a health check must run
+ * @param isLate whether the deadline has passed, which leaves an unhealthy container no time to recover
+ */
+export function judgeApp(containers: readonly Observation[], settleMs: number, isLate = false): Verdict {
+  const verdicts = containers.map((container) => judgeContainer(container, settleMs, isLate));
   return (
     verdicts.find(({ state }) => state === "failed") ??
     verdicts.find(({ state }) => state === "waiting") ?? { state: "ready" }
   );
 }
 
-function judgeContainer(container: Observation, settleMs: number): Verdict {
+function judgeContainer(container: Observation, settleMs: number, isLate: boolean): Verdict {
   const { exitCode, health, isOutOfMemory, newRestarts, restartsOnFailure, service, state, steadyMs } =
     container;
   const verdict = (outcome: "waiting" | "failed", what: string): Verdict => ({
@@ -42,7 +49,10 @@ function judgeContainer(container: Observation, settleMs: number): Verdict {
     return verdict(newRestarts >= MAX_RESTARTS ? "failed" : "waiting", `keeps restarting: it ${exit}`);
   }
   if (state !== "running") return verdict("waiting", "is not running");
-  if (health === "unhealthy") return verdict("failed", "fails its health check");
+  if (health === "unhealthy") {
+    const mayRecover = !isLate && container.unhealthyMs < UNHEALTHY_GRACE_MS;
+    return verdict(mayRecover ? "waiting" : "failed", "fails its health check");
+  }
   if (health === "starting") return verdict("waiting", "has not passed its health check");
   if (health === "healthy" || steadyMs >= settleMs) return { state: "ready" };
   return verdict("waiting", `has not run for ${settleMs / 1_000} s without a restart`);

@@ -1,5 +1,5 @@
 // Reads the state of the node and its apps. None of this needs the owner's permission.
-import { findSockets, type RootAccess, runChecked } from "@pi-controller/hosts";
+import { findSockets, memoryCgroupState, type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { listContainers } from "./containers.ts";
 import { docker, dockerOn, linesOf } from "./docker.ts";
@@ -36,7 +36,11 @@ export async function inspectNode(access: RootAccess, { images, paths }: NodeQue
     problem: isAllowed ? (describeMissing(versions) ?? facts.problem) : NOT_ALLOWED,
     versions,
     platform: `linux/${ARCHITECTURES[machine] ?? machine}`,
-    memory: { totalBytes: bytesOf("MemTotal"), availableBytes: bytesOf("MemAvailable") },
+    memory: {
+      totalBytes: bytesOf("MemTotal"),
+      availableBytes: bytesOf("MemAvailable"),
+      canLimit: (await memoryCgroupState(access)).memoryCgroup === "on",
+    },
     freeDiskBytes: Number(/\d+$/.exec(disk.trim())?.[0] ?? 0),
     routes: await listRoutes(access),
     listening: await findSockets(access),

@@ -15,7 +15,7 @@ import {
   type Override,
   type OverrideInput,
 } from "./override.ts";
-import { placesOf } from "./places.ts";
+import { APP_LABEL, placesOf } from "./places.ts";
 import { removeOtherRevisions, storeRevision, updateProject } from "./project-files.ts";
 import type { Installation } from "./results.ts";
 import { resolveApp } from "./sandbox.ts";
@@ -52,7 +52,17 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   const images = await findImages(access, config, task);
   const subnets = await chooseSubnets(access, config, avoidNetworks, last);
   const variables = await access.read(`${await findFiles(access, task)}/.env`);
-  const { file, upstreamPort, volumes } = createOverride({ app, config, images, subnets, variables, web });
+  const labelled = await list(access, "volume", `${APP_LABEL}=${app}`);
+  const otherVolumes = (await list(access, "volume")).filter((name) => !labelled.includes(name));
+  const { file, upstreamPort, volumes } = createOverride({
+    app,
+    config,
+    images,
+    otherVolumes,
+    subnets,
+    variables,
+    web,
+  });
   const imageIds = Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id]));
   const previous = previousOf(last, { digest, imageIds });
   const installation: Installation = { ...settings, imageIds, volumes, subnets, upstreamPort, previous };

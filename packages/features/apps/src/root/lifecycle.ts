@@ -31,21 +31,32 @@ export async function up(
   });
   const seen = new Map<
     string,
-    { readonly restarts: number; readonly startedAt: string; readonly since: number }
+    {
+      readonly restarts: number;
+      readonly startedAt: string;
+      readonly since: number;
+      readonly unhealthySince?: number | undefined;
+    }
   >();
   for (;;) {
     const containers = await listContainers(access, app);
     const now = clock.monotonic();
     const observations = containers.map((container) => {
-      const { id, restarts, startedAt } = container;
+      const { health, id, restarts, startedAt } = container;
       const first = seen.get(id) ?? { restarts, startedAt, since: now };
       const since = first.startedAt === startedAt ? first.since : now;
-      seen.set(id, { ...first, startedAt, since });
-      return { ...container, newRestarts: restarts - first.restarts, steadyMs: now - since };
+      const unhealthySince = health === "unhealthy" ? (first.unhealthySince ?? now) : undefined;
+      seen.set(id, { ...first, startedAt, since, unhealthySince });
+      return {
+        ...container,
+        newRestarts: restarts - first.restarts,
+        steadyMs: now - since,
+        unhealthyMs: now - (unhealthySince ?? now),
+      };
     });
     // Stopped containers would pass for finished ones.
     if (!(await access.exists(placesOf(app).gate))) throw new MeshError("ABORTED", `App ${app} was stopped`);
-    const verdict = judgeApp(observations, settleSeconds * 1_000);
+    const verdict = judgeApp(observations, settleSeconds * 1_000, now >= deadline);
     if (verdict.state === "ready") return;
     if (verdict.state === "failed") throw new MeshError("FAILED_PRECONDITION", verdict.reason);
     if (now >= deadline) throw late(verdict.reason);

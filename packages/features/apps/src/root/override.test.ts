@@ -41,6 +41,14 @@ describe("the override", () => {
     },
   );
 
+  it("counts an earlier project's volume as the app's data, and does not label it", () => {
+    const config = { services: {}, volumes: { old: { name: "wiki_old" }, new: { name: "wiki_new" } } };
+    const input = { app: "wiki", config, images: {}, subnets: {}, web: null };
+    const { file, volumes } = createOverride({ ...input, otherVolumes: ["wiki_old"] });
+    expect(volumes).toEqual(["wiki_old", "wiki_new"]);
+    expect(file.volumes).toEqual({ old: {}, new: { labels: expect.any(Object) } });
+  });
+
   it("publishes the web port on the service whose network the web service shares", () => {
     const { services } = overrideOf({ vpn: {}, web: { network_mode: "service:vpn" } }).file;
     expect(services).toMatchObject({ vpn: { ports: ["127.0.0.1:20080:80"] }, web: { ports: undefined } });

@@ -59,6 +59,8 @@ export interface OverrideInput extends Pick<InstallTask, "app" | "web"> {
       { readonly id: string; readonly volumes: readonly string[]; readonly user?: string | undefined }
     >
   >;
+  /** The node's volumes that this app did not create. */
+  readonly otherVolumes?: readonly string[];
   /** The text of `.env`. */
   readonly variables?: string | undefined;
   /** By the Docker network's name. */
@@ -87,7 +89,8 @@ export function networksWithoutSubnet({ networks = {} }: ComposeConfig): readonl
 }
 
 /** @throws MeshError INVALID_ARGUMENT if the web service does not exist */
-export function createOverride({ app, config, images, subnets, variables, web }: OverrideInput): Override {
+export function createOverride(input: OverrideInput): Override {
+  const { app, config, images, otherVolumes = [], subnets, variables, web } = input;
   const labels = { [APP_LABEL]: app };
   const publisher = web && findPublisher(config, web.service);
   const volumes = new Map(ownResources(config.volumes).map(([key, { name }]) => [key, name]));
@@ -128,7 +131,10 @@ export function createOverride({ app, config, images, subnets, variables, web }:
     file: {
       services,
       networks: Object.fromEntries(networks),
-      volumes: Object.fromEntries([...volumes.keys()].map((key) => [key, { labels }])),
+      // Docker cannot label an existing volume, and a newer Compose would offer to delete it and create it again.
+      volumes: Object.fromEntries(
+        [...volumes].map(([key, name]) => [key, otherVolumes.includes(name) ? {} : { labels }]),
+      ),
     },
     volumes: [...volumes.values()],
     upstreamPort: web && (publisher === undefined ? web.port : web.loopbackPort),

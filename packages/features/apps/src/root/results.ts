@@ -106,7 +106,11 @@ export interface ListeningPort {
 export interface NodeInspection extends Pick<AppNode, "isAllowed" | "problem" | "versions"> {
   /** Such as `linux/arm64`. */
   readonly platform: string;
-  readonly memory: { readonly totalBytes: number; readonly availableBytes: number };
+  readonly memory: {
+    readonly totalBytes: number;
+    readonly availableBytes: number;
+    readonly canLimit: boolean;
+  };
   /** On the disk that has the apps' folders. */
   readonly freeDiskBytes: number;
   /** Includes loopback sockets. */

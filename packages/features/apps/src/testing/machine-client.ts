@@ -52,7 +52,7 @@ function inspectionsOf(machine: AppMachine) {
       problem: machine.isAllowed ? null : NOT_ALLOWED,
       versions: VERSIONS,
       platform: "linux/arm64",
-      memory: { totalBytes: 4 * GIB, availableBytes: machine.availableBytes },
+      memory: { totalBytes: 4 * GIB, availableBytes: machine.availableBytes, canLimit: true },
       freeDiskBytes: 20 * GIB,
       listening: machine.listening,
       containers: [...apps.keys()].flatMap((app) => machine.containersOf(app)),

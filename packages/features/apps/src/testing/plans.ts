@@ -18,6 +18,7 @@ export const IDLE_NODE: NodeFacts = {
   platform: "linux/arm64",
   totalMemoryBytes: 4 * GIB,
   availableMemoryBytes: 3 * GIB,
+  canLimitMemory: true,
   freeDiskBytes: 20 * GIB,
   addresses: ["192.168.1.10"],
   routes: ["0.0.0.0/0", "192.168.1.0/24"],

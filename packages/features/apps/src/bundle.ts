@@ -23,7 +23,7 @@ export function bundleDigest(bundle: Bundle): string {
   return hash("sha256", canonicalJson({ ...bundle, kind: "app bundle" }));
 }
 
-/** By image name: the registry's digest of the image that the app's data was last used with. */
+/** By image name: the digest, in its registry or among the uploads, of the image that the app's data was last used with. */
 export const pinsSchema = z.record(z.string().max(512), z.string().regex(/^sha256:[0-9a-f]{64}$/));
 export type Pins = z.infer<typeof pinsSchema>;
 

@@ -55,6 +55,7 @@ export const moveApp = procedure({
   input: relocationSchema,
   output: operationViewSchema,
   right: { verb: "create", resource: "apps" },
+  isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
   http: { method: "POST", path: `${appPath}/move`, status: 202 },
 });

@@ -82,6 +82,7 @@ export const updateApp = procedure({
   input: namedSchema.extend({ saveData: saveDataSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "apps" },
+  isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
   http: { method: "POST", path: `${appPath}/update`, status: 202 },
 });
@@ -117,6 +118,7 @@ export const startApp = procedure({
   input: namedSchema,
   output: appViewSchema,
   right: { verb: "update", resource: "apps", name: "name" },
+  isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
   http: { method: "POST", path: `${appPath}/start` },
 });
@@ -127,6 +129,7 @@ export const stopApp = procedure({
   input: namedSchema,
   output: appViewSchema,
   right: { verb: "update", resource: "apps", name: "name" },
+  isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
   http: { method: "POST", path: `${appPath}/stop` },
 });

@@ -79,6 +79,7 @@ export const setUpAppNode = procedure({
   input: onNodeSchema,
   output: operationViewSchema,
   right: { verb: "create", resource: "apps" },
+  isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
   http: { method: "POST", path: `${nodePath}/setup`, status: 202 },
 });

@@ -46,7 +46,7 @@ export async function prepareRestore(
       repository,
     } as const;
     const known = Object.values(apps.get(name).current?.images ?? {}).filter(
-      ({ pin, reference }) => pin !== null && pin === saved.pins[reference],
+      ({ pin, reference, upload }) => (pin ?? upload) === saved.pins[reference],
     );
     await preparation
       .prepare(saved, { known, pins: saved.pins, takesNewest: false }, intent, step)

@@ -12,7 +12,7 @@ type Components = Pick<NodeComponents, "apps" | "ports" | "root" | "tasks">;
 export interface ImageChoice {
   /** The images to stay with, if this node still has them. */
   readonly known: readonly InstalledImage[];
-  /** The registry's images to stay with otherwise. */
+  /** The images to fetch otherwise. */
   readonly pins: Pins;
   /** Whether to pull a tag although Docker has an image with it. */
   readonly takesNewest: boolean;
@@ -96,7 +96,12 @@ async function fetchImage(
 ): Promise<InstalledImage> {
   const kept = known.find((each) => each.reference === reference && local.some(({ id }) => id === each.id));
   if (kept !== undefined && !takesNewest) return kept;
-  const upload = await ports.images.find(reference);
+  const pin = takesNewest ? undefined : pins[reference];
+  // Only the digest comes from another node, so that node cannot choose the repository.
+  const name =
+    pin === undefined ? reference : `${reference.replace(/@.*/, "").replace(/:[^/]*$/, "")}@${pin}`;
+  // An upload that was replaced is kept for a while.
+  const upload = (await ports.images.find(name)) ?? (await ports.images.find(reference));
   if (upload !== undefined) {
     const loaded = loadedUploads(apps).find(
       (each) => each.upload === upload.digest && local.some(({ id }) => id === each.id),
@@ -108,7 +113,6 @@ async function fetchImage(
     });
     return { reference, id, pin: null, upload: upload.digest };
   }
-  const pin = takesNewest ? undefined : pins[reference];
   const own = local.find((each) => each.reference === reference);
   const isOwnRight = pin === undefined ? !takesNewest || own?.pinned === null : digestOf(own) === pin;
   if (own !== undefined && isOwnRight) return { reference, id: own.id, pin: digestOf(own), upload: null };
@@ -118,9 +122,6 @@ async function fetchImage(
   }
   // Its upload was deleted, and no registry has ever had it.
   if (kept?.pin === null) return kept;
-  // Only the digest comes from another node, so that node cannot choose the repository.
-  const name =
-    pin === undefined ? reference : `${reference.replace(/@.*/, "").replace(/:[^/]*$/, "")}@${pin}`;
   const platforms = platform === undefined ? {} : { [name]: platform };
   const [pulled] = await tasks.run({ kind: "pull", images: [name], platforms }, options);
   if (pulled === undefined) throw new MeshError("INTERNAL", `Docker did not pull ${reference}`);

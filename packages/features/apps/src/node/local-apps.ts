@@ -94,7 +94,10 @@ export function isHeld({ change, departure }: LocalApp): boolean {
 
 export function pinsOf({ images }: Pick<Deployment, "images">): Pins {
   return Object.fromEntries(
-    Object.values(images).flatMap(({ pin, reference }) => (pin === null ? [] : [[reference, pin]])),
+    Object.values(images).flatMap(({ pin, reference, upload }) => {
+      const digest = pin ?? upload;
+      return digest === null ? [] : [[reference, digest]];
+    }),
   );
 }
 

@@ -131,7 +131,9 @@ export class Reporter {
   }
 
   #warningOf(app: string): string | undefined {
-    const { current } = this.#components.apps.get(app);
+    const { change, current } = this.#components.apps.get(app);
+    // A move's destination has no current revision until the app is healthy there.
+    if (change !== undefined) return undefined;
     if (current === undefined) return "This node has lost the app's files. Deploy them again";
     return this.#names.served.problems.get(app) ?? this.#expiryOf(app);
   }

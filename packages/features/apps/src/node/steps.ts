@@ -163,7 +163,10 @@ export class Steps {
 
   #failureOf(step: StepName | "undo", app: string, error: unknown): unknown {
     if (!(error instanceof MeshError)) return error;
-    const advice = step === "apps.apply" ? `See what it wrote with: pictl apps logs ${app}` : undefined;
+    const isUndone = this.#components.apps.get(app).change !== undefined;
+    const outcome = isUndone ? "The app goes back to how it was. " : "";
+    const advice =
+      step === "apps.apply" ? `${outcome}See what it wrote with: pictl apps logs ${app}` : undefined;
     // The helper, Docker or another node may be restarting.
     const retryable = error.code === "UNAVAILABLE" && step !== "apps.back-up";
     return new StepFailure(this.#components.apps.maskOf(app)(error.message), { advice, retryable });

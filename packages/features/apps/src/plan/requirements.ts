@@ -6,9 +6,12 @@ const SYSTEM_PATH = /^\/(?:dev|proc|sys|run|var\/run|tmp|lib\/modules|etc\/(?:lo
 
 /** @throws MeshError FAILED_PRECONDITION with all of the plans' refusals */
 export function requireAccepted(plans: readonly NodePlan[], nameOf: (node: string) => string): void {
-  const refusals = plans.flatMap(({ node, refusals: own }) =>
-    own.map(({ message }) => (plans.length > 1 ? `${nameOf(node)}: ${message}` : message)),
+  const isEverywhere = (text: string): boolean =>
+    plans.every((plan) => plan.refusals.some(({ message }) => message === text));
+  const lines = plans.flatMap(({ node, refusals: own }) =>
+    own.map(({ message }) => (isEverywhere(message) ? message : `${nameOf(node)}: ${message}`)),
   );
+  const refusals = [...new Set(lines)];
   if (refusals.length > 0)
     throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"), { manual: "reference/compose#the-plan" });
 }

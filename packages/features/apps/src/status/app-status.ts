@@ -71,7 +71,8 @@ export class AppStatus {
   #summaryOf(record: AppRecord, instances: readonly Instance[]): AppSummary {
     const { nodes } = this.#components;
     const { name } = record;
-    const worst = worstOf(instances);
+    // A node that only has the labels is no reason to doubt the copies that run.
+    const worst = worstOf(instances.slice(0, record.instances.length));
     const serving = record.instances
       .filter(({ node }) => nodes.isAlive(node))
       .flatMap(({ node }) => this.#reportOf(record, node)?.proxyPort ?? []);

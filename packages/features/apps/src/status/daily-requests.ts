@@ -1,5 +1,6 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
+import { sleep } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { AppsComponents } from "../components.ts";
@@ -15,6 +16,10 @@ import { liveNodesOf, requireAlive, requireIdle, step } from "../deploy/app-oper
 import { readFilesHere, readLogsHere, restartHere } from "../node-procedures.ts";
 import type { AppStatus } from "./app-status.ts";
 
+/** Docker gives each service ten seconds to stop. */
+const FOLLOW_WITHIN_MS = 45_000;
+const POLL_MS = 200;
+
 /** Everyday requests, which change no files or data. */
 export class DailyRequests {
   readonly #components: AppsComponents;
@@ -25,9 +30,9 @@ export class DailyRequests {
     this.#status = status;
   }
 
-  /** The app's nodes follow when they get the record, even if they are down now. */
+  /** Waits a while for the app's nodes to follow. Those that are down follow when they return. */
   async setState(name: string, state: "running" | "stopped", call: CallContext): Promise<AppView> {
-    const { operations, registry } = this.#components;
+    const { clock, operations, registry } = this.#components;
     const record = registry.require(name);
     requireIdle(this.#components, name);
     // A backup signs no record.
@@ -37,7 +42,14 @@ export class DailyRequests {
     const afterMs = last?.endedAt ? Date.parse(last.endedAt) : 0;
     if (record.state !== state)
       await registry.publish(await registry.signState({ ...record, state }, afterMs, call));
-    return this.#status.viewOf(registry.require(name));
+    const isBehind = ({ state: seen }: AppView["instances"][number]): boolean =>
+      seen !== "unknown" && seen !== "pending" && (seen === "stopped") !== (state === "stopped");
+    const deadlineMs = clock.monotonic() + FOLLOW_WITHIN_MS;
+    for (;;) {
+      const view = this.#status.viewOf(registry.require(name));
+      if (!view.instances.some(isBehind) || clock.monotonic() >= deadlineMs) return view;
+      await sleep(clock, POLL_MS);
+    }
   }
 
   async restart(

@@ -12,6 +12,8 @@ export class TestPorts {
   readonly announcements = new Set<{ readonly host: string; readonly node: string }>();
   /** The node that has each backup target's credentials. */
   readonly targets = new Map<string, NodeId>();
+  /** The digests of uploaded images, by tag and by `REPOSITORY@DIGEST`. */
+  readonly uploads = new Map<string, string>();
   /** The files of each target and of each node's own folder. */
   readonly #storages = new Map<string, Map<string, Uint8Array>>();
 
@@ -33,8 +35,11 @@ export class TestPorts {
         },
       }),
       images: {
-        find: async () => undefined,
-        fetch: () => Promise.reject(new MeshError("NOT_FOUND", "No node has the image")),
+        find: async (reference) => {
+          const digest = this.uploads.get(reference);
+          return digest === undefined ? undefined : { digest, platforms: ["linux/arm64"] };
+        },
+        fetch: async (digest) => ({ path: digest, sha256: "0".repeat(64) }),
       },
       backups: this.#backupsOf(node),
       clusters: {

@@ -110,8 +110,12 @@ function changesOf(machine: AppMachine) {
       staged.set(`${app}.${digest}`, [...(others ?? []), ...files]);
     },
     unstageAppFiles: async ({ app, digest }) => void machine.memory.staged.delete(`${app}.${digest}`),
-    async loadAppImage() {
-      throw new MeshError("UNIMPLEMENTED", "Test machines have no uploaded images");
+    async loadAppImage({ archive }) {
+      const image = [...machine.world.registry.values()].find(({ digest }) => digest === archive.path);
+      if (image === undefined)
+        throw new MeshError("INVALID_ARGUMENT", "Docker found no image in the archive");
+      machine.images.set(image.id, image);
+      return { reference: image.id, id: image.id, pinned: null, platform: "linux/arm64", exposedPorts: [] };
     },
     setAppMode: (input) =>
       machine.memory.inTurn(`mode ${input.app}`, () => machine.setMode(parseInput(modeInput, input, "mode"))),

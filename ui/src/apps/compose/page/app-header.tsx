@@ -15,7 +15,7 @@ interface Properties {
 }
 
 /** An app's name and state, with the everyday buttons. */
-export function AppHeader({ app: { name, operation, state }, onChange, onOpen }: Properties) {
+export function AppHeader({ app: { name, nodes, operation, state }, onChange, onOpen }: Properties) {
   const client = useClient();
   const may = useMay();
   const starting = useSubmission(onChange);
@@ -33,7 +33,11 @@ export function AppHeader({ app: { name, operation, state }, onChange, onOpen }:
               <Button text="Start" icon="play" look="primary" disabled={disabled} onClick={start} />
             ) : (
               <>
-                <Button text="Restart" disabled={disabled} onClick={() => onOpen({ kind: "restart" })} />
+                <Button
+                  text="Restart"
+                  disabled={disabled || (state === "unknown" && nodes.length === 1)}
+                  onClick={() => onOpen({ kind: "restart" })}
+                />
                 <Button
                   text="Stop"
                   icon="square"

@@ -10,10 +10,15 @@ interface Properties {
 }
 
 /** An app's settings, and the buttons that are rarely needed. */
-export function ManagePanel({ app: { labels, name, nodes, operation, revision, web }, onOpen }: Properties) {
+export function ManagePanel({
+  app: { labels, name, nodes, operation, revision, state, web },
+  onOpen,
+}: Properties) {
   const may = useMay();
+  const isDown = state === "unknown" && nodes.length === 1;
   const opens = (kind: AppDialog["kind"]) => ({
-    disabled: operation !== null,
+    // These two are all that can be done while the app's only node is down.
+    disabled: operation !== null || (isDown && kind !== "restore" && kind !== "delete"),
     onClick: () => onOpen({ kind }),
   });
   return (

@@ -105,3 +105,22 @@ describe("the backup part", () => {
     expect(records.get("node-id-new-b")?.signature).toMatch(/^bob\//);
   });
 });
+
+it("does not shut a node down for a plan that was signed with a lesser right", async () => {
+  const mesh = await startMesh("stolen", "boiler");
+  await mesh.clock.advance(6_000);
+  const step = { id: "off", action: "power.shutdown", input: { bootId: "boot-1" }, title: "Off", after: [] };
+  const plan = {
+    kind: "power.shutdown",
+    title: "List nodes",
+    subject: { type: "nodes", id: "all" },
+    steps: [{ ...step, node: mesh.node("boiler").id }],
+    remarks: [],
+    access: { verb: "list", resource: "power" },
+    onFailure: "keep",
+  } as const;
+  const { operations } = mesh.peer("stolen").contextOf(manifest);
+  const { id } = await mesh.run(operations.start(plan, mesh.caller({ at: "stolen", user: "monitor" })));
+  await mesh.clock.advance(20 * 60_000);
+  expect(operations.get(id).problem?.message).toContain("does not allow the step power.shutdown");
+});

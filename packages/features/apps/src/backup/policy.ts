@@ -61,7 +61,7 @@ export function policyRemarks(
   if (policy === null) return ["The app is not backed up."];
   if (policy.target !== null || !appNodes.includes(policy.keeper)) return [];
   return [
-    `The backups of ${nameOf(policy.keeper)} are on its own disk, and are lost with it. Add a node or a backup target.`,
+    `The backups of ${nameOf(policy.keeper)} are on its own disk, and are lost with it. Choose another keeper, or a backup target.`,
   ];
 }
 

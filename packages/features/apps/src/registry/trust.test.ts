@@ -113,6 +113,22 @@ describe("a stolen node", () => {
   });
 });
 
+it("keeps an app running after its signer was removed, and shows it to a new node once it is signed again", async () => {
+  const mesh = await AppMesh.of();
+  await mesh.up({ files: wikiFiles(), node: idOf("a") }, { user: "bob" });
+  mesh.removeUser("bob");
+  await mesh.add("new");
+  await mesh.clock.advance(MINUTE_MS);
+  expect(mesh.serving()).toEqual(["a"]);
+  expect(await mesh.call(api.listApps, {}, { at: "new" })).toEqual({ items: [] });
+
+  const [lapsed] = (await mesh.peer("b").features.apps.signedRecords?.[0]?.list()) ?? [];
+  expect(lapsed).toMatchObject({ problem: "user-removed", isInEffect: true });
+  await mesh.run(lapsed?.renew?.(mesh.caller({ at: "b" })) ?? Promise.resolve());
+  await mesh.clock.advance(1_000);
+  expect(await mesh.view({ at: "new" })).toMatchObject({ state: "running" });
+});
+
 it("puts no secret into a document, event, log, audit record or plain file", async () => {
   const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });
   await mesh.backUp();

@@ -71,13 +71,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     deviceRemarks: lazyDeviceRemarks(member),
   });
   const flags = flagsFeature(context(manifests.flags));
-  const locksContext = context(manifests.locks);
-  const clusterLocks = clusterLocksFeature(locksContext, clusters.access);
-  const locks = locksFeature(locksContext, {
-    storage: new JournalStorage({ path: locksContext.paths.voter }),
-    confirm: locksContext.confirm,
-    clusterLocks: clusterLocks.backend,
-  });
+  const { clusterLocks, locks } = createLocks(context, clusters);
   const jobs = jobsFeature(context(manifests.jobs), {
     clusters: clusters.access,
     locks: locks.locks,
@@ -141,6 +135,23 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     }),
   ];
   return features;
+}
+
+function createLocks(
+  context: Context,
+  clusters: Clusters,
+): {
+  readonly clusterLocks: ReturnType<typeof clusterLocksFeature>;
+  readonly locks: ReturnType<typeof locksFeature>;
+} {
+  const locksContext = context(manifests.locks);
+  const clusterLocks = clusterLocksFeature(locksContext, clusters.access);
+  const locks = locksFeature(locksContext, {
+    storage: new JournalStorage({ path: locksContext.paths.voter }),
+    confirm: locksContext.confirm,
+    clusterLocks: clusterLocks.backend,
+  });
+  return { clusterLocks, locks };
 }
 
 function createTimeZone({ procedures }: Member, context: Context): MemberFeature {

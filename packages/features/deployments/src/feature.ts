@@ -1,6 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { backupEntryPoints } from "./backup/entry-points.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
@@ -93,14 +93,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     procedures: [
       ...registryProcedures(registry),
       ...backupEntries.procedures,
-      implement(reportUptime, async () => {
-        const { uptimeReport } = await import("./planning/uptime-report.ts");
-        return uptimeReport({ ...context, ...ports });
-      }),
-      implement(inspectCluster, async (input) => {
-        const { readCluster } = await import("./planning/cluster-inspection.ts");
-        return ports.clusters.withApi(input.cluster, (kube) => readCluster(kube, input.deployment));
-      }),
+      ...planningProcedures(context, ports),
     ],
     actions: backupEntries.actions,
     backupGrantFor: async (dataSet, from) =>
@@ -134,4 +127,18 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     signedRecords,
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   };
+}
+
+/** What a plan asks other nodes. */
+function planningProcedures(context: DeploymentsContext, ports: DeploymentsPorts): Implementation[] {
+  return [
+    implement(reportUptime, async () => {
+      const { uptimeReport } = await import("./planning/uptime-report.ts");
+      return uptimeReport({ ...context, ...ports });
+    }),
+    implement(inspectCluster, async (input) => {
+      const { readCluster } = await import("./planning/cluster-inspection.ts");
+      return ports.clusters.withApi(input.cluster, (kube) => readCluster(kube, input.deployment));
+    }),
+  ];
 }

@@ -114,7 +114,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       jobs,
       pins: pins.local,
       downtimeOf: power.downtimeOf,
-      appProblems: apps.oversight.problems,
+      appProblems: () => [...apps.oversight.problems(), ...deployments.backupProblems()],
     }),
     address,
     flags,
@@ -229,7 +229,7 @@ function createApps(
     pins,
     ...ports
   }: { readonly clusters: Clusters; readonly pins: PinsFeature } & Pick<AppsPorts, "backups" | "terminals">,
-): { readonly apps: AppsFeature; readonly deployments: MemberFeature; readonly images: MemberFeature } {
+): { readonly apps: AppsFeature; readonly deployments: DeploymentsFeature; readonly images: MemberFeature } {
   const images = imagesFeature(
     context(manifests.images),
     {

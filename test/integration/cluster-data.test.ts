@@ -96,8 +96,8 @@ async function start() {
   const listed = () =>
     reports
       .all()
-      .flatMap(({ backups, id, target }) =>
-        backups.map((each) => ({ ...each, repository: id, keeper: KEEPER, target })),
+      .flatMap(({ backups, id, target, writer }) =>
+        backups.map((each) => ({ ...each, repository: id, keeper: KEEPER, target, writer })),
       );
   const tasks = startTasks();
   const backups = new ClusterBackups({
@@ -108,6 +108,7 @@ async function start() {
       now: Date.now,
       timeZone: () => undefined,
       backupsOf: listed,
+      usedKeepers: memoryCollection(),
       runTask: tasks.runTask,
     },
     nodes: { self: NODE, all: () => [NODE, KEEPER, OLD], nameOf: (node) => node, isAlive: () => true },
@@ -115,7 +116,7 @@ async function start() {
       close: (_, input) => keeper.close(input),
       openShared: (node, name) =>
         node === KEEPER
-          ? keeper.openShared(name, null, newId())
+          ? keeper.openShared({ app: name, target: null, writer: NODE }, newId())
           : Promise.reject(new MeshError("UNIMPLEMENTED", "Unknown method")),
     },
   });
@@ -137,8 +138,18 @@ async function start() {
     );
     return target;
   };
-  return { ...tasks, backups, listed, restore, extractWithKit };
+  return { ...tasks, backups, keeper, listed, restore, extractWithKit };
 }
+
+it("gives each node its own repository and password for the same data", async () => {
+  const { keeper } = await start();
+  const open = (writer: string) => keeper.openShared({ app: dataSet.name, target: null, writer }, newId());
+  const own = await open(NODE);
+  const other = await open(OLD);
+  expect(other.id).not.toBe(own.id);
+  expect(other.password).not.toBe(own.password);
+  expect(await open(NODE)).toMatchObject({ id: own.id, password: own.password });
+});
 
 describe.skipIf(skipWithout(capabilities.restic))(
   "a backup of data in a cluster",

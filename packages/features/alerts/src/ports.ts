@@ -24,16 +24,17 @@ export interface AlertSender {
   readonly raisedKeys: () => Promise<readonly string[]>;
 }
 
-/** What is wrong with a Compose app on this node. Each problem is null if all is well, and undefined if that is not known. */
+/** What is wrong with a Compose app on this node, or an app in the cluster that it leads. Each problem is null if all is well, and undefined if that is not known. */
 export interface AppProblems {
   readonly name: string;
-  readonly health: { readonly isCrashing: boolean; readonly reason: string } | null | undefined;
+  readonly cluster?: string;
+  readonly health?: { readonly isCrashing: boolean; readonly reason: string } | null | undefined;
   readonly backup: { readonly hasFailed: boolean; readonly reason: string } | null | undefined;
-  readonly certificate: string | null | undefined;
+  readonly certificate?: string | null | undefined;
 }
 
 export interface AlertsPorts {
-  /** One for each app on this node. It is called every few seconds. */
+  /** One for each app. It is called every few seconds. */
   readonly appProblems: () => readonly AppProblems[];
   readonly devices: Pick<DeviceDirectory, "list" | "stateOf">;
   /** Calls back with the events of all features and nodes. */

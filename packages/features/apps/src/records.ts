@@ -88,6 +88,8 @@ export const repositoryReportSchema = z.object({
   id: ulidSchema,
   app: appNameSchema,
   target: backupPolicySchema.shape.target,
+  /** For data in a cluster: the only node that may add backups. A repository that was found with the emergency kit has none. */
+  writer: nodeIdSchema.optional(),
   /** The public key for which `password.age` is encrypted; null while the mesh has no emergency kit. */
   kitRecipient: z.string().max(128).nullable(),
   /** Newest first. */

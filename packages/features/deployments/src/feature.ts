@@ -2,6 +2,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
+import type { BackupProblem } from "./backup/backup-problems.ts";
 import { backupEntryPoints } from "./backup/entry-points.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster } from "./planning/cluster-procedure.ts";
@@ -22,6 +23,8 @@ export interface DeploymentsFeature extends Feature {
   readonly hosts: () => Promise<ReadonlyMap<string, string>>;
   /** The deployments for the list of all apps; none for a caller who may not list deployments. */
   readonly listApps: (call: CallContext) => Promise<ClusterApp[]>;
+  /** For alerts. It loads nothing. */
+  readonly backupProblems: () => readonly BackupProblem[];
   /** Where a node may store backups of a deployment's data on this node; undefined if it may not. */
   readonly backupGrantFor: (
     dataSet: string,
@@ -98,7 +101,8 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     actions: backupEntries.actions,
     backupGrantFor: async (dataSet, from) =>
       registry.isEmpty() ? undefined : (await backups.load()).grantFor(dataSet, from),
-    backupParts: [registryBackupPart(registry)],
+    backupProblems: () => backups.loaded?.problems() ?? [],
+    backupParts: [registryBackupPart(registry, () => backups.load())],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
     async hosts() {
       const all = registry.isEmpty() ? [] : (await store.load()).all();

@@ -194,3 +194,14 @@ it("reports an app's overdue backup and its expiring certificate", async () => {
     "The backup of the app wiki on a is overdue",
   ]);
 });
+
+it("reports the failing backup of an app in a cluster once, apart from a Compose app of that name", async () => {
+  const mesh = await meshWithChannel("a");
+  const backup = { hasFailed: true, reason: "Backups need restic" };
+  mesh.pi("a").apps = [
+    { name: "wiki", backup: null },
+    { name: "wiki", cluster: "home", backup },
+  ];
+  await mesh.minutes(10);
+  expect(mesh.receiver.titles.flat()).toEqual(["The backup of the app wiki in cluster home failed"]);
+});

@@ -119,11 +119,12 @@ function deviceConditions({ devices, nodes, sensorWarnings }: ConditionSources):
 /** Apps have no topic of their own: release ca314f6b would refuse a channel that has it, and existing channels would lack it. */
 function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
   const isBad = (problem: unknown) => (problem === undefined ? undefined : problem !== null);
-  return appProblems().flatMap(({ backup, certificate, health, name }): Condition[] => {
-    const app = `app ${name} on ${nodes.nameOf(nodes.self)}`;
+  return appProblems().flatMap(({ backup, certificate, cluster, health, name }): Condition[] => {
+    const app = `app ${name} ${cluster === undefined ? `on ${nodes.nameOf(nodes.self)}` : `in cluster ${cluster}`}`;
+    const id = cluster === undefined ? name : `${cluster}/${name}`;
     return [
       {
-        key: `app ${name}`,
+        key: `app ${id}`,
         topic: "jobs",
         severity: "warning",
         isBad: isBad(health),
@@ -132,7 +133,7 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
         recoveryTitle: `The ${app} is healthy again`,
       },
       {
-        key: `app backup ${name}`,
+        key: `app backup ${id}`,
         topic: "backups",
         severity: "warning",
         isBad: isBad(backup),
@@ -141,7 +142,7 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
         recoveryTitle: `The ${app} is being backed up again`,
       },
       {
-        key: `app certificate ${name}`,
+        key: `app certificate ${id}`,
         topic: "jobs",
         severity: "warning",
         isBad: isBad(certificate),

@@ -78,16 +78,6 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
   ["jobs.job.suspended", stopped("job", "was suspended")],
   ["backup.failed", failedBackup((node) => `A backup failed on ${node}`)],
   ["backup.creation.failed", failedBackup((node) => `${node} could not make the scheduled backup`)],
-  [
-    "deployments.backup.failed",
-    ({ field, period }) => ({
-      topic: "backups",
-      severity: "warning",
-      title: `The backup of the app ${field("deployment")} failed`,
-      text: field("reason"),
-      subject: [field("deployment"), period(DAY_MS)],
-    }),
-  ],
   ["backup.copy.failed", failedBackup((node) => `${node} could not copy backups to a target`)],
   ["rules.rule.suspended", stopped("rule", "was suspended")],
   ["rules.rule.failed", stopped("rule", "has stopped working")],

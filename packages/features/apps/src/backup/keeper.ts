@@ -86,24 +86,25 @@ export class Keeper {
   }
 
   /**
-   * Answers `openSharedMethod`, with the newest repository at that place. Call it only for a node that may read those backups.
+   * Answers `openSharedMethod`, with the writer's own repository. Any node can claim to be a cluster's server, so none gets
+   * the password of another's repository, or can delete its backups.
    *
    * @param newId the id for the repository if there is none yet
    * @throws MeshError ABORTED during a restore; the storage's errors
    */
   openShared(
-    app: string,
-    target: string | null,
+    { app, target, writer }: Pick<RepositoryPlace, "app" | "target"> & { readonly writer: NodeId },
     newId: string,
   ): Promise<PeerOutput<typeof openSharedMethod>> {
     return this.#queue.run(async () => {
       const ids = this.#components.reports
         .all()
-        .filter((each) => each.app === app && each.target === target && this.#passwords.get(each.id))
-        .map((each) => each.id);
+        .filter((each) => each.app === app && each.target === target && each.writer === writer)
+        .map((each) => each.id)
+        .filter((id) => this.#passwords.get(id) !== undefined);
       const id = ids.toSorted().at(-1) ?? newId;
       const password = this.#passwords.get(id) ?? randomBytes(32).toString("base64url");
-      return { ...(await this.#open({ app, id, target }, password)), id, password };
+      return { ...(await this.#open({ app, id, target, writer }, password)), id, password };
     });
   }
 
@@ -220,7 +221,10 @@ export class Keeper {
     });
   }
 
-  async #open(place: RepositoryPlace, password: string): Promise<PeerOutput<typeof openMethod>> {
+  async #open(
+    place: RepositoryPlace & Pick<RepositoryReport, "writer">,
+    password: string,
+  ): Promise<PeerOutput<typeof openMethod>> {
     const { app, id } = place;
     this.#requireOwner(place, password);
     if (this.#sessions.get(id)?.isReadOnly === true)

@@ -1,7 +1,9 @@
+import { type Collection, defineCollection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
 import type { PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, rendezvousOrder } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
 import { isTrialDue } from "../backup/due.ts";
 import type { Keeper } from "../backup/keeper.ts";
 import { loanSchema, type openSharedMethod } from "../backup/methods.ts";
@@ -24,6 +26,12 @@ import type {
 
 type BackupOptions = Parameters<DataBackups["backUp"]>[2];
 
+/** The keeper of this node's last backup of a data set, by its name. Any node could claim to be that keeper, to be sent the data. */
+export const usedKeepersCollection = defineCollection({
+  name: "app-used-keepers",
+  schema: z.object({ keeper: nodeIdSchema }),
+});
+
 export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "nodes" | "now" | "timeZone"> {
   readonly transfers: Transfers;
   /** This node's own. */
@@ -31,6 +39,8 @@ export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "n
   readonly keepers: RepositoryUser["keepers"] & {
     openShared(keeper: NodeId, name: string): Promise<PeerOutput<typeof openSharedMethod>>;
   };
+  /** `usedKeepersCollection` in this node's document. */
+  readonly usedKeepers: Collection<{ keeper: NodeId }>;
   readonly backupsOf: (name: string) => readonly StoredBackup[];
   /** Runs a root task under a new id until it ends, and cancels it if the signal aborts. */
   readonly runTask: <Task extends AppTask>(
@@ -39,7 +49,7 @@ export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "n
   ) => Promise<TaskResult<Task["kind"]>>;
 }
 
-/** Backs up and restores the data of apps in clusters. It stores nothing, so any node can take over from another. */
+/** Backs up and restores the data of apps in clusters. */
 export class ClusterBackups implements DataBackups {
   readonly #components: ClusterBackupsComponents;
   /** When this node last made a backup, by data set and place, because the keeper's report may take a while to arrive. */
@@ -70,9 +80,8 @@ export class ClusterBackups implements DataBackups {
       backups: {
         backUp: ({ dataSet }, { signal }) => backUp(dataSet, signal),
         lastBackup: ({ dataSet }) => {
-          const [newest] = this.#backupsAtPlace(dataSet);
-          const atMs = Math.max(Date.parse(newest?.at ?? "") || 0, this.#madeMs.get(placeOf(dataSet)) ?? 0);
-          return atMs === 0 ? undefined : { atMs, version: 0 };
+          const atMs = this.#madeMs.get(placeOf(dataSet)) ?? this.#listedMs(dataSet);
+          return atMs === undefined ? undefined : { atMs, version: 0 };
         },
       },
     });
@@ -108,10 +117,12 @@ export class ClusterBackups implements DataBackups {
     source: TaskOf<"cluster-backup">["source"],
     { signal, test }: BackupOptions,
   ): Promise<void> {
-    const { backupsOf, nodes, now, runTask } = this.#components;
+    const { backupsOf, nodes, now, runTask, usedKeepers } = this.#components;
     const { name: app, policy, revision } = dataSet;
     const { isNew, ...opened } = await this.#open(dataSet);
-    const earlier = backupsOf(app).filter(({ repository }) => repository === opened.id);
+    const earlier = backupsOf(app).filter(
+      ({ keeper, repository }) => keeper === opened.keeper && repository === opened.id,
+    );
     const trials = new Map(earlier.flatMap(({ id, testedAt }) => (testedAt ? [[id, testedAt]] : [])));
     const lastTrial = [...trials.values()].toSorted().at(-1);
     const needsTrial =
@@ -132,6 +143,7 @@ export class ClusterBackups implements DataBackups {
       report(listed.map((each) => ({ ...each, testedAt: trials.get(each.id) ?? null })));
     });
     this.#madeMs.set(placeOf(dataSet), now());
+    if (usedKeepers.get(app)?.keeper !== opened.keeper) await usedKeepers.put(app, { keeper: opened.keeper });
     if (problems.length > 0)
       throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
   }
@@ -159,20 +171,29 @@ export class ClusterBackups implements DataBackups {
     throw failure ?? new MeshError("UNAVAILABLE", "No other node is up to store the backup");
   }
 
-  /** By default other nodes, starting with those that already have backups. Only a node that is alone keeps its own. */
+  /** By default other nodes, starting with the last keeper. Only a node that is alone keeps its own. */
   #candidates(dataSet: DataSet): readonly NodeId[] {
-    const { nodes } = this.#components;
+    const { nodes, usedKeepers } = this.#components;
     if (dataSet.policy.keeper !== null) return [dataSet.policy.keeper];
     if (nodes.all().length === 1) return [nodes.self];
-    const used = this.#backupsAtPlace(dataSet).map(({ keeper }) => keeper);
-    const all = new Set([...used, ...rendezvousOrder(`${dataSet.name}/`, nodes.all())]);
+    const used = usedKeepers.get(dataSet.name);
+    const all = new Set([
+      ...(used ? [used.keeper] : []),
+      ...rendezvousOrder(`${dataSet.name}/`, nodes.all()),
+    ]);
     return [...all].filter((node) => node !== nodes.self && nodes.isAlive(node));
   }
 
-  #backupsAtPlace({ name, policy }: DataSet): readonly StoredBackup[] {
-    return this.#components
-      .backupsOf(name)
-      .filter(({ keeper, target }) => target === policy.target && keeper === (policy.keeper ?? keeper));
+  /** The time of this node's newest backup as its keeper lists it, leaving out those from a clock that was ahead. */
+  #listedMs({ name, policy }: DataSet): number | undefined {
+    const { backupsOf, nodes, now, usedKeepers } = this.#components;
+    const used = policy.keeper ?? usedKeepers.get(name)?.keeper;
+    return backupsOf(name)
+      .filter(
+        ({ keeper, target, writer }) => keeper === used && target === policy.target && writer === nodes.self,
+      )
+      .map(({ at }) => Date.parse(at))
+      .find((atMs) => atMs <= now());
   }
 }
 

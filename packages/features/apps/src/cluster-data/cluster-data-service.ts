@@ -6,7 +6,7 @@ import { openSharedMethod } from "../backup/methods.ts";
 import type { AppsComponents } from "../components.ts";
 import type { KeeperService } from "../node/keeper-service.ts";
 import { Tasks } from "../node/tasks.ts";
-import { ClusterBackups } from "./cluster-backups.ts";
+import { ClusterBackups, usedKeepersCollection } from "./cluster-backups.ts";
 import type { DataBackups } from "./port.ts";
 import { storedBackups } from "./stored-backups.ts";
 
@@ -18,13 +18,13 @@ export interface ClusterDataService extends Service {
 
 /** This node's part in the backups of apps in clusters, as their source and as their keeper. */
 export function clusterDataService(components: AppsComponents, keeper: KeeperService): ClusterDataService {
-  const { network, newId, nodes, ports } = components;
+  const { documents, network, newId, nodes, ports } = components;
   const tasks = new Tasks(components);
   const openHere = async (name: string, from: NodeId): Promise<PeerOutput<typeof openSharedMethod>> => {
     const grant = await ports.clusters.backupGrantFor(name, from);
     if (grant === undefined)
       throw new MeshError("PERMISSION_DENIED", "The deployment does not let that node store backups here");
-    return keeper.use().openShared(name, grant.target, newId());
+    return keeper.use().openShared({ app: name, target: grant.target, writer: from }, newId());
   };
   const backups = new ClusterBackups({
     ...components,
@@ -37,6 +37,7 @@ export function clusterDataService(components: AppsComponents, keeper: KeeperSer
           ? openHere(app, node)
           : askPeer(network, node, openSharedMethod, { app }, KEEPER_REQUEST),
     },
+    usedKeepers: documents.own.collection(usedKeepersCollection),
     backupsOf: (name) => storedBackups(components, name),
     runTask: (task, signal) => tasks.run(task, { signal }),
   });

@@ -1,7 +1,7 @@
 // What this feature offers for the data of apps in clusters. Their own feature knows what to back up, and when to restore it.
 import type { NodeId } from "@pi-controller/schema";
 
-/** The volumes of one function, or the objects of one store. Each has a repository of its own. */
+/** The volumes of one function, or the objects of one store. Each node that backs it up has a repository of its own. */
 export interface DataSet {
   /** A DNS label, which names the repository. */
   readonly name: string;
@@ -37,6 +37,8 @@ export interface StoredBackup {
   readonly repository: string;
   readonly keeper: NodeId;
   readonly target: string | null;
+  /** The node that may add to its repository, if any. */
+  readonly writer: NodeId | undefined;
 }
 
 export interface BackupToRestore {

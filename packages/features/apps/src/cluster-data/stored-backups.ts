@@ -15,8 +15,8 @@ export function storedBackups(
         .collection(repositoriesCollection)
         .all()
         .filter(({ app }) => app === name)
-        .flatMap(({ backups, id, target }) =>
-          backups.map((backup) => ({ ...backup, repository: id, keeper, target })),
+        .flatMap(({ backups, id, target, writer }) =>
+          backups.map((backup) => ({ ...backup, repository: id, keeper, target, writer })),
         ),
     )
     .toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at));

@@ -14,6 +14,8 @@ export const STAGING_FOLDER = `${LIVE_FOLDER}/staged`;
 export const TASKS_FOLDER = `${LIVE_FOLDER}/tasks`;
 /** What registries last said about each image. */
 export const LOOK_UPS_FOLDER = `${LIVE_FOLDER}/look-ups`;
+/** Its age tells when a backup last tried to update the package lists. */
+export const LISTS_UPDATED_FILE = `${LIVE_FOLDER}/lists-updated`;
 export const LOCKS_FOLDER = `${LIVE_FOLDER}/locks`;
 export const BOOT_SERVICE = "pi-controller-apps-boot.service";
 export const BOOT_TIMER = "pi-controller-apps-boot.timer";

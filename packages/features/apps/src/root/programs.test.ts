@@ -1,5 +1,6 @@
+import type { RootAccess } from "@pi-controller/hosts";
 import { describe, expect, it } from "vitest";
-import { packagesFor } from "./programs.ts";
+import { installRestic, packagesFor } from "./programs.ts";
 
 const nothing = { docker: null, compose: null, caddy: null, restic: null };
 const debian13 = new Map(
@@ -28,4 +29,20 @@ describe("the packages to install", () => {
       "docker-compose-plugin",
     );
   });
+});
+
+it("does not update the package lists again for each attempt to install restic without the internet", async () => {
+  const files = new Set<string>();
+  const commands: (string | undefined)[] = [];
+  const access: Pick<RootAccess, "run" | "write"> = {
+    write: async (path) => void files.add(path),
+    async run(program, [path = "", , , command]) {
+      if (program === "env") commands.push(command);
+      return { exitCode: 1, stdout: program === "find" && files.has(path) ? path : "", stderr: "" };
+    },
+  };
+  const install = () => installRestic(access as RootAccess, async () => undefined);
+  await expect(install()).rejects.toThrow("Backups need restic");
+  await expect(install()).rejects.toThrow("Backups need restic");
+  expect(commands).toEqual(["update", "install", "install"]);
 });

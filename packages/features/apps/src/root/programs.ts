@@ -2,10 +2,13 @@
 import { explainAptFailure, type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type { AppNode } from "../contract/index.ts";
+import { LISTS_UPDATED_FILE } from "./places.ts";
 
 export type Versions = AppNode["versions"];
 
 const APT_TIMEOUT_MS = 3_600_000;
+/** Each update rewrites apt's caches, which are tens of MB, and a node without the internet retries its backups for ever. */
+const UPDATE_EVERY_MINUTES = 24 * 60;
 const INSTALL = [
   "install",
   "--yes",
@@ -85,8 +88,12 @@ export async function installRestic(
 ): Promise<void> {
   if ((await access.run("restic", ["version"])).exitCode === 0) return;
   await progress("Installing restic");
-  // If the lists are unusable, the installation says so.
-  await apt(access, "The package lists could not be updated", ["update"]).catch(() => undefined);
+  const recent = await access.run("find", [LISTS_UPDATED_FILE, "-mmin", `-${UPDATE_EVERY_MINUTES}`]);
+  if (recent.stdout === "") {
+    await access.write(LISTS_UPDATED_FILE, "", 0o600);
+    // If the lists are unusable, the installation says so.
+    await apt(access, "The package lists could not be updated", ["update"]).catch(() => undefined);
+  }
   await apt(access, "Backups need restic, which could not be installed", [...INSTALL, "restic"]);
 }
 

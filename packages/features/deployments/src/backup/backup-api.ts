@@ -13,15 +13,16 @@ import {
 } from "../contract/backups.ts";
 import type { DeploymentsComponents } from "../ports.ts";
 import { nameOf } from "../registry/names.ts";
-import { backupProblemsCollection } from "./backup-work.ts";
 import type { DataSet } from "./data-sets.ts";
 import { planRestore } from "./restore-plan.ts";
 import { steps } from "./steps.ts";
 
 export interface BackupApiComponents
-  extends Pick<DeploymentsComponents, "documents" | "newId" | "nodes" | "operations" | "repositories"> {
+  extends Pick<DeploymentsComponents, "newId" | "nodes" | "operations" | "repositories"> {
   /** @returns undefined if there is no such deployment */
   readonly dataSetsOf: (deployment: string) => readonly DataSet[] | undefined;
+  /** Why a data set's last backup failed. */
+  readonly failureOf: (dataSet: DataSet) => string | undefined;
   readonly policyOf: (deployment: string) => DataBackupPolicy;
   readonly putPolicy: (deployment: string, policy: DataBackupPolicy, call: CallContext) => Promise<void>;
 }
@@ -35,7 +36,7 @@ export class BackupApi {
   }
 
   list(id: string): DataBackups {
-    const { documents, policyOf, repositories } = this.#components;
+    const { failureOf, policyOf, repositories } = this.#components;
     const all = this.#dataSets(id).map((each) => ({ ...each, backups: repositories.backupsOf(each.name) }));
     const items = all.flatMap(({ backups, title }) =>
       backups.map(({ at, bytes, id, keeper, revision, target, testedAt }) => ({
@@ -45,18 +46,12 @@ export class BackupApi {
     return {
       items: items.toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at)),
       policy: policyOf(nameOf(id)),
-      dataSets: all.map(({ backups, name, node, policy, title }) => {
-        const failed =
-          policy.enabled && node !== undefined
-            ? documents.node(node).collection(backupProblemsCollection).get(name)
-            : undefined;
-        return {
-          data: title,
-          folder: name,
-          backedUpAt: backups[0]?.at ?? null,
-          problem: failed?.problem ?? null,
-        };
-      }),
+      dataSets: all.map((each) => ({
+        data: each.title,
+        folder: each.name,
+        backedUpAt: each.backups[0]?.at ?? null,
+        problem: failureOf(each) ?? null,
+      })),
     };
   }
 

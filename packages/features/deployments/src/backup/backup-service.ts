@@ -1,15 +1,19 @@
+import type { PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { type DataBackupPolicy, dataBackupPolicySchema } from "../contract/backups.ts";
 import type { DeploymentsComponents } from "../ports.ts";
+import type { SavedPolicy } from "../registry/backup-format.ts";
 import { authorShape, contentReader, textOf } from "../registry/record-content.ts";
 import type { SignedRegistry } from "../registry/signed-registry.ts";
 import { StatusReader } from "../rollout/status-reader.ts";
 import { BackupApi } from "./backup-api.ts";
-import { BackupWork } from "./backup-work.ts";
+import { type BackupProblem, BackupProblems } from "./backup-problems.ts";
+import { BackupWork, backupProblemsCollection } from "./backup-work.ts";
 import { type DataSet, dataSetsOf, serversOf } from "./data-sets.ts";
+import { comparePolicies } from "./saved-policies.ts";
 
 const DEFAULT_POLICY: DataBackupPolicy = {
   enabled: true,
@@ -31,6 +35,7 @@ export class BackupService implements Service {
   readonly api: BackupApi;
   readonly work: BackupWork;
   readonly #components: BackupServiceComponents;
+  readonly #problems: BackupProblems;
   readonly #statusReader: StatusReader;
   readonly #subscriptions = new Subscriptions();
   #policies = new Map<string, DataBackupPolicy>();
@@ -40,8 +45,11 @@ export class BackupService implements Service {
     this.#components = components;
     this.#statusReader = new StatusReader(components);
     this.work = new BackupWork({ ...components, findDataSet: (name) => this.#find(name) });
+    const failureOf = (dataSet: DataSet) => this.#failureOf(dataSet);
+    this.#problems = new BackupProblems({ ...components, failureOf });
     this.api = new BackupApi({
       ...components,
+      failureOf,
       dataSetsOf: (deployment) => this.#dataSetsOf(deployment),
       policyOf: (deployment) => this.#policyOf(deployment),
       putPolicy: (deployment, policy, call) => this.#putPolicy(deployment, policy, call),
@@ -72,7 +80,7 @@ export class BackupService implements Service {
     this.#schedule ??= loaded.schedule(own, ({ name }, signal) => this.work.backUp(name, { signal }));
   }
 
-  /** Where a node may store a data set's backups on this one; undefined if it may not. A cluster's servers can read all its data. */
+  /** Where a node may store a data set's backups on this one; undefined if it may not. */
   grantFor(name: string, from: NodeId): { readonly target: string | null } | undefined {
     const { self } = this.#components.nodes;
     const dataSet = this.#find(name);
@@ -86,6 +94,36 @@ export class BackupService implements Service {
     const { repositories } = this.#components;
     const times = this.#dataSetsOf(deployment)?.map(({ name }) => repositories.backupsOf(name)[0]?.at ?? "");
     return times?.toSorted()[0] || null;
+  }
+
+  /** Only a cluster's leader has any, so that it also reports data whose node is down or has an earlier release. */
+  problems(): BackupProblem[] {
+    const { findCluster, nodes, ownNode } = this.#components;
+    const own = ownNode.get()?.cluster;
+    const cluster = own && findCluster(own.id);
+    const isLeader = cluster !== undefined && this.#statusReader.publisherOf(cluster)?.node === nodes.self;
+    return this.#problems.list(isLeader ? this.#all().filter((each) => each.cluster.id === cluster.id) : []);
+  }
+
+  /** The settings that users have chosen for the existing deployments. */
+  savePolicies(): SavedPolicy[] {
+    const { nodes } = this.#components;
+    return [...this.#policies]
+      .filter(([name]) => this.#dataSetsOf(name) !== undefined)
+      .map(([name, policy]) => ({
+        name,
+        policy,
+        ...(policy.keeper !== null && { keeperName: nodes.nameOf(policy.keeper) }),
+      }));
+  }
+
+  comparePolicies(saved: readonly SavedPolicy[], request: PartRestoreRequest): PartComparison {
+    return comparePolicies(saved, (deployment) => this.#policyOf(deployment), request);
+  }
+
+  #failureOf({ name, node, policy }: DataSet): string | undefined {
+    if (!policy.enabled || node === undefined) return undefined;
+    return this.#components.documents.node(node).collection(backupProblemsCollection).get(name)?.problem;
   }
 
   #policyOf(deployment: string): DataBackupPolicy {

@@ -27,6 +27,7 @@ const backup = (id: string, keeper = "a"): StoredBackup => ({
 const BACKUPS: Record<string, StoredBackup[]> = {
   files: [backup("222222222222"), backup("111111111111")],
   objects: [backup("333333333333", "c")],
+  found: [backup("444444444444", "c"), backup("444444444444", "b")],
 };
 
 function plan(dataSets: DataSet[], request: object = {}, down: string[] = []) {
@@ -60,6 +61,12 @@ describe("a restore's plan", () => {
 
   it("uses the keeper if no other node may run the function", () => {
     expect(plan([{ ...volumes, allowedNodes: ["pi-a", "pi-b"] }], {}, ["b"]).steps[0]?.node).toBe("a");
+  });
+
+  it("takes a backup from the node that has found it, while its first keeper is down", () => {
+    expect(plan([{ ...objects, name: "found" }], {}, ["c"]).steps).toMatchObject([
+      { input: { keeper: "b" } },
+    ]);
   });
 
   it("says which data has no backup", () => {

@@ -25,9 +25,11 @@ export function planRestore(
   request: Request,
 ): Part {
   const parts = dataSets.map((dataSet): Part => {
-    const backup = components.repositories
-      .backupsOf(dataSet.name)
-      .find(({ id }) => id.startsWith(request.backup?.slice(0, id.length) ?? ""));
+    const backups = components.repositories.backupsOf(dataSet.name);
+    const wanted = backups.find(({ id }) => id.startsWith(request.backup?.slice(0, id.length) ?? ""));
+    // After `find-backups`, the lost keeper still lists the same backups as the new one.
+    const backup =
+      backups.find(({ id, keeper }) => id === wanted?.id && components.nodes.isAlive(keeper)) ?? wanted;
     if (backup !== undefined) return planPart(components, dataSet, backup, request);
     const remark = `The ${dataSet.title} have no backup, and stay as they are.`;
     return { steps: [], remarks: request.backup === undefined ? [remark] : [] };

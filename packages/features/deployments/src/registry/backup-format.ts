@@ -1,10 +1,20 @@
 // The backup part's data, and the procedures that restore it. `backup.ts` checks the definitions when it is loaded.
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
+import { dataBackupPolicySchema } from "../contract/backups.ts";
+
+const savedPolicySchema = z.object({
+  name: z.string(),
+  policy: dataBackupPolicySchema,
+  keeperName: z.string().optional(),
+});
+export type SavedPolicy = z.infer<typeof savedPolicySchema>;
 
 export const savedSchema = z.object({
   packages: z.array(z.looseObject({ name: z.string(), version: z.string() })),
   deployments: z.array(z.looseObject({ name: z.string() })),
+  /** Earlier releases neither save nor read these. */
+  backupPolicies: z.array(savedPolicySchema).optional(),
 });
 export type Saved = z.infer<typeof savedSchema>;
 

@@ -1,6 +1,7 @@
 // The registry's procedures and backup part. They load it when they are first used.
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { type Implementation, implement } from "@pi-controller/procedures";
+import type { BackupService } from "../backup/backup-service.ts";
 import {
   applyDeployments,
   deleteDeployment,
@@ -54,7 +55,10 @@ export function registryProcedures({ isEmpty, load }: LazyRegistry): Implementat
 }
 
 /** There is no `restore`, because packages and deployments need the signature of a user who is logged in. */
-export function registryBackupPart({ isEmpty, load }: LazyRegistry): BackupPart<Saved> {
+export function registryBackupPart(
+  { isEmpty, load }: LazyRegistry,
+  loadBackups: () => Promise<Pick<BackupService, "comparePolicies" | "savePolicies">>,
+): BackupPart<Saved> {
   return {
     name: "deployments",
     description: "Packages and deployments, without their images, objects and secrets",
@@ -62,8 +66,16 @@ export function registryBackupPart({ isEmpty, load }: LazyRegistry): BackupPart<
     async save() {
       if (isEmpty()) return undefined;
       const saved = await (await load()).backup.save();
-      return saved.packages.length + saved.deployments.length === 0 ? undefined : saved;
+      if (saved.packages.length + saved.deployments.length === 0) return undefined;
+      const backupPolicies = (await loadBackups()).savePolicies();
+      return backupPolicies.length === 0 ? saved : { ...saved, backupPolicies };
     },
-    compare: async (saved, request) => (await load()).backup.compare(saved, request),
+    async compare(saved, request) {
+      const compared = await (await load()).backup.compare(saved, request);
+      if (saved.backupPolicies === undefined) return compared;
+      // Settings come last, because they need their deployment.
+      const { differences, names } = (await loadBackups()).comparePolicies(saved.backupPolicies, request);
+      return { names: [...compared.names, ...names], differences: [...compared.differences, ...differences] };
+    },
   };
 }

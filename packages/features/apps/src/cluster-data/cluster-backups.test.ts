@@ -1,0 +1,138 @@
+import { memoryCollection } from "@pi-controller/document/simulated";
+import { rendezvousOrder } from "@pi-controller/runtime";
+import { sampleNodeId, VirtualClock } from "@pi-controller/runtime/testing";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ClusterBackups, type ClusterBackupsComponents } from "./cluster-backups.ts";
+import type { StoredBackup } from "./port.ts";
+
+const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+const SELF = sampleNodeId(1);
+const [FIRST = "", SECOND = ""] = rendezvousOrder("kuma/", [sampleNodeId(2), sampleNodeId(3)]);
+const dataSet = {
+  name: "kuma",
+  revision: 1,
+  policy: { keeper: null, target: null, everyHours: 24, keep: 14 },
+};
+const NOON_MS = Date.parse("2021-06-01T12:00Z");
+
+/** A node with one data set, whose peer starts at noon. */
+function startNode() {
+  const clock = new VirtualClock();
+  const startMs = clock.monotonic();
+  const now = () => NOON_MS + clock.monotonic() - startMs;
+  const [down, outdated] = [new Set<NodeId>(), new Set<NodeId>()];
+  const listed: StoredBackup[] = [];
+  /** Day and time, and the keeper. */
+  const made: [string, NodeId][] = [];
+  const list = (keeper: NodeId, atMs: number) => {
+    const at = new Date(atMs).toISOString();
+    listed.push({
+      id: at,
+      at,
+      bytes: 1,
+      revision: 1,
+      testedAt: null,
+      repository: "r",
+      keeper,
+      target: null,
+      writer: SELF,
+    });
+    listed.sort((one, other) => other.at.localeCompare(one.at));
+  };
+  const components = {
+    ...{ clock, now, timeZone: () => "UTC", usedKeepers: memoryCollection(), backupsOf: () => listed },
+    nodes: {
+      self: SELF,
+      all: () => [SELF, FIRST, SECOND],
+      nameOf: String,
+      isAlive: (node: NodeId) => !down.has(node),
+    },
+    transfers: { reach: async () => ({}) },
+    runTask: async () => ({ backups: [], problem: null }),
+    keepers: {
+      async openShared(keeper: NodeId) {
+        if (outdated.has(keeper)) throw new MeshError("UNIMPLEMENTED", "Unknown method");
+        return { id: "r", offer: {} };
+      },
+      async close(keeper: NodeId) {
+        list(keeper, now());
+        made.push([new Date(now()).toISOString().slice(8, 16), keeper]);
+      },
+    },
+  } as unknown as ClusterBackupsComponents;
+  const failures: unknown[] = [];
+  const start = () => {
+    const backups = new ClusterBackups(components);
+    return backups.schedule(
+      () => [dataSet],
+      (each, signal) =>
+        backups.backUp(each, { pod: "pod", volumes: [] }, { signal }).catch((error: unknown) => {
+          failures.push(error);
+          throw error;
+        }),
+    );
+  };
+  let schedule = start();
+  onTestFinished(() => schedule.stop());
+  const restart = async () => {
+    await schedule.stop();
+    schedule = start();
+  };
+  return { clock, down, failures, list, made, outdated, restart };
+}
+
+describe("scheduled backups of data in a cluster", () => {
+  it("run soon after the start and then each night, and a restart adds none", async () => {
+    const { clock, made, restart } = startNode();
+    await clock.advance(HOUR_MS);
+    await restart();
+    await clock.advance(2 * DAY_MS);
+    expect(made).toEqual([
+      ["01T12:11", FIRST],
+      ["02T03:00", FIRST],
+      ["03T03:00", FIRST],
+    ]);
+  });
+
+  it("move to another keeper while theirs is down, and stay there", async () => {
+    const { clock, down, made } = startNode();
+    await clock.advance(HOUR_MS);
+    down.add(FIRST);
+    await clock.advance(DAY_MS);
+    down.clear();
+    await clock.advance(DAY_MS);
+    expect(made).toEqual([
+      ["01T12:11", FIRST],
+      ["02T03:00", SECOND],
+      ["03T03:00", SECOND],
+    ]);
+  });
+
+  it("are retried less and less often until another node is upgraded", async () => {
+    const { clock, failures, made, outdated } = startNode();
+    outdated.add(FIRST).add(SECOND);
+    await clock.advance(DAY_MS);
+    expect(failures).toHaveLength(8);
+    expect(String(failures[0])).toContain("needs an upgrade");
+    outdated.delete(SECOND);
+    await clock.advance(6 * HOUR_MS);
+    expect(made).toEqual([[expect.any(String), SECOND]]);
+  });
+
+  it("are not repeated because of a backup from a clock that was ahead", async () => {
+    const { clock, list, made, restart } = startNode();
+    list(FIRST, NOON_MS + 30 * DAY_MS);
+    await clock.advance(HOUR_MS);
+    await restart();
+    await clock.advance(HOUR_MS);
+    expect(made).toHaveLength(1);
+  });
+
+  it("are neither delayed nor attracted by a node that claims to keep them", async () => {
+    const { clock, list, made } = startNode();
+    list(SECOND, NOON_MS);
+    await clock.advance(15 * MINUTE_MS);
+    expect(made).toEqual([["01T12:11", FIRST]]);
+  });
+});

@@ -164,7 +164,7 @@ describe.skipIf(skipWithout(capabilities.restic))("an app's backup", { timeout: 
     ]);
 
     world.kit = await newAgeKey();
-    await keeper.followKit();
+    await keeper.reencryptForKit();
     const [key, target] = [join(temporaryFolder(), "key"), temporaryFolder()];
     writeFileSync(key, world.kit.identity);
     const password = `--password-command=age --decrypt -i ${key} ${repository()}/password.age`;

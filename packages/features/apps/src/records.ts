@@ -59,7 +59,7 @@ export function copyOn(record: AppRecord | undefined, node: NodeId): string | un
   return record?.state === "deleted" ? undefined : record?.instances.find((each) => each.node === node)?.copy;
 }
 
-export const instanceReportSchema = z.object({
+const instanceReportSchema = z.object({
   copy: ulidSchema,
   revision: z.int(),
   state: appStateSchema,

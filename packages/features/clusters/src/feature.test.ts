@@ -3,7 +3,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
 import { clustersFeature } from "./feature.ts";
 import type { ClustersPorts } from "./ports.ts";
-import { kubeHealthCollection, kubeNodesCollection } from "./records.ts";
+import { clustersCollection, kubeHealthCollection, kubeNodesCollection } from "./records.ts";
 
 it("rechecks the machine five seconds after start-up if drift was recorded", async () => {
   const records: Readonly<Record<string, object>> = {
@@ -40,4 +40,29 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
   await clock.advance(1);
   expect(facts).toHaveBeenCalledOnce();
   await stopAll(services);
+});
+
+const NETWORK = { podCidr: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" };
+const NETWORKS = Object.values(NETWORK);
+
+it.each([
+  ["nothing outside a cluster", undefined, { tcpPorts: [], networks: [] }],
+  ["the cluster's networks and Traefik's ports", [], { tcpPorts: [80, 443], networks: NETWORKS }],
+  ["no ports without Traefik", ["traefik"], { tcpPorts: [], networks: NETWORKS }],
+  ["no ports without ServiceLB", ["servicelb"], { tcpPorts: [], networks: NETWORKS }],
+])("reserves %s", (_, disable, expected) => {
+  const key = { id: "home", uid: "1" };
+  const records: Readonly<Record<string, object | undefined>> = {
+    [kubeNodesCollection.name]: disable && { node: "a", cluster: key, state: "joining" },
+    [clustersCollection.name]: { ...key, disable, network: NETWORK },
+  };
+  const document = { collection: ({ name }: { readonly name: string }) => ({ get: () => records[name] }) };
+  const context = {
+    clock: new VirtualClock(),
+    logger: silentLogger,
+    nodes: { self: "a" },
+    documents: { mesh: document, own: document, node: () => document },
+    rootClient: () => ({}),
+  } as unknown as Parameters<typeof clustersFeature>[0];
+  expect(clustersFeature(context, {} as ClustersPorts, { buildDateMs: 0 }).reserved()).toEqual(expected);
 });

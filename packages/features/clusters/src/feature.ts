@@ -39,7 +39,7 @@ export interface Clusters
         readonly nodes: readonly Pick<KubeNodeRecord, "node" | "role" | "address">[];
       }
     | undefined;
-  /** What the cluster that this node is in or is joining takes on it, without a listening socket or a route to show for it. */
+  /** The ports and networks that this node's cluster uses, also while it is joining. No socket or route may reveal them. */
   readonly reserved: () => { readonly tcpPorts: readonly number[]; readonly networks: readonly string[] };
   /** The nodes that have been ready at least once, including offline ones. */
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];

@@ -210,6 +210,11 @@ describe("deleting an image", () => {
     expect((await first.library.list()).items).toEqual([]);
   });
 
+  it("requires force while an app uses it by its tag", async () => {
+    mesh.imageUsers = [{ deployment: "wiki (Compose app)", image: "app:1" }];
+    await expect(first.library.delete("app:1", false, mesh.caller())).rejects.toThrow(/wiki.*--force/);
+  });
+
   it("removes nothing without a user's signature", async () => {
     await forge(image.digest, null);
     // Removals come before imports, so this import shows that the deletion has been seen.

@@ -45,5 +45,6 @@ export const keptReasons: Readonly<Record<AppNode["keptData"][number]["reason"],
   undo: "replaced by an undo",
   move: "left by a move",
   restore: "replaced by a restore",
+  relocation: "left when the app went to another node",
   delete: "left by deleting the app",
 };

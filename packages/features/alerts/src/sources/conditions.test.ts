@@ -205,3 +205,12 @@ it("reports the failing backup of an app in a cluster once, apart from a Compose
   await mesh.minutes(10);
   expect(mesh.receiver.titles.flat()).toEqual(["The backup of the app wiki in cluster home failed"]);
 });
+
+it("reports an app that was rolled back, with the reason", async () => {
+  const mesh = await meshWithChannel("ab");
+  mesh.emit(mesh.pi("b"), "apps.app.rolled-back", { app: "wiki", reason: "The cause" });
+  await mesh.minutes(1);
+  expect(mesh.receiver.received).toMatchObject([
+    { alerts: [{ title: "The app wiki on b was rolled back", text: "The cause" }] },
+  ]);
+});

@@ -47,7 +47,7 @@ export interface AppBackupsComponents {
   readonly bundleOf: (record: AppRecord) => Promise<Bundle & { readonly pins?: Pins }>;
   /** The signed record to save, if this node runs another revision than the newest record names. */
   readonly signedRecordOf?: (record: AppRecord) => AppRecord;
-  /** Called after each backup that was not cancelled. @param problem null if all went well */
+  /** Called after each backup that was not cancelled. @param problem null on success; it may contain secrets */
   readonly onOutcome: (app: string, problem: string | null) => void;
 }
 
@@ -125,7 +125,7 @@ export class AppBackups {
       await this.#backUp(record, own, { ...options, keep });
       onOutcome(name, null);
     } catch (error) {
-      if (!options.signal.aborted) onOutcome(name, errorMessage(error).slice(0, 1_024));
+      if (!options.signal.aborted) onOutcome(name, errorMessage(error));
       throw error;
     } finally {
       this.#running.delete(name);

@@ -192,7 +192,7 @@ export class Keeper {
    *
    * @throws MeshError UNAVAILABLE naming the apps for which that failed
    */
-  async followKit(): Promise<void> {
+  async reencryptForKit(): Promise<void> {
     const recipient = await this.#components.backups.kitRecipient();
     const problems: string[] = [];
     for (const { app, id, kitRecipient } of this.#components.reports.all()) {

@@ -1,3 +1,4 @@
+import { sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished } from "vitest";
 import type { AppRecord } from "../records.ts";
@@ -27,7 +28,7 @@ it("does not wait for a last backup that lies in the future", () => {
 function startSchedule(state: AppRecord["state"]) {
   const clock = new VirtualClock();
   const record = { name: "wiki", version: 1, state, backup: { everyHours: 6 } } as AppRecord;
-  const world = { isFailing: false, isBusy: false, minutes: [] as number[] };
+  const world = { isFailing: false, isBusy: false, durationMs: 0, minutes: [] as number[] };
   const startMs = clock.monotonic();
   let last: { atMs: number; version: number } | undefined;
   const schedule = new BackupSchedule({
@@ -40,6 +41,7 @@ function startSchedule(state: AppRecord["state"]) {
       lastBackup: () => last,
       async backUp({ version }) {
         world.minutes.push((clock.monotonic() - startMs) / MINUTE_MS);
+        if (world.durationMs > 0) await sleep(clock, world.durationMs);
         if (world.isFailing) throw new Error("The keeper is down");
         last = { atMs: clock.now(), version };
       },
@@ -47,7 +49,7 @@ function startSchedule(state: AppRecord["state"]) {
   });
   schedule.start();
   onTestFinished(() => schedule.stop());
-  return { clock, world };
+  return { clock, schedule, world };
 }
 
 it("backs up a new app soon, and then at its interval", async () => {
@@ -70,4 +72,13 @@ it("backs up a stopped app only once, after its operation has ended", async () =
   world.isBusy = false;
   await clock.advance(13 * HOUR_MS);
   expect(world.minutes).toEqual([31]);
+});
+
+it("begins no second check if it is started again during a backup", async () => {
+  const { clock, schedule, world } = startSchedule("running");
+  world.durationMs = 10 * MINUTE_MS;
+  await clock.advance(12 * MINUTE_MS);
+  schedule.start();
+  await clock.advance(HOUR_MS);
+  expect(world.minutes).toEqual([11]);
 });

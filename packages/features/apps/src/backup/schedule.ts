@@ -32,16 +32,29 @@ export class BackupSchedule<App extends ScheduledApp = AppRecord> {
   /** By app; in monotonic ms. */
   readonly #delays = new Map<string, { readonly failures: number; readonly untilMs: number }>();
   #pass: Promise<void> | undefined;
+  #isPaused = true;
 
   constructor(components: BackupScheduleComponents<App>) {
     this.#components = components;
     this.#timer = new SingleTimer(components.clock, () => {
-      this.#pass = this.#backUpDue().finally(() => this.start());
+      this.#pass = this.#backUpDue().finally(() => {
+        this.#pass = undefined;
+        if (!this.#isPaused) this.start();
+      });
     });
   }
 
+  /** Can be called at any time; checks never overlap. */
   start(): void {
-    if (!this.#stopped.signal.aborted) this.#timer.ensure(CHECK_EVERY_MS);
+    this.#isPaused = false;
+    if (!this.#stopped.signal.aborted && this.#pass === undefined) this.#timer.ensure(CHECK_EVERY_MS);
+  }
+
+  /** Makes no further checks until `start`. A running backup continues. */
+  pause(): void {
+    this.#isPaused = true;
+    this.#timer.cancel();
+    this.#delays.clear();
   }
 
   async stop(): Promise<void> {

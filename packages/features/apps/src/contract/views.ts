@@ -84,9 +84,15 @@ export const serviceStatusSchema = z.object({
 export const keptDataSchema = z.object({
   id: ulidSchema,
   app: appNameSchema,
-  reason: z.enum(["update", "rollback", "undo", "move", "restore", "delete"]),
+  reason: z
+    .enum(["update", "rollback", "undo", "move", "restore", "relocation", "delete"])
+    .describe(
+      "`relocation` means that the app went to another node, by a move, a restore or a change of labels",
+    ),
   at: timestampSchema,
-  bytes: bytes.nullable().describe("Null for the data of a deleted or moved app, which stays in its volumes"),
+  bytes: bytes
+    .nullable()
+    .describe("Null for the data of a deleted or relocated app, which stays in its volumes"),
 });
 
 export const appBackupSchema = z.object({

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { moveApp, restoreApp, updateApp } from "../contract/index.ts";
+import { deleteApp, moveApp, restoreApp, updateApp } from "../contract/index.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 
 /** Uploads a new `wiki:1`. @returns its id in Docker */
@@ -41,4 +41,12 @@ it("restores a backup with the upload that wrote its data", async () => {
   mesh.powerOff("a");
   await mesh.succeed(restoreApp, { ...WIKI, node: idOf("b") });
   expect(imageOn("b")).toBe(first);
+});
+
+it("tells the image store on every node which images an app uses, until it is deleted", async () => {
+  const { mesh } = await uploadedWiki();
+  const { images } = mesh.peer("b").features.apps.oversight;
+  expect(images()).toContainEqual({ app: "wiki", image: "wiki:1" });
+  await mesh.succeed(deleteApp, WIKI);
+  expect(images()).toEqual([]);
 });

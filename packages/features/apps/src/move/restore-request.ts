@@ -44,7 +44,7 @@ export async function startRestore(
   if (before?.name !== name)
     throw new MeshError("NOT_FOUND", `The mesh does not know app ${name}. Give the emergency kit's key`);
 
-  const staying = instancesBeside(components, before, node, source?.backup?.node);
+  const staying = remainingInstances(components, before, node, source?.backup?.node);
   const instances = [...staying, { node, copy: newId() }];
   const appNodes = instances.map((each) => each.node);
   const isOfPrevious = staying.length === 0 && source?.backup?.revision === before.previous?.number;
@@ -71,7 +71,9 @@ export async function startRestore(
           node,
           "apps.prepare-restore",
           {
-            ...{ name, record, withoutHostData },
+            name,
+            record,
+            withoutHostData,
             keeper: source.repository.keeper,
             repository: source.repository.id,
             snapshot: request.backup === undefined ? null : (source.backup?.id ?? request.backup),
@@ -89,7 +91,7 @@ export async function startRestore(
 }
 
 /** The instances that stay. The restored one replaces the destination's own, or else one that is down or stopped. */
-function instancesBeside(
+function remainingInstances(
   { nodes }: AppsComponents,
   { instances, name, state }: AppRecord,
   destination: NodeId,

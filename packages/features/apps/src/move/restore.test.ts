@@ -100,7 +100,9 @@ describe("the old node", () => {
     await mesh.start("a", { catchUpMs: 20_000 });
     await mesh.clock.advance(3 * MINUTE_MS);
     expect([mesh.serving(), mesh.machine("a").starts, mesh.data("a")]).toEqual([["b"], starts, data]);
-    expect((await mesh.call(inspectAppNode, { node: idOf("a") })).keptData).toHaveLength(1);
+    expect((await mesh.call(inspectAppNode, { node: idOf("a") })).keptData).toMatchObject([
+      { reason: "relocation" },
+    ]);
   });
 
   it("stops its copy as soon as it hears a member again", async () => {

@@ -1,19 +1,15 @@
 // Connects the parts that run this node's own apps.
 import type { AskingNode } from "@pi-controller/operations";
 import { abortable, type Service, Subscriptions, sleepUntilWoken } from "@pi-controller/runtime";
-import { AppBackups } from "../backup/app-backups.ts";
-import { keeperClient } from "../backup/keeper-client.ts";
-import { BackupSchedule } from "../backup/schedule.ts";
 import type { AppsComponents } from "../components.ts";
 import { MoveSteps } from "../move/move-steps.ts";
-import { type AppRecord, copyOn } from "../records.ts";
-import { stateFile } from "../state-files.ts";
 import type { Question } from "../step-inputs.ts";
 import { Changes } from "./changes.ts";
 import type { NodeComponents } from "./components.ts";
 import { ImageWatch } from "./image-watch.ts";
 import type { KeeperService } from "./keeper-service.ts";
-import { isHeld, LocalApps, pinsOf } from "./local-apps.ts";
+import { LocalApps } from "./local-apps.ts";
+import { cancelOrphanedBackups, createBackups, createSchedule, recordToBackUp } from "./node-backups.ts";
 import { NodeNames } from "./node-names.ts";
 import { NodePlanner } from "./node-planner.ts";
 import { Preparation } from "./preparation.ts";
@@ -25,8 +21,8 @@ import { Steps } from "./steps.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Tasks } from "./tasks.ts";
 
-/** How long after its start a peer that hears no member waits before it starts its apps. It is before the boot unit would. */
-const HEARING_MS = 60_000;
+/** How long after its start a peer waits for a member before it starts its apps. Shorter than the boot unit's delay. */
+const SYNC_TIMEOUT_MS = 60_000;
 
 export interface AppNode extends Service {
   readonly planner: NodePlanner;
@@ -45,7 +41,8 @@ export async function createAppNode(
   base: Components,
   options: { readonly startedMs: number },
 ): Promise<AppNode> {
-  const [apps, tasks] = [new LocalApps(base), new Tasks(base)];
+  const apps = new LocalApps(base);
+  const tasks = new Tasks(base);
   const backups = createBackups({ ...base, apps, tasks }, (app, problem) => {
     reporter.noteBackup(app, problem);
     supervisor.recheck(app);
@@ -61,22 +58,22 @@ export async function createAppNode(
   const names = new NodeNames(shared, await base.ports.names());
   const reporter = new Reporter(shared, names);
   const imageWatch = new ImageWatch(shared);
-  const schedule = new BackupSchedule({
-    ...shared,
-    apps: () => apps.all().flatMap(([name]) => recordToBackUp(shared, name) ?? []),
-    isBusy: (name) => apps.isBusy(name) || apps.get(name).change !== undefined,
-  });
+  const schedule = createSchedule(shared);
   const stopped = new AbortController();
-  const informed = Promise.withResolvers<void>();
-  let isInformed = false;
+  const synced = Promise.withResolvers<void>();
+  let hasSynced = false;
   const supervisor: Supervisor = new Supervisor({
     ...shared,
     names,
     reporter,
-    isInformed: () => isInformed,
+    hasSynced: () => hasSynced,
     rollBackIfOver: (name) => steps.rollBackIfOver(name),
-    onPlaced(hasApps) {
-      if (!hasApps) return;
+    onChecked(hasApps) {
+      if (!hasApps) {
+        schedule.pause();
+        imageWatch.stopAfterNextCheck();
+        return;
+      }
       schedule.start();
       imageWatch.start();
       void imageWatch.checkUploads().then((hasFound) => hasFound && supervisor.trigger());
@@ -90,12 +87,13 @@ export async function createAppNode(
     planner: new NodePlanner(shared),
     preparation: new Preparation(shared),
   };
-  const [moves, removal] = [new MoveSteps(parts), new Removal(shared, supervisor)];
+  const moves = new MoveSteps(parts);
+  const removal = new Removal(shared, supervisor);
   const steps = new Steps({
     ...parts,
     moves,
     removal,
-    informed: (signal) => abortable(informed.promise, signal),
+    waitUntilSynced: (signal) => abortable(synced.promise, signal),
     recordToBackUp: (name) => recordToBackUp(shared, name),
     onImagesFreed: () => void imageWatch.prune(),
   });
@@ -103,7 +101,10 @@ export async function createAppNode(
 
   return {
     name: "apps on this node",
-    ...{ imageWatch, removal, steps, supervisor },
+    imageWatch,
+    removal,
+    steps,
+    supervisor,
     planner: parts.planner,
     queries: new Queries({ ...parts, reporter }),
     answers: {
@@ -112,12 +113,13 @@ export async function createAppNode(
     },
     async start() {
       await Promise.all([apps.load(), backups.start()]);
+      cancelOrphanedBackups(shared);
       const trigger = (): void => supervisor.trigger();
       subscriptions.add(base.registry.observe(trigger), base.membership.observe(trigger));
       trigger();
-      void hearFromMesh(base, options.startedMs + HEARING_MS, stopped.signal).then(() => {
-        isInformed = !stopped.signal.aborted;
-        informed.resolve();
+      void waitForSync(base, options.startedMs + SYNC_TIMEOUT_MS, stopped.signal).then(() => {
+        hasSynced = !stopped.signal.aborted;
+        synced.resolve();
         trigger();
       });
     },
@@ -134,8 +136,8 @@ export async function createAppNode(
   };
 }
 
-/** Waits until a member has told this node what happened while it was off, since its apps may run elsewhere by now. Never rejects. */
-async function hearFromMesh(components: Components, deadlineMs: number, signal: AbortSignal): Promise<void> {
+/** Waits for the newest records, because this node's apps may have moved while it was off. Never rejects. */
+async function waitForSync(components: Components, deadlineMs: number, signal: AbortSignal): Promise<void> {
   const { caughtUp, clock, documentSync, logger, nodes, registry } = components;
   try {
     await abortable(caughtUp, signal);
@@ -146,47 +148,4 @@ async function hearFromMesh(components: Components, deadlineMs: number, signal: 
   } catch (error) {
     if (!signal.aborted) logger.warn({ error }, "Could not store the newest records of apps");
   }
-}
-
-/** The record of an app that belongs on this node, and that no operation holds. */
-function recordToBackUp({ apps, nodes, registry }: NodeComponents, name: string): AppRecord | undefined {
-  const local = apps.get(name);
-  const record = registry.get(name);
-  const copy = copyOn(record, nodes.self);
-  if (copy === undefined || copy !== copyOn(local.committed?.record, nodes.self) || isHeld(local))
-    return undefined;
-  return record;
-}
-
-function createBackups(
-  components: Components & Pick<NodeComponents, "apps" | "tasks">,
-  onOutcome: (app: string, problem: string | null) => void,
-): AppBackups {
-  const { apps, events, keeper, network, nodes, tasks } = components;
-  return new AppBackups(
-    {
-      ...components,
-      self: nodes.self,
-      transfers: keeper.transfers,
-      keepers: keeperClient(network, async () => keeper.use()),
-      runTask: (task, signal) => tasks.run(task, { signal }),
-      async bundleOf({ name }) {
-        const current = apps.current(name);
-        return { ...current.bundle, pins: pinsOf(current) };
-      },
-      signedRecordOf: (record) => {
-        const installed = apps.current(record.name).record;
-        return installed.revision.digest === record.revision.digest ? record : installed;
-      },
-      onOutcome(app, problem) {
-        const wasCancelled = tasks.cancelledBackups.delete(app) || apps.isBusy(app);
-        if (problem !== null && wasCancelled) return;
-        const reason = problem && apps.maskOf(app)(problem);
-        if (reason === null) events.emit("apps.backup.succeeded", { node: nodes.self, data: { app } });
-        else events.emit("apps.backup.failed", { node: nodes.self, data: { app, reason } });
-        onOutcome(app, reason);
-      },
-    },
-    { path: stateFile(components, "repositories") },
-  );
 }

@@ -27,18 +27,18 @@ export interface ChangesComponents extends NodeComponents {
 }
 
 /** Whether two deployments run the same containers. Certificates and settings may differ. */
-function runsTheSame(one: Deployment, other: Deployment): boolean {
-  const essenceOf = ({ images, record }: Deployment): unknown[] => [
+function hasSameContainers(one: Deployment, other: Deployment): boolean {
+  const settingsOf = ({ images, record }: Deployment): unknown[] => [
     record.revision.web,
     Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id])),
   ];
-  return hasSameFiles(one.bundle, other.bundle) && isDeepStrictEqual(essenceOf(one), essenceOf(other));
+  return hasSameFiles(one.bundle, other.bundle) && isDeepStrictEqual(settingsOf(one), settingsOf(other));
 }
 
 /** Call its methods inside `LocalApps.exclusively`. Their errors may contain the app's secrets. */
 export class Changes {
-  /** By app: the end of the log of containers that a rollback has removed. It says why they failed. */
-  readonly lastWords = new Map<string, readonly LogLine[]>();
+  /** By app: the last log lines of the containers that a rollback removed, which show why they failed. */
+  readonly failedLogs = new Map<string, readonly LogLine[]>();
   readonly #components: ChangesComponents;
 
   constructor(components: ChangesComponents) {
@@ -100,7 +100,7 @@ export class Changes {
       .maskOf(name)(problem ?? `its ${kind} did not finish`)
       .slice(0, 1_024);
     if (hasBegun) await this.#halt(name, change);
-    // Only now, when this copy is stopped for good. The other node must not have to wait for the rest, which may keep failing.
+    // Published after this copy has stopped, but before the remaining steps, which may keep failing.
     if (fallback !== null) await registry.publish(fallback);
     // A deleted app has no installation to go back to, and its images may be gone.
     if (hasBegun) await this.#revert(name, change, fenced?.isDeleted === true ? undefined : current);
@@ -133,7 +133,7 @@ export class Changes {
   #needsNoRestart(name: string, { formerCopy, incoming, next, record }: Change): boolean {
     const { current, fenced } = this.#components.apps.get(name);
     const isSameCopy = fenced === undefined && formerCopy === this.#copyIn(record);
-    return isSameCopy && incoming === null && current !== undefined && runsTheSame(current, next);
+    return isSameCopy && incoming === null && current !== undefined && hasSameContainers(current, next);
   }
 
   /** Stops the app, saves its data, and installs the new revision. */
@@ -161,9 +161,9 @@ export class Changes {
   async #halt(app: string, { record }: Change): Promise<void> {
     const { apps, root } = this.#components;
     const lines = await root.readAppLogs({ app, limit: KEPT_LOG_LINES }).catch(() => []);
-    // Now, because the rollback forgets the secrets of the new revision.
+    // Masked here, because the rollback forgets the secrets of the new revision.
     const mask = apps.maskOf(app);
-    this.lastWords.set(
+    this.failedLogs.set(
       app,
       lines.map((line) => ({ ...line, text: mask(line.text) })),
     );
@@ -254,7 +254,7 @@ export class Changes {
     });
     await registry.publish(record);
     if (!isRestarted) return;
-    this.lastWords.delete(name);
+    this.failedLogs.delete(name);
     const node = nodes.self;
     if (kind === "move") events.emit("apps.app.moved", { node, data: { app: name } });
     else if (kind === "restore") events.emit("apps.app.restored", { node, data: { app: name } });

@@ -12,6 +12,7 @@ const CHECK_EVERY_MS = 24 * 3_600_000;
 export class ImageWatch {
   readonly #components: NodeComponents;
   #timer: Timer | undefined;
+  #isLastCheck = false;
 
   constructor(components: NodeComponents) {
     this.#components = components;
@@ -19,9 +20,11 @@ export class ImageWatch {
 
   start(): void {
     const { apps, clock, logger, nodes, registry } = this.#components;
+    this.#isLastCheck = false;
     let delayMs = FIRST_CHECK_MS;
     const checkAll = async (): Promise<void> => {
       delayMs = CHECK_EVERY_MS;
+      if (this.#isLastCheck) this.stop();
       await this.prune();
       for (const [name, { current }] of apps.all())
         if (current !== undefined && copyOn(registry.get(name), nodes.self) !== undefined)
@@ -38,6 +41,11 @@ export class ImageWatch {
   stop(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+  }
+
+  /** For a node whose last app has left. One more check removes that app's images. */
+  stopAfterNextCheck(): void {
+    this.#isLastCheck = true;
   }
 
   /** Never rejects. */
@@ -97,9 +105,8 @@ export class ImageWatch {
     }
     const before = apps.get(name).outdated ?? [];
     let problem: string | null = null;
-    for (const remote of pinned.size === 0
-      ? []
-      : await tasks.run({ kind: "look-up", images: [...pinned.keys()] })) {
+    const remotes = pinned.size === 0 ? [] : await tasks.run({ kind: "look-up", images: [...pinned.keys()] });
+    for (const remote of remotes) {
       const { reference } = remote;
       const own = local.find((each) => each.reference === reference);
       // An image that was built on the node has a pin too if Docker uses containerd's image store.

@@ -14,7 +14,7 @@ import { askingStep } from "../step-inputs.ts";
 import { TransferListener } from "../transfer/listener.ts";
 import type { Transfers } from "../transfer/transfers.ts";
 
-const FOLLOW_KIT_MS = 10 * 60_000;
+const CHECK_KIT_MS = 10 * 60_000;
 
 /** This node's transfer port, and the repositories that it keeps for apps. */
 export class KeeperService implements Service {
@@ -54,14 +54,14 @@ export class KeeperService implements Service {
     await this.#listener.stop();
   }
 
-  /** Returns the keeper for work that may store a repository. From then on, its passwords follow the emergency kit. */
+  /** Returns the keeper for work that may store a repository. From then on, its passwords are encrypted again for each new emergency kit. */
   use(): Keeper {
     const { clock, logger } = this.#components;
     makeStateDirectory(this.#components);
     this.#timer ??= repeat(
       clock,
-      FOLLOW_KIT_MS,
-      () => this.#keeper.followKit(),
+      CHECK_KIT_MS,
+      () => this.#keeper.reencryptForKit(),
       (error) =>
         logger.warn({ error }, "Could not encrypt the passwords of apps' backups for the emergency kit"),
     );

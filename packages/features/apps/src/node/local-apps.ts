@@ -80,10 +80,12 @@ const localAppSchema = z.object({
   departure: z
     .object({ operation: ulidSchema, handOverVersion: z.int(), fallback: appRecordSchema })
     .optional(),
-  /** Set once the copy has lost its place. Its data stays in its volumes. */
+  /** Set once the record no longer names this copy. Its data stays in its volumes. */
   fenced: z.object({ copy: ulidSchema, at: timestampSchema, isDeleted: z.boolean() }).optional(),
-  /** The images of which a newer one exists. */
+  /** The references of the images that have a newer version. */
   outdated: z.array(z.string()).optional(),
+  /** The id of the latest backup or trial restore, so that a peer can cancel it after a crash. */
+  backupTask: ulidSchema.optional(),
 });
 export type LocalApp = z.infer<typeof localAppSchema>;
 
@@ -106,7 +108,7 @@ export class LocalApps {
   readonly #file: SealedMap<LocalApp>;
   readonly #writes = new SerialQueue();
   /** By app: the end of the last work that was queued. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #queues = new Map<string, Promise<unknown>>();
   readonly #masks = new WeakMap<LocalApp, Mask>();
 
   constructor(components: Pick<AppsComponents, "paths" | "vault">) {
@@ -143,20 +145,20 @@ export class LocalApps {
 
   /** Runs work that starts, stops or alters an app, after any other such work on it. */
   exclusively<T>(name: string, work: () => Promise<T>): Promise<T> {
-    const result = (this.#turns.get(name) ?? Promise.resolve()).then(work);
-    const turn = Promise.allSettled([result]).finally(() => {
-      if (this.#turns.get(name) === turn) this.#turns.delete(name);
+    const result = (this.#queues.get(name) ?? Promise.resolve()).then(work);
+    const tail = Promise.allSettled([result]).finally(() => {
+      if (this.#queues.get(name) === tail) this.#queues.delete(name);
     });
-    this.#turns.set(name, turn);
+    this.#queues.set(name, tail);
     return result;
   }
 
   isBusy(name: string): boolean {
-    return this.#turns.has(name);
+    return this.#queues.has(name);
   }
 
   async settled(): Promise<void> {
-    await Promise.all(this.#turns.values());
+    await Promise.all(this.#queues.values());
     await this.#writes.drained();
   }
 

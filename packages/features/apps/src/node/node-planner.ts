@@ -99,7 +99,7 @@ export class NodePlanner {
     return resolution && { ...current.bundle, resolution };
   }
 
-  /** Without Docker, Compose's failure says less than the inspection does. */
+  /** If Docker is missing, the inspection explains that better than Compose's error. */
   async #explain(error: unknown): Promise<never> {
     const { problem } = await this.#components.root.inspectAppNode({ paths: [], images: [] });
     throw problem === null ? error : new MeshError("FAILED_PRECONDITION", problem);

@@ -61,7 +61,7 @@ export class Preparation {
     const isWanted = (deployment: Deployment | undefined): deployment is Deployment =>
       deployment?.record.revision.number === record.revision.number;
     // The update never reached this node.
-    if (isWanted(current)) return this.#again(current, { kind: "undo", record }, step);
+    if (isWanted(current)) return this.#prepareAgain(current, { kind: "undo", record }, step);
     if (previous === undefined || !isWanted(previous))
       throw new MeshError(
         "FAILED_PRECONDITION",
@@ -75,7 +75,7 @@ export class Preparation {
       );
     }
     const incoming = kept === undefined ? null : { id: kept.id, isDuplicate: false };
-    await this.#again(previous, { kind: "undo", record, incoming, saveData: true }, step);
+    await this.#prepareAgain(previous, { kind: "undo", record, incoming, saveData: true }, step);
   }
 
   /** Restores data that this node has set aside, with the files that it was last used with. */
@@ -90,7 +90,7 @@ export class Preparation {
       throw new MeshError("NOT_FOUND", `This node has no kept data ${kept} of app ${name}`);
     const deployment = previous?.kept === kept ? previous : apps.current(name);
     const incoming = isInPlace ? null : { id: kept, isDuplicate: false };
-    await this.#again(deployment, { kind: "restore", record, incoming }, step);
+    await this.#prepareAgain(deployment, { kind: "restore", record, incoming }, step);
   }
 
   /** @throws MeshError DATA_LOSS unless the other node sends the bundle that the user signed */
@@ -137,7 +137,12 @@ export class Preparation {
       const hadData = formerCopy !== null || node.volumes.some((volume) => volumes.includes(volume.name));
       const isSaved = incoming !== null || (saveData && apps.get(name).current !== undefined);
       const change: Change = {
-        ...{ kind, fallback, incoming, repository, formerCopy, hadData },
+        kind,
+        fallback,
+        incoming,
+        repository,
+        formerCopy,
+        hadData,
         operation: step.operation,
         record: intent.record,
         next: { record, bundle, images, ports, loopbackPort, upstreamPort: null },
@@ -154,7 +159,7 @@ export class Preparation {
   }
 
   /** Prepares a deployment that this node has had before. */
-  #again(deployment: Deployment, intent: Intent, step: StepContext): Promise<void> {
+  #prepareAgain(deployment: Deployment, intent: Intent, step: StepContext): Promise<void> {
     const choice = { known: Object.values(deployment.images), pins: pinsOf(deployment), takesNewest: false };
     return this.prepare(deployment, choice, intent, step);
   }

@@ -15,7 +15,7 @@ const MAX_LINE_LENGTH = 8_192;
 const MAX_OTHER_CONTAINERS = 200;
 
 export interface QueriesComponents extends NodeComponents {
-  readonly changes: Pick<Changes, "lastWords">;
+  readonly changes: Pick<Changes, "failedLogs">;
   readonly reporter: Reporter;
   readonly supervisor: Supervisor;
 }
@@ -39,7 +39,13 @@ export class Queries {
     const inPlace = apps.all().flatMap(([app, { fenced }]): AppNode["keptData"] => {
       if (fenced === undefined) return [];
       return [
-        { id: fenced.copy, app, reason: fenced.isDeleted ? "delete" : "move", at: fenced.at, bytes: null },
+        {
+          id: fenced.copy,
+          app,
+          reason: fenced.isDeleted ? "delete" : "relocation",
+          at: fenced.at,
+          bytes: null,
+        },
       ];
     });
     return {
@@ -112,7 +118,7 @@ export class Queries {
         "NOT_FOUND",
         `App ${name} has no service ${service}, only ${Object.keys(images).join(", ")}`,
       );
-    const removed = (changes.lastWords.get(name) ?? []).filter(
+    const removed = (changes.failedLogs.get(name) ?? []).filter(
       (line) =>
         (service ?? line.service) === line.service &&
         line.time > (after ?? "") &&

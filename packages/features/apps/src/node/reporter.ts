@@ -7,17 +7,19 @@ import type { NodeComponents } from "./components.ts";
 import { isHeld } from "./local-apps.ts";
 import type { NodeNames } from "./node-names.ts";
 
+const DOCKER_ID = /\b[0-9a-f]{64}\b/g;
+
 const isBad = (report: Pick<AppHealth, "state"> | undefined): boolean =>
   report?.state === "unhealthy" || report?.state === "crashing";
 
 /** Writes the state of this node's apps into its document when it changes, and emits their health events. */
 export class Reporter {
-  /** By app: why it could not be started or stopped. */
-  readonly failures = new Map<string, string>();
   readonly #components: NodeComponents;
   readonly #names: NodeNames;
   readonly #crashes = new CrashDetector();
-  /** By app; null after a good backup. Until the first, the last report tells. */
+  /** By app: why it could not be started, stopped or rolled back. */
+  readonly #failures = new Map<string, string>();
+  /** By app; null after a successful backup. Without an entry, the stored report applies. */
   readonly #backupProblems = new Map<string, string | null>();
 
   constructor(components: NodeComponents, names: NodeNames) {
@@ -27,6 +29,25 @@ export class Reporter {
 
   get(name: string): InstanceReport | undefined {
     return this.#reports.get(name);
+  }
+
+  isEmpty(): boolean {
+    return this.#reports.all().length === 0;
+  }
+
+  /** Keeps the earlier message if only Docker's ids differ, so that a retry writes nothing to the card. */
+  noteFailure(name: string, message: string): void {
+    const earlier = this.#failures.get(name);
+    if (earlier?.replaceAll(DOCKER_ID, "") !== message.replaceAll(DOCKER_ID, ""))
+      this.#failures.set(name, message);
+  }
+
+  clearFailure(name: string): void {
+    this.#failures.delete(name);
+  }
+
+  hasFailed(name: string): boolean {
+    return this.#failures.has(name);
   }
 
   noteBackup(name: string, problem: string | null): void {
@@ -44,11 +65,11 @@ export class Reporter {
       const copy = copies.find(({ app }) => app === name);
       if (copy !== undefined && copy.copy === copyOn(registry.get(name), nodes.self))
         await this.#put(name, this.#describe(copy));
-      else if (!isHeld(apps.get(name)) && !apps.isBusy(name)) await this.#reports.delete(name);
+      else if (!isHeld(apps.get(name)) && !apps.isBusy(name)) await this.#remove(name);
     }
   }
 
-  /** Marks all apps, when Docker or the helper does not answer. */
+  /** Marks all running apps as unhealthy when Docker or the helper does not answer. */
   async reportOutage(problem: string): Promise<void> {
     for (const { name } of this.#components.registry.all()) {
       const last = this.get(name);
@@ -59,6 +80,11 @@ export class Reporter {
 
   get #reports(): Collection<InstanceReport> {
     return this.#components.documents.own.collection(instanceReportsCollection);
+  }
+
+  async #remove(app: string): Promise<void> {
+    this.#backupProblems.delete(app);
+    await this.#reports.delete(app);
   }
 
   async #put(app: string, report: InstanceReport): Promise<void> {
@@ -76,7 +102,7 @@ export class Reporter {
 
   #describe(status: CopyStatus): InstanceReport {
     const { app, copy, installation } = status;
-    // The proxy's way in is not one of the user's ports.
+    // The loopback port for the proxy is not one of the user's ports.
     const containers = status.containers.map((container) => ({
       ...container,
       ports: container.ports.filter(({ published }) => published !== installation?.web?.loopbackPort),
@@ -115,7 +141,7 @@ export class Reporter {
     // An app stays unhealthy until it is known to work, so that restarts do not end and repeat its alert.
     const starting: AppHealth =
       last !== undefined && isBad(last) ? last : { state: "starting", problem: null };
-    const failure = this.failures.get(app);
+    const failure = this.#failures.get(app);
     if (failure !== undefined) return { state: "unhealthy", problem: failure };
     if (isHeld(apps.get(app))) return starting;
     if (mode === "stopped") return { state: "stopped", problem: null };

@@ -9,7 +9,7 @@ import { type RevisionFiles, resolve, stage } from "./revision-files.ts";
 const REMEMBER_MS = 120_000;
 const MAX_REMEMBERED = 4;
 
-/** Asks Compose what files mean. One deployment asks up to three times, and each answer takes a Pi a second. */
+/** Caches the configurations that Compose resolves. One deployment asks up to three times, and each answer takes a Pi a second. */
 export class Resolver {
   readonly #components: Pick<AppsComponents, "clock" | "root">;
   /** By the hash of the files, oldest first. */
@@ -34,7 +34,7 @@ export class Resolver {
     try {
       await stage(root, revision);
       const resolution = await resolve(root, revision);
-      // A failure may be the node's, and pass.
+      // Failures are not cached, because they may be temporary.
       if (resolution.config === undefined) return resolution;
       this.#forget(key);
       this.#recent.set(key, { resolution, expiry: clock.setTimer(() => this.#forget(key), REMEMBER_MS) });

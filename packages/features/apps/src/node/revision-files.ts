@@ -25,7 +25,7 @@ export async function stage(root: AppsClient, { app, digest, files }: RevisionFi
   await root.stageAppFiles({ app, digest, files: batch });
 }
 
-/** Asks Compose what staged or installed files mean. The result contains secrets. */
+/** Has Compose resolve staged or installed files. The result contains secrets. */
 export async function resolve(
   root: AppsClient,
   { app, composeFiles, digest, profiles }: RevisionFiles,

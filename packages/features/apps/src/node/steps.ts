@@ -14,8 +14,8 @@ export interface StepsComponents extends RestoreComponents {
   readonly moves: MoveSteps;
   readonly removal: Removal;
   readonly supervisor: Supervisor;
-  /** Resolves once this node has had its chance to hear what the mesh decided while it was off. */
-  readonly informed: (signal: AbortSignal) => Promise<void>;
+  /** Resolves once this node has synchronized with the mesh, or has given up waiting. */
+  readonly waitUntilSynced: (signal: AbortSignal) => Promise<void>;
   /** The record to save with an app's data; undefined if the app does not belong here. */
   readonly recordToBackUp: (name: string) => AppRecord | undefined;
   /** Called after a step that may have left an image unused. */
@@ -35,23 +35,23 @@ export class Steps {
     this.#components = components;
     this.#handlers = {
       "apps.setup": (_, { report, signal }) => tasks.run({ kind: "setup" }, { signal, onProgress: report }),
-      "apps.prepare": this.#first((input, step) => preparation.forDeployment(input, step)),
-      "apps.prepare-undo": this.#first((input, step) => preparation.forUndo(input, step)),
-      "apps.prepare-kept": this.#first((input, step) => preparation.forKeptData(input, step)),
-      "apps.prepare-restore": this.#first((input, step) => prepareRestore(components, input, step)),
-      "apps.prepare-move": this.#first((input, step) => moves.prepare(input, step)),
-      "apps.hold": this.#first((input, step) => moves.hold(input, step)),
-      "apps.receive": this.#alone((input, step) => moves.receive(input, step)),
-      "apps.hand-over": this.#alone((input, step) => moves.handOver(input, step)),
-      "apps.apply": this.#last((input, step) => this.#apply(input, step)),
-      "apps.remove": this.#last(this.#afterOthers((input) => removal.remove(input))),
+      "apps.prepare": this.#firstStep((input, step) => preparation.forDeployment(input, step)),
+      "apps.prepare-undo": this.#firstStep((input, step) => preparation.forUndo(input, step)),
+      "apps.prepare-kept": this.#firstStep((input, step) => preparation.forKeptData(input, step)),
+      "apps.prepare-restore": this.#firstStep((input, step) => prepareRestore(components, input, step)),
+      "apps.prepare-move": this.#firstStep((input, step) => moves.prepare(input, step)),
+      "apps.hold": this.#firstStep((input, step) => moves.hold(input, step)),
+      "apps.receive": this.#exclusive((input, step) => moves.receive(input, step)),
+      "apps.hand-over": this.#exclusive((input, step) => moves.handOver(input, step)),
+      "apps.apply": this.#lastStep((input, step) => this.#apply(input, step)),
+      "apps.remove": this.#lastStep(this.#unlessConflicting((input) => removal.remove(input))),
       "apps.back-up": (input, step) => this.#backUp(input, step),
     };
   }
 
   /** @param input checked against the step's schema. @throws StepFailure without secrets */
   async run(name: StepName, input: object, step: StepContext): Promise<void> {
-    await this.#components.informed(step.signal);
+    await this.#components.waitUntilSynced(step.signal);
     const handler = this.#handlers[name] as (input: object, step: StepContext) => Promise<unknown>;
     await handler(input, step).catch((error: unknown) => {
       throw this.#failureOf(name, "name" in input ? String(input.name) : "", error);
@@ -60,8 +60,8 @@ export class Steps {
 
   /** Rolls back what the operation has left unfinished here, and starts the app again if it still belongs here. */
   async undo({ operation, signal }: StepContext): Promise<void> {
-    const { apps, informed, supervisor } = this.#components;
-    await informed(signal);
+    const { apps, waitUntilSynced, supervisor } = this.#components;
+    await waitUntilSynced(signal);
     for (const [name] of apps.all()) {
       if (this.#operationOn(name) !== operation) continue;
       try {
@@ -119,8 +119,8 @@ export class Steps {
     await backups.backUp(record, { signal, test });
   }
 
-  /** A step that has the app to itself. */
-  #alone<Input extends Named>(work: Work<Input>): Work<Input> {
+  /** Runs a step with exclusive access to its app. */
+  #exclusive<Input extends Named>(work: Work<Input>): Work<Input> {
     const { apps, supervisor } = this.#components;
     return (input, step) =>
       apps
@@ -132,27 +132,27 @@ export class Steps {
   }
 
   /** An operation's first step on this node. A repeated one finds its change already stored. */
-  #first<Input extends Named>(work: Work<Input>): Work<Input> {
+  #firstStep<Input extends Named>(work: Work<Input>): Work<Input> {
     const { apps } = this.#components;
-    return this.#alone(
-      this.#afterOthers(async (input, step) => {
+    return this.#exclusive(
+      this.#unlessConflicting(async (input, step) => {
         if (apps.get(input.name).change?.operation !== step.operation) await work(input, step);
       }),
     );
   }
 
   /** An operation's last step. It ends once the reports show the result. */
-  #last<Input extends Named>(work: Work<Input>): Work<Input> {
+  #lastStep<Input extends Named>(work: Work<Input>): Work<Input> {
     const { onImagesFreed, supervisor } = this.#components;
     return async (input, step) => {
-      await this.#alone(work)(input, step);
+      await this.#exclusive(work)(input, step);
       await supervisor.refresh();
       onImagesFreed();
     };
   }
 
   /** Two sides of a partition may each have started an operation. */
-  #afterOthers<Input extends Named>(work: Work<Input>): Work<Input> {
+  #unlessConflicting<Input extends Named>(work: Work<Input>): Work<Input> {
     return async (input, step) => {
       const other = this.#operationOn(input.name) ?? step.operation;
       if (other !== step.operation && !(await this.rollBackIfOver(input.name)))

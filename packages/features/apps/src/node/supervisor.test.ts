@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { MeshError } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
+  deleteApp,
   listAppBackups,
   listApps,
   moveApp,
@@ -11,6 +12,7 @@ import {
   updateApp,
 } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
+import { instanceReportsCollection } from "../records.ts";
 import { AppMesh, idOf, MINUTE_MS, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 
 const HOUR_MS = 60 * MINUTE_MS;
@@ -68,6 +70,39 @@ it("leaves the containers alone when the peer restarts", async () => {
   expect([mesh.machine("a").starts, mesh.ports.announcements.size]).toEqual([1, 1]);
 });
 
+describe("retries", () => {
+  it("stop an app that Docker failed to stop", async () => {
+    const mesh = await AppMesh.withWiki({ backup: null });
+    vi.spyOn(mesh.machine("a"), "stop").mockRejectedValueOnce(new MeshError("UNAVAILABLE", "Docker is busy"));
+    await mesh.call(stopApp, WIKI);
+    await mesh.clock.advance(2 * MINUTE_MS);
+    expect([mesh.serving(), (await mesh.view()).state]).toEqual([[], "stopped"]);
+  });
+
+  it("come at most once a minute if Compose creates no containers", async () => {
+    const mesh = await AppMesh.withWiki({ backup: null });
+    const machine = mesh.machine("a");
+    vi.spyOn(machine, "containersOf").mockReturnValue([]);
+    machine.calls.length = 0;
+    await mesh.clock.advance(3 * MINUTE_MS);
+    expect(machine.calls.filter((call) => call === "up").length).toBeLessThanOrEqual(3);
+  });
+
+  it("write nothing if their errors differ only in Docker's ids", async () => {
+    const mesh = await AppMesh.withWiki({ backup: null });
+    const failWith = (id: string) =>
+      mesh.machine("a").failures.set("up", new MeshError("UNAVAILABLE", `Endpoint ${id.repeat(64)} failed`));
+    mesh.powerOff("a");
+    failWith("a");
+    await mesh.start("a");
+    await mesh.clock.advance(3 * MINUTE_MS);
+    const versions = mesh.node("a").replica.versions();
+    failWith("b");
+    await mesh.clock.advance(3 * MINUTE_MS);
+    expect(mesh.node("a").replica.versions()).toEqual(versions);
+  });
+});
+
 describe("health", () => {
   it("has one event for a crash loop, although the container is often seen running", async () => {
     const mesh = await AppMesh.withWiki({ backup: null });
@@ -90,7 +125,7 @@ describe("health", () => {
     expect(mesh.eventTypes()).toEqual(["app.deployed", "backup.succeeded", "app.deployed"]);
   });
 
-  it("is bad when somebody has stopped all containers by hand", async () => {
+  it("is unhealthy when somebody has stopped all containers by hand", async () => {
     const mesh = await AppMesh.withWiki();
     await mesh.run(mesh.machine("a").stop("wiki"));
     await mesh.clock.advance(MINUTE_MS);
@@ -131,6 +166,17 @@ describe("scheduled backups", () => {
     expect(await mesh.view()).toMatchObject({ problem: null, backedUpAt: expect.any(String) });
   });
 
+  it("do not delay a move after the peer has crashed during one", async () => {
+    const mesh = await AppMesh.withWiki();
+    mesh.machine("a").durations.set("backup", 10 * MINUTE_MS);
+    await mesh.until(() => mesh.machine("a").calls.includes("backup"), 10_000);
+    mesh.crash("a");
+    await mesh.start("a");
+    await mesh.clock.advance(10_000);
+    const move = await mesh.succeed(moveApp, { ...WIKI, node: idOf("b") });
+    expect(Date.parse(move.endedAt ?? "") - Date.parse(move.createdAt)).toBeLessThan(MINUTE_MS);
+  });
+
   it("give way to a move", async () => {
     const mesh = await AppMesh.withWiki();
     mesh.machine("a").durations.set("backup", HOUR_MS);
@@ -142,6 +188,25 @@ describe("scheduled backups", () => {
 });
 
 describe("an idle node", () => {
+  it("has no report of its last app after that was deleted with its data", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.succeed(deleteApp, { ...WIKI, deleteData: true });
+    expect(mesh.node("a").documents.own.collection(instanceReportsCollection).all()).toEqual([]);
+  });
+
+  it.each([false, true])(
+    "stops its timers after its last app is deleted (deleteData: %s)",
+    async (deleteData) => {
+      const mesh = await AppMesh.of(["a"]);
+      const { pendingTimers } = mesh.clock;
+      await mesh.up({ files: wikiFiles(), backup: null });
+      await mesh.succeed(deleteApp, { ...WIKI, deleteData });
+      await mesh.clock.advance(HOUR_MS);
+      // Operations poll for as long as they store any.
+      expect(mesh.clock.pendingTimers).toBe(pendingTimers + 1);
+    },
+  );
+
   it("in a mesh without apps calls no root action, and creates no file", async () => {
     const mesh = await AppMesh.of(["a"]);
     await mesh.call(listApps, {});
@@ -151,7 +216,7 @@ describe("an idle node", () => {
     expect(existsSync(mesh.peer("a").contextOf(manifest).paths.directory)).toBe(false);
   });
 
-  it("writes nothing for a steady app, which no other node's helper hears of", async () => {
+  it("writes nothing for a steady app, and calls no other node's helper", async () => {
     const mesh = await AppMesh.withWiki({ backup: null });
     const versions = mesh.node("a").replica.versions();
     await mesh.clock.advance(30 * MINUTE_MS);

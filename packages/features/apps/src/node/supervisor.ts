@@ -10,27 +10,27 @@ import type { Reporter } from "./reporter.ts";
 
 const POLL_MS = 30_000;
 const STARTING_POLL_MS = 3_000;
-/** After a failure to start, such as for a USB device that is not there yet. */
+/** Delay after a failed start or stop. A USB device may not be plugged in yet, for example. */
 const RETRY_MS = 60_000;
 
 export interface SupervisorComponents extends NodeComponents {
   readonly names: NodeNames;
   readonly reporter: Reporter;
-  /** Whether this node has had its chance to hear what the mesh decided while it was off. */
-  readonly isInformed: () => boolean;
+  /** Whether this node has synchronized with the mesh since it started, or has given up waiting. */
+  readonly hasSynced: () => boolean;
   /** Rolls back an app's unfinished change if its operation is over. @returns whether there was one */
   readonly rollBackIfOver: (name: string) => Promise<boolean>;
-  /** Called after each pass. */
-  readonly onPlaced: (hasApps: boolean) => void;
+  /** Called after each pass, with whether any copy belongs on this node. */
+  readonly onChecked: (hasApps: boolean) => void;
 }
 
-/** Makes each copy on this node do what the newest verified record says: run, stay stopped, or give up its place. */
+/** Makes each copy on this node do what the newest verified record says: run, stay stopped, or be fenced. */
 export class Supervisor {
   readonly #components: SupervisorComponents;
   readonly #passes: Reconciler;
   readonly #poll: SingleTimer;
-  /** By app, in monotonic ms: when it may next be started. Docker restarts crashed containers, so a start is not repeated. */
-  readonly #startAfter = new Map<string, number>();
+  /** By app, in monotonic ms: when a start or stop may be repeated. Never after a start, because Docker restarts crashed containers. */
+  readonly #retryAtMs = new Map<string, number>();
   #copies: readonly CopyStatus[] = [];
 
   constructor(components: SupervisorComponents) {
@@ -62,14 +62,14 @@ export class Supervisor {
 
   /** Starts an app again if its containers are not running, as after a backup that was killed. */
   recheck(name: string): void {
-    this.#startAfter.delete(name);
+    this.#retryAtMs.delete(name);
     this.trigger();
   }
 
   /** Tells the supervisor that a step has started the app. */
   noteStarted(name: string): void {
-    this.#startAfter.set(name, Infinity);
-    this.#components.reporter.failures.delete(name);
+    this.#retryAtMs.set(name, Infinity);
+    this.#components.reporter.clearFailure(name);
   }
 
   /** @throws MeshError ABORTED during an operation; FAILED_PRECONDITION if the app is stopped; Docker's errors */
@@ -103,16 +103,18 @@ export class Supervisor {
       if (copy === undefined || mode === undefined) return;
       await (mode === "fenced" ? this.#fence(copy) : root.setAppMode({ app: name, copy: copy.copy, mode }));
       if (mode === "active") await this.#start(name);
-      reporter.failures.delete(name);
+      reporter.clearFailure(name);
     } catch (error) {
-      reporter.failures.set(name, errorMessage(error));
-      this.#startAfter.set(name, clock.monotonic() + RETRY_MS);
+      reporter.noteFailure(name, errorMessage(error));
+      this.#retryAtMs.set(name, clock.monotonic() + RETRY_MS);
     }
   }
 
   async #pass(): Promise<void> {
-    const { apps, isInformed, names, nodes, onPlaced, registry, reporter, root } = this.#components;
-    if (apps.all().length === 0 && !registry.all().some((record) => copyOn(record, nodes.self))) return;
+    const { apps, hasSynced, names, nodes, onChecked, registry, reporter, root } = this.#components;
+    const hasApps = apps.all().length > 0 || registry.all().some((record) => copyOn(record, nodes.self));
+    // The report of an app that was deleted with its data still has to be removed.
+    if (!hasApps && reporter.isEmpty()) return onChecked(false);
     // A crash may have come between a commit and its record.
     for (const [name, { committed }] of apps.all())
       if (committed !== undefined && committed.record.version > (registry.get(name)?.version ?? 0))
@@ -120,12 +122,12 @@ export class Supervisor {
     try {
       this.#copies = await root.listAppCopies();
     } catch (error) {
-      if (isInformed()) await reporter.reportOutage(errorMessage(error));
+      if (hasSynced()) await reporter.reportOutage(errorMessage(error));
       throw error;
     }
     for (const name of new Set([...this.#copies.map(({ app }) => app), ...apps.all().map(([app]) => app)]))
-      await this.#look(name);
-    if (!isInformed()) return;
+      await this.#reconcile(name);
+    if (!hasSynced()) return;
     try {
       await names.update();
     } finally {
@@ -134,32 +136,34 @@ export class Supervisor {
     const placed = this.#copies.filter(({ mode }) => mode !== "fenced");
     const isChanging = apps.all().some(([, { change, departure }]) => (change ?? departure) !== undefined);
     const isStarting = placed.some(({ app }) => reporter.get(app)?.state === "starting");
-    onPlaced(placed.length > 0);
+    onChecked(placed.length > 0);
     if (placed.length > 0 || isChanging)
       this.#poll.set(isStarting && !isChanging ? STARTING_POLL_MS : POLL_MS);
   }
 
   /** Slow work runs in the background, so that one app does not hold up the others. */
-  async #look(name: string): Promise<void> {
-    const { apps, isInformed, logger, rollBackIfOver, root } = this.#components;
+  async #reconcile(name: string): Promise<void> {
+    const { apps, hasSynced, logger, rollBackIfOver, root } = this.#components;
     const copy = this.#copies.find(({ app }) => app === name);
     const local = apps.get(name);
     if (copy?.mode === "active" && (apps.isBusy(name) || isHeld(local)) && this.#isOverruled(name))
       await root.setAppMode({ app: name, copy: copy.copy, mode: "fenced" });
     if (apps.isBusy(name)) return;
     const isDue = copy !== undefined && !isHeld(local) && this.#dueMode(copy) !== undefined;
-    if (!isDue && !(isInformed() && (local.change ?? local.departure) !== undefined)) return;
+    if (!isDue && !(hasSynced() && (local.change ?? local.departure) !== undefined)) return;
     void apps
       .exclusively(name, async () => {
-        const wasRolledBack = isInformed() && (await rollBackIfOver(name));
+        const wasRolledBack = hasSynced() && (await rollBackIfOver(name));
         if (isDue || wasRolledBack) await this.adjust(name);
-        return wasRolledBack || (isDue && !this.#components.reporter.failures.has(name));
+        return wasRolledBack || (isDue && !this.#components.reporter.hasFailed(name));
       })
-      .then((hasChanged) => this.#poll.set(hasChanged ? 0 : STARTING_POLL_MS))
+      .then((hasChanged) => {
+        if (!this.#passes.isStopped) this.#poll.set(hasChanged ? 0 : STARTING_POLL_MS);
+      })
       .catch((error: unknown) => {
         const reason = apps.maskOf(name)(errorMessage(error));
-        this.#components.reporter.failures.set(name, `Cannot roll back its last change: ${reason}`);
-        this.#startAfter.delete(name);
+        this.#components.reporter.noteFailure(name, `Cannot roll back its last change: ${reason}`);
+        this.#retryAtMs.delete(name);
         logger.warn({ app: name, reason }, "Could not roll back an app");
       });
   }
@@ -175,7 +179,7 @@ export class Supervisor {
 
   /** The mode that a copy has to be put in now; undefined if nothing is to be done. */
   #dueMode({ app, containers, copy, installation, isGateOpen, mode }: CopyStatus): AppMode | undefined {
-    const { apps, clock, isInformed, nodes, registry, reporter } = this.#components;
+    const { apps, clock, hasSynced, nodes, registry, reporter } = this.#components;
     const record = registry.get(app);
     // Without a verified record, nobody has decided anything.
     if (record === undefined) return undefined;
@@ -183,20 +187,28 @@ export class Supervisor {
       const { current, fenced } = apps.get(app);
       return mode !== "fenced" || (current !== undefined && fenced === undefined) ? "fenced" : undefined;
     }
-    if (record.state === "stopped") return mode === "stopped" ? undefined : "stopped";
-    if (installation === null || !isInformed()) return undefined;
-    const mayStart = clock.monotonic() >= (this.#startAfter.get(app) ?? 0);
-    if (reporter.failures.has(app)) return mayStart ? "active" : undefined;
+    const mayRetry = clock.monotonic() >= (this.#retryAtMs.get(app) ?? 0);
+    // The helper stores the mode before it stops the containers, so they may still run after a failure.
+    if (record.state === "stopped")
+      return mode !== "stopped" || (reporter.hasFailed(app) && mayRetry) ? "stopped" : undefined;
+    if (installation === null || !hasSynced()) return undefined;
+    if (reporter.hasFailed(app)) return mayRetry ? "active" : undefined;
     if (mode !== "active" || !isGateOpen || containers.length === 0) return "active";
-    return mayStart && !containers.some(({ state }) => state === "running") ? "active" : undefined;
+    return mayRetry && !containers.some(({ state }) => state === "running") ? "active" : undefined;
   }
 
   async #start(name: string): Promise<void> {
-    const { apps, names, tasks } = this.#components;
+    const { apps, names, root, tasks } = this.#components;
     if (apps.get(name).fenced !== undefined) await apps.update(name, { fenced: undefined });
-    // An app without its name is better than none. The next pass reports the failure.
+    // The app starts even if the proxy fails. The next pass reports the failure.
     await names.update().catch(() => undefined);
     await tasks.run({ kind: "up", app: name, waitSeconds: 0 });
+    // Every service may have zero replicas. Counting that as a success would repeat the start without a pause.
+    if ((await root.listAppCopies()).find(({ app }) => app === name)?.containers.length === 0)
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        "Compose created no containers. Check the services' replicas",
+      );
     this.noteStarted(name);
   }
 
@@ -205,7 +217,7 @@ export class Supervisor {
     const isDeleted = registry.get(app)?.state === "deleted";
     await root.setAppMode({ app, copy, mode: "fenced" });
     await tasks.cancelBackups(app);
-    // That frees its images. A moved app may still be handed back.
+    // Removal frees a deleted app's images. A moved app keeps them, because it may be handed back.
     if (isDeleted) await tasks.run({ kind: "remove", app, deleteData: false });
     if (apps.get(app).current === undefined) return;
     await apps.update(app, { fenced: { copy, at: new Date(now()).toISOString(), isDeleted } });

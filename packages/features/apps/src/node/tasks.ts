@@ -17,19 +17,23 @@ export class Tasks {
     this.#components = components;
   }
 
-  /** Ends all waiting. The tasks go on. */
+  /** Stops waiting for the tasks, which keep running. */
   stop(): void {
     this.#stopped.abort();
   }
 
   /**
    * @param options.signal cancels the task
+   * @param options.id the task's id; by default a new one
    * @throws MeshError whose message may contain the app's secrets
    */
-  async run<Task extends AppTask>(task: Task, options: TaskOptions = {}): Promise<TaskResult<Task["kind"]>> {
+  async run<Task extends AppTask>(
+    task: Task,
+    options: TaskOptions & { readonly id?: string } = {},
+  ): Promise<TaskResult<Task["kind"]>> {
     const signal = AbortSignal.any([this.#stopped.signal, ...(options.signal ? [options.signal] : [])]);
     signal.throwIfAborted();
-    const id = this.#components.newId();
+    const { id = this.#components.newId() } = options;
     this.#running.set(id, { kind: task.kind, app: "app" in task ? task.app : undefined });
     try {
       return await performTask(this.#components, id, task, { ...options, signal });
@@ -53,6 +57,12 @@ export class Tasks {
       this.cancelledBackups.add(app);
       await this.#cancel(id);
     }
+  }
+
+  /** Cancels a task that an earlier run of the peer started, if it is still running. Never rejects. */
+  async cancelOrphan(id: string): Promise<void> {
+    const task = await this.#components.root.readAppTask(id).catch(() => undefined);
+    if (task?.state === "running") await this.#cancel(id);
   }
 
   async #cancel(id: string): Promise<void> {

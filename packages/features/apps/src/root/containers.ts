@@ -31,10 +31,7 @@ async function stopContainers(access: RootAccess, containers: readonly Container
 }
 
 /** Stops and removes containers, and keeps their volumes. */
-export async function removeContainers(
-  access: RootAccess,
-  containers: readonly ContainerStatus[],
-): Promise<void> {
+async function removeContainers(access: RootAccess, containers: readonly ContainerStatus[]): Promise<void> {
   await stopContainers(access, containers);
   await dockerOn(access, ["container", "rm", "--force"], idsOf(containers));
 }

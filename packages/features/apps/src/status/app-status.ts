@@ -12,7 +12,7 @@ import { type AppRecord, type InstanceReport, instanceReportsCollection } from "
 
 type Instance = AppView["instances"][number];
 
-/** Of a request's time. */
+/** The share of a request's timeout that measuring may use. */
 const MEASURING_SHARE = 0.7;
 const UNMEASURED = { restarts: null, cpuPercent: null, memoryBytes: null };
 
@@ -124,7 +124,7 @@ export class AppStatus {
     }
     const { backupProblem, problem, revision, state } = report;
     const isBehind = revision !== record.revision.number && !isChanging;
-    const behind = `${nodes.nameOf(node)} runs revision ${revision}. Deploy the app again to settle that`;
+    const behind = `${nodes.nameOf(node)} runs revision ${revision}. Deploy the app again to fix that`;
     const backup = backupProblem && `The last backup failed: ${backupProblem}`.slice(0, 1_024);
     return { node, state, problem: problem ?? backup ?? (isBehind ? behind : null), services };
   }

@@ -223,7 +223,10 @@ export class AppMachine {
           image,
           imageId,
         },
-        ...{ dependencies: [], isOutOfMemory: false, restartsOnFailure: true, restarts: 0 },
+        dependencies: [],
+        isOutOfMemory: false,
+        restartsOnFailure: true,
+        restarts: 0,
         startedAt: `start ${this.starts}`,
         ports: [
           ...ports.map((port) => ({

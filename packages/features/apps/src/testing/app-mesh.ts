@@ -3,14 +3,14 @@ import "@pi-controller/trust/x509";
 import "../node/app-node.ts";
 import "../node/keeper-service.ts";
 import "../requests.ts";
-import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { FeatureContext } from "@pi-controller/feature";
 import { type CallOptions, type NodeOptions, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
 import type { Operations, OperationView } from "@pi-controller/operations";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type AppFile, type AppView, backUpApp, deployApp, getApp } from "../contract/index.ts";
-import { appsFeature } from "../feature.ts";
+import { type AppsFeature, appsFeature } from "../feature.ts";
 import { appFile } from "../files/index.ts";
 import { manifest } from "../manifest.ts";
 import { type AppRecord, appsCollection } from "../records.ts";
@@ -44,7 +44,7 @@ export function idOf(name: string): NodeId {
 type OperationProcedure<Input extends z.ZodObject> = ProcedureDefinition<Input, typeof deployApp.output>;
 
 /** Methods take a node's name, and are about the app `wiki`. */
-export class AppMesh extends TestMesh<typeof manifest, { readonly apps: Feature }> {
+export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeature }> {
   readonly world = new AppWorld(this.clock);
   readonly ports = new TestPorts();
   readonly #machines = new Map<string, AppMachine>();
@@ -204,7 +204,7 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: Feature 
     super.partition(...groups);
   }
 
-  #create(context: FeatureContext<typeof manifest>, { network, node, signal }: PeerParts): Feature {
+  #create(context: FeatureContext<typeof manifest>, { network, node, signal }: PeerParts): AppsFeature {
     const root = machineClient(this.machine(node.name), signal);
     const request = network.request.bind(network);
     network.request = async (peer, method, ...rest) => {

@@ -14,6 +14,8 @@ export class TestPorts {
   readonly targets = new Map<string, NodeId>();
   /** The digests of uploaded images, by tag and by `REPOSITORY@DIGEST`. */
   readonly uploads = new Map<string, string>();
+  /** By host name, the deployment that has it. */
+  readonly clusterHosts = new Map<string, string>();
   /** The files of each target and of each node's own folder. */
   readonly #storages = new Map<string, Map<string, Uint8Array>>();
 
@@ -37,14 +39,14 @@ export class TestPorts {
       images: {
         find: async (reference) => {
           const digest = this.uploads.get(reference);
-          return digest === undefined ? undefined : { digest, platforms: ["linux/arm64"] };
+          return digest === undefined ? undefined : { digest, platforms: ["linux/arm64"], exposedPorts: [] };
         },
         fetch: async (digest) => ({ path: digest, sha256: "0".repeat(64) }),
       },
       backups: this.#backupsOf(node),
       clusters: {
         listApps: async () => [],
-        hosts: async () => new Map(),
+        hosts: async () => this.clusterHosts,
         backupGrantFor: async () => undefined,
         reserved: () => ({ tcpPorts: [], networks: [] }),
       },

@@ -139,6 +139,18 @@ describe("a terminal in an app's container", () => {
     expect(mesh.events).toMatchObject([{ type: "jobs.terminal.opened", data: container }]);
   });
 
+  it("is refused by its node for a user who may open terminals, but not enter the app", async () => {
+    const { mesh, open, runner, target } = await startMesh();
+    mesh.users.setRights("ada", ({ resource }) => resource !== "app-contents");
+    const { openInContainer } = mesh.peer("entry").features.terminals;
+    const request = { node: target.id, password: PASSWORD, ...container, ...SIZE };
+    await expect(mesh.run(openInContainer(request, mesh.caller({ at: "entry" })))).rejects.toMatchObject({
+      code: "PERMISSION_DENIED",
+    });
+    await open();
+    expect(runner.running).toMatchObject([{ program: { kind: "command" } }]);
+  });
+
   it("has a ticket that is valid for neither the node itself nor another app", async () => {
     const { clock, mesh, runner, target } = await startMesh();
     const id = mesh.peer("entry").contextOf(manifest).newId();

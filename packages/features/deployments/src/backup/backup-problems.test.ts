@@ -26,11 +26,11 @@ function start(dataSets = [dataSet("volumes"), dataSet("objects")]) {
   });
   return {
     failures,
-    backUp(...names: string[]) {
+    backUp: (...names: string[]) => {
       for (const name of names)
         backups.set(name, [{ at: new Date(clock.now()).toISOString() } as StoredBackup]);
     },
-    async after(hours: number) {
+    after: async (hours: number) => {
       await clock.advance(hours * HOUR_MS);
       return problems.list(dataSets).map(({ backup }) => backup);
     },

@@ -16,6 +16,7 @@ export const slowTests: readonly string[] = [
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",
   "packages/features/apps/src/move/faults.test.ts",
   "packages/features/apps/src/node/supervisor.test.ts",
+  "packages/features/apps/src/root/kept.test.ts",
   "test/integration/app-data.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/cli.test.ts",

@@ -32,6 +32,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     why: "Operators may report a sensor's values. The released API says that this list gains names, and it has lost none.",
   },
   {
+    at: /\.extraRules\[\d\]\.resources: was \["alerts",(.*\]), is \["alerts","apps",\1$/,
+    why: "Every built-in role may see Compose apps. The released API says that this list gains names, and it has lost none.",
+  },
+  {
     at: /^POST \/api\/v1\/clusters: body\.network\.(pod|service)Cidr: default:/,
     why: "The defaults are the same, unless a node already uses that range. Such a cluster had a broken network.",
   },

@@ -13,6 +13,13 @@ const LATER_SECONDS = { found: 700 * 86_400, recent: 3_600, restored: 700 * 86_4
 /** Otherwise the old records would be pruned at some moment during the test. */
 const KEEP_RECORDS = ["--events-keep-days", "3650", "--audit-keep-days", "3650"];
 
+/** A bundle distrusts a clock that shows a time before it was built. The source has a fixed, earlier build date. */
+const FROM_SOURCE = [
+  process.execPath,
+  "--disable-warning=ExperimentalWarning",
+  join(import.meta.dirname, "../../peer/src/main.ts"),
+];
+
 export interface StoredData extends RecordedData, Pick<PeerChoices, "program"> {
   readonly commit: string;
 }
@@ -72,8 +79,9 @@ async function startForRestore(cleanup: Cleanup, stored: StoredData): Promise<Pl
 
 /** The peer's clock shows the same time after the recording, whatever today's date is. */
 function later(cleanup: Cleanup, { at, program }: StoredData, occasion: Occasion): PeerChoices {
-  const env = clockAt(cleanup, Date.parse(at) + LATER_SECONDS[occasion] * 1_000);
-  return { env, ...(program && { program }) };
+  const timeMs = Date.parse(at) + LATER_SECONDS[occasion] * 1_000;
+  const chosen = program ?? (timeMs < Date.now() ? FROM_SOURCE : undefined);
+  return { env: clockAt(cleanup, timeMs), ...(chosen && { program: chosen }) };
 }
 
 /** @returns the environment of a process whose clock now shows the given time */

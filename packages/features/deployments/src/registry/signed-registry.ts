@@ -92,8 +92,11 @@ export function createSignedRegistry(
     kind: "deployment-backup-policy",
     keyOf: ({ name }) => name,
     describe: ({ name }) => `Backup settings of the deployment ${name}`,
-    isObsolete: async ({ name }) =>
-      !(await revisions.read()).inEffect.some((revision) => revision.name === name),
+    async isObsolete({ name }) {
+      // The deployment's own signature may have lapsed too, and then both need renewing.
+      const { ignored, inEffect } = await revisions.read();
+      return ![...inEffect, ...ignored].some((revision) => revision.name === name);
+    },
   });
   return { packages, revisions, deletions, backupPolicies };
 }

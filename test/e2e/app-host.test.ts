@@ -190,7 +190,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
       expect(await lookUp("note:1")).toMatchObject([{ digest: image?.pinned?.slice("note@".length) }]);
     });
 
-    it("tells that an image is for another architecture", async () => {
+    it("reports that an image is for another architecture", async () => {
       await pushNoteIndex(machine, "foreign", "s390x");
       const foreign = { platforms: ["linux/s390x"] };
       const images = [`${NOTE}:foreign`];
@@ -201,7 +201,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
       expect(await perform({ kind: "pull", images, platforms })).toMatchObject([{ platform: "linux/s390x" }]);
     });
 
-    it("tells that an image is missing", async () => {
+    it("reports a missing image", async () => {
       const missing = { state: "missing" };
       expect(await lookUp(`${NOTE}:2`, `${PUBLIC_REGISTRY}/other`)).toMatchObject([missing, missing]);
       await expect(pull(`${NOTE}:2`)).rejects.toThrow(/^Cannot pull .*not found/);
@@ -226,7 +226,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
       await root().cancelAppTask(id);
     });
 
-    it("tells that a registry is down", async () => {
+    it("reports a registry that is down", async () => {
       await shell("systemctl kill --signal=KILL registry-public");
       expect(await lookUp(`${NOTE}:1`)).toMatchObject([{ state: "unreachable" }]);
       await expect(pull(`${NOTE}:1`)).rejects.toThrow("connection refused");
@@ -245,7 +245,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
     });
   });
 
-  it("resolves files as if they were in the project's folder, and stores none of them", async () => {
+  it("resolves relative paths against the app's folder, without writing to that folder", async () => {
     const { config, messages } = await root().resolveApp(await stage("wiki", { "compose.yaml": WIKI }));
     expect(config, messages).toContain(`"source": "${PROJECT}"`);
     expect(messages).toContain("GREETING");
@@ -372,7 +372,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
     expect(await root().readAppTask(id)).toMatchObject({ state: "failed", code: "ABORTED" });
   });
 
-  it("refuses the name of a Compose project that is no app", async () => {
+  it("refuses the name of a Compose project that it did not create", async () => {
     await shell("docker create --name theirs --label com.docker.compose.project=taken box:1 true");
     await expect(deploy("taken", { "compose.yaml": single("command: 'true'") })).rejects.toThrow("theirs");
   });

@@ -287,7 +287,7 @@ describe.skipIf(needs.some(skipWithout))("a Compose app on three machines", () =
     expect(await view()).toMatchObject({ revision: 1 });
   });
 
-  it("is updated, and returns to its former files and data with undo", async () => {
+  it("gets its earlier files and data back when an update is undone", async () => {
     await writeApp("Better notes");
     await up();
     await expectServedBy(b);

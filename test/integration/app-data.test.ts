@@ -149,7 +149,7 @@ function startNode(keeper: Keeper, data: FolderData): AppBackups {
 }
 
 describe.skipIf(skipWithout(capabilities.restic))("an app's backup", { timeout: 300_000 }, () => {
-  it("has the data as it was when the app stopped, and opens with the emergency kit alone", async () => {
+  it("contains the stopped app's data, and can be opened with only the emergency kit", async () => {
     const { folder, keeper, reports, repository, world } = await startKeeper();
     const data = folderData({ "volumes/db/rows": "first" });
     const large = randomBytes(5e6);

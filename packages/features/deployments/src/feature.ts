@@ -133,7 +133,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
   };
 }
 
-/** What a plan asks other nodes. */
+/** The procedures through which a planner reads other nodes' uptime and clusters. */
 function planningProcedures(context: DeploymentsContext, ports: DeploymentsPorts): Implementation[] {
   return [
     implement(reportUptime, async () => {

@@ -21,7 +21,7 @@ it.each([
   );
 });
 
-it("does not wait for a last backup that lies in the future", () => {
+it("ignores a last backup that is dated in the future", () => {
   expect(nextBackupMs({ backedUpMs: 900 * HOUR_MS, everyHours: 24, nowMs: 5, timeZone: "UTC" })).toBe(5);
 });
 

@@ -115,7 +115,7 @@ describe("pictl apps up", () => {
     expect(stdout()).toBe("https://wiki.local\n");
   });
 
-  it("keeps an existing app's placement, and asks for no password that is not needed", async () => {
+  it("leaves an existing app on its node, and asks for no password if its name is certified", async () => {
     const terminal = { ask: vi.fn(agrees.ask), askSecret: vi.fn(agrees.askSecret) };
     const { folder, inputOf, run } = setUp({ terminal, exists: true, plan: { needsPassword: false } });
     await run("up", folder);

@@ -95,7 +95,7 @@ describe("scheduled backups of data in a cluster", () => {
     ]);
   });
 
-  it("move to another keeper while theirs is down, and stay there", async () => {
+  it("switch to another keeper when the usual one is down, and do not switch back", async () => {
     const { clock, down, made } = startNode();
     await clock.advance(HOUR_MS);
     down.add(FIRST);
@@ -129,7 +129,7 @@ describe("scheduled backups of data in a cluster", () => {
     expect(made).toHaveLength(1);
   });
 
-  it("are neither delayed nor attracted by a node that claims to keep them", async () => {
+  it("ignore a node that falsely reports that it keeps them", async () => {
     const { clock, list, made } = startNode();
     list(SECOND, NOON_MS);
     await clock.advance(15 * MINUTE_MS);

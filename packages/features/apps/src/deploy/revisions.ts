@@ -22,7 +22,7 @@ export interface RunningRevision {
  * Asks an app's nodes for the files that they have. A stolen node could send others, so only signed ones count. A node has an
  * earlier revision than the record names if it missed an update, or restored an older backup.
  *
- * @returns undefined if none of the nodes that are alive has any
+ * @returns undefined if no live node has signed files of the app
  */
 export async function findRevision(
   { calls, nodes, registry }: Components,

@@ -90,7 +90,7 @@ describe("deploying an app again", () => {
     expect(mesh.record()).toMatchObject({ revision: { number: 1 }, backup: { keeper: idOf("c") } });
   });
 
-  it("takes over the files in keepFiles", async () => {
+  it("reuses the files named in keepFiles", async () => {
     const mesh = await AppMesh.withWiki();
     await mesh.up({ files: wikiFiles("2").slice(0, 1), keepFiles: [".env"] }, { at: "b" });
     expect(mesh.imageOn("a")).toBe("wiki:2");
@@ -137,7 +137,7 @@ describe("certifying an app's name", () => {
     expect([chainLength(mesh), mesh.machine("a").starts]).toEqual([2, 1]);
   });
 
-  it("lasts through an update without a password", async () => {
+  it("is not needed again after an update", async () => {
     const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });
     await mesh.up({ files: wikiFiles("2") });
     expect(chainLength(mesh)).toBe(2);

@@ -34,7 +34,7 @@ it("moves an app with its data, name, certificate and backups", async () => {
   expect(mesh.problems).toEqual([]);
 });
 
-it("moves the image that wrote the data, and not the newest of its tag", async () => {
+it("runs the same image on the new node, even if its tag has a newer one", async () => {
   const mesh = await AppMesh.withWiki();
   mesh.world.push("wiki:1");
   await mesh.succeed(moveApp, TO_B);

@@ -177,7 +177,7 @@ describe("scheduled backups", () => {
     expect(Date.parse(move.endedAt ?? "") - Date.parse(move.createdAt)).toBeLessThan(MINUTE_MS);
   });
 
-  it("give way to a move", async () => {
+  it("are cancelled when the app is moved", async () => {
     const mesh = await AppMesh.withWiki();
     mesh.machine("a").durations.set("backup", HOUR_MS);
     await mesh.until(() => mesh.machine("a").calls.includes("backup"), 10_000);
@@ -207,7 +207,7 @@ describe("an idle node", () => {
     },
   );
 
-  it("in a mesh without apps calls no root action, and creates no file", async () => {
+  it("calls no root action and creates no file if the mesh has no apps", async () => {
     const mesh = await AppMesh.of(["a"]);
     await mesh.call(listApps, {});
     const { timersSet } = mesh.clock;

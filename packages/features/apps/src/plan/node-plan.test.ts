@@ -325,7 +325,7 @@ describe("root grants", () => {
     expect(planOf(webWith(fields)).services[0]?.rootGrants).toEqual(grants);
   });
 
-  it("sees through a named volume that is a bind mount", () => {
+  it("checks the host path behind a named volume that is a bind mount", () => {
     const compose = webWith(
       "volumes: [data:/d]",
       "volumes: { data: { driver_opts: { type: none, o: bind, device: /etc } } }",

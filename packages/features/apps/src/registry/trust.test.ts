@@ -21,7 +21,7 @@ function recordIn(mesh: AppMesh): AppRecord {
 }
 
 describe("rights", () => {
-  it("to update apps let a user stop, start, restart and back up an app", async () => {
+  it("allow a user with `update` to stop, start, restart and back up an app", async () => {
     const mesh = await AppMesh.withWiki();
     mesh.users.setRights("carl", ({ resource, verb }) => resource === "apps" && verb === "update");
     const options = { user: "carl", at: "b" };

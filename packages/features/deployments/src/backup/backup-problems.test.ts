@@ -51,7 +51,7 @@ describe("a deployment's backup", () => {
     expect(await after(0)).toEqual([null]);
   });
 
-  it("gets six hours for the first one", async () => {
+  it("is not overdue in a new deployment's first six hours", async () => {
     const { after } = start();
     expect([await after(0), await after(5)]).toEqual([[undefined], [undefined]]);
     expect(await after(1)).toEqual([{ hasFailed: false, reason: "The volumes have no backup yet." }]);

@@ -96,7 +96,7 @@ export class BackupService implements Service {
     return times?.toSorted()[0] || null;
   }
 
-  /** Only a cluster's leader has any, so that it also reports data whose node is down or has an earlier release. */
+  /** Empty except on a cluster's leader, which also reports for nodes that are down or run an earlier release. */
   problems(): BackupProblem[] {
     const { findCluster, nodes, ownNode } = this.#components;
     const own = ownNode.get()?.cluster;

@@ -52,7 +52,7 @@ describe("backup settings in a backup of the mesh", () => {
     ]);
   });
 
-  it("leave the keeper to their target", async () => {
+  it("omit the keeper if they name a backup target", async () => {
     expect((await restore(partWith({ ...policy, target: "nas" }))).inputs).toEqual([
       { id: "kuma", enabled: true, target: "nas", everyHours: 24, keep: 90 },
     ]);

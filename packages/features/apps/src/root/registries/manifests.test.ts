@@ -30,7 +30,7 @@ describe("reading manifests", () => {
     expect(await findDigest(client, "1", signal)).toBe(digestOf('{"schemaVersion":2}'));
   });
 
-  it("does not take a rate limit for a missing image", async () => {
+  it("does not mistake a rate limit for a missing image", async () => {
     const client = await clientOf((_, response) => response.writeHead(429).end());
     await expect(findDigest(client, "1", signal)).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });

@@ -70,10 +70,20 @@ async function startNodeRed(node: string, program: string): Promise<Started> {
   return { child, servingMs: performance.now() - startedMs };
 }
 
-/** Proportional set size in MB (`smaps_rollup`, proc(5)). */
-function pssMb(child: ChildProcess): number {
+/** In MB, from `smaps_rollup` (proc(5)). */
+interface Memory {
+  /** Proportional set size, which includes the other two. */
+  readonly pssMb: number;
+  /** The program's own memory, such as its heaps. Only swap can take it away. */
+  readonly anonMb: number;
+  /** Pages of files, mostly of Node's program. The kernel can drop them and read them again. */
+  readonly fileMb: number;
+}
+
+function memoryOf(child: ChildProcess): Memory {
   const rollup = readFileSync(`/proc/${child.pid}/smaps_rollup`, "utf8");
-  return Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1]) / 1024;
+  const mb = (field: string) => Number(new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(rollup)?.[1]) / 1024;
+  return { pssMb: mb("Pss"), anonMb: mb("Pss_Anon"), fileMb: mb("Pss_File") };
 }
 
 /** User plus system CPU time of all threads since the process started (proc(5)). */
@@ -84,23 +94,24 @@ function cpuMs(child: ChildProcess): number {
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }
 
-interface Idle {
-  /** Median, in MB. */
-  readonly pssMb: number;
+/** The memory is the median of the last readings. */
+interface Idle extends Memory {
   readonly cpuSeconds: number;
 }
 
 /** Watches programs that do nothing, all over the same time. */
 async function watchIdle(programs: readonly ChildProcess[], seconds: number): Promise<Idle[]> {
   const before = programs.map(cpuMs);
-  const memory = programs.map((): number[] => []);
+  const memory = programs.map((): Memory[] => []);
   await wait(Math.max(seconds * 1000 - SAMPLES * SAMPLE_INTERVAL_MS, 0));
   for (let sample = 0; sample < SAMPLES; sample++) {
     await wait(SAMPLE_INTERVAL_MS);
-    for (const [index, program] of programs.entries()) memory[index]?.push(pssMb(program));
+    for (const [index, program] of programs.entries()) memory[index]?.push(memoryOf(program));
   }
   return programs.map((program, index) => ({
-    pssMb: median(memory[index] ?? []),
+    pssMb: medianOf(memory[index] ?? [], "pssMb"),
+    anonMb: medianOf(memory[index] ?? [], "anonMb"),
+    fileMb: medianOf(memory[index] ?? [], "fileMb"),
     cpuSeconds: (cpuMs(program) - (before[index] ?? 0)) / 1000,
   }));
 }
@@ -141,8 +152,8 @@ async function spawnTimes(
   return { ours, theirs };
 }
 
-function medianOf(times: readonly StartTimes[], key: keyof StartTimes): number {
-  return median(times.map((each) => each[key]));
+function medianOf<Key extends string>(readings: readonly Record<Key, number>[], key: Key): number {
+  return median(readings.map((each) => each[key]));
 }
 
 /** From the spawn of the first of three members, all at once as after a power cut, until all see each other. */
@@ -157,8 +168,9 @@ async function timeToMesh(node: string): Promise<number> {
   return elapsedMs;
 }
 
-function describe({ pssMb, cpuSeconds }: Idle): string {
-  return `${pssMb.toFixed(1)} MB PSS, ${cpuSeconds.toFixed(2)} s of CPU in ${idleSeconds} s`;
+function describe({ anonMb, cpuSeconds, fileMb, pssMb }: Idle): string {
+  const parts = `${anonMb.toFixed(1)} anonymous, ${fileMb.toFixed(1)} of files`;
+  return `${pssMb.toFixed(1)} MB PSS (${parts}), ${cpuSeconds.toFixed(2)} s of CPU in ${idleSeconds} s`;
 }
 
 try {
@@ -201,6 +213,10 @@ try {
     mesh3_ms: mesh3Ms.toFixed(0),
     pss_mb: ours.pssMb.toFixed(1),
     node_red_pss_mb: theirs.pssMb.toFixed(1),
+    anon_mb: ours.anonMb.toFixed(1),
+    node_red_anon_mb: theirs.anonMb.toFixed(1),
+    file_mb: ours.fileMb.toFixed(1),
+    node_red_file_mb: theirs.fileMb.toFixed(1),
     spawn_cpu_p50_ms: medianOf(spawned.ours, "cpuMs").toFixed(0),
     node_red_spawn_cpu_p50_ms: medianOf(spawned.theirs, "cpuMs").toFixed(0),
     idle_cpu_s: ours.cpuSeconds.toFixed(2),

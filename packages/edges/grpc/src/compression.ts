@@ -1,8 +1,8 @@
 // Compresses responses, which the server of grpc-js cannot do. compression.test.ts fails if an upgrade changes the private members
 // used here.
-import type { Http2Server, IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { gzip } from "node:zlib";
-import type { Server, ServerInterceptingCallInterface } from "@grpc/grpc-js";
+import type { ServerInterceptingCallInterface } from "@grpc/grpc-js";
 import { streamOf } from "./transport-guards.ts";
 
 /** A smaller message fits into one packet anyway. */
@@ -14,18 +14,10 @@ const PREFIX_BYTES = 5;
 
 const acceptingGzip = new WeakSet<ServerHttp2Stream>();
 
-/** Records which calls accept gzip, because grpc-js removes that header from the metadata. Call it before the server gets a port or injector. */
-export function noteAcceptedEncodings(server: Server): void {
-  const internals = server as unknown as { createHttp2Server: (credentials: unknown) => Http2Server };
-  const create = internals.createHttp2Server.bind(server);
-  internals.createHttp2Server = (credentials) =>
-    create(credentials).prependListener(
-      "stream",
-      (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-        const accepted = String(headers["grpc-accept-encoding"]).split(",");
-        if (accepted.some((encoding) => encoding.trim() === "gzip")) acceptingGzip.add(stream);
-      },
-    );
+/** Records whether a call accepts gzip, because grpc-js removes that header from the metadata. */
+export function noteAcceptedEncodings(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+  const accepted = String(headers["grpc-accept-encoding"]).split(",");
+  if (accepted.some((encoding) => encoding.trim() === "gzip")) acceptingGzip.add(stream);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { connect as connectHttp2 } from "node:http2";
+import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { connect as connectTls } from "node:tls";
 import { gzipSync } from "node:zlib";
 import { fromBinary, toJson } from "@bufbuild/protobuf";
@@ -63,10 +63,20 @@ async function handshake({ port }: Pick<TestEdge, "port">, ALPNProtocols: string
   return socket;
 }
 
-/** Sends the headers of a call, and holds back its message. */
-function stall({ port }: TestEdge, headers: Readonly<Record<string, string>>, method = "List") {
+function connectTo({ port }: Pick<TestEdge, "port">): ClientHttp2Session {
   const session = connectHttp2(`https://127.0.0.1:${port}`, { rejectUnauthorized: false });
   onTestFinished(() => session.destroy());
+  return session;
+}
+
+async function statusOfGet(session: ClientHttp2Session, path: string): Promise<unknown> {
+  const [headers] = await once(session.request({ ":path": path }).resume(), "response");
+  return headers[":status"];
+}
+
+/** Sends the headers of a call, and holds back its message. */
+function stall(edge: Pick<TestEdge, "port">, headers: Readonly<Record<string, string>>, method = "List") {
+  const session = connectTo(edge);
   const path = `/grpc.health.v1.Health/${method}`;
   const stream = session.request({
     ":method": "POST",
@@ -84,15 +94,23 @@ function stall({ port }: TestEdge, headers: Readonly<Record<string, string>>, me
 }
 
 describe("the shared port", () => {
-  it("prefers HTTP/1.1, and loads gRPC once for the first HTTP/2-only client", async () => {
+  it("loads gRPC once, for the first call, and not for other HTTP/2 requests", async () => {
     const edge = await startEdge();
-    expect((await handshake(edge, ["h2", "http/1.1"])).alpnProtocol).toBe("http/1.1");
+    expect(await statusOfGet(connectTo(edge), "/healthz")).toBe(200);
     expect(edge.state.loads).toBe(0);
     await Promise.all([edge.connect("ada").call(check, {}), edge.connect("ada").call(check, {})]);
     expect(edge.state.loads).toBe(1);
   });
 
-  it("offers no HTTP/2 on an unclaimed node", async () => {
+  it("serves calls and other requests on one connection, as a proxy sends them", async () => {
+    const { finish, session, stream } = stall(await startEdge(), { authorization: "Bearer token-ada" });
+    expect(await statusOfGet(session, "/healthz")).toBe(200);
+    finish();
+    const [trailers] = await once(stream.resume(), "trailers");
+    expect(trailers["grpc-status"]).toBe("0");
+  });
+
+  it("answers UNAVAILABLE on an unclaimed node", async () => {
     const certificate = await selfSigned();
     const tls = { secureContext: () => certificate, observe: () => () => {} };
     const api = createSetupApi(
@@ -102,7 +120,7 @@ describe("the shared port", () => {
     await api.start(new AbortController().signal);
     onTestFinished(() => api.stop());
     const port = Number(new URL(api.url()).port);
-    await expect(handshake({ port }, ["h2"])).rejects.toThrow("no application protocol");
+    expect(await stall({ port }, {}).code).toBe(status.UNAVAILABLE);
   });
 
   it("uses a renewed certificate for new connections, and keeps the old ones", async () => {

@@ -1,15 +1,14 @@
+import { constants, type Http2Server, type Http2Session, type ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import {
-  type ConnectionInjector,
   logVerbosity,
   type Metadata,
   Server,
-  ServerCredentials,
   ServerInterceptingCall,
   type ServerInterceptingCallInterface,
   setLogVerbosity,
 } from "@grpc/grpc-js";
-import type { Http2Edge } from "@pi-controller/http";
+import type { GrpcHandler, GrpcStream } from "@pi-controller/http";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Call } from "./call.ts";
@@ -18,26 +17,21 @@ import { compressResponses, noteAcceptedEncodings } from "./compression.ts";
 import { registerService } from "./handlers.ts";
 import { OpenStreams } from "./open-streams.ts";
 import { createServices } from "./services/index.ts";
-import { closeStream, limitDecompression } from "./transport-guards.ts";
+import { closeStream, http2ServerOf, limitDecompression, streamOf } from "./transport-guards.ts";
 
-/** Calls and streams on one connection. Clients queue further ones. */
-const MAX_CALLS_PER_CONNECTION = 64;
-/** A connection with this much unread data gets no new calls. */
-const MAX_CONNECTION_MEGABYTES = 8;
 /** A client that answers no ping is disconnected after twice this time, which frees its streams. */
 const PING_INTERVAL_MS = 30_000;
 
-type Ends = Partial<Record<"remoteAddress" | "remotePort" | "localAddress" | "localPort", unknown>>;
-
-/** Serves gRPC on connections that the HTTPS port has accepted and decrypted. */
-export class GrpcEdge implements Http2Edge {
+/** Serves the gRPC calls that arrive on the HTTPS port's HTTP/2 connections. */
+export class GrpcEdge implements GrpcHandler {
   readonly #components: GrpcComponents;
   readonly #streams: OpenStreams;
   readonly #server: Server;
-  readonly #injector: ConnectionInjector;
+  readonly #http2: Http2Server;
   readonly #unsubscribe: Unsubscribe;
-  /** Keyed by addresses and ports, because grpc-js does not expose the socket of a call. */
-  readonly #sockets = new Map<string, Socket>();
+  /** The sessions that grpc-js knows. */
+  readonly #sessions = new WeakSet<Http2Session>();
+  readonly #sockets = new WeakMap<ServerHttp2Stream, Socket>();
   /** Keyed by metadata, which is all that grpc-js passes from an interceptor to a handler. */
   readonly #calls = new WeakMap<Metadata, Call>();
   #isStopped = false;
@@ -52,8 +46,6 @@ export class GrpcEdge implements Http2Edge {
       interceptors: [({ path }, transport) => this.#intercept(path, transport)],
       "grpc.enable_channelz": 0,
       "grpc.max_receive_message_length": limits.maxBodyBytes,
-      "grpc.max_concurrent_streams": MAX_CALLS_PER_CONNECTION,
-      "grpc-node.max_session_memory": MAX_CONNECTION_MEGABYTES,
       "grpc.max_connection_idle_ms": limits.stalledTimeoutMs,
       "grpc.keepalive_time_ms": PING_INTERVAL_MS,
       "grpc.keepalive_timeout_ms": PING_INTERVAL_MS,
@@ -61,23 +53,23 @@ export class GrpcEdge implements Http2Edge {
     for (const service of createServices(components)) {
       registerService(this.#server, service, (metadata) => this.#callOf(metadata));
     }
-    noteAcceptedEncodings(this.#server);
-    // "Insecure" only means that grpc-js adds no TLS of its own.
-    this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#http2 = http2ServerOf(this.#server);
     this.#unsubscribe = components.onTrustChange(() => this.#streams.recheck());
   }
 
-  accept(socket: Socket): void {
-    if (this.#isStopped || socket.destroyed) {
-      socket.destroy();
-      return;
+  accept({ stream, headers, socket }: GrpcStream): void {
+    const { session } = stream;
+    // The client may have given up while this edge was being loaded.
+    if (session === undefined || stream.closed) stream.destroy();
+    else if (this.#isStopped) stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    else {
+      // From now on, grpc-js pings the client, and closes the connection when it is idle.
+      if (!this.#sessions.has(session)) this.#http2.emit("session", session);
+      this.#sessions.add(session);
+      this.#sockets.set(stream, socket);
+      noteAcceptedEncodings(stream, headers);
+      this.#http2.emit("stream", stream, headers);
     }
-    const key = keyOf(socket);
-    this.#sockets.set(key, socket);
-    socket.once("close", () => {
-      if (this.#sockets.get(key) === socket) this.#sockets.delete(key);
-    });
-    this.#injector.injectConnection(socket);
   }
 
   /** The HTTPS port closes the connections that outlast its `stopTimeoutMs`. */
@@ -95,9 +87,9 @@ export class GrpcEdge implements Http2Edge {
     limitDecompression(transport);
     compressResponses(transport, () => call?.hasSecret === true);
     const onReceiveMetadata = (metadata: Metadata, proceed: (metadata: Metadata) => void) => {
-      const socket = this.#sockets.get(keyOf(transport.getConnectionInfo()));
+      const socket = this.#sockets.get(streamOf(transport));
       // The connection has just closed.
-      if (socket === undefined) return;
+      if (socket === undefined || socket.destroyed) return;
       call = new Call(this.#components, this.#streams, { path, socket, metadata, transport });
       this.#calls.set(metadata, call);
       call.admit(() => {
@@ -120,8 +112,4 @@ export class GrpcEdge implements Http2Edge {
     if (call === undefined) throw new MeshError("INTERNAL", "The call was not admitted");
     return call;
   }
-}
-
-function keyOf({ remoteAddress, remotePort, localAddress, localPort }: Ends): string {
-  return [remoteAddress, remotePort, localAddress, localPort].join(" ");
 }

@@ -1,6 +1,6 @@
-// Limits that grpc-js lacks, and has no public hook for. edge.test.ts fails if an upgrade changes the private fields used here.
-import type { ServerHttp2Stream } from "node:http2";
-import type { ServerInterceptingCallInterface } from "@grpc/grpc-js";
+// What grpc-js has no public hook for. edge.test.ts fails if an upgrade changes the private fields used here.
+import type { Http2Server, ServerHttp2Stream } from "node:http2";
+import { type Server, ServerCredentials, type ServerInterceptingCallInterface } from "@grpc/grpc-js";
 
 /** The private parts of a call of @grpc/grpc-js 1.14.7. */
 interface Internals {
@@ -11,6 +11,18 @@ interface Internals {
 
 /** Only reflection takes more than one message, and its clients wait for each response. */
 const MAX_COMPRESSED_AT_ONCE = 8;
+
+/**
+ * Makes an HTTP/2 server that never listens, but passes the sessions and streams that are emitted on it to `server`. The public
+ * interface of grpc-js only takes whole connections.
+ */
+export function http2ServerOf(server: Server): Http2Server {
+  // "Insecure" only means that grpc-js adds no TLS of its own.
+  server.createConnectionInjector(ServerCredentials.createInsecure());
+  const [http2] = (server as unknown as { http2Servers: Map<Http2Server, unknown> }).http2Servers.keys();
+  if (http2 === undefined) throw new Error("grpc-js has made no HTTP/2 server");
+  return http2;
+}
 
 export function streamOf(transport: ServerInterceptingCallInterface): ServerHttp2Stream {
   return (transport as unknown as Internals).stream;

@@ -4,8 +4,8 @@ import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { auditRequests, requireAccess } from "./access/access-middleware.ts";
 import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
-import { Http2Handover, type LoadHttp2Edge } from "./http/http2-handover.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
+import type { LoadGrpc } from "./http2/grpc-handover.ts";
 import { type ApiOptions, settingsOf } from "./options.ts";
 import {
   EventCounter,
@@ -28,8 +28,8 @@ interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
   /** The features' Prometheus collectors, served at `/metrics`. */
   readonly metrics?: readonly MetricsCollector[];
-  /** Loads the gRPC edge when its first client connects. Without it, only HTTP/1.1 is offered. */
-  readonly loadGrpc?: LoadHttp2Edge | undefined;
+  /** Loads the gRPC edge for its first call. */
+  readonly loadGrpc?: LoadGrpc | undefined;
 }
 
 export interface Api extends Service {
@@ -83,8 +83,6 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     mcpRoute({ gateway, clock, logger, version }),
   ];
   const isStopping = (): boolean => edge.isStopping();
-  const load = components.loadGrpc;
-  const grpc = load && new Http2Handover({ load, requestFilter, clock, logger, random }, settings.limits);
   const edge = createEdge(
     {
       ...components,
@@ -103,7 +101,6 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
         isOAuthPath(path) ? noOAuth() : new MeshError("NOT_FOUND", `${path} not found`),
       isReserved: isOAuthPath,
       onUpgrade: handshakes({ requestFilter, gateway, node, streams, isStopping, random, logger }),
-      onHttp2: grpc && ((socket) => grpc.accept(socket)),
     },
     settings,
   );
@@ -120,7 +117,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     },
     async stop() {
       subscriptions.end();
-      await Promise.all([streams.stop(), grpc?.stop(), edge.stop()]);
+      await Promise.all([streams.stop(), edge.stop()]);
     },
     url: () => edge.url(),
     inventory: () => inventoryOf(routes, sources, components.peerProtocols?.() ?? []),

@@ -12,6 +12,7 @@ import * as z from "zod";
 import { bearerOf } from "./testing/memory-security.ts";
 import { rawSocket } from "./testing/raw-http.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
+import { answerOf, http2Session, overTls } from "./testing/tls-clients.ts";
 
 const CHUNK = Buffer.alloc(1024 * 1024, "abc");
 const downloadThing = downloadProcedure({
@@ -101,6 +102,39 @@ describe("a download", () => {
     socket.destroy();
     await vi.waitUntil(() => signals[0]?.aborted);
     expect(given.mock.calls.length).toBeLessThan(100);
+  });
+});
+
+describe("a download over HTTP/2", () => {
+  async function download(options: Parameters<typeof giving>[0], method = "GET") {
+    const { downloads, ...source } = giving(options);
+    const { url } = await startApi({ ...overTls, downloads });
+    const headers = { ":method": method, ":path": "/api/v1/things/jar/file", ...asUser("ada") };
+    return { ...source, stream: http2Session(url).request(headers) };
+  }
+
+  it("is delivered in full", async () => {
+    const { stream } = await download({ chunks: 3 });
+    expect((await answerOf(stream)).text.length).toBe(3 * CHUNK.byteLength);
+  });
+
+  it("returns only its size for HEAD", async () => {
+    const { signals, stream } = await download({ chunks: 10 }, "HEAD");
+    expect((await answerOf(stream)).headers["content-length"]).toBe(String(10 * CHUNK.byteLength));
+    await vi.waitUntil(() => signals[0]?.aborted);
+  });
+
+  it("applies backpressure, and stops when the client cancels it", async () => {
+    const { given, signals, stream } = await download({ chunks: 200 });
+    await once(stream, "response");
+    stream.destroy();
+    await vi.waitUntil(() => signals[0]?.aborted);
+    expect(given.mock.calls.length).toBeLessThan(100);
+  });
+
+  it("fails at the client if its source fails partway", async () => {
+    const { stream } = await download({ failsAt: 9 });
+    await expect(answerOf(stream)).rejects.toThrow("NGHTTP2_INTERNAL_ERROR");
   });
 });
 

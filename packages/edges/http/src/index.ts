@@ -1,7 +1,13 @@
 export type { PeerProtocol } from "./access/route-access.ts";
 export { accessText } from "./access/route-access.ts";
 export { type Api, createApi } from "./create-api.ts";
-export type { Http2Edge, InspectedRequest, LoadHttp2Edge, SharedPort } from "./http/http2-handover.ts";
+export type {
+  GrpcHandler,
+  GrpcStream,
+  InspectedRequest,
+  LoadGrpc,
+  SharedPort,
+} from "./http2/grpc-handover.ts";
 export { jsonSchemaOf } from "./openapi/schemas.ts";
 export { type ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";

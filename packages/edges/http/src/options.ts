@@ -10,7 +10,7 @@ export const defaultLimits = {
   /** Time allowed for a whole request to arrive. */
   requestTimeoutMs: 30_000,
   keepAliveTimeoutMs: 30_000,
-  /** Counts sockets of all kinds. */
+  /** Counts sockets of all kinds. Open HTTP/2 requests have the same limit, in total and per address. */
   maxConnections: 512,
   /** Per remote address, or per /64 for IPv6. This machine is exempt. */
   maxConnectionsPerAddress: 128,
@@ -33,6 +33,10 @@ export const defaultLimits = {
   maxRelaysInFlight: 256,
   /** Sustained rate of relayed requests per remote address. The burst is twice this. */
   relaysPerSecond: 2_000,
+  /** Sustained rate of requests for files of the UI and the manual, per remote address. They do not count against the API. */
+  filesPerSecond: 100,
+  /** Burst of those, enough for several browsers behind one address to load the whole UI. */
+  fileBurst: 1_000,
   /** Remote addresses whose rates are tracked. */
   maxRateLimitedAddresses: 1_024,
   /** WebSockets, over all paths. */
@@ -57,6 +61,7 @@ export const setupLimits: Partial<ApiLimits> = {
   maxRequestsInFlight: 16,
   requestsPerSecond: 20,
   requestBurst: 200,
+  filesPerSecond: 20,
   maxRateLimitedAddresses: 256,
 };
 

@@ -18,6 +18,16 @@ export async function readJsonBody(request: IncomingMessage, maxBytes: number): 
   return parseJson(await readBytes(request, maxBytes));
 }
 
+/** Like `readJsonBody`, but a missing body counts as `{}`. */
+export async function readOptionalJsonBody(request: IncomingMessage, maxBytes: number): Promise<unknown> {
+  if (hasNoBody(request)) return {};
+  const { "content-length": length, "content-type": contentType } = request.headers;
+  if (contentType !== undefined || length !== undefined) return readJsonBody(request, maxBytes);
+  // Some HTTP/2 clients end every POST with an empty frame.
+  if ((await readBytes(request, maxBytes)).length > 0) throw unsupportedMediaType("none");
+  return {};
+}
+
 /** A request has a body only if one of these headers announces it (RFC 9112 section 6.3). */
 export function hasNoBody({ headers }: IncomingMessage): boolean {
   return headers["transfer-encoding"] === undefined && Number(headers["content-length"] ?? 0) === 0;
@@ -33,10 +43,12 @@ function checkBodyHeaders({ headers }: IncomingMessage, maxBytes: number): void 
 /** Accounts for a chunk that is kept in memory. @returns the reason if there is no room for it */
 export type HoldBytes = (bytes: number) => MeshError | undefined;
 
-/** @throws HttpRejection 413; MeshError CANCELLED if the client disconnected; the refusal of `hold` */
+/** @throws HttpRejection 408, 413; MeshError CANCELLED if the client disconnected; the refusal of `hold` */
 export function readBytes(request: IncomingMessage, maxBytes: number, hold?: HoldBytes): Promise<Buffer> {
   // Not `for await`: leaving such a loop early destroys the socket, and the client would never see the 413.
   return new Promise((resolve, reject) => {
+    // A request that has been destroyed emits no more events.
+    if (request.destroyed) return reject(readFailure(request.errored));
     const chunks: Buffer[] = [];
     let bytes = 0;
     let refusal: MeshError | undefined;
@@ -51,8 +63,12 @@ export function readBytes(request: IncomingMessage, maxBytes: number, hold?: Hol
       }
     });
     request.on("end", () => resolve(Buffer.concat(chunks)));
-    request.on("error", (error) => reject(clientGone(error)));
+    request.on("error", (error) => reject(readFailure(error)));
   });
+}
+
+function readFailure(error: unknown): MeshError {
+  return error instanceof MeshError ? error : clientGone(error);
 }
 
 export function parseJson(bytes: Uint8Array): unknown {
@@ -78,6 +94,20 @@ export function parseJson(bytes: Uint8Array): unknown {
 
 /** Emitted on a request to exempt its body from the request timeout. */
 export const UPLOAD_BEGINS = "upload";
+
+/** Calls `onTimeout` if the body does not arrive in time, unless the request turns out to be an upload. */
+export function watchBody(
+  request: IncomingMessage,
+  { clock, requestTimeoutMs }: { readonly clock: Clock; readonly requestTimeoutMs: number },
+  onTimeout: () => void,
+): void {
+  if (hasNoBody(request)) return;
+  const timer = clock.setTimer(() => {
+    if (!request.complete) onTimeout();
+  }, requestTimeoutMs);
+  const cancel = () => timer.cancel();
+  request.once(UPLOAD_BEGINS, cancel).once("end", cancel).once("close", cancel);
+}
 
 interface UploadOptions {
   readonly clock: Pick<Clock, "monotonic">;
@@ -114,7 +144,7 @@ async function* contentOf(request: IncomingMessage, options: UploadOptions): Asy
       yield chunk;
     }
   } catch (error) {
-    throw error instanceof MeshError ? error : clientGone(error);
+    throw readFailure(error);
   }
   atEnd();
 }

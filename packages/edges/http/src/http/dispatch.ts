@@ -10,10 +10,18 @@ import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
 import { createRouter, parseTarget } from "../routes/router.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
-import { bodyTooLarge, hasNoBody, openUpload, readBytes, readJsonBody, UPLOAD_BEGINS } from "./body.ts";
+import {
+  bodyTooLarge,
+  hasNoBody,
+  openUpload,
+  readBytes,
+  readJsonBody,
+  readOptionalJsonBody,
+  UPLOAD_BEGINS,
+} from "./body.ts";
 import { arrivalOf } from "./connection-info.ts";
-import { isRead, stateOf } from "./middleware.ts";
-import { clientGone, hasGivenUp, methodNotAllowed } from "./problem.ts";
+import { isApiPath, isRead, stateOf } from "./middleware.ts";
+import { hasGivenUp, methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
 /** Matches a request to a route. An unknown path is reported later, after the access checks. */
@@ -62,7 +70,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
         async readBody() {
           const maxBytes = bodyLimitOf(ctx.req, route, caller) ?? maxBodyBytes;
           sendContinue(ctx);
-          const body = hasNoBody(ctx.req) && route.bodyOptional ? {} : await readJsonBody(ctx.req, maxBytes);
+          const body = await (route.bodyOptional ? readOptionalJsonBody : readJsonBody)(ctx.req, maxBytes);
           recheck(caller);
           isBodyRead = true;
           return body;
@@ -70,8 +78,6 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
         async readBytes(maxBytes, hold) {
           if (hasNoBody(ctx.req)) return new Uint8Array();
           if (Number(ctx.headers["content-length"] ?? 0) > maxBytes) throw bodyTooLarge(maxBytes);
-          // A request that has been destroyed emits no more events.
-          if (ctx.req.destroyed) throw clientGone();
           sendContinue(ctx);
           const body = await readBytes(ctx.req, maxBytes, hold);
           recheck(caller);
@@ -192,7 +198,7 @@ async function answerFromUi(
   { ui, unknownPath, isReserved }: Answering,
   path: string,
 ): Promise<void> {
-  if (path === "/api" || path.startsWith("/api/") || isReserved(path)) throw unknownPath(path);
+  if (isApiPath(path) || isReserved(path)) throw unknownPath(path);
   if (!isRead(ctx)) throw methodNotAllowed(ctx.method, path, ["GET", "HEAD"]);
   stateOf(ctx).route = "ui";
   const answer = await ui(path, ctx.get("accept-encoding"));

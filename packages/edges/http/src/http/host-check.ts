@@ -33,7 +33,7 @@ export function createHostCheck(
 }
 
 /** Strips the port from `name:8080` or `[::1]:8080`, and normalizes an IPv6 address. */
-function hostNameOf(hostHeader: string): string {
+export function hostNameOf(hostHeader: string): string {
   const name = hostHeader
     .toLowerCase()
     .replace(/:\d+$/, "")

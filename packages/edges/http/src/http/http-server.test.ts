@@ -134,13 +134,20 @@ describe("one port for TLS and HTTP", () => {
     expect(server.url()).toBe(`http://127.0.0.1:${port}`);
   });
 
-  it("accepts only TLS 1.3 with HTTP/1.1", async () => {
+  it("accepts only TLS 1.3", async () => {
     const { port } = await start({ tls: await newCertificates() });
-    const socket = await handshake(port, { ALPNProtocols: ["h2", "http/1.1"] });
-    expect([socket.getProtocol(), socket.alpnProtocol]).toEqual(["TLSv1.3", "http/1.1"]);
+    expect((await handshake(port)).getProtocol()).toBe("TLSv1.3");
     await expect(handshake(port, { maxVersion: "TLSv1.2" })).rejects.toThrow(/protocol version/);
-    await expect(handshake(port, { ALPNProtocols: ["h2"] })).rejects.toThrow(/no application protocol/);
     expect((await ask(`https://127.0.0.1:${port}/`)).status).toBe(200);
+  });
+
+  it.each([
+    [["http/1.1", "h2"], "h2"],
+    [["grpc-exp", "h2"], "h2"],
+    [["http/1.1"], "http/1.1"],
+  ])("answers an offer of %j with %s", async (ALPNProtocols, chosen) => {
+    const { port } = await start({ tls: await newCertificates() });
+    expect((await handshake(port, { ALPNProtocols })).alpnProtocol).toBe(chosen);
   });
 
   it("receives the whole body, however it is fragmented", async () => {

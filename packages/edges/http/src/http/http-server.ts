@@ -1,6 +1,9 @@
+import type { RequestListener } from "node:http";
 import type { AddressInfo, Server, Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
 import { isLoopback, senderOf, urlHost } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { Http2Server } from "../http2/http2-server.ts";
 import type { ApiSettings } from "../options.ts";
 import { endsOf, normalAddress, noteOpened, setUnixUser } from "./connection-info.ts";
 import { ConnectionLimiter } from "./connection-limiter.ts";
@@ -14,13 +17,15 @@ export type HttpServerOptions = Pick<
   "hosts" | "port" | "portOption" | "plainHttp" | "hsts" | "userSocket" | "limits"
 >;
 
-/** Accepts connections with and without TLS on one port, limits their number, and hands them to the request parser. */
+/** Accepts connections with and without TLS on one port, limits their number, and hands them to HTTP/1.1 or HTTP/2. */
 export class HttpServer {
   readonly #components: ServerComponents;
   readonly #options: HttpServerOptions;
   readonly #limiter: ConnectionLimiter;
   readonly #tls: TlsTerminator | undefined;
   readonly #parser: RequestParser;
+  /** Loaded with its first connection, because many peers never get one. */
+  #http2: Promise<Http2Server> | undefined;
   #listeners: readonly Server[] = [];
   #isStopping = false;
 
@@ -30,9 +35,7 @@ export class HttpServer {
     this.#options = options;
     this.#limiter = new ConnectionLimiter({ clock }, options.limits);
     const { handshakeTimeoutMs } = options.limits;
-    const offersHttp2 = components.onHttp2 !== undefined;
-    this.#tls =
-      tls && new TlsTerminator({ source: tls, ownCertificates, logger }, { handshakeTimeoutMs, offersHttp2 });
+    this.#tls = tls && new TlsTerminator({ source: tls, ownCertificates, logger }, { handshakeTimeoutMs });
     this.#parser = new RequestParser(components, options);
   }
 
@@ -60,7 +63,10 @@ export class HttpServer {
     this.#limiter.closePending();
     this.#parser.stop();
     const timer = clock.setTimer(() => this.#limiter.closeAll(), this.#options.limits.stopTimeoutMs);
-    await Promise.all(closed);
+    // `#acceptHttp2` has logged a failure to load.
+    const http2 = this.#http2?.catch(() => undefined);
+    this.#http2 = undefined;
+    await Promise.all([...closed, http2?.then((server) => server?.stop())]);
     timer.cancel();
     this.#tls?.stop();
   }
@@ -92,7 +98,7 @@ export class HttpServer {
   }
 
   #accept(socket: Socket): void {
-    const { clock, logger, onHttp2, requestFilter } = this.#components;
+    const { clock, logger, requestFilter } = this.#components;
     const openedMs = clock.monotonic();
     logErrors(logger, socket, "A connection failed");
     const { remoteAddress, loopback } = endsOf(socket);
@@ -102,17 +108,35 @@ export class HttpServer {
     }
     // Many users share a proxy's address, so the limits per address do not apply to it.
     const isShared = loopback || requestFilter.isProxy(remoteAddress);
-    if (!this.#limiter.add(socket, isShared ? undefined : senderOf(remoteAddress))) return;
-    const serve = (topLayer: Socket) => {
+    const client = isShared ? undefined : senderOf(remoteAddress);
+    if (!this.#limiter.add(socket, client)) return;
+    const serve = (topLayer: Socket | TLSSocket) => {
       this.#limiter.settle(socket);
       noteOpened(topLayer, openedMs);
-      if ("alpnProtocol" in topLayer && topLayer.alpnProtocol === "h2") onHttp2?.(topLayer);
+      if ("alpnProtocol" in topLayer && topLayer.alpnProtocol === "h2") this.#acceptHttp2(topLayer, client);
       else this.#parser.accept(topLayer);
     };
     onFirstByte(socket, (isTls) => {
       if (isTls && this.#tls !== undefined) this.#tls.accept(socket, serve);
       else serve(socket);
     });
+  }
+
+  #acceptHttp2(socket: TLSSocket, client: string | undefined): void {
+    const { logger } = this.#components;
+    logErrors(logger, socket, "An HTTP/2 connection failed");
+    // Node's HTTP/2 session would stay open after the client has closed its half.
+    socket.allowHalfOpen = false;
+    const onRequest: RequestListener = (request, response) => this.#parser.answer(request, response);
+    this.#http2 ??= import("../http2/http2-server.ts").then(
+      ({ Http2Server }) => new Http2Server({ ...this.#components, onRequest }, this.#options.limits),
+    );
+    this.#http2
+      .then((server) => server.accept(socket, client))
+      .catch((error: unknown) => {
+        logger.error({ error }, "Could not serve an HTTP/2 connection");
+        socket.destroy();
+      });
   }
 
   /** A failure is only logged: the API and the web UI work without this socket. */

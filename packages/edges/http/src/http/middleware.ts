@@ -8,7 +8,7 @@ import type { Route, RouteAnswer } from "../routes/route.ts";
 import { createRouter, type RequestTarget, type RouteMatch } from "../routes/router.ts";
 import { acceptsEncoding } from "../ui/ui-files.ts";
 import { correlationIdOf, loggedProblem } from "./problem.ts";
-import type { RequestFilter } from "./request-filter.ts";
+import type { RequestFilter, Traffic } from "./request-filter.ts";
 import { dataHeaders } from "./security-headers.ts";
 
 /** The state of a request that the middleware layers share. */
@@ -33,6 +33,10 @@ export function stateOf(ctx: Context): RequestState {
 
 export function isRead({ method }: { readonly method: string }): boolean {
   return method === "GET" || method === "HEAD";
+}
+
+export function isApiPath(path: string): boolean {
+  return path === "/api" || path.startsWith("/api/");
 }
 
 const METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH"];
@@ -83,12 +87,17 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
 
 export function filterRequests(requestFilter: RequestFilter): Middleware {
   return async (ctx, next) => {
-    const { match } = stateOf(ctx);
-    const traffic = match.kind === "route" && match.route.isRelay === true ? "relay" : "api";
+    const traffic = trafficOf(ctx);
     // Reads need no origin check: without CORS, other pages cannot see the response.
     requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx), traffic);
     await requestFilter.run(next, traffic);
   };
+}
+
+function trafficOf(ctx: Context): Traffic {
+  const { match, target } = stateOf(ctx);
+  if (match.kind === "route") return match.route.isRelay === true ? "relay" : "api";
+  return match.kind === "none" && isRead(ctx) && !isApiPath(target.path) ? "file" : "api";
 }
 
 /** How long a browser may cache a preflight response, in seconds. */

@@ -26,6 +26,12 @@ export const methodNotAllowed = (method: string, path: string, allowed: readonly
     allow: allowed.join(", "),
   });
 
+export const malformedRequest = () => new MeshError("INVALID_ARGUMENT", "Malformed HTTP request");
+
+export const headersTooLarge = () => new HttpRejection(431, "INVALID_ARGUMENT", "The headers are too large");
+
+export const requestTimedOut = () => new HttpRejection(408, "DEADLINE_EXCEEDED", "The request timed out");
+
 export const clientGone = (cause?: unknown) =>
   new MeshError("CANCELLED", "The client closed the connection", { cause });
 

@@ -20,7 +20,7 @@ type Options = Pick<
 const BUSY_RETRY_MS = 1_000;
 
 /** Each kind of traffic has its own limits on rate and concurrency. */
-type Traffic = "api" | "relay";
+export type Traffic = "api" | "relay" | "file";
 
 export type RequestFilter = ReturnType<typeof createRequestFilter>;
 
@@ -35,12 +35,24 @@ export function createRequestFilter({ clock, ownCertificates }: Components, opti
   const isOurHost = createHostCheck(options.hosts, hostNames, options.reservedHostNames);
   const isAllowed = clientFilter(options.allowedNetworks ?? []);
   const isProxy = proxyFilter(options.trustedProxies ?? []);
-  const { maxRelaysInFlight, maxRequestsInFlight, relaysPerSecond } = options.limits;
+  const {
+    fileBurst,
+    filesPerSecond,
+    maxConnections,
+    maxRelaysInFlight,
+    maxRequestsInFlight,
+    relaysPerSecond,
+  } = options.limits;
   const rates: Record<Traffic, RateLimiter> = {
     api: new RateLimiter({ perSecond: requestsPerSecond, burst, maxSenders }),
     relay: new RateLimiter({ perSecond: relaysPerSecond, burst: 2 * relaysPerSecond, maxSenders }),
+    file: new RateLimiter({ perSecond: filesPerSecond, burst: fileBurst, maxSenders }),
   };
-  const freeSlots: Record<Traffic, number> = { api: maxRequestsInFlight, relay: maxRelaysInFlight };
+  const freeSlots: Record<Traffic, number> = {
+    api: maxRequestsInFlight,
+    relay: maxRelaysInFlight,
+    file: maxConnections,
+  };
 
   /** Whether a client may connect, checked before a byte is read. @param address normalized */
   function allowsAddress(address: string): boolean {

@@ -9,11 +9,20 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { LoadGrpc } from "../http2/grpc-handover.ts";
 import type { ApiSettings } from "../options.ts";
-import { hasNoBody, UPLOAD_BEGINS } from "./body.ts";
+import { watchBody } from "./body.ts";
 import { applyProxyHeaders, connectionInfo } from "./connection-info.ts";
 import { decidePlain, type PlainDecision, secureLocation } from "./http-redirect.ts";
-import { answerOnSocket, correlationIdOf, HttpRejection, loggedProblem, problemOf } from "./problem.ts";
+import {
+  answerOnSocket,
+  correlationIdOf,
+  headersTooLarge,
+  loggedProblem,
+  malformedRequest,
+  problemOf,
+  requestTimedOut,
+} from "./problem.ts";
 import type { RequestFilter } from "./request-filter.ts";
 import { HSTS, plainHeaders } from "./security-headers.ts";
 import type { NamedCertificates, SecureContextSource } from "./tls.ts";
@@ -22,15 +31,15 @@ export interface ServerComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly random: Random;
-  readonly requestFilter: Pick<RequestFilter, "allowsAddress" | "admitTarget" | "isProxy">;
+  readonly requestFilter: Pick<RequestFilter, "allowsAddress" | "admitTarget" | "isProxy" | "run">;
   /** Without it, only plain HTTP is served, and only to this machine. */
   readonly tls?: SecureContextSource | undefined;
   readonly ownCertificates?: NamedCertificates | undefined;
   readonly onRequest: RequestListener;
   /** @throws MeshError to refuse the WebSocket */
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
-  /** Takes over a TLS connection that has negotiated HTTP/2. Without it, only HTTP/1.1 is offered. */
-  readonly onHttp2?: ((socket: Socket) => void) | undefined;
+  /** Loads the gRPC edge for its first call. An unclaimed node has none. */
+  readonly loadGrpc?: LoadGrpc | undefined;
 }
 
 type Options = Pick<ApiSettings, "plainHttp" | "hsts" | "limits">;
@@ -41,7 +50,7 @@ const TIMEOUT_CHECK_MS = 1_000;
 const REQUEST_TIMEOUT = "ERR_HTTP_REQUEST_TIMEOUT";
 
 /**
- * Parses HTTP on accepted connections. It refuses requests that are malformed, too slow or should have used TLS, and passes the
+ * Parses HTTP/1.1 on accepted connections. It refuses requests that are malformed, too slow or should have used TLS, and passes the
  * rest to `onRequest` or `onUpgrade`.
  */
 export class RequestParser {
@@ -71,26 +80,35 @@ export class RequestParser {
     else this.#server.emit("connection", socket);
   }
 
+  /** Serves a request that has been parsed, here or by the HTTP/2 server. */
+  answer(request: IncomingMessage, response: ServerResponse): void {
+    const decision = this.#decide(request);
+    if (decision !== "serve") return this.#answerPlain(request, response, decision);
+    const isStrict = this.#options.hsts && connectionInfo(request).secure;
+    if (isStrict) response.setHeader("strict-transport-security", HSTS);
+    this.#components.onRequest(request, response);
+  }
+
   #createServer(): Server {
     const { limits } = this.#options;
     const server = createServer(
       {
         maxHeaderSize: limits.maxHeaderBytes,
         headersTimeout: limits.headersTimeoutMs,
-        // Uploads may take longer than others: see `#watchBody`.
+        // Uploads may take longer than others: see `watchBody`.
         requestTimeout: 0,
         keepAliveTimeout: limits.keepAliveTimeoutMs,
         connectionsCheckingInterval: TIMEOUT_CHECK_MS,
         // Other upgrades, such as curl's h2c, are ignored, and the request is answered as HTTP/1.1.
         shouldUpgradeCallback: (request) => request.headers.upgrade?.toLowerCase() === "websocket",
       },
-      (request, response) => this.#answer(request, response),
+      (request, response) => this.#receive(request, response),
     );
     // `100 Continue` is sent later, after the client's rights have been checked.
     server.on("checkContinue", (request: IncomingMessage, response: ServerResponse) => {
       // If the body is refused, it never arrives, and the next request on this connection would be mistaken for it.
       response.shouldKeepAlive = false;
-      this.#answer(request, response);
+      this.#receive(request, response);
     });
     server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
     server.on("clientError", (error, socket) => this.#refuse(error, socket));
@@ -101,26 +119,13 @@ export class RequestParser {
     return server;
   }
 
-  /** Enforces the request timeout, unless the request turns out to be an upload. */
-  #watchBody(request: IncomingMessage): void {
+  #receive(request: IncomingMessage, response: ServerResponse): void {
     const { clock } = this.#components;
-    if (hasNoBody(request)) return;
-    const timer = clock.setTimer(() => {
-      if (request.complete) return;
-      this.#refuse({ message: "Request timeout", code: REQUEST_TIMEOUT }, request.socket);
-    }, this.#options.limits.requestTimeoutMs);
-    const cancel = () => timer.cancel();
-    request.once(UPLOAD_BEGINS, cancel).once("end", cancel).once("close", cancel);
-  }
-
-  #answer(request: IncomingMessage, response: ServerResponse): void {
-    const { onRequest } = this.#components;
-    this.#watchBody(request);
-    const decision = this.#decide(request);
-    if (decision !== "serve") return this.#answerPlain(request, response, decision);
-    const isStrict = this.#options.hsts && connectionInfo(request).secure;
-    if (isStrict) response.setHeader("strict-transport-security", HSTS);
-    onRequest(request, response);
+    const { requestTimeoutMs } = this.#options.limits;
+    watchBody(request, { clock, requestTimeoutMs }, () =>
+      this.#refuse({ message: "Request timeout", code: REQUEST_TIMEOUT }, request.socket),
+    );
+    this.answer(request, response);
   }
 
   /** Redirects or refuses a request without TLS, whatever its route. */
@@ -181,8 +186,6 @@ const plainRefused = () =>
   new MeshError("PERMISSION_DENIED", "This node requires HTTPS for other machines: use https://");
 
 function rejectionOf(code: string | undefined): MeshError {
-  if (code === "HPE_HEADER_OVERFLOW")
-    return new HttpRejection(431, "INVALID_ARGUMENT", "The headers are too large");
-  if (code === REQUEST_TIMEOUT) return new HttpRejection(408, "DEADLINE_EXCEEDED", "The request timed out");
-  return new MeshError("INVALID_ARGUMENT", "Malformed HTTP request");
+  if (code === "HPE_HEADER_OVERFLOW") return headersTooLarge();
+  return code === REQUEST_TIMEOUT ? requestTimedOut() : malformedRequest();
 }

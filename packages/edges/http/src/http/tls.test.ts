@@ -32,7 +32,6 @@ async function start(own = outside.issue([NAME])) {
       ownCertificates,
       onRequest: (request, response) => response.end(JSON.stringify(connectionInfo(request))),
       onUpgrade: () => {},
-      onHttp2: () => {},
     },
     settings,
   );

@@ -36,8 +36,6 @@ interface Components {
 
 interface Options {
   readonly handshakeTimeoutMs: number;
-  /** Accept clients that speak only HTTP/2, as gRPC clients do. */
-  readonly offersHttp2: boolean;
 }
 
 /**
@@ -150,8 +148,8 @@ export class TlsTerminator {
       cert,
       ...shared,
       ...this.#chooseByName((pair) => createSecureContext({ key: pair.key, cert: pair.cert, ...shared })),
-      // The server's order decides, so browsers, curl and proxies, which offer both, get HTTP/1.1.
-      ALPNProtocols: this.#options.offersHttp2 ? ["http/1.1", "h2"] : ["http/1.1"],
+      // The server's order decides. For a WebSocket, browsers offer only HTTP/1.1.
+      ALPNProtocols: ["h2", "http/1.1"],
       handshakeTimeout: this.#options.handshakeTimeoutMs,
       // With `ca`, browsers offer only certificates under the mesh's root, and do not prompt users who have none.
       requestCert: ca !== undefined,

@@ -143,9 +143,12 @@ export function fetchAs(name: UserName): typeof fetch {
 }
 
 /** Like `startApi`, for an unclaimed node. */
-export async function startSetupApi(options: Partial<ApiOptions> = {}): Promise<string> {
+export async function startSetupApi({
+  tls,
+  ...options
+}: Partial<ApiOptions> & Pick<Setting, "tls"> = {}): Promise<string> {
   const api = createSetupApi(
-    { setup: memorySetup(), clock: systemClock(), random: seededRandom(1), logger: silentLogger },
+    { setup: memorySetup(), tls, clock: systemClock(), random: seededRandom(1), logger: silentLogger },
     { host: "127.0.0.1", port: 0, version: "0.1.0", ...options },
   );
   await api.start(new AbortController().signal);

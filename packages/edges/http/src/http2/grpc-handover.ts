@@ -1,24 +1,33 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import type { PresentedCredentials } from "@pi-controller/access";
 import type { Arrival } from "@pi-controller/procedures";
-import type { Clock, Logger, Random, Timer } from "@pi-controller/runtime";
+import type { Logger, Random } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { RequestOrigin } from "@pi-controller/trust";
 import { presentedCredentials } from "../access/caller.ts";
 import { strangerOf } from "../access/identify.ts";
+import { applyProxyHeaders, arrivalOf, connectionInfo, type RequestHead } from "../http/connection-info.ts";
+import { correlationIdOf } from "../http/problem.ts";
+import type { RequestFilter } from "../http/request-filter.ts";
 import type { ApiLimits } from "../options.ts";
-import { applyProxyHeaders, arrivalOf, connectionInfo, type RequestHead } from "./connection-info.ts";
-import { correlationIdOf } from "./problem.ts";
-import type { RequestFilter } from "./request-filter.ts";
 
-/** Port: serves the connections that speak HTTP/2. */
-export interface Http2Edge {
-  accept(socket: Socket): void;
-  /** Ends streams, and resolves when the calls in flight have finished and all connections are closed. */
+/** A call whose headers have arrived. Other streams of its connection may be ordinary requests. */
+export interface GrpcStream {
+  readonly stream: ServerHttp2Stream;
+  readonly headers: IncomingHttpHeaders;
+  readonly socket: Socket;
+}
+
+/** Port: serves gRPC calls. */
+export interface GrpcHandler {
+  accept(call: GrpcStream): void;
+  /** Ends streams, and resolves when the calls in flight have finished. */
   stop(): Promise<void>;
 }
 
-export type LoadHttp2Edge = (port: SharedPort) => Promise<Http2Edge>;
+export type LoadGrpc = (port: SharedPort) => Promise<GrpcHandler>;
 
 /** The checks that the HTTPS port shares with that edge, so that both apply the same rules and limits. */
 export interface SharedPort {
@@ -43,48 +52,44 @@ export interface InspectedRequest {
 }
 
 interface Components {
-  readonly load: LoadHttp2Edge;
-  readonly requestFilter: RequestFilter;
-  readonly clock: Clock;
+  readonly loadGrpc?: LoadGrpc | undefined;
+  readonly requestFilter: Pick<RequestFilter, "admitTarget" | "isProxy" | "run">;
   readonly logger: Logger;
   readonly random: Random;
 }
 
-/** How long a client may keep its half of a connection open after we have closed ours. */
-const LINGER_MS = 2_000;
+/** The status of gRPC after which clients try again. */
+const UNAVAILABLE = 14;
 
-/** Hands HTTP/2 connections to their edge. It is loaded with the first one, because it takes several MB. */
-export class Http2Handover {
+/** No gRPC service is named `api`, and a relay below that path takes any type of content. */
+export function isGrpc(headers: IncomingHttpHeaders): boolean {
+  const { ":path": path, "content-type": type = "" } = headers;
+  return /^application\/grpc($|[+;])/.test(type) && typeof path === "string" && !path.startsWith("/api/");
+}
+
+/** Hands gRPC calls to their edge. It is loaded with the first one, because it takes several MB. */
+export class GrpcHandover {
   readonly #components: Components;
   readonly #limits: ApiLimits;
-  /** Each closes a connection on which nobody has logged in yet. */
-  readonly #loginTimers = new WeakMap<Socket, Timer>();
-  #edge: Promise<Http2Edge> | undefined;
+  readonly #onLogin = new WeakMap<Socket, () => void>();
+  #edge: Promise<GrpcHandler> | undefined;
 
   constructor(components: Components, limits: ApiLimits) {
     this.#components = components;
     this.#limits = limits;
   }
 
-  accept(socket: Socket): void {
-    const { clock, load, logger } = this.#components;
-    // Node's HTTP/2 server closes neither kind of half-open connection.
-    socket.allowHalfOpen = false;
-    socket.once("finish", () => {
-      const timer = clock.setTimer(() => socket.destroy(), LINGER_MS);
-      socket.once("close", () => timer.cancel());
-    });
-    // HTTP/2 has no timeout for headers, so a stranger could keep the connection by answering pings.
-    const loginTimer = clock.setTimer(() => socket.destroy(), this.#limits.keepAliveTimeoutMs);
-    this.#loginTimers.set(socket, loginTimer);
-    socket.once("close", () => loginTimer.cancel());
-    socket.on("error", (error) => logger.debug({ error: error.message }, "An HTTP/2 connection failed"));
-    this.#edge ??= load(this.#sharedPort());
+  /** @param onLogin called when a call on this connection has valid credentials */
+  accept(call: GrpcStream, onLogin: () => void): void {
+    const { loadGrpc, logger } = this.#components;
+    if (loadGrpc === undefined) return answerNotSetUp(call.stream);
+    this.#onLogin.set(call.socket, onLogin);
+    this.#edge ??= loadGrpc(this.#sharedPort());
     this.#edge
-      .then((edge) => edge.accept(socket))
+      .then((edge) => edge.accept(call))
       .catch((error: unknown) => {
-        logger.error({ error }, "Could not serve an HTTP/2 connection");
-        socket.destroy();
+        logger.error({ error }, "Could not serve a gRPC call");
+        call.socket.destroy();
       });
   }
 
@@ -115,14 +120,19 @@ export class Http2Handover {
                 "PERMISSION_DENIED",
                 "The proxy did not send a valid X-Forwarded-For header",
               );
-            // No cookies: browsers never get HTTP/2.
+            // No cookies: gRPC has none of the checks against requests from other sites.
             return presentedCredentials({ authorization }, "", connectionInfo(request));
           },
-          onAuthenticated: () => this.#loginTimers.get(request.socket)?.cancel(),
+          onAuthenticated: () => this.#onLogin.get(request.socket)?.(),
         };
       },
     };
   }
+}
+
+function answerNotSetUp(stream: ServerHttp2Stream): void {
+  const status = { "grpc-status": UNAVAILABLE, "grpc-message": "This node is not set up yet" };
+  stream.respond({ "content-type": "application/grpc", ...status }, { endStream: true });
 }
 
 /**

@@ -201,7 +201,7 @@ async function answerFromUi(
   if (isApiPath(path) || isReserved(path)) throw unknownPath(path);
   if (!isRead(ctx)) throw methodNotAllowed(ctx.method, path, ["GET", "HEAD"]);
   stateOf(ctx).route = "ui";
-  const answer = await ui(path, ctx.get("accept-encoding"));
+  const answer = await ui(path, ctx.get("accept-encoding"), ctx.headers["if-none-match"]);
   if (answer === undefined) throw new MeshError("NOT_FOUND", `${path} not found`);
   ctx.set({ ...uiHeaders, ...answer.headers });
   ctx.status = answer.status;

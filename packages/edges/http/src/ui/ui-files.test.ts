@@ -1,10 +1,11 @@
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, gzipSync } from "node:zlib";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { sendRaw } from "../testing/raw-http.ts";
-import { startApi } from "../testing/start-api.ts";
+import { startApi, startSetupApi } from "../testing/start-api.ts";
+import { answerOf, http2Session, overTls } from "../testing/tls-clients.ts";
 
 async function builtUi(): Promise<string> {
   const root = await mkdtemp(join(tmpdir(), "ui-files-"));
@@ -16,10 +17,14 @@ async function builtUi(): Promise<string> {
   await writeFile(join(directory, ".env"), "the secret");
   await writeFile(join(directory, "assets/index-B4dsf8_2.js"), "console.log(1)");
   await writeFile(join(directory, "assets/index-B4dsf8_2.js.gz"), gzipSync("console.log(1)"));
+  await writeFile(join(directory, "assets/index-B4dsf8_2.css"), "a{}");
+  await writeFile(join(directory, "assets/index-B4dsf8_2.css.gz"), gzipSync("a{}"));
+  await writeFile(join(directory, "assets/index-B4dsf8_2.css.br"), brotliCompressSync("a{}"));
   await mkdir(join(directory, "manual/guides"), { recursive: true });
   await writeFile(join(directory, "manual/index.html"), "<title>Manual</title>");
   await writeFile(join(directory, "manual/guides/rules.html"), "<title>Rules</title>");
   await symlink(join(root, "secret.txt"), join(directory, "link.txt"));
+  await symlink(root, join(directory, "linked"));
   return directory;
 }
 
@@ -44,6 +49,43 @@ describe("the UI", () => {
     expect(page.headers.get("content-security-policy")).not.toContain("unsafe");
   });
 
+  it("prefers brotli, and gives each encoding its own entity tag", async () => {
+    const { url, fetch } = await startApi({ uiDirectory: await builtUi() });
+    const answers = await Promise.all(
+      ["gzip, br", "gzip", "identity"].map((accepted) =>
+        fetch(`${url}/assets/index-B4dsf8_2.css`, { headers: { "accept-encoding": accepted } }),
+      ),
+    );
+    expect(answers.map(({ headers }) => headers.get("content-encoding"))).toEqual(["br", "gzip", null]);
+    expect(new Set(answers.map(({ headers }) => headers.get("etag"))).size).toBe(3);
+  });
+
+  it("answers 304 until the page changes, even if its size stays the same", async () => {
+    const uiDirectory = await builtUi();
+    const { url, fetch } = await startApi({ uiDirectory });
+    const headers = { "if-none-match": (await fetch(url)).headers.get("etag") ?? "" };
+    const unchanged = await fetch(url, { headers });
+    expect([unchanged.status, unchanged.headers.get("vary")]).toEqual([304, "Accept-Encoding"]);
+    await writeFile(join(uiDirectory, "index.html"), "<!doctype html><title>V2</title>");
+    expect((await fetch(url, { headers })).status).toBe(200);
+  });
+
+  it("serves 250 files that a browser asks for at once, also on an unclaimed node", async () => {
+    const session = http2Session(await startSetupApi({ ...overTls, uiDirectory: await builtUi() }));
+    const get = async (path: string) => (await answerOf(session.request({ ":path": path }))).status;
+    await get("/");
+    const statuses = await Promise.all(Array.from({ length: 250 }, () => get("/assets/index-B4dsf8_2.js")));
+    expect(new Set(statuses)).toEqual(new Set([200]));
+  });
+
+  it("limits the rate of files separately from that of the API", async () => {
+    const limits = { fileBurst: 1, filesPerSecond: 0.001 };
+    const { url, fetch } = await startApi({ uiDirectory: await builtUi(), limits });
+    const statuses = [];
+    for (const path of ["/", "/", "/healthz"]) statuses.push((await fetch(url + path)).status);
+    expect(statuses).toEqual([200, 429, 200]);
+  });
+
   it("serves the page for client-side routes, but not for files or the API", async () => {
     const { url, fetch } = await startApi({ uiDirectory: await builtUi() });
     expect(await (await fetch(`${url}/nodes/12D3KooWNode000001`)).text()).toContain("<title>UI</title>");
@@ -62,6 +104,7 @@ describe("the UI", () => {
     "//..//secret.txt",
     "/.env",
     "/link.txt",
+    "/linked/secret.txt",
     "/%00",
     "/%",
     "/secret.txt%00.html",

@@ -1,6 +1,8 @@
-import { open, realpath } from "node:fs/promises";
-import { basename, extname, join, sep } from "node:path";
+import { hash } from "node:crypto";
+import { constants, open, realpath } from "node:fs/promises";
+import { basename, dirname, extname, join, sep } from "node:path";
 import { errorCode } from "@pi-controller/runtime";
+import { clientHas } from "../http/entity-tag.ts";
 import { percentDecoded } from "../routes/router.ts";
 
 /** Media types of the built UI's files. Any other file is served as a download. */
@@ -34,6 +36,9 @@ const OWN_BASE = '<base href="./">';
 const MANUAL = "manual";
 
 const MISSING = ["ENOENT", "ENOTDIR", "EISDIR", "ENAMETOOLONG", "ELOOP"];
+
+/** The build writes compressed copies of these. */
+const COMPRESSIBLE = /\.(css|html|js|json|svg)$/;
 
 const compressed = [
   ["br", ".br"],
@@ -71,24 +76,34 @@ export const SETUP_UI_NOT_BUILT =
 /**
  * @param path the URL's path, not decoded
  * @param encodings the `Accept-Encoding` header
+ * @param knownTags the `If-None-Match` header
  * @returns undefined if the path is neither a file nor a possible page of the UI's router
  */
-export type UiFiles = (path: string, encodings: string) => Promise<UiAnswer | undefined>;
+export type UiFiles = (path: string, encodings: string, knownTags?: string) => Promise<UiAnswer | undefined>;
 
 /**
- * Serves the built UI and the manual. Files are read for every request, so a new build needs no restart.
+ * Serves the built UI and the manual. Files are read for every request, so a new build needs no restart, and the
+ * kernel's cache holds them instead of the peer's memory.
  *
  * @param notBuilt the HTML to show while there is no UI
  */
 export function uiFiles(directory: string | undefined, notBuilt: string): UiFiles {
-  async function answer(path: string, encodings: string): Promise<UiAnswer | undefined> {
+  const readBytes = fileReader(directory);
+
+  async function answer(path: string, encodings: string, knownTags?: string): Promise<UiAnswer | undefined> {
+    const found = await find(path, encodings);
+    if (found?.status !== 200) return found;
+    // From the bytes that are sent: each encoding needs its own tag, and a package's files have no useful times.
+    const etag = `"${hash("sha256", found.body, "base64url").slice(0, 16)}"`;
+    return { ...found, status: clientHas(knownTags, etag) ? 304 : 200, headers: { ...found.headers, etag } };
+  }
+
+  async function find(path: string, encodings: string): Promise<UiAnswer | undefined> {
     const asset = assetPathOf(path);
     if (asset === undefined) return undefined;
     if (asset === MANUAL || asset.startsWith(`${MANUAL}/`)) return readManual(path, asset, encodings);
-    const file = asset === "" ? undefined : await read(asset, encodings);
-    if (file !== undefined) return file;
     // A missing script must not be answered with a page; a page of the UI's router has no extension.
-    if (extname(asset) !== "") return undefined;
+    if (extname(asset) !== "") return read(asset, encodings);
     const page = await readPage(path, encodings);
     if (page !== undefined) return page;
     const headers = { "content-type": contentTypeOf(".html"), "cache-control": "no-store" };
@@ -120,7 +135,7 @@ export function uiFiles(directory: string | undefined, notBuilt: string): UiFile
       "cache-control": isImmutable(asset) ? "public, max-age=31536000, immutable" : "no-cache",
       vary: "Accept-Encoding",
     };
-    for (const [encoding, suffix] of compressed) {
+    for (const [encoding, suffix] of COMPRESSIBLE.test(asset) ? compressed : []) {
       if (!acceptsEncoding(encodings, encoding)) continue;
       const body = await readBytes(asset + suffix);
       if (body !== undefined)
@@ -130,23 +145,33 @@ export function uiFiles(directory: string | undefined, notBuilt: string): UiFile
     return body === undefined ? undefined : { status: 200, body, headers };
   }
 
-  async function readBytes(asset: string): Promise<Buffer | undefined> {
-    if (directory === undefined) return undefined;
+  return answer;
+}
+
+/** Creates a function that reads a file by its path within `directory`, and returns undefined for a missing file or a link. */
+function fileReader(directory: string | undefined): (asset: string) => Promise<Buffer | undefined> {
+  /** The folders that exist and do not lead out of the directory. Resolving one takes a system call for each segment. */
+  const checkedFolders = new Set<string>();
+
+  async function isInside(root: string, folder: string): Promise<boolean> {
+    if (checkedFolders.has(folder)) return true;
+    const [realRoot, realFolder] = await Promise.all([realpath(root), realpath(join(root, folder))]);
+    if (!(realFolder + sep).startsWith(realRoot + sep)) return false;
+    checkedFolders.add(folder);
+    return true;
+  }
+
+  return async (asset) => {
     try {
-      const root = await realpath(directory);
-      const path = await realpath(join(root, asset));
-      // A link in the directory could lead out of it.
-      if (!path.startsWith(root + sep)) return undefined;
-      await using file = await open(path, "r");
+      if (directory === undefined || !(await isInside(directory, dirname(asset)))) return undefined;
+      await using file = await open(join(directory, asset), constants.O_RDONLY | constants.O_NOFOLLOW);
       const status = await file.stat();
       return status.isFile() && status.size <= MAX_FILE_BYTES ? await file.readFile() : undefined;
     } catch (error) {
       if (MISSING.includes(errorCode(error) ?? "")) return undefined;
       throw error;
     }
-  }
-
-  return answer;
+  };
 }
 
 /** True when `Accept-Encoding` names the encoding and does not give it a weight of zero. */

@@ -223,6 +223,19 @@ describe("a connection", () => {
     expect((await goaway)[0]).toBe(constants.NGHTTP2_NO_ERROR);
   });
 
+  it("gets GOAWAY before a response that says to close it, and finishes its other requests", async () => {
+    const { connect, next } = await start();
+    const session = connect();
+    const other = answerOf(session.request());
+    const waiting = await next();
+    const last = session.request();
+    (await next()).response.setHeader("connection", "close").end();
+    await once(last.resume(), "response");
+    expect(session.closed).toBe(true);
+    waiting.response.end("done");
+    expect((await other).text).toBe("done");
+  });
+
   it("is closed if its headers never end", async () => {
     const { clock, url } = await start();
     const socket = await rawConnection(url);

@@ -86,7 +86,10 @@ export class Http2Response extends Writable {
   /** @throws TypeError for a value that no header may have */
   setHeader(name: string, value: OutgoingHttpHeader): this {
     validateHeaderValue(name, String(value));
-    if (!CONNECTION_HEADERS.test(name.toLowerCase())) this.#headers.set(name.toLowerCase(), value);
+    const key = name.toLowerCase();
+    // GOAWAY goes out before this response, so the client's next request takes a new connection. The firewall relies on that.
+    if (key === "connection" && value === "close") this.socket.session?.close();
+    if (!CONNECTION_HEADERS.test(key)) this.#headers.set(key, value);
     return this;
   }
 

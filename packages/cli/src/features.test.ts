@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { commands, nounOf } from "./commands.ts";
 import { catalogs, references } from "./features.ts";
 import { fieldsOf } from "./input/fields.ts";
-import { features, needsOnlyEagerFeatures } from "./loaded-features.ts";
+import { features, featuresByWord, needsOnlyEagerFeatures } from "./loaded-features.ts";
 
 it("every reference names an existing catalog and command flag", () => {
   const flags = commands.flatMap((each) => {
@@ -48,3 +48,26 @@ it("loads on demand only what the commands of the other features do not need", (
     lazy.flatMap((each) => Object.keys(each.catalogs ?? {})).filter((kind) => referenced.includes(kind)),
   ).toEqual([]);
 });
+
+it.for([...featuresByWord])(
+  "pictl %s loads every feature that adds to its commands",
+  async ([word, needed]) => {
+    const sets = [eager, ...(await Promise.all(needed.map((load) => load())))];
+    const isAbout = (name: string) => name.split(/[. ]/)[0] === word;
+    const declaredBy = (all: readonly FeatureCli[]) =>
+      all
+        .flatMap((each) => [
+          ...Object.keys({ ...each.customCommands, ...each.references }),
+          ...(each.commands ?? []).flatMap(({ procedures }) => procedures),
+        ])
+        .filter(isAbout);
+    const loaded = sets.flatMap(({ cli }) => Object.values<FeatureCli>(cli));
+    expect(declaredBy(loaded)).toEqual(declaredBy(features));
+    const definitions = sets.flatMap(({ contracts }) => definitionsOf(contracts));
+    expect(definitions.filter(({ name }) => isAbout(name))).toHaveLength(
+      commands.filter(({ name }) => isAbout(name)).length,
+    );
+    const kinds = [...references].flatMap(([key, kind]) => (isAbout(key) && kind !== null ? [kind] : []));
+    expect(loaded.flatMap((each) => Object.keys(each.catalogs ?? {}))).toEqual(expect.arrayContaining(kinds));
+  },
+);

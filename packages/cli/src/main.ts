@@ -15,9 +15,5 @@ for (const output of [process.stdout, process.stderr]) {
 if (argv.length === 1 && argv[0] === "--version") {
   process.stdout.write(`pictl ${VERSION}\n`);
 } else {
-  const { XDG_CACHE_HOME: cache = `${process.env["HOME"] ?? ""}/.cache` } = process.env;
-  const { startQuickly } = await import("./quick-start.ts");
-  startQuickly(argv, `${cache}/pictl`);
-  const { run } = await import("./run.ts");
-  process.exitCode = await run(argv);
+  await import("./start/from-sources.ts");
 }

@@ -1,0 +1,7 @@
+// Runs the command line of this process, and loads only the features that it needs.
+import { setOnlyCommandLine } from "./only-command-line.ts";
+
+const argv = process.argv.slice(2);
+setOnlyCommandLine(argv);
+const { run } = await import("./run.ts");
+process.exitCode = await run(argv);

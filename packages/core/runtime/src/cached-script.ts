@@ -1,0 +1,66 @@
+// Node's own compile cache is made before a module runs, so it lacks every function that V8 compiles at its first call.
+// This one is made afterwards.
+import { closeSync, fstatSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { Script } from "node:vm";
+import { crc32 } from "node:zlib";
+
+export interface CachedScript {
+  readonly script: Script;
+  /** Saves what has been compiled so far, unless the script came from a valid cache. Never throws. */
+  readonly saveCache: () => void;
+}
+
+/** A cache file starts with a CRC-32 of the source and the code. V8 checks only their lengths, and crashes on damaged code. */
+const CHECKSUM_BYTES = 4;
+
+/**
+ * Compiles a script. A cache that is missing, damaged, another user's, or from another source or Node is ignored.
+ *
+ * @throws file system errors of `file`; SyntaxError
+ */
+export function loadScript(file: string, cacheFile: string | undefined): CachedScript {
+  const source = readFileSync(file);
+  // A home directory may be shared by machines whose Nodes differ only in ways that V8 does not check.
+  const sourceChecksum = crc32(source, crc32(`${process.version} ${process.arch}`));
+  const cachedData = cacheFile === undefined ? undefined : readCache(cacheFile, sourceChecksum);
+  const script = new Script(source.toString(), { filename: file, ...(cachedData && { cachedData }) });
+  return {
+    script,
+    saveCache() {
+      if (cacheFile !== undefined && script.cachedDataRejected !== false)
+        writeCache(cacheFile, script.createCachedData(), sourceChecksum);
+    },
+  };
+}
+
+function readCache(file: string, sourceChecksum: number): Buffer | undefined {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(file, "r");
+    // Under `sudo -E`, root must not run code that the user can write.
+    if (process.geteuid !== undefined && fstatSync(descriptor).uid !== process.geteuid()) return undefined;
+    const content = readFileSync(descriptor);
+    const code = content.subarray(CHECKSUM_BYTES);
+    return content.readUInt32LE() === crc32(code, sourceChecksum) ? code : undefined;
+  } catch {
+    return undefined;
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}
+
+function writeCache(file: string, code: Buffer, sourceChecksum: number): void {
+  const checksum = Buffer.alloc(CHECKSUM_BYTES);
+  checksum.writeUInt32LE(crc32(code, sourceChecksum));
+  const next = `${file}.${process.pid}`;
+  try {
+    try {
+      writeFileSync(next, Buffer.concat([checksum, code]), { flag: "wx", mode: 0o600 });
+      renameSync(next, file);
+    } finally {
+      rmSync(next, { force: true });
+    }
+  } catch {
+    // The disk may be full or read-only. The next start is then as slow as this one.
+  }
+}

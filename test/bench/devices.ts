@@ -1,13 +1,12 @@
 // How soon a rule reacts to an input, beside the same automation in Home Assistant, and what history costs. Needs root.
-import { spawnSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import { capabilities } from "../capabilities.ts";
 import { withCleanup } from "../support/peer-process.ts";
 import { median, quantile } from "../support/statistics.ts";
 import { measureHistory } from "./devices/history.ts";
 import { measureReactions } from "./devices/reactions.ts";
+import { isolateThisProgram } from "./house/isolation.ts";
 
-const INSIDE = "BENCH_IS_ISOLATED";
 /** A rule is suspended after a burst of 1,000 firings. */
 const MAX_EDGES = 900;
 
@@ -21,13 +20,7 @@ if (capabilities.homeAssistant.missing !== undefined) {
   console.error(`This benchmark ${capabilities.homeAssistant.missing}`);
   process.exit(1);
 }
-if (process.env[INSIDE] === undefined) {
-  // Home Assistant contacts the internet, so everything runs in a network namespace that has only loopback.
-  const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const args = ["--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", ...self];
-  const { status } = spawnSync("unshare", args, { stdio: "inherit", env: { ...process.env, [INSIDE]: "1" } });
-  process.exit(status ?? 1);
-}
+isolateThisProgram();
 
 const { homeAssistantMs, ruleMs } = await withCleanup((cleanup) => measureReactions(cleanup, edges));
 const p99 = (times: readonly number[]) => quantile(times, 0.99);

@@ -4,22 +4,23 @@
 // would share its pages too, and a Pi runs one peer. CPU times are shown beside the times that passed, as they
 // say more on a machine that is busy with other things.
 import { type ChildProcess, spawn } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { run } from "../../scripts/processes.ts";
+import { capabilities } from "../capabilities.ts";
 import { allAlive, answers, type BundledPeer, BundledPeers, stop } from "../support/bundled-peers.ts";
 import { freePort } from "../support/free-ports.ts";
 import { median } from "../support/statistics.ts";
+import { cpuMs, type Memory, memoryOf } from "./footprint/usage.ts";
+import { runIsolated } from "./house/isolation.ts";
 
 const NODE_RED = "node-red@5.0.7";
 const MESH_SIZE = 5;
 /** Readings at the end of the idle time; the median counts. */
 const SAMPLES = 9;
 const SAMPLE_INTERVAL_MS = 1_000;
-/** Unit of times in /proc/PID/stat: USER_HZ is 100 on all of Linux's present architectures. */
-const TICK_MS = 10;
 
 const { values: flags } = parseArgs({
   options: { "idle-seconds": { type: "string", default: "60" }, starts: { type: "string", default: "11" } },
@@ -68,30 +69,6 @@ async function startNodeRed(node: string, program: string): Promise<Started> {
   children.push(child);
   await answers(`http://127.0.0.1:${port}/`, 60_000);
   return { child, servingMs: performance.now() - startedMs };
-}
-
-/** In MB, from `smaps_rollup` (proc(5)). */
-interface Memory {
-  /** Proportional set size, which includes the other two. */
-  readonly pssMb: number;
-  /** The program's own memory, such as its heaps. Only swap can take it away. */
-  readonly anonMb: number;
-  /** Pages of files, mostly of Node's program. The kernel can drop them and read them again. */
-  readonly fileMb: number;
-}
-
-function memoryOf(child: ChildProcess): Memory {
-  const rollup = readFileSync(`/proc/${child.pid}/smaps_rollup`, "utf8");
-  const mb = (field: string) => Number(new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(rollup)?.[1]) / 1024;
-  return { pssMb: mb("Pss"), anonMb: mb("Pss_Anon"), fileMb: mb("Pss_File") };
-}
-
-/** User plus system CPU time of all threads since the process started (proc(5)). */
-function cpuMs(child: ChildProcess): number {
-  const stat = readFileSync(`/proc/${child.pid}/stat`, "utf8");
-  // The name of the program comes second, in parentheses; utime and stime are fields 14 and 15.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }
 
 /** The memory is the median of the last readings. */
@@ -168,12 +145,33 @@ async function timeToMesh(node: string): Promise<number> {
   return elapsedMs;
 }
 
+/** The figures of a peer that runs a house, beside Home Assistant; none if that cannot run here. */
+function houseFigures(): Record<string, string> {
+  const { missing } = capabilities.homeAssistant;
+  if (missing !== undefined) {
+    console.log(`Skipping the house, which ${missing}`);
+    return {};
+  }
+  const program = join(import.meta.dirname, "footprint", "house.ts");
+  const { status, stdout } = runIsolated([program, String(idleSeconds)], ["ignore", "pipe", "inherit"]);
+  if (status !== 0) throw new Error("The house could not be measured");
+  const { homeAssistant, peer } = JSON.parse(stdout) as Record<"homeAssistant" | "peer", Memory>;
+  return {
+    house_ratio: (peer.pssMb / homeAssistant.pssMb).toFixed(3),
+    house_mb: peer.pssMb.toFixed(1),
+    house_anon_mb: peer.anonMb.toFixed(1),
+    home_assistant_mb: homeAssistant.pssMb.toFixed(1),
+    home_assistant_anon_mb: homeAssistant.anonMb.toFixed(1),
+  };
+}
+
 function describe({ anonMb, cpuSeconds, fileMb, pssMb }: Idle): string {
   const parts = `${anonMb.toFixed(1)} anonymous, ${fileMb.toFixed(1)} of files`;
   return `${pssMb.toFixed(1)} MB PSS (${parts}), ${cpuSeconds.toFixed(2)} s of CPU in ${idleSeconds} s`;
 }
 
 try {
+  const house = houseFigures();
   const nodeRed = await installNodeRed();
   const peerNode = ownNode("peer");
   const rivalNode = ownNode("node-red");
@@ -221,6 +219,7 @@ try {
     node_red_spawn_cpu_p50_ms: medianOf(spawned.theirs, "cpuMs").toFixed(0),
     idle_cpu_s: ours.cpuSeconds.toFixed(2),
     node_red_idle_cpu_s: theirs.cpuSeconds.toFixed(2),
+    ...house,
   };
   console.log(
     `footprint ${Object.entries(figures)

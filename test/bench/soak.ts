@@ -1,4 +1,4 @@
-// Whether memory, file descriptors and disk use level off in a mesh of five under steady use: `npm run bench -- soak`.
+// Whether memory, file descriptors and disk use level off in a mesh of five that runs a house: `npm run bench -- soak`. Needs root.
 //
 // `--minutes` sets the length, and `--speed` multiplies the rate of use. `--output DIRECTORY` keeps the peers' logs and the samples.
 import { appendFileSync, mkdirSync } from "node:fs";
@@ -7,7 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { seededRandom } from "@pi-controller/runtime";
 import { withCleanup } from "../support/peer-process.ts";
-import { activities, furnish } from "./soak/activities.ts";
+import { isolateThisProgram } from "./house/isolation.ts";
+import { activities } from "./soak/activities.ts";
 import { type Member, startSoakMesh } from "./soak/mesh.ts";
 import { figuresOf, progressOf, tableOf } from "./soak/report.ts";
 import { type Sample, sampleOf } from "./soak/samples.ts";
@@ -15,8 +16,8 @@ import { Workload } from "./soak/workload.ts";
 
 const MINUTE_MS = 60_000;
 /** Of each peer, evenly spread over the run. */
-const SAMPLES = 240;
-const SAMPLES_A_LINE = 10;
+const SAMPLES = 48;
+const SAMPLES_A_LINE = 2;
 
 const { values: flags } = parseArgs({
   options: {
@@ -28,12 +29,12 @@ const { values: flags } = parseArgs({
 const [minutes, speed] = [Number(flags.minutes), Number(flags.speed)];
 if (!(minutes > 0)) throw new Error("--minutes must be a number above 0");
 if (!(speed > 0)) throw new Error("--speed must be a number above 0");
+isolateThisProgram();
 
 await withCleanup(async (cleanup) => {
   const output = flags.output ?? cleanup.temporaryDirectory();
   mkdirSync(output, { recursive: true });
   const mesh = await startSoakMesh(cleanup, output);
-  await furnish(mesh);
 
   const startMs = performance.now();
   const minute = () => (performance.now() - startMs) / MINUTE_MS;
@@ -54,7 +55,9 @@ await withCleanup(async (cleanup) => {
   const samples: Sample[] = [];
   for (let count = 1; count <= SAMPLES; count++) {
     await sleep(Math.max(0, (count / SAMPLES) * minutes - minute()) * MINUTE_MS);
-    const latest = mesh.members.map((member) => sampleOf(member, minute()));
+    const latest: Sample[] = [];
+    // One at a time, because a collection stalls its peer.
+    for (const member of mesh.members) latest.push(await sampleOf(member, minute()));
     samples.push(...latest);
     for (const sample of latest) appendFileSync(join(output, "samples.jsonl"), `${JSON.stringify(sample)}\n`);
     if (count % SAMPLES_A_LINE > 0) continue;
@@ -64,7 +67,8 @@ await withCleanup(async (cleanup) => {
 
   console.log(tableOf(samples));
   const { failures: failed, turns } = workload;
-  const figures = { minutes, ...figuresOf(samples), turns, failed, false_deaths: falseDeaths };
+  const alerts = (await mesh.house.alerts.messages()).length;
+  const figures = { minutes, speed, ...figuresOf(samples), turns, failed, alerts, false_deaths: falseDeaths };
   const pairs = Object.entries(figures).map((figure) => figure.join("="));
   console.log(`soak ${pairs.join(" ")}`);
 });

@@ -44,11 +44,16 @@ export interface StartOptions {
 /** Bundled peers for benchmarks: started from dist/, on loopback, without multicast. */
 export class BundledPeers {
   readonly #directory: string;
+  readonly #board: string | undefined;
   readonly #children: ChildProcess[] = [];
 
-  /** @param directory in which peers keep their data, unless their place says otherwise */
-  constructor(directory: string) {
+  /**
+   * @param directory in which peers keep their data, unless their place says otherwise
+   * @param board the name of a simulated board. It applies to every start, since a peer whose board changes takes its card for a copy.
+   */
+  constructor(directory: string, board?: string) {
     this.#directory = directory;
+    this.#board = board;
   }
 
   async place(name: string, dataDirectory = join(this.#directory, name)): Promise<Place> {
@@ -70,7 +75,13 @@ export class BundledPeers {
     ];
     const child = spawn(program, args, {
       stdio: ["ignore", log, log],
-      env: { ...process.env, ...runtimeEnvironment, NODE: launchedNode, ...env },
+      env: {
+        ...process.env,
+        ...runtimeEnvironment,
+        NODE: launchedNode,
+        PI_CONTROLLER_BOARD: this.#board,
+        ...env,
+      },
     });
     this.#children.push(child);
     const url = `http://127.0.0.1:${port}`;

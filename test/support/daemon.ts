@@ -17,6 +17,11 @@ export class Daemon {
     return this.#log;
   }
 
+  /** The process id of its latest run. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
   async start(isReady: (log: string) => boolean | Promise<boolean>): Promise<void> {
     const [program = "", ...args] = this.#command;
     const from = this.#log.length;

@@ -1,4 +1,13 @@
 // Activities that only read: pages, streams and metrics.
+import { once } from "node:events";
+import {
+  type ClientHttp2Session,
+  connect,
+  type IncomingHttpHeaders,
+  type IncomingHttpStatusHeader,
+  type OutgoingHttpHeaders,
+} from "node:http2";
+import { text as readText } from "node:stream/consumers";
 import { watchDevices } from "@pi-controller/devices/contract";
 import { watchFlags } from "@pi-controller/flags/contract";
 import { watchTopology } from "@pi-controller/topology/contract";
@@ -8,6 +17,7 @@ import type { Turn } from "./workload.ts";
 
 const TIMEOUT_MS = 20_000;
 const STREAM_MS = 10_000;
+const SESSION = "/api/v1/session";
 const LISTS = [
   "nodes",
   "gpio",
@@ -21,20 +31,28 @@ const LISTS = [
   "topology",
 ];
 
-/** Loads the web UI, logs in, reads the lists behind its pages, and logs out. Every fifth session is left open. */
+/**
+ * Loads the web UI over HTTP/2, logs in, reads the lists behind its pages, and logs out. Every fifth session is left open, and
+ * every third connection is cut instead of closed.
+ */
 export async function browse({ anyMember, mesh, number }: Turn): Promise<void> {
-  const { url } = anyMember();
-  const { text: page } = await request(`${url}/`);
-  for (const [, path] of page.matchAll(/(?:src|href)="\.(\/[^"]+)"/g)) await request(url + path);
-  const { password, userName } = mesh.access;
-  const { cookie } = await request(`${url}/api/v1/session`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ userName, password }),
-  });
-  const headers = { cookie };
-  for (const list of LISTS) await request(`${url}/api/v1/${list}`, { headers });
-  if (number % 5 > 0) await request(`${url}/api/v1/session`, { method: "DELETE", headers });
+  const connection = connect(`https://127.0.0.1:${anyMember().port}`, { ca: mesh.root });
+  try {
+    await once(connection, "connect", { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    // The requests report the same error.
+    connection.on("error", () => {});
+    const { text: page } = await request(connection, { ":path": "/" });
+    const files = [...page.matchAll(/(?:src|href)="\.(\/[^"]+)"/g)].map(([, path]) => path);
+    await Promise.all(files.map((path) => request(connection, { ":path": path, "accept-encoding": "br" })));
+    const { password, userName } = mesh.access;
+    const login = { ":method": "POST", ":path": SESSION, "content-type": "application/json" };
+    const { cookie } = await request(connection, login, JSON.stringify({ userName, password }));
+    await Promise.all(LISTS.map((list) => request(connection, { ":path": `/api/v1/${list}`, cookie })));
+    if (number % 5 > 0) await request(connection, { ":method": "DELETE", ":path": SESSION, cookie });
+  } finally {
+    if (number % 3 === 0) connection.destroy();
+    else connection.close();
+  }
 }
 
 export async function followStreams({ anyMember, pause }: Turn): Promise<void> {
@@ -57,14 +75,24 @@ export async function followStreams({ anyMember, pause }: Turn): Promise<void> {
   }
 }
 
-export function scrape({ anyMember, mesh }: Turn): Promise<unknown> {
-  return request(`${anyMember().url}/metrics`, { headers: bearer(mesh.access) });
+export async function scrape({ anyMember, mesh }: Turn): Promise<void> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const response = await fetch(`${anyMember().url}/metrics`, { headers: bearer(mesh.access), signal });
+  const body = await response.text();
+  if (!response.ok) throw new Error(`/metrics answered ${response.status}: ${body}`);
 }
 
 /** @throws Error unless the status is a success */
-async function request(url: string, init: RequestInit = {}): Promise<{ text: string; cookie: string }> {
-  const response = await fetch(url, { ...init, signal: AbortSignal.timeout(TIMEOUT_MS) });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`${url} answered ${response.status}: ${text}`);
-  return { text, cookie: response.headers.get("set-cookie")?.split(";")[0] ?? "" };
+async function request(
+  connection: ClientHttp2Session,
+  headers: OutgoingHttpHeaders,
+  body?: string,
+): Promise<{ text: string; cookie: string }> {
+  const stream = connection.request(headers, { signal: AbortSignal.timeout(TIMEOUT_MS) }).end(body);
+  const [[response], text] = await Promise.all([once(stream, "response"), readText(stream)]);
+  const { ":status": status = 0, "set-cookie": cookies } = response as IncomingHttpHeaders &
+    IncomingHttpStatusHeader;
+  if (status < 200 || status > 299)
+    throw new Error(`${String(headers[":path"])} answered ${status}: ${text}`);
+  return { text, cookie: cookies?.[0]?.split(";")[0] ?? "" };
 }

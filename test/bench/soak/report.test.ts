@@ -4,7 +4,7 @@ import type { Sample } from "./samples.ts";
 
 /** Twelve samples, one a minute. */
 function samplesOf(peer: string, change: (minute: number) => Partial<Sample>): Sample[] {
-  const level = { anonymousMb: 70, pssMb: 120, descriptors: 45, diskMb: { history: 3 } };
+  const level = { heapMb: 25, anonymousMb: 70, pssMb: 120, descriptors: 45, diskMb: { history: 3 } };
   return Array.from({ length: 12 }, (_, minute) => ({
     ...{ peer, minute, cpuSeconds: 5 + 3 * minute, ...level },
     ...change(minute),

@@ -19,6 +19,7 @@ const diskMb = (isCounted: (part: string) => boolean): Measure => {
 
 /** By their keys in the last line. */
 const MEASURES: Readonly<Record<string, Measure>> = {
+  heap_mb: (sample) => sample.heapMb,
   anon_mb: (sample) => sample.anonymousMb,
   pss_mb: (sample) => sample.pssMb,
   fds: (sample) => sample.descriptors,

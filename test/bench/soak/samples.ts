@@ -1,17 +1,19 @@
-import { lstatSync, readdirSync, readFileSync } from "node:fs";
+import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { cpuMs, memoryOf } from "../footprint/usage.ts";
+import { liveHeapMb } from "./heap.ts";
 import type { Member } from "./mesh.ts";
 
 const MEGABYTE = 2 ** 20;
 /** The unit of `st_blocks` (stat(2)). */
 const BLOCK_BYTES = 512;
-/** The unit of times in /proc/PID/stat: USER_HZ is 100 on all of Linux's present architectures. */
-const TICKS_A_SECOND = 100;
 
 /** What one peer uses at one moment. */
 export interface Sample {
   readonly peer: string;
   readonly minute: number;
+  /** After a forced garbage collection. */
+  readonly heapMb: number;
   readonly anonymousMb: number;
   readonly pssMb: number;
   readonly descriptors: number;
@@ -22,22 +24,20 @@ export interface Sample {
 }
 
 /** @throws Error if the peer has ended */
-export function sampleOf({ child, dataDirectory, name }: Member, minute: number): Sample {
+export async function sampleOf(member: Member, minute: number): Promise<Sample> {
+  const { child, dataDirectory, inspectorPort, name } = member;
   if (child.exitCode !== null || child.signalCode !== null) throw new Error(`${name} has ended`);
-  const rollup = readFileSync(`/proc/${child.pid}/smaps_rollup`, "utf8");
-  const megabytes = (field: string) =>
-    Number(new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(rollup)?.[1]) / 1024;
-  const stat = readFileSync(`/proc/${child.pid}/stat`, "utf8");
-  // The program's name comes second, in parentheses; utime and stime are fields 14 and 15.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  // Read before the collection, so that it includes the usual garbage.
+  const { anonMb, pssMb } = memoryOf(child);
   return {
     peer: name,
     minute,
-    anonymousMb: megabytes("Anonymous"),
-    pssMb: megabytes("Pss"),
+    anonymousMb: anonMb,
+    pssMb,
     descriptors: readdirSync(`/proc/${child.pid}/fd`).length,
-    cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_A_SECOND,
+    cpuSeconds: cpuMs(child) / 1_000,
     diskMb: diskUse(dataDirectory),
+    heapMb: await liveHeapMb(inspectorPort),
   };
 }
 

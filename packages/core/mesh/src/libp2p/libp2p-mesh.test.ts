@@ -1,10 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { afterEach, describe, expect, it } from "vitest";
 import { MAX_REQUEST_BYTES } from "../network.ts";
 import { createTestPeer, type TestPeer, until } from "../testing/libp2p-peer.ts";
-import { RETIRE_GRACE_MS } from "./peer-links.ts";
+import { PROOF_TIMEOUT_MS, RETIRE_GRACE_MS } from "./peer-links.ts";
 
 const started: TestPeer[] = [];
 
@@ -130,6 +131,19 @@ describe("libp2pNetwork", () => {
       return one.network.request(other.network.self, "test.slow", Uint8Array.of(7), { timeoutMs: 100_000 });
     });
     for (const answer of await Promise.all(asking)) expect([...answer]).toEqual([7]);
+  });
+
+  it("keeps the preferred one of two connections if the process stalls while it is checked", async () => {
+    const [one, other] = await startPair();
+    const countOf = ({ network }: TestPeer) => network.status().connections.length;
+    const dialling = Promise.all([dial(one, other), dial(other, one)]);
+    // In the turn that finds a duplicate, the answer to its ping cannot have been read yet.
+    while (countOf(one) < 2) await setImmediate();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PROOF_TIMEOUT_MS);
+    await dialling;
+    await until(() => countOf(one) < 2);
+    const direction = one.network.self < other.network.self ? "outbound" : "inbound";
+    expect(one.network.status().connections).toMatchObject([{ direction }]);
   });
 
   it("still gossips both ways after one of two connections was closed", async () => {

@@ -17,7 +17,7 @@ const TOTAL_BUDGET_BYTES = 96 * 1024 * 1024;
 /** The limit for a peer on probation, which only has to send a few statements. */
 const PROBATION_BUDGET_BYTES = 64 * 1024;
 /** How long the preferred one of two connections has to answer a ping. */
-const PROOF_TIMEOUT_MS = 2_000;
+export const PROOF_TIMEOUT_MS = 2_000;
 const PROOF_POLL_MS = 100;
 /** How long requests on the other connection have to finish. */
 const RETIRE_TIMEOUT_MS = 10_000;
@@ -225,14 +225,17 @@ export class PeerLinks {
     if (!links.includes(link)) return;
     // Moved to the front, so that new requests no longer use it.
     this.#ready.set(link.peer, [link, ...links.filter((other) => other !== link)]);
-    await sleep(this.#components.clock, RETIRE_GRACE_MS, this.#stopped.signal);
+    await this.#poll(RETIRE_GRACE_MS, () => false);
     await this.#poll(RETIRE_TIMEOUT_MS, () => link.pendingRequests + this.#servedOn(link.connection) === 0);
     await closeConnection(link.connection);
   }
 
+  /**
+   * Counts pauses rather than time. After a stall, Node runs timers before it reads what has arrived, so a deadline
+   * would miss a pong or a request that is already there.
+   */
   async #poll(timeoutMs: number, condition: () => boolean): Promise<boolean> {
-    const endMs = this.#components.clock.monotonic() + timeoutMs;
-    while (!condition() && this.#components.clock.monotonic() < endMs) {
+    for (let waitedMs = 0; !condition() && waitedMs < timeoutMs; waitedMs += PROOF_POLL_MS) {
       await sleep(this.#components.clock, PROOF_POLL_MS, this.#stopped.signal);
     }
     return condition();

@@ -44,6 +44,7 @@ it.each<[Partial<JobDraft>, string, string]>([
   [{ cpuCores: "1,500" }, "needs.cpuCores", "must be a number"],
   [{ env: "A=1\nB" }, "env", "line 2 must be NAME=VALUE"],
   [{ env: "A=1 # one" }, "env", "line 1 has a #"],
+  [{ when: "schedule", cron: "@daily" }, "name", "is required for a schedule"],
   [{ where: "nodes" }, "placement.nodes", "choose at least one node"],
 ])("rejects %j", (typed, field, message) => {
   const fields = [{ field, message: expect.stringContaining(message) }];

@@ -1,4 +1,10 @@
-import { type JobSpec, jobSpecSchema, type Placement, type Schedule } from "@pi-controller/jobs/contract";
+import {
+  checkTiming,
+  type JobSpec,
+  jobSpecSchema,
+  type Placement,
+  type Schedule,
+} from "@pi-controller/jobs/contract";
 import {
   fieldError,
   parseDuration,
@@ -92,7 +98,9 @@ export function specOf(draft: JobDraft): JobSpec {
     role: draft.role.trim() || undefined,
     env: variablesOf("env", draft.env),
   };
-  return parseInput(jobSpecSchema, spec, "job");
+  const parsed = parseInput(jobSpecSchema, spec, "job");
+  checkTiming(parsed);
+  return parsed;
 }
 
 export function mayLimitParallel({ when, where }: JobDraft): boolean {

@@ -1,22 +1,16 @@
 // The rules of a specification that span several fields.
-import { type FieldProblem, MeshError, problemText, toNodeName } from "@pi-controller/schema";
-import { type JobSpec, jobKindOf, MAX_SPEC_BYTES, RESERVED_ENV_PREFIX } from "../contract/spec.ts";
+import { toNodeName } from "@pi-controller/schema";
+import { type JobSpec, MAX_SPEC_BYTES, RESERVED_ENV_PREFIX } from "../contract/spec.ts";
+import { brokenRules, invalidJob, type Rule, timingRules } from "../contract/spec-rules.ts";
 import { scheduleProblem } from "./cron.ts";
 import { usesSerialPorts } from "./placement.ts";
 
-type Rule = readonly [isBroken: boolean, field: string, message: string];
-
 /** @throws MeshError INVALID_ARGUMENT that names each field at fault */
 export function checkSpec(spec: JobSpec, secretNames: readonly string[], nowMs: number): void {
-  const rules = [...programRules(spec, secretNames), ...timingRules(spec)];
-  const fields: FieldProblem[] = rules.flatMap(([isBroken, field, message]) =>
-    isBroken ? [{ field, message }] : [],
-  );
+  const fields = brokenRules([...programRules(spec, secretNames), ...timingRules(spec)]);
   const problem = spec.schedule && scheduleProblem(spec.schedule, nowMs);
   if (problem !== undefined) fields.push(problem);
-  if (fields.length > 0) {
-    throw new MeshError("INVALID_ARGUMENT", `Invalid job: ${problemText(fields)}`, { fields });
-  }
+  if (fields.length > 0) throw invalidJob(fields);
 }
 
 /** The job's own name, or one made from its program. */
@@ -51,29 +45,5 @@ function programRules(spec: JobSpec, secretNames: readonly string[]): Rule[] {
       [Object.hasOwn(env, name), `secrets.${name}`, "is also set in env"],
       [name.startsWith(RESERVED_ENV_PREFIX), `secrets.${name}`, `must not start with ${RESERVED_ENV_PREFIX}`],
     ]),
-  ];
-}
-
-function timingRules(spec: JobSpec): Rule[] {
-  const { maxParallel, name, placement, reschedule, retries, schedule, service, startWithinMs } = spec;
-  const hasTargets = placement.kind !== "anywhere" && placement.kind !== "cluster";
-  const named = placement.kind === "nodes" ? placement.nodes : [];
-  return [
-    [jobKindOf(spec) !== "once" && name === undefined, "name", "is required for a schedule or service"],
-    [service && schedule !== undefined, "schedule", "cannot be combined with service"],
-    [service && retries > 0, "retries", "does not apply to a service, which is always restarted"],
-    [service && !reschedule, "reschedule", "cannot be turned off for a service; name its node instead"],
-    [service && startWithinMs !== undefined, "startWithinMs", "does not apply to a service"],
-    [
-      maxParallel !== undefined && (service || !hasTargets),
-      "maxParallel",
-      "requires named nodes, a selector or all nodes, and does not apply to a service",
-    ],
-    [
-      schedule?.overlap === "allow" && placement.kind === "anywhere",
-      "schedule.overlap",
-      'cannot be "allow" for a job that runs anywhere, which has only one run at a time',
-    ],
-    [new Set(named).size < named.length, "placement.nodes", "must not contain duplicate nodes"],
   ];
 }

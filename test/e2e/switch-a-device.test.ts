@@ -1,5 +1,6 @@
 // Features: devices, pins
-import { afterAll, describe, expect, it } from "vitest";
+import type { Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { launchBrowser, onPhone, openLoggedIn } from "../support/browser.ts";
@@ -10,25 +11,65 @@ import { clientOf, levelOf, reserveInput, simulate } from "../support/pins.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
+/** For the overview with an empty cache, until all of its parts have loaded. A URL that is polled counts once. */
+const BUDGET = { requests: 28, bytes: 180_000 };
+/** The requests that the first tile may wait for: the document, the files that it names, the session and the devices. */
+const BEFORE_FIRST_TILE =
+  /^\/(assets\/(start|page|rolldown-runtime)-[\w-]{8}\.(js|css)|api\/v1\/(session|devices))?$/;
+
 describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => {
-  it("logs in and switches a device on another node, whose pin follows", async () => {
+  let page: Page;
+  let complaints: string[];
+  let pinLevel: () => ReturnType<typeof levelOf>;
+
+  beforeAll(async () => {
     const [house, garden] = await startMesh(cleanup, 2);
     const node = await nodeOf(garden);
     // An input that is wired to the relay's pin shows its level, whatever the device reports.
     simulate(garden, ["wire GPIO17 GPIO27"]);
     const client = clientOf(garden);
     const probe = await reserveInput(client, node, "GPIO27");
+    pinLevel = () => levelOf(client, probe);
     const pump = { name: "pump", displayName: "Pump", node, kind: "switch", gpio: 17 };
     expect(await garden.send("POST", "/api/v1/devices", pump)).toMatchObject({ status: 201 });
-
     const browser = await launchBrowser(cleanup);
-    const { page, complaints } = await openLoggedIn(cleanup, browser, house.url, house.access, onPhone);
-    const toggle = (checked: boolean) => page.getByRole("switch", { name: "Pump", checked });
+    ({ page, complaints } = await openLoggedIn(cleanup, browser, house.url, house.access, onPhone));
+  });
+  afterEach(() => expect(complaints.splice(0)).toEqual([]));
+
+  const toggle = (checked: boolean) => page.getByRole("switch", { name: "Pump", checked });
+
+  it("logs in and switches a device on another node, whose pin follows", async () => {
     await toggle(false).click();
-    await expect.poll(() => levelOf(client, probe)).toBe("high");
+    await expect.poll(pinLevel).toBe("high");
     await toggle(true).click();
-    await expect.poll(() => levelOf(client, probe)).toBe("low");
+    await expect.poll(pinLevel).toBe("low");
     await toggle(false).waitFor();
-    expect(complaints).toEqual([]);
+  });
+
+  it("loads the first page within its budget of round trips, requests and bytes", async () => {
+    const [askedEarly, tileShown] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    // Routing also disables the cache.
+    await page.route("**", async (route) => {
+      const { pathname } = new URL(route.request().url());
+      if (pathname === "/api/v1/devices") askedEarly.resolve();
+      // The devices must be requested without the main script.
+      if (pathname.startsWith("/assets/page-") && pathname.endsWith(".js")) await askedEarly.promise;
+      if (!BEFORE_FIRST_TILE.test(pathname)) await tileShown.promise;
+      await route.continue();
+    });
+    await page.reload({ waitUntil: "commit" });
+    await toggle(false).waitFor();
+    tileShown.resolve();
+    await page.getByRole("main").getByRole("link", { name: "pi-b" }).first().waitFor();
+    await page.locator("[data-loading]").first().waitFor({ state: "detached" });
+
+    const sizes = await page.evaluate<Record<string, number>>(`Object.fromEntries(
+      performance.getEntries().filter((entry) => "transferSize" in entry).map((entry) => [entry.name, entry.transferSize]))`);
+    const bytes = Object.values(sizes).reduce((sum, size) => sum + size, 0);
+    const listing = JSON.stringify(sizes, null, 2);
+    expect(Object.keys(sizes).length, listing).toBeLessThanOrEqual(BUDGET.requests);
+    expect(bytes, listing).toBeLessThanOrEqual(BUDGET.bytes);
+    await page.unrouteAll({ behavior: "wait" });
   });
 });

@@ -1,4 +1,5 @@
 import "./style/index.css";
+import { prefetch } from "./start/prefetch.ts";
 
 // Older supported browsers lack some features that the UI or its libraries use at import time.
 const complete =
@@ -11,5 +12,9 @@ const complete =
   "canParse" in URL &&
   "dispose" in Symbol &&
   "any" in AbortSignal;
-if (!complete) await import("./polyfills.ts");
-await import("./page.tsx");
+
+const path = window.location.pathname.slice(new URL(document.baseURI).pathname.length);
+const [section = ""] = path.split("/");
+prefetch(section);
+// No top-level await: the page imports from this file's chunk, so each would wait for the other.
+void (complete ? Promise.resolve() : import("./polyfills.ts")).then(() => import("./page.tsx"));

@@ -1,20 +1,28 @@
 import "./without-eval.ts";
 import { createClient } from "@pi-controller/client";
+import { effect } from "@preact/signals";
 import { render } from "preact";
 import { Boot } from "./boot.tsx";
+import { preload } from "./components/pages.tsx";
 import { ClientContext, IdentityContext } from "./context.ts";
+import { mayListDevices } from "./devices/rights.ts";
 import { allFeatures } from "./features/all-features.ts";
 import { browserTabChannel, Identity } from "./identity/identity.ts";
 import { ResponseWatch } from "./identity/response-watch.ts";
 import { resumeAfterProvider } from "./login/return-path.ts";
 import { followLocation, ownUrl, path } from "./route/location.ts";
+import { matchRoute } from "./route/route.ts";
 import { watchUrlForCode } from "./setup/code-in-url.ts";
+import { earlyRequests, rememberDeviceAccess } from "./start/prefetch.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
 // Runs first, because a set-up code must not stay in the address bar or the history.
 watchUrlForCode();
 
-const responses = new ResponseWatch((input, init) => fetch(input, init));
+const responses = new ResponseWatch((input, init) => {
+  const early = input instanceof URL ? earlyRequests.take(input.href, init) : undefined;
+  return early ?? fetch(input, init);
+});
 const client = createClient({ baseUrl: ownUrl, fetch: responses.fetch });
 const identity = new Identity({
   client,
@@ -35,7 +43,17 @@ if (root !== null && standalone !== undefined) {
 } else if (root !== null) {
   followLocation();
   resumeAfterProvider();
+  // The requested page's code must not wait for the session.
+  const match = matchRoute(
+    allFeatures.flatMap(({ page }) => page ?? []),
+    path.value,
+  );
+  preload(match?.route.render(match.id));
   identity.start();
+  effect(() => {
+    const principal = identity.status.value?.principal;
+    if (principal !== undefined) rememberDeviceAccess(principal !== null && mayListDevices(principal));
+  });
   render(
     <ClientContext.Provider value={client}>
       <IdentityContext.Provider value={identity}>

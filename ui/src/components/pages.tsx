@@ -1,6 +1,7 @@
-import type { ComponentChildren, ComponentType, FunctionComponent } from "preact";
+import { type ComponentChildren, type ComponentType, type FunctionComponent, isValidElement } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "./button.tsx";
+import { Dialog } from "./dialog.tsx";
 import { ManualLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
 import { PageHelp } from "./page-help.tsx";
@@ -89,39 +90,71 @@ export function TabbedPage<Name extends string>(properties: TabbedPageProperties
 export function lazyPage<Given extends object>(
   fetch: () => Promise<ComponentType<Given>>,
   placeholder: ComponentChildren = <p class="empty">Loading…</p>,
-): FunctionComponent<Given> {
+): LazyComponent<Given> {
+  return lazy(fetch, placeholder, () => (placeholder === null ? null : <LoadFailure what="page" />));
+}
+
+/** Like `lazyPage`, for a dialog that is rendered when it is opened. */
+export function lazyDialog<Given extends { readonly onClose: () => void }>(
+  fetch: () => Promise<ComponentType<Given>>,
+): LazyComponent<Given> {
+  return lazy(fetch, null, ({ onClose }) => (
+    <Dialog title="Loading failed" onClose={onClose}>
+      <LoadFailure what="dialog" />
+    </Dialog>
+  ));
+}
+
+/** `preload` starts to load the code before the component is rendered. */
+type LazyComponent<Given> = FunctionComponent<Given> & { readonly preload: () => void };
+
+function lazy<Given extends object>(
+  fetch: () => Promise<ComponentType<Given>>,
+  placeholder: ComponentChildren,
+  failure: (properties: Given) => ComponentChildren,
+): LazyComponent<Given> {
   let fetched: ComponentType<Given> | null = null;
-  return function LazyPage(properties) {
-    const [Page, setPage] = useState(() => fetched);
+  const load = async () => {
+    fetched = await fetch();
+  };
+  function Lazy(properties: Given) {
+    const [Loaded, setLoaded] = useState(() => fetched);
     const [failed, setFailed] = useState(false);
     useEffect(() => {
-      if (Page !== null) return;
-      fetch().then(
-        (component) => {
-          fetched = component;
-          setPage(() => component);
-        },
+      if (Loaded !== null) return;
+      load().then(
+        () => setLoaded(() => fetched),
         // Whatever the error, the only remedy is to load the file again.
         () => setFailed(true),
       );
     }, []);
-    if (Page !== null) return <Page {...properties} />;
+    if (Loaded !== null) return <Loaded {...properties} />;
+    if (failed) return <>{failure(properties)}</>;
     // The marker tells browser tests that more is about to appear, also where there is no placeholder.
-    if (!failed)
-      return (
-        <>
-          {placeholder}
-          <span hidden data-loading />
-        </>
-      );
-    if (placeholder === null) return null;
     return (
-      <section class="empty" role="alert">
-        <p>This page could not be loaded.</p>
-        <Button text="Reload" onClick={() => window.location.reload()} />
-      </section>
+      <>
+        {placeholder}
+        <span hidden data-loading />
+      </>
     );
-  };
+  }
+  // A failure is reported when the component is rendered.
+  return Object.assign(Lazy, { preload: () => void load().catch(() => {}) });
+}
+
+/** Starts to load the code of an element whose component is lazy. Does nothing for any other content. */
+export function preload(content: ComponentChildren): void {
+  if (!isValidElement(content) || typeof content.type !== "function") return;
+  (content.type as Partial<LazyComponent<object>>).preload?.();
+}
+
+function LoadFailure({ what }: { readonly what: string }) {
+  return (
+    <section class="empty" role="alert">
+      <p>This {what} could not be loaded.</p>
+      <Button text="Reload" onClick={() => window.location.reload()} />
+    </section>
+  );
 }
 
 /** A link from a detail page back to its list. */

@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { PageHelp } from "../components/page-help.tsx";
+import { lazyPage } from "../components/pages.tsx";
 import { useMay } from "../context.ts";
 import { query, replaceQuery } from "../route/location.ts";
 import { AddFamilyMemberButton } from "./access/add-family-member-button.tsx";
-import { FamilyList } from "./access/family-list.tsx";
 import { DeviceTable } from "./device-table.tsx";
 import { AddDeviceButton, useAddDeviceDialog } from "./edit/add-device-button.tsx";
 import type { ListedDevice } from "./live/device-store.ts";
@@ -13,6 +13,8 @@ import { WithDevices } from "./live/with-devices.tsx";
 import { NoDevices } from "./no-devices.tsx";
 import { DeviceFilter } from "./tiles/device-filter.tsx";
 import { RoomTiles } from "./tiles/room-tiles.tsx";
+
+const FamilyList = lazyPage(async () => (await import("./access/family-list.tsx")).FamilyList);
 
 const views = [
   [null, "Rooms"],

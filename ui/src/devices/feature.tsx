@@ -1,12 +1,11 @@
 import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
+import { DevicesPage } from "./devices-page.tsx";
+import { DeviceAttention, DevicesSection } from "./overview-parts.tsx";
 import { DEVICES_PATH } from "./paths.ts";
 import { maySeeDevices, WATCHING } from "./rights.ts";
 
-const DevicesPage = lazyPage(async () => (await import("./devices-page.tsx")).DevicesPage);
 const DevicePage = lazyPage(async () => (await import("./page/device-page.tsx")).DevicePage);
-const DevicesSection = lazyPage(async () => (await import("./overview-parts.tsx")).DevicesSection);
-const DeviceAttention = lazyPage(async () => (await import("./overview-parts.tsx")).DeviceAttention, null);
 const NodeDevicesPanel = lazyPage(
   async () => (await import("./node-devices-panel.tsx")).NodeDevicesPanel,
   null,

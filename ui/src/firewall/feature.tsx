@@ -1,5 +1,7 @@
+import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
-import { FirewallPanel } from "./firewall-panel.tsx";
+
+const FirewallPanel = lazyPage(async () => (await import("./firewall-panel.tsx")).FirewallPanel);
 
 export const feature: UiFeature = {
   nodePanels: [

@@ -51,13 +51,22 @@ export function formatClockError(behindByMs: number): string {
   return `${formatDuration(errorMs)} ${behindByMs > 0 ? "behind" : "ahead"}`;
 }
 
-const timeFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
-const dateTimeFormat = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+const timeFormat = formatOnDemand({ timeStyle: "medium" });
+const dateTimeFormat = formatOnDemand({ dateStyle: "medium", timeStyle: "medium" });
+
+/** Creating the first format loads the locale's data, which would delay the first page. */
+function formatOnDemand(options: Intl.DateTimeFormatOptions): (time: Date) => string {
+  let format: Intl.DateTimeFormat | undefined;
+  return (time) => {
+    format ??= new Intl.DateTimeFormat("en-GB", options);
+    return format.format(time);
+  };
+}
 
 /** A date and time in the browser's time zone. Invalid input is returned unchanged. */
 export function formatMoment(timestamp: string): string {
   if (Number.isNaN(Date.parse(timestamp))) return timestamp;
-  return dateTimeFormat.format(new Date(timestamp));
+  return dateTimeFormat(new Date(timestamp));
 }
 
 /** A date and time in a zone, such as `1 Jun 2026, 07:00 Europe/Berlin`. */
@@ -74,5 +83,5 @@ export function formatZonedMoment(timestamp: string, timeZone: string): string {
 export function formatTime(timeMs: number, nowMs: number): string {
   const time = new Date(timeMs);
   const sameDay = time.toDateString() === new Date(nowMs).toDateString();
-  return (sameDay ? timeFormat : dateTimeFormat).format(time);
+  return (sameDay ? timeFormat : dateTimeFormat)(time);
 }

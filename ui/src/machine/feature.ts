@@ -1,8 +1,8 @@
 import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
-import { MachinePanel } from "./machine-panel.tsx";
 import { RestartsProvider, useRestartStatus } from "./restarts.tsx";
 
+const MachinePanel = lazyPage(async () => (await import("./machine-panel.tsx")).MachinePanel);
 const InterfacesPanel = lazyPage(async () => (await import("./interfaces-panel.tsx")).InterfacesPanel);
 const DoctorPanel = lazyPage(async () => (await import("./doctor-panel.tsx")).DoctorPanel);
 

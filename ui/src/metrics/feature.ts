@@ -1,6 +1,8 @@
+import { lazyPage } from "../components/pages.tsx";
 import type { NodeProperties, Rights, UiFeature } from "../features/define-feature.ts";
-import { DiskWearPanel } from "./disk-wear-panel.tsx";
-import { MetricsPanel } from "./metrics-panel.tsx";
+
+const DiskWearPanel = lazyPage(async () => (await import("./disk-wear-panel.tsx")).DiskWearPanel);
+const MetricsPanel = lazyPage(async () => (await import("./metrics-panel.tsx")).MetricsPanel);
 
 const hasMetrics = ({ may, node }: Rights & NodeProperties) =>
   node.kind === "peer" && may("get", "metrics", node.id);

@@ -24,10 +24,9 @@ export function downNodes(
 }
 
 const MAX_NAMES = 3;
-const list = new Intl.ListFormat("en-GB");
 
 /** Such as "pi-a and pi-b are down". More than three are only counted. */
 export function downSentence(names: readonly string[]): string {
   if (names.length > MAX_NAMES) return `${names.length} nodes are down`;
-  return `${list.format(names.toSorted())} ${names.length === 1 ? "is" : "are"} down`;
+  return `${new Intl.ListFormat("en-GB").format(names.toSorted())} ${names.length === 1 ? "is" : "are"} down`;
 }

@@ -1,7 +1,7 @@
 import { PageHelp } from "../components/page-help.tsx";
 import "./nodes.css";
 import { useState } from "preact/hooks";
-import { AddNodeButton } from "../add-node/add-node-dialog.tsx";
+import { AddNodeButton } from "../add-node/add-node-button.tsx";
 import { Button } from "../components/button.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";

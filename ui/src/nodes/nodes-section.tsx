@@ -1,6 +1,6 @@
 import "./nodes-section.css";
 import type { NodeView } from "@pi-controller/schema";
-import { AddNodeButton } from "../add-node/add-node-dialog.tsx";
+import { AddNodeButton } from "../add-node/add-node-button.tsx";
 import { StateBadge } from "../components/badges.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
 import { RemoteValue } from "../components/measurements.tsx";

@@ -1,10 +1,10 @@
 import { lazyPage } from "../components/pages.tsx";
 import { mayWithPins } from "../context.ts";
 import type { UiFeature } from "../features/define-feature.ts";
-import { NodePinsPanel } from "./node-pins-panel.tsx";
 import { type PinsSection, pinsPath } from "./paths.ts";
 import { LostReservationsBanner, TabLeasesProvider } from "./tab-leases-parts.tsx";
 
+const NodePinsPanel = lazyPage(async () => (await import("./node-pins-panel.tsx")).NodePinsPanel);
 const PinsPage = lazyPage(async () => (await import("./pins-page.tsx")).PinsPage);
 
 const tab = (section: PinsSection) => ({

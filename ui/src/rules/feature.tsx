@@ -1,10 +1,10 @@
 import { lazyPage } from "../components/pages.tsx";
 import { maySeeDevices } from "../devices/rights.ts";
 import type { UiFeature } from "../features/define-feature.ts";
+import { AlarmAttention } from "./alarms.tsx";
 
 const RulesPage = lazyPage(async () => (await import("./rules-page.tsx")).RulesPage);
 const RuleAttention = lazyPage(async () => (await import("./rule-attention.tsx")).RuleAttention, null);
-const AlarmAttention = lazyPage(async () => (await import("./alarms.tsx")).AlarmAttention, null);
 
 export const feature: UiFeature = {
   page: {

@@ -1,8 +1,12 @@
 import { createPortal } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
+import { lazyDialog } from "../../components/pages.tsx";
 import { useMayWithAuthority } from "../../context.ts";
-import { FamilyMemberDialog } from "./family-member-dialog.tsx";
+
+const FamilyMemberDialog = lazyDialog(
+  async () => (await import("./family-member-dialog.tsx")).FamilyMemberDialog,
+);
 
 /** Renders nothing for a user who may not create both a role and a user. */
 export function AddFamilyMemberButton({ onDone }: { readonly onDone?: () => void }) {

@@ -2,8 +2,10 @@ import type { NodeId } from "@pi-controller/schema";
 import { type ComponentChildren, createPortal } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
+import { lazyDialog } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
-import { DeviceDialog } from "./device-dialog.tsx";
+
+const DeviceDialog = lazyDialog(async () => (await import("./device-dialog.tsx")).DeviceDialog);
 
 /**
  * The dialog is separate from its button, because an empty state's button disappears when anyone adds the first device.

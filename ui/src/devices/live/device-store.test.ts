@@ -1,6 +1,6 @@
 import type { Client, ProcedureStreamHandlers } from "@pi-controller/client";
 import type { DeviceState } from "@pi-controller/device-model";
-import type { DeviceChange } from "@pi-controller/devices/contract";
+import type { Device, DeviceChange } from "@pi-controller/devices/contract";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { device, IN_DEAD_TIME } from "../devices.fixture.ts";
@@ -40,6 +40,58 @@ function start() {
   send({ devices: [device("pump")], states: {} });
   return { store, streams, timers, answer, tab, release, send };
 }
+
+/** A store whose stream is still connecting, and whose request for the list is not answered yet. */
+function startConnecting({ mayList = true } = {}) {
+  const response = Promise.withResolvers<{ items: Device[] }>();
+  const call = vi.fn(() => response.promise);
+  let stream: ProcedureStreamHandlers<DeviceChange> | undefined;
+  const follow = (_definition: unknown, _query: unknown, handlers: ProcedureStreamHandlers<DeviceChange>) => {
+    stream = handlers;
+    return { close() {} };
+  };
+  const store = new DeviceStore(
+    {
+      client: { follow, call } as unknown as Client,
+      clock: { setTimer: () => ({ cancel() {} }) },
+      visibility: { visible: () => true, onChange: () => () => {} },
+    },
+    { mayList },
+  );
+  store.retain();
+  const respond = async (state: DeviceState) => {
+    response.resolve({ items: [device("pump", { state })] });
+    await response.promise;
+  };
+  return { store, stream, call, respond };
+}
+
+describe("DeviceStore, while its stream connects", () => {
+  it("shows the states from a plain request", async () => {
+    const { store, stream, respond } = startConnecting();
+    await respond(on);
+    stream?.onStatus?.({ state: "connecting", attempt: 1 });
+    expect(store.stateOf("pump")).toEqual(on);
+  });
+
+  it("ignores a response that the stream has overtaken", async () => {
+    const { store, stream, respond } = startConnecting();
+    stream?.onChanges([{ devices: [device("pump", { state: off })], states: {} }], 0);
+    await respond(on);
+    expect(store.stateOf("pump")).toEqual(off);
+  });
+
+  it("ignores a response once the stream has failed, because nothing would update it", async () => {
+    const { store, stream, respond } = startConnecting();
+    stream?.onStatus?.({ state: "waiting", retryInMs: 1, error: new MeshError("UNAVAILABLE", "Gone") });
+    await respond(on);
+    expect([store.stateOf("pump").status, store.problem.value]).toEqual(["unknown", "Gone"]);
+  });
+
+  it("sends no request for a user who may only watch", () => {
+    expect(startConnecting({ mayList: false }).call).not.toHaveBeenCalled();
+  });
+});
 
 describe("DeviceStore", () => {
   it("shares one stream, and closes it a while after its last user has gone", () => {

@@ -4,10 +4,12 @@ import {
   type Device,
   type DeviceChange,
   type DeviceValue,
+  listDevices,
   pendingOn,
   setDevice,
   watchDevices,
 } from "@pi-controller/devices/contract";
+import { MeshError } from "@pi-controller/schema";
 import { batch, type Signal, signal } from "@preact/signals";
 import type { PageClock, Visibility } from "../../time/page-clock.ts";
 
@@ -25,6 +27,11 @@ interface Components {
   readonly visibility: Visibility;
 }
 
+interface Options {
+  /** Whether the user may list devices as well as watch them. */
+  readonly mayList?: boolean;
+}
+
 /** Keeps the stream open while the user goes from one page to the next. */
 const LINGER_MS = 5_000;
 const NOT_CURRENT: DeviceState = { status: "unknown", values: {} };
@@ -40,16 +47,20 @@ export class DeviceStore {
   readonly problem = signal<string | null>(null);
 
   readonly #components: Components;
+  readonly #mayList: boolean;
   readonly #states = new Map<string, Signal<DeviceState>>();
   readonly #hasList = signal(false);
   readonly #interrupted = signal(false);
   #stream: ProcedureStream | undefined;
+  /** Cancels the request for a first list, which anything from the stream outdates. */
+  #listing: AbortController | undefined;
   #users = 0;
   #linger: { cancel(): void } | undefined;
   #stopWatching: (() => void) | undefined;
 
-  constructor(components: Components) {
+  constructor(components: Components, { mayList = false }: Options = {}) {
     this.#components = components;
+    this.#mayList = mayList;
   }
 
   /** Keeps the store current until the returned function is called. */
@@ -78,6 +89,7 @@ export class DeviceStore {
         // A dropped change may have been the last one of its device.
         onChanges: (changes, coalesced) => (coalesced > 0 ? this.reconnect() : this.#apply(changes)),
         onInterruption: (interrupted, reason) => {
+          this.#listing?.abort();
           this.#interrupted.value = interrupted;
           this.problem.value = interrupted ? reason : null;
         },
@@ -87,6 +99,7 @@ export class DeviceStore {
       },
     );
     this.#stream = stream;
+    if (this.#mayList) void this.#list();
   }
 
   /** A device's state. It is `unknown` while the stream is down, so that an old value is never taken for the current one. */
@@ -119,6 +132,19 @@ export class DeviceStore {
     if (state.peek() === before) state.value = after;
   }
 
+  /** Fetches the list on the page's open connection, because the stream needs several round trips to connect. */
+  async #list(): Promise<void> {
+    this.#listing = new AbortController();
+    const { signal } = this.#listing;
+    try {
+      const { items } = await this.#components.client.call(listDevices, {}, { signal });
+      if (!signal.aborted) batch(() => this.#replace(items));
+    } catch (error) {
+      // The stream delivers the list too, or reports the problem.
+      if (!(error instanceof MeshError)) throw error;
+    }
+  }
+
   #signalOf(name: string): Signal<DeviceState> {
     const state = this.#states.get(name) ?? signal(NOT_CURRENT);
     this.#states.set(name, state);
@@ -126,6 +152,7 @@ export class DeviceStore {
   }
 
   #apply(changes: readonly DeviceChange[]): void {
+    if (changes.some(({ devices }) => devices !== undefined)) this.#listing?.abort();
     batch(() => {
       for (const { devices, states } of changes) {
         if (devices !== undefined) this.#replace(devices);
@@ -143,15 +170,17 @@ export class DeviceStore {
   }
 
   #onStatus(status: ProcedureStreamStatus): void {
-    if (status.state === "live") return;
+    if (status.state === "live" || status.state === "connecting") return;
+    this.#listing?.abort();
     this.#hasList.value = false;
-    if (status.state !== "connecting") this.problem.value = status.error?.message ?? null;
+    this.problem.value = status.error?.message ?? null;
   }
 
   #close(): void {
     const stream = this.#stream;
     this.#stream = undefined;
     stream?.close();
+    this.#listing?.abort();
     this.#hasList.value = false;
   }
 

@@ -1,3 +1,4 @@
+import { listUsers } from "@pi-controller/access/contract";
 import type { Client } from "@pi-controller/client";
 import { useMay, usePrincipal } from "../../context.ts";
 import { useLoaded } from "../../session/session-context.ts";
@@ -11,8 +12,7 @@ const SHARE_MS = 60_000;
 
 const lists = {
   rules: async (client: Client) => client.call((await import("@pi-controller/rules/contract")).listRules, {}),
-  users: async (client: Client) =>
-    client.call((await import("@pi-controller/access/contract")).listUsers, {}),
+  users: (client: Client) => client.call(listUsers, {}),
 };
 const requests = new Map<keyof typeof lists, { readonly atMs: number; readonly items: Promise<Items> }>();
 

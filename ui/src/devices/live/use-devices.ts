@@ -1,19 +1,26 @@
-import { useEffect } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
+import { usePrincipal } from "../../context.ts";
 import type { PeerSession } from "../../session/peer-session.ts";
 import { useSession } from "../../session/session-context.ts";
 import { browserClock, tabVisibility } from "../../time/page-clock.ts";
+import { mayListDevices } from "../rights.ts";
 import { DeviceStore } from "./device-store.ts";
 
-/** One store for each login. A provider would put the store and the contract into the first load. */
+/** One store for each login. */
 const stores = new WeakMap<PeerSession, DeviceStore>();
 
 /** The shared store, which is kept current while the component is mounted. */
 export function useDeviceStore(): DeviceStore {
   const session = useSession();
+  const principal = usePrincipal();
   const store =
     stores.get(session) ??
-    new DeviceStore({ client: session.client, clock: browserClock, visibility: tabVisibility });
+    new DeviceStore(
+      { client: session.client, clock: browserClock, visibility: tabVisibility },
+      { mayList: mayListDevices(principal) },
+    );
   stores.set(session, store);
-  useEffect(() => store.retain(), [store]);
+  // An ordinary effect would wait for the next frame.
+  useLayoutEffect(() => store.retain(), [store]);
   return store;
 }

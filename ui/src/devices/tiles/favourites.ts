@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { usePrincipal } from "../../context.ts";
 import { toggledIn } from "../../forms/fields.tsx";
+import { withStorage } from "../../start/storage.ts";
 
 /** Keyed by storage key. It also keeps the choice for this visit if the browser refuses to store it. */
 const changed = signal<Readonly<Record<string, readonly string[]>>>({});
@@ -15,14 +16,4 @@ export function useFavourites(): readonly [names: readonly string[], toggle: (na
     withStorage((storage) => storage.setItem(key, next.join(" ")));
   };
   return [names, toggle];
-}
-
-function withStorage<Result>(use: (storage: Storage) => Result): Result | undefined {
-  try {
-    return use(window.localStorage);
-  } catch (error) {
-    // Storage is disabled or full.
-    if (error instanceof DOMException) return undefined;
-    throw error;
-  }
 }

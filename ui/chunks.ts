@@ -1,0 +1,47 @@
+import { join } from "node:path";
+import type { HtmlTagDescriptor, Plugin, Rolldown } from "vite";
+
+const ENTRY = join(import.meta.dirname, "src/main.ts");
+const PAGE = join(import.meta.dirname, "src/page.tsx");
+/** The small lazy parts that the overview loads after the tiles. */
+const NOTICE = /\/ui\/src\/.*(?:-attention|-banner|\/overview-section)\.tsx$/;
+
+/**
+ * Bundles the first page into few files, and names them in `index.html`, so that the browser requests them all at once. By
+ * default, every set of modules that two lazy pages share would be a file of its own.
+ */
+export function firstPageChunks(): Plugin {
+  let start = new Set<string>();
+  // A group also takes the imports of its modules, unless an earlier group has them.
+  const groups = [
+    { name: "start", test: (id: string) => start.has(id) },
+    { name: "page", test: (id: string) => id === PAGE },
+    { name: "notices", test: NOTICE },
+  ];
+  return {
+    name: "first-page-chunks",
+    apply: "build",
+    config: () => ({ build: { rolldownOptions: { output: { codeSplitting: { groups } } } } }),
+    buildEnd() {
+      start = new Set(this.getModuleInfo(ENTRY)?.importedIds).add(ENTRY);
+    },
+    transformIndexHtml: { order: "post", handler: (_html, { bundle = {} }) => linksToPage(bundle) },
+  };
+}
+
+/** Vite links only static imports, and the entry imports the page dynamically because polyfills may have to run first. */
+function linksToPage(bundle: Rolldown.OutputBundle): HtmlTagDescriptor[] {
+  const chunk = Object.values(bundle).find((file) => file.type === "chunk" && file.moduleIds.includes(PAGE));
+  if (chunk?.type !== "chunk") throw new Error(`No chunk contains ${PAGE}`);
+  const link = (rel: string, fileName: string): HtmlTagDescriptor => ({
+    tag: "link",
+    attrs: { rel, crossorigin: true, href: `./${fileName}` },
+    injectTo: "head",
+  });
+  const styles = [...(chunk.viteMetadata?.importedCss ?? [])];
+  const scripts = [...chunk.imports, chunk.fileName];
+  return [
+    ...styles.map((name) => link("stylesheet", name)),
+    ...scripts.map((name) => link("modulepreload", name)),
+  ];
+}

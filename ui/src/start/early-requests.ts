@@ -1,0 +1,52 @@
+interface Components {
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+  /** In ms. */
+  readonly monotonic: () => number;
+}
+
+interface EarlyRequest {
+  readonly sentAt: number;
+  readonly response: Promise<Response>;
+  readonly controller: AbortController;
+}
+
+/** An older response could show an outdated state as the current one. */
+const MAX_AGE_MS = 3000;
+
+/** GET requests that are sent before the code that needs them has loaded. Each response is handed over once. */
+export class EarlyRequests {
+  readonly #components: Components;
+  readonly #waiting = new Map<string, EarlyRequest>();
+
+  constructor(components: Components) {
+    this.#components = components;
+  }
+
+  /** Sends a request as the API client would. */
+  send(url: string, accept: string): void {
+    const { fetch, monotonic } = this.#components;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const response = fetch(url, { headers: { accept }, cache: "no-store", redirect: "error", signal });
+    // The caller of `take` gets the error. If there is none, nobody needed the response.
+    response.catch(() => {});
+    this.#waiting.set(keyOf(url, accept), { sentAt: monotonic(), response, controller });
+  }
+
+  /** Returns the response to an equal request that was sent early, or undefined if the caller must send it. */
+  take(url: string, { headers, method = "GET", signal }: RequestInit = {}): Promise<Response> | undefined {
+    // A change, such as a login, outdates all responses.
+    if (method !== "GET") this.#waiting.clear();
+    if (this.#waiting.size === 0) return undefined;
+    const key = keyOf(url, new Headers(headers).get("accept") ?? "");
+    const early = this.#waiting.get(key);
+    this.#waiting.delete(key);
+    if (early === undefined || this.#components.monotonic() - early.sentAt > MAX_AGE_MS) return undefined;
+    signal?.addEventListener("abort", () => early.controller.abort(signal.reason));
+    return early.response;
+  }
+}
+
+function keyOf(url: string, accept: string): string {
+  return `${url} ${accept}`;
+}

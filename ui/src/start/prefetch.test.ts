@@ -1,0 +1,65 @@
+import { createClient } from "@pi-controller/client";
+import { listDevices } from "@pi-controller/devices/contract";
+import { afterEach, describe, expect, it, vi } from "vitest";
+
+const BASE = "https://proxy/pi/";
+const [SESSION, DEVICES] = [`${BASE}api/v1/session`, `${BASE}api/v1/devices`];
+
+afterEach(() => void vi.unstubAllGlobals());
+
+async function open() {
+  const stored = new Map<string, string>();
+  const localStorage = {
+    getItem: (key: string) => stored.get(key) ?? null,
+    setItem: (key: string, value: string) => stored.set(key, value),
+    removeItem: (key: string) => stored.delete(key),
+  };
+  const sent: string[] = [];
+  vi.stubGlobal("window", { localStorage });
+  vi.stubGlobal("document", { baseURI: BASE });
+  vi.stubGlobal("fetch", async (url: string) => {
+    sent.push(url);
+    return Response.json({ items: [] });
+  });
+  vi.resetModules();
+  return { ...(await import("./prefetch.ts")), sent };
+}
+
+describe("prefetch", () => {
+  it("sends the same requests as the client, under a proxy's path", async () => {
+    const { earlyRequests, prefetch, rememberDeviceAccess } = await open();
+    rememberDeviceAccess(true);
+    prefetch("");
+    const taken: string[] = [];
+    const client = createClient({
+      baseUrl: BASE,
+      async fetch({ href }, request) {
+        if (earlyRequests.take(href, request) !== undefined) taken.push(href);
+        return new Response();
+      },
+    });
+    await Promise.allSettled([client.session.status(), client.call(listDevices, {})]);
+    expect(taken).toEqual([SESSION, DEVICES]);
+  });
+
+  it("does not request the devices on a first visit", async () => {
+    const { prefetch, sent } = await open();
+    prefetch("");
+    expect(sent).toEqual([SESSION]);
+  });
+
+  it("does not request the devices after a logout", async () => {
+    const { prefetch, rememberDeviceAccess, sent } = await open();
+    rememberDeviceAccess(true);
+    rememberDeviceAccess(false);
+    prefetch("devices");
+    expect(sent).toEqual([SESSION]);
+  });
+
+  it("does not request the devices for a page that has no tiles", async () => {
+    const { prefetch, rememberDeviceAccess, sent } = await open();
+    rememberDeviceAccess(true);
+    prefetch("jobs");
+    expect(sent).toEqual([SESSION]);
+  });
+});

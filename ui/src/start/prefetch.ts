@@ -1,0 +1,37 @@
+// This folder runs before the polyfills, and must import nothing from the rest of the UI or from packages.
+import { EarlyRequests } from "./early-requests.ts";
+import { withStorage } from "./storage.ts";
+
+/** What the client accepts for a list of devices. A unit test fails if the two differ. */
+const ALL_KINDS = "application/vnd.pi-controller.v2+json, application/json";
+/** One proxy may serve several meshes, each under its own path. */
+const LISTS_DEVICES = `lists-devices:${document.baseURI}`;
+
+export const earlyRequests = new EarlyRequests({
+  fetch: (url, init) => fetch(url, init),
+  monotonic: () => performance.now(),
+});
+
+/**
+ * Requests the session, and the devices if the page will show them.
+ *
+ * @param section the first segment of the page's path
+ */
+export function prefetch(section: string): void {
+  const send = (path: string, accept: string) =>
+    earlyRequests.send(new URL(path, document.baseURI).href, accept);
+  send("api/v1/session", "application/json");
+  const showsDevices = section === "" || section === "devices";
+  if (showsDevices && withStorage((storage) => storage.getItem(LISTS_DEVICES)) === "true")
+    send("api/v1/devices", ALL_KINDS);
+}
+
+/**
+ * Records whether this browser has a user who may list devices. The next visit cannot wait for the session to find out, and
+ * should not send a request that is refused.
+ */
+export function rememberDeviceAccess(mayList: boolean): void {
+  withStorage((storage) =>
+    mayList ? storage.setItem(LISTS_DEVICES, "true") : storage.removeItem(LISTS_DEVICES),
+  );
+}

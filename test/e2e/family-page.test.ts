@@ -6,6 +6,7 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
 import { launchBrowser, openAsAdmin, openLoggedIn } from "../support/browser.ts";
+import { HOUSE_DEVICES } from "../support/house-devices.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { simulate } from "../support/pins.ts";
@@ -16,48 +17,6 @@ afterAll(() => cleanup.run());
 
 const PHONE = { width: 390, height: 844 };
 const ANN = { userName: "ann", password: "tomatoes-need-water-daily" };
-
-/** By room: each device's name, display name and settings. */
-const HOUSE: Record<string, readonly (readonly [string, string, object])[]> = {
-  Wohnzimmer: [
-    ["air", "Raumklima", { kind: "sensor", chip: "bme280", address: 0x76 }],
-    ["heater", "Fußbodenheizung", { kind: "switch", class: "heater", gpio: 4 }],
-    ["climate", "Wohnzimmerthermostat", { kind: "thermostat", sensor: "air", output: "heater", target: 21 }],
-    ["ceiling", "Deckenleuchte Esstisch", { kind: "dimmer", class: "light", gpio: 12 }],
-    [
-      "shutter",
-      "Rollladen Terrassentür",
-      { kind: "cover", class: "shutter", openGpio: 5, closeGpio: 6, travelSeconds: 25 },
-    ],
-  ],
-  Flur: [
-    ["door", "Haustür", { kind: "contact", class: "door", gpio: 17 }],
-    ["motion", "Bewegungsmelder Treppenhaus", { kind: "contact", class: "motion", gpio: 27 }],
-    ["stairs", "Treppenhausbeleuchtung", { kind: "switch", class: "light", gpio: 22 }],
-    ["smoke", "Rauchmelder", { kind: "contact", class: "smoke", gpio: 23 }],
-    ["holiday", "Urlaubsmodus", { kind: "switch", virtual: true }],
-  ],
-  Garage: [
-    [
-      "garage",
-      "Garagentor",
-      { kind: "cover", class: "garage", gpio: 24, contactGpio: 25, travelSeconds: 15, confirm: true },
-    ],
-    ["socket", "Steckdose Werkbank", { kind: "switch", class: "outlet", gpio: 16 }],
-  ],
-  Gewächshaus: [
-    ["greenhouse", "Gewächshausklima", { kind: "sensor", chip: "bme280", address: 0x77 }],
-    ["fan", "Umluftventilator", { kind: "switch", class: "fan", gpio: 26 }],
-    ["valve", "Tröpfchenbewässerung Tomaten", { kind: "switch", class: "valve", gpio: 20 }],
-    ["window", "Dachfenster", { kind: "contact", class: "window", gpio: 21 }],
-    ["pump", "Zisternenpumpe", { kind: "switch", class: "pump", gpio: 19 }],
-  ],
-  Keller: [
-    ["water", "Hauptwasserzähler", { kind: "counter", meter: "water", unit: "L", gpio: 13 }],
-    ["leak", "Wassermelder Waschmaschine", { kind: "contact", class: "leak", gpio: 18 }],
-    ["cellar", "Kellerlicht", { kind: "switch", class: "light", virtual: true }],
-  ],
-};
 
 describe.skipIf(skipWithout(capabilities.browser))("a family member's page with twenty devices", () => {
   let browser: Browser;
@@ -76,7 +35,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
     setSensors(peer, "bme280 temperature=19");
     simulate(peer, ["GPIO17 low"]);
     await send("PUT", "mesh/time-zone", { timeZone: "Asia/Tokyo" });
-    for (const [room, devices] of Object.entries(HOUSE))
+    for (const [room, devices] of Object.entries(HOUSE_DEVICES))
       for (const [name, displayName, settings] of devices)
         await send("POST", "devices", { node, name, displayName, room, ...settings });
     const { password } = peer.access;

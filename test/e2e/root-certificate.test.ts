@@ -1,9 +1,9 @@
 // Chromium trusts what an NSS database in its home folder says, as on a user's Linux desktop.
 // Features: ui
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { buildCertificate } from "@pi-controller/trust/x509";
 import type { Browser } from "playwright-core";
 import { afterAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { launchBrowser, logInOn } from "../support/browser.ts";
+import { homeTrusting, launchBrowser, logInOn } from "../support/browser.ts";
 import { startMesh } from "../support/meshes.ts";
 import { installPackedCli } from "../support/packed-cli.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
@@ -31,11 +31,7 @@ afterAll(() => cleanup.run());
 
 /** Starts a browser whose user has installed this root, and no other. */
 function browserTrusting(root: string): Promise<Browser> {
-  const home = cleanup.temporaryDirectory();
-  const store = join(home, ".pki/nssdb");
-  mkdirSync(store, { recursive: true });
-  execFileSync("certutil", ["-d", `sql:${store}`, "-N", "--empty-password"]);
-  execFileSync("certutil", ["-d", `sql:${store}`, "-A", "-a", "-n", "mesh", "-t", "C,,"], { input: root });
+  const home = homeTrusting(cleanup, [root]);
   const addresses = Object.fromEntries(HOSTS.map((host) => [host, "127.0.0.1"]));
   return launchBrowser(cleanup, undefined, { addresses, home });
 }

@@ -1,4 +1,5 @@
-import { writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Browser, chromium, type Locator, type Page } from "playwright-core";
 import { expect } from "vitest";
@@ -69,6 +70,19 @@ export async function launchBrowser(
   });
   cleanup.add(() => browser.close());
   return browser;
+}
+
+/** Makes the home folder of a user who has installed these root certificates (PEM), and no others. Needs `certutil`. */
+export function homeTrusting(cleanup: Cleanup, roots: readonly string[]): string {
+  const home = cleanup.temporaryDirectory();
+  const store = join(home, ".pki/nssdb");
+  mkdirSync(store, { recursive: true });
+  execFileSync("certutil", ["-d", `sql:${store}`, "-N", "--empty-password"]);
+  for (const [index, input] of roots.entries())
+    execFileSync("certutil", ["-d", `sql:${store}`, "-A", "-a", "-n", `root-${index}`, "-t", "C,,"], {
+      input,
+    });
+  return home;
 }
 
 /** Opens a page as a first-time visitor: without cookies, accepting any certificate. */

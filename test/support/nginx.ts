@@ -19,6 +19,16 @@ export async function startNginx(cleanup: Cleanup, peerUrl: string, port: number
   );
   // The page shows the other lines once.
   const locations = [atRoot, underPath + atRoot.replace(/^location.*\n.*proxy_pass.*\n/, "")];
+  const server = `listen 127.0.0.1:${port} ssl;
+    ssl_certificate ${certificate};
+    ssl_certificate_key ${key};
+    ${locations.join("\n").replaceAll("http://127.0.0.1:8080", peerUrl)}`;
+  await runNginx(cleanup, port, server);
+}
+
+/** Starts nginx with the directives of one `server` block, and waits until that serves `/` by HTTPS on `port`. */
+export async function runNginx(cleanup: Cleanup, port: number, server: string): Promise<void> {
+  const directory = cleanup.temporaryDirectory();
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
     .map((kind) => `${kind}_temp_path ${join(directory, kind)};`)
     .join("\n");
@@ -30,10 +40,7 @@ http {
   access_log off;
   ${temporary}
   server {
-    listen 127.0.0.1:${port} ssl;
-    ssl_certificate ${certificate};
-    ssl_certificate_key ${key};
-    ${locations.join("\n").replaceAll("http://127.0.0.1:8080", peerUrl)}
+    ${server}
   }
 }
 `,

@@ -1,0 +1,121 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Browser, BrowserContext, Page } from "playwright-core";
+import type { MeshAccess } from "../../../scripts/mesh-setup.ts";
+import { homeTrusting, launchBrowser, logInOn, onPhone } from "../../support/browser.ts";
+import type { Cleanup } from "../../support/peer-process.ts";
+import type { ShapedLink } from "./shaped-link.ts";
+
+/** Times are in ms since the navigation began. */
+export interface Load {
+  /** Until the last byte of the document. */
+  readonly documentMs: number;
+  /** Until a frame with a tile is drawn. */
+  readonly shownMs: number;
+  /** Until a frame with a working switch is drawn. A tile has one only while its value is current. */
+  readonly liveMs: number;
+  /** The responses that had arrived by `liveMs`, and their size on the network. */
+  readonly requests: number;
+  readonly bytes: number;
+  readonly protocol: string;
+}
+
+type Storage = Awaited<ReturnType<BrowserContext["storageState"]>>;
+
+/** Lets the browser finish opening a tab, or filling its caches. */
+const SETTLE_MS = 500;
+
+/** Runs in each page before its own scripts. A message that is posted in an animation frame arrives after that is drawn. */
+const STOPWATCH = `{
+  const drawn = (selector) => new Promise((resolve) => {
+    const observer = new MutationObserver(() => {
+      if (document.querySelector(selector) === null) return;
+      observer.disconnect();
+      const { port1, port2 } = new MessageChannel();
+      port1.onmessage = () => resolve(performance.now());
+      requestAnimationFrame(() => port2.postMessage(null));
+    });
+    observer.observe(document, { childList: true, subtree: true, attributes: true });
+  });
+  const times = [drawn(".device-tile"), drawn(".device-tile [role=switch]:enabled")];
+  window.measuredLoad = Promise.all(times).then(([shownMs, liveMs]) => {
+    const [navigation] = performance.getEntriesByType("navigation");
+    const entries = [navigation, ...performance.getEntriesByType("resource")]
+      .filter(({ responseEnd, transferSize }) => responseEnd <= liveMs && transferSize > 0);
+    const bytes = entries.reduce((sum, { transferSize }) => sum + transferSize, 0);
+    return { documentMs: navigation.responseEnd, shownMs, liveMs, requests: entries.length, bytes, protocol: navigation.nextHopProtocol };
+  });
+}`;
+
+/** Chromium with a phone's screen. It really trusts the servers, because it caches nothing after a certificate error. */
+export class Phone {
+  readonly #browser: Browser;
+  readonly #link: ShapedLink;
+  #storage: Storage = { cookies: [], origins: [] };
+
+  private constructor(browser: Browser, link: ShapedLink) {
+    this.#browser = browser;
+    this.#link = link;
+  }
+
+  /** @param servers root certificates as PEM, and the URLs whose hosts are on loopback */
+  static async start(
+    cleanup: Cleanup,
+    link: ShapedLink,
+    { roots, urls }: { readonly roots: readonly string[]; readonly urls: readonly string[] },
+  ): Promise<Phone> {
+    const addresses = Object.fromEntries(urls.map((url) => [new URL(url).hostname, "127.0.0.1"]));
+    const home = homeTrusting(cleanup, roots);
+    return new Phone(await launchBrowser(cleanup, undefined, { addresses, home }), link);
+  }
+
+  /** Logs in, and keeps the cookie and the local storage for later visits. */
+  async logIn(url: string, access: MeshAccess): Promise<void> {
+    await using context = await this.#newProfile(this.#storage);
+    const page = await context.newPage();
+    await page.goto(url);
+    await logInOn(page, access);
+    await page.getByRole("switch").first().waitFor();
+    this.#storage = await context.storageState();
+  }
+
+  /** Loads a page with empty caches, and then again in a new tab. Each load needs a new connection. */
+  async loadTwice(url: string): Promise<readonly [cold: Load, warm: Load]> {
+    await using context = await this.#newProfile(this.#storage);
+    return [await this.#load(context, url), await this.#load(context, url)];
+  }
+
+  /** Loads a page in a browser that has nothing but the cookie. */
+  async loadAsNew(url: string): Promise<Load> {
+    await using context = await this.#newProfile({ ...this.#storage, origins: [] });
+    return await this.#load(context, url);
+  }
+
+  async open(url: string): Promise<Page> {
+    const page = await (await this.#newProfile(this.#storage)).newPage();
+    await page.goto(url);
+    return page;
+  }
+
+  async #newProfile(storageState: Storage): Promise<BrowserContext> {
+    const context = await this.#browser.newContext({
+      viewport: onPhone,
+      isMobile: true,
+      hasTouch: true,
+      storageState,
+    });
+    await context.addInitScript(STOPWATCH);
+    return context;
+  }
+
+  async #load(context: BrowserContext, url: string): Promise<Load> {
+    await using page = await context.newPage();
+    this.#link.disconnect();
+    await sleep(SETTLE_MS);
+    await page.goto(url, { waitUntil: "commit" });
+    const timeout = setTimeout(() => void page.close({ reason: `${url} showed no live tile` }), 60_000);
+    const load = await page.evaluate<Load>("measuredLoad").finally(() => clearTimeout(timeout));
+    await page.locator("[data-loading]").first().waitFor({ state: "detached" });
+    await sleep(SETTLE_MS);
+    return load;
+  }
+}

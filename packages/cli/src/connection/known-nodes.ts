@@ -20,13 +20,21 @@ export const MAX_URLS = 8;
 const STATUS_TIMEOUT_MS = 5_000;
 export const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
-/** Like `connectionOf`, with the node to use first in `urls`. `PICTL_URL` is used as it is. @throws UsageError as `connectionOf` */
+/**
+ * Like `connectionOf`, with the node to use first in `urls`. `PICTL_URL` is used as it is.
+ *
+ * @param keepAlive as the command gives it to `transportOf`, so that it takes over the connection to that node
+ * @throws UsageError as `connectionOf`
+ */
 export async function liveConnectionOf(
   env: NodeJS.ProcessEnv,
   wanted: string | undefined,
+  keepAlive = false,
 ): Promise<Connection> {
   const connection = await connectionOf(env, wanted);
-  return connection.isFromEnvironment ? connection : refreshConnection(connection, settingsFile(env));
+  return connection.isFromEnvironment
+    ? connection
+    : refreshConnection(connection, settingsFile(env), keepAlive);
 }
 
 /**
@@ -36,7 +44,11 @@ export async function liveConnectionOf(
  * @param file the saved logins
  * @returns the connection with that node first; unchanged if there is none, so that the command reports the error
  */
-export async function refreshConnection(connection: Connection, file: string): Promise<Connection> {
+export async function refreshConnection(
+  connection: Connection,
+  file: string,
+  keepAlive = false,
+): Promise<Connection> {
   const { token, urls } = connection;
   const [loginUrl = ""] = urls;
   // A login over plain HTTP has no root certificate with which to verify other nodes.
@@ -45,7 +57,7 @@ export async function refreshConnection(connection: Connection, file: string): P
   while (untried.length > 0) {
     const baseUrl = await reachableUrl(untried);
     if (baseUrl === undefined) break;
-    const answer = await askNode(baseUrl, token, connection);
+    const answer = await askNode(baseUrl, { ...connection, token }, keepAlive);
     if (answer !== undefined) {
       const { nodes, rootCertificate } = answer;
       const known = nodes === undefined ? [...urls] : knownUrls(loginUrl, nodes);
@@ -69,10 +81,14 @@ interface Answer {
 }
 
 /** @returns undefined if the node is unusable */
-async function askNode(baseUrl: string, token: string, trust: ServerTrust): Promise<Answer | undefined> {
-  const saved = trust.rootCertificate;
+async function askNode(
+  baseUrl: string,
+  login: ServerTrust & Pick<Context, "token">,
+  keepAlive: boolean,
+): Promise<Answer | undefined> {
+  const { rootCertificate: saved, token } = login;
   const options = { baseUrl, credentials: { bearer: token }, timeoutMs: STATUS_TIMEOUT_MS };
-  const client = createClient({ ...options, ...transportOf(trust) });
+  const client = createClient({ ...options, ...transportOf(login, undefined, keepAlive) });
   let rootCertificate = saved;
   try {
     const { nodes, principal, rootReplacement, state } = await client.session.status();
@@ -90,7 +106,7 @@ async function askNode(baseUrl: string, token: string, trust: ServerTrust): Prom
         offer === undefined || saved.includes(offer.certificate)
           ? saved
           : rootsAfter(saved, { ...offer, isFinished: false });
-      return roots === saved ? undefined : askNode(baseUrl, token, { ...trust, rootCertificate: roots });
+      return roots === saved ? undefined : askNode(baseUrl, { ...login, rootCertificate: roots }, keepAlive);
     }
     const isDown = error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED";
     return isDown ? undefined : { nodes: undefined, rootCertificate };

@@ -17,7 +17,7 @@ export class MeshSession implements Mesh {
 
   /** @param context the value of `--context` */
   constructor(env: NodeJS.ProcessEnv, context: string | undefined, options: ConnectOptions = {}) {
-    this.#connection = once(() => liveConnectionOf(env, context));
+    this.#connection = once(() => liveConnectionOf(env, context, options.keepAlive));
     this.client = once(async () => connectTo(await this.#connection(), options));
   }
 

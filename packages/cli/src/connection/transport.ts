@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { type IncomingMessage, request as requestPlain } from "node:http";
-import { request as requestByTls } from "node:https";
+import { Agent, type IncomingMessage, request as requestPlain } from "node:http";
+import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { connect } from "node:net";
 import { pipeline, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -18,16 +18,34 @@ import type { Failover } from "./failover.ts";
 
 export type Transport = Required<Pick<ClientOptions, "fetch">>;
 
+/** Long enough for requests that follow each other at once, and so short that a node hardly ever goes away in between. */
+const BRIEF_REUSE = { keepAlive: true, timeout: 250 };
+/** An agent reuses a connection only for requests that trust the same roots. An idle connection does not delay the exit. */
+const briefAgents = {
+  plain: new Agent(BRIEF_REUSE),
+  // A resumed session would skip the check of the certificate.
+  tls: new TlsAgent({ ...BRIEF_REUSE, maxCachedSessions: 0 }),
+};
+
 /**
- * The transport for requests to a mesh.
+ * The transport for requests to a mesh. All transports share their connections.
  *
  * @param socketPath a Unix socket to use instead of TCP
- * @param keepAlive whether to reuse connections
+ * @param keepAlive whether to keep an idle connection for 5 s, as Node's default agent does, instead of only for a moment
  */
 export function transportOf(trust: ServerTrust, socketPath?: string, keepAlive = false): Transport {
-  const routeTo = (url: URL) => (socketPath === undefined ? trustIn(trust, url) : { socketPath });
-  // Node's default agent keeps a connection for 5 s, and an idle one does not delay the exit.
-  return { fetch: quickFetch((url) => ({ ...routeTo(url), ...(keepAlive && { agent: undefined }) })) };
+  const agentFor = (url: URL, { body }: ClientRequest) => {
+    if (keepAlive) return undefined;
+    // On a connection that stays open, the rest of a refused upload would still be sent.
+    if (body !== null && typeof body !== "string") return false;
+    return url.protocol === "https:" ? briefAgents.tls : briefAgents.plain;
+  };
+  return {
+    fetch: quickFetch((url, request) => ({
+      ...(socketPath === undefined ? trustIn(trust, url) : { socketPath }),
+      agent: agentFor(url, request),
+    })),
+  };
 }
 
 /**
@@ -101,7 +119,8 @@ export function systemTrust(): TlsTrust {
 
 interface Route extends TlsTrust {
   readonly socketPath?: string;
-  readonly agent?: undefined;
+  /** Undefined for Node's default agent. If it is left out or false, the request has a connection of its own. */
+  readonly agent?: Agent | false | undefined;
 }
 
 /**
@@ -111,10 +130,10 @@ interface Route extends TlsTrust {
  * @param onAnswer receives each raw response, with the headers that a client does not expose
  */
 export function quickFetch(
-  routeTo: (url: URL) => Route,
+  routeTo: (url: URL, request: ClientRequest) => Route,
   onAnswer: (answer: IncomingMessage) => void = () => {},
 ): ClientFetch {
-  return (url, request) => send(url, request, routeTo(url), onAnswer);
+  return (url, request) => send(url, request, routeTo(url, request), onAnswer);
 }
 
 async function send(

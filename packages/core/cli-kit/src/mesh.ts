@@ -33,7 +33,7 @@ export interface Mesh extends Caller {
 }
 
 export interface MeshOptions {
-  /** Reuse connections, which saves a TLS handshake for each request. For commands that send many. */
+  /** Keep a connection through pauses of a few seconds, which saves TLS handshakes. For commands that poll. */
   readonly keepAlive?: boolean;
   /** Procedures that are safe to repeat and, like all GET requests, are repeated on another node if theirs goes down. */
   readonly repeatable?: readonly { readonly http?: { readonly method: string; readonly path: string } }[];

@@ -124,6 +124,7 @@ export function createMeshState(
       gater,
       addressBook,
       members: () => roster.peers(),
+      observeMembers: (listener) => members.observe(listener),
       ...(discovery === undefined ? {} : { discovery }),
     },
     { join: options.join },

@@ -1,4 +1,4 @@
-import { type Logger, seededRandom } from "@pi-controller/runtime";
+import { Emitter, type Logger, seededRandom } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { AddressBook } from "../address-book.ts";
@@ -23,6 +23,7 @@ function simulation() {
   const clock = new VirtualClock();
   const random = seededRandom(SEED);
   const hub = new SimulatedNetwork({ clock, random });
+  const rosterChanges = new Emitter<void>((error) => expect.unreachable(String(error)));
 
   /** A peer with its connector, started. It knows the addresses of the whole roster. */
   async function startPeer(
@@ -47,6 +48,7 @@ function simulation() {
         random,
         logger,
         members: () => roster,
+        observeMembers: (listener) => rosterChanges.on(listener),
         lookUpHost: async (host) => {
           if (host === "nowhere") throw new Error("ENOTFOUND");
           // A name such as `peer-0000-peer-0001` resolves to both peers.
@@ -66,7 +68,7 @@ function simulation() {
     return { id, connector, connected, log, addressBook };
   }
 
-  return { clock, hub, startPeer };
+  return { clock, hub, rosterChanges, startPeer };
 }
 
 const names = (count: number) =>
@@ -80,6 +82,19 @@ describe("Connector", () => {
     const peers = await Promise.all(roster.map((id) => startPeer(id, roster)));
     await clock.advance(1_000);
     for (const peer of peers) expect(peer.connected()).toEqual(others(roster, peer.id));
+  });
+
+  it("dials a member that is added after the mesh has settled", async () => {
+    const { clock, hub, rosterChanges, startPeer } = simulation();
+    const roster = names(2);
+    const [first] = await Promise.all(roster.map((id) => startPeer(id, roster)));
+    await startPeer("peer-0002", []);
+    await clock.advance(30_000);
+    roster.push("peer-0002");
+    first?.addressBook.add("peer-0002", [hub.addressOf("peer-0002")]);
+    rosterChanges.emit();
+    await clock.advance(500);
+    expect(first?.connected()).toEqual(["peer-0001", "peer-0002"]);
   });
 
   it("keeps a bounded number of connections in a large roster", async () => {

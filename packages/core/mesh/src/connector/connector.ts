@@ -5,6 +5,7 @@ import {
   type Service,
   SingleTimer,
   Subscriptions,
+  type Unsubscribe,
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
@@ -20,6 +21,8 @@ interface Components extends JoinComponents {
   readonly addressBook: AddressBook;
   /** Ids of the peers in the roster, whether dead or alive. */
   readonly members: () => readonly NodeId[];
+  /** Calls back when `members` may have changed. */
+  readonly observeMembers: (listener: () => void) => Unsubscribe;
 }
 
 interface Options {
@@ -110,12 +113,13 @@ export class Connector implements Service {
   }
 
   async start(): Promise<void> {
-    const { discovery, gater, logger, network } = this.#components;
+    const { discovery, gater, logger, network, observeMembers } = this.#components;
     const running = new AbortController();
     this.#running = running;
     this.#subscriptions.add(
       network.observe((event) => this.#onNetworkEvent(event)),
       gater.observe(() => this.#onGaterChanged()),
+      observeMembers(() => this.#passIn(0)),
     );
     if (discovery !== undefined) {
       this.#subscriptions.add(discovery.observe((peer) => this.#onDiscovered(peer)));
@@ -164,6 +168,8 @@ export class Connector implements Service {
         this.#connected.set(event.peer, this.#components.clock.monotonic());
         this.#redials.delete(event.peer);
         this.#dialErrors.delete(event.peer);
+        // The connection may have to be trimmed.
+        this.#nextPass.ensure(MAX_PASS_DELAY_MS);
         break;
       case "disconnected":
         this.#onDisconnected(event.peer);
@@ -220,7 +226,7 @@ export class Connector implements Service {
     if (this.#running !== undefined) this.#nextPass.set(Math.max(delayMs, MIN_PASS_DELAY_MS));
   }
 
-  /** Runs one pass: dials, trims connections and schedules the next pass. */
+  /** Runs one pass: dials, trims connections and schedules the next pass if any work is left. */
   #pass(): void {
     const nowMs = this.#components.clock.monotonic();
     this.#readMembers();
@@ -230,12 +236,19 @@ export class Connector implements Service {
       .sort(([, a], [, b]) => a.dueMs - b.dueMs);
     for (const [peer] of due.slice(0, MAX_DIALS_AT_A_TIME - this.#dialling.size)) void this.#dial(peer);
     this.#trim(nowMs);
+    if (this.#isSettled()) return;
     const nextMs = Math.min(
       ...[...this.#redials.values()].map(({ dueMs }) => dueMs),
       nowMs + MAX_PASS_DELAY_MS,
     );
     // A due dial without a free slot waits for another dial to finish, which triggers a pass.
     this.#passIn(nextMs > nowMs ? nextMs - nowMs : MAX_PASS_DELAY_MS);
+  }
+
+  /** Whether this peer is connected to exactly its neighbours, so that only an event can bring new work. */
+  #isSettled(): boolean {
+    if (this.#redials.size > 0 || this.#connected.size !== this.#neighbours.size) return false;
+    return [...this.#neighbours].every((peer) => this.#connected.has(peer));
   }
 
   #readMembers(): void {

@@ -45,7 +45,8 @@ function createFeatures(
 ) {
   const components = { ...context, addressBook, gater: openGater, network };
   const members = () => context.nodes.all();
-  const connector = new Connector({ ...components, members, lookUpHost: async () => [] });
+  const observeMembers = (listener: () => void) => context.membership.observe(listener);
+  const connector = new Connector({ ...components, members, observeMembers, lookUpHost: async () => [] });
   const membership = hasMembership ? new Membership(components, { bootEpoch: 1 }) : undefined;
   return {
     core: { membership, services: membership === undefined ? [connector] : [connector, membership] },

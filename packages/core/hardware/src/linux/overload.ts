@@ -56,7 +56,8 @@ function hasLessThanOneCore(root: string): boolean {
 /** Synchronous, because these files are in memory and the thread pool may be stuck behind a slow disk. */
 function read(folder: string, path: string): string | undefined {
   try {
-    return readFileSync(join(folder, path), "latin1");
+    // Node reads UTF-8 in one native call, but allocates 64 kB buffers for any other encoding.
+    return readFileSync(join(folder, path), "utf8");
   } catch (error) {
     // A sandbox may hide the file, or descriptors may have run out. The result is only a hint.
     if (errorCode(error) !== undefined) return undefined;

@@ -75,6 +75,7 @@ export class AgreedSettings implements Service {
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
+  readonly #defaultPolicy: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
   #lastReportedStopMs: number | undefined;
   #areOutputsSettled = false;
   /** The unverified quotas and policy that observers know about. */
@@ -185,7 +186,7 @@ export class AgreedSettings implements Service {
   /** Returns the defaults if no policy was set. */
   policy(): GpioPolicy {
     const setting = this.#read(POLICY);
-    const verified = setting?.kind === "policy" ? setting.policy : gpioPolicySchema.parse({});
+    const verified = setting?.kind === "policy" ? setting.policy : this.#defaultPolicy;
     const newer = this.#readUnverified(POLICY);
     return newer?.kind === "policy" ? stricterPolicy(verified, newer.policy) : verified;
   }

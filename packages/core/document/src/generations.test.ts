@@ -100,6 +100,36 @@ describe("a run", () => {
 });
 
 describe("new generations", () => {
+  test("of a small document cost no disk write of their own", async () => {
+    const { fixture, one, other } = await twoPeers();
+    const [generation, writes] = [generationOf(guidOf(one) ?? ""), one.disk.writes];
+    for (let n = 1; n <= 150; n++) {
+      await fixture.finish(putOwn(one, `thing-${n}`, n));
+      await fixture.finish(one.documents.own.collection(things).delete(n > 1 ? `thing-${n - 1}` : "mine"));
+    }
+    await fixture.run(100);
+    expect(generationOf(guidOf(one) ?? "")).toBeGreaterThan(generation + 1);
+    expect(one.disk.writes - writes).toBe(300);
+    expect(thingsOf(other, one)).toEqual([{ id: "thing-150", n: 150 }]);
+  });
+
+  test("keep the write that begins them, and those queued behind it, through a kill", async () => {
+    const { fixture, one } = await twoPeers();
+    await fixture.finish(putOwn(one, "thing-0", 0));
+    const first = guidOf(one);
+    let n = 0;
+    while (guidOf(one) === first) {
+      const deleted = one.documents.own.collection(things).delete(`thing-${n++}`);
+      await fixture.finish(Promise.all([deleted, putOwn(one, `thing-${n}`, n), putOwn(one, "mine", n)]));
+    }
+    fixture.kill(one);
+    await fixture.begin(one);
+    expect(thingsOf(one, one)).toEqual([
+      { id: "mine", n },
+      { id: `thing-${n}`, n },
+    ]);
+  });
+
   test("add no author to the mesh document while all members follow them", async () => {
     const { fixture, one, other, restart } = await twoPeers();
     const authors = authorsOf(other);

@@ -37,8 +37,14 @@ export function wantsReplacement(size: DocumentSize, options: ReplacementOptions
 }
 
 /** The size is checked after this many writes, or after a fraction of the record count if that is larger. */
-const MIN_WRITES_TO_CHECK = 16;
+const MIN_WRITES_TO_CHECK = 32;
 const RECORDS_A_CHECK = 4;
+/** A small document is checked sooner, before a write that can carry the next generation without a sync of its own. */
+const MIN_WRITES_TO_CHECK_AHEAD = 16;
+/** The limit on such a document's log. The next generation must fit into a broadcast, or the write would spread late. */
+const SMALL_LOG_BYTES = 48 * 1024;
+
+type Change = (draft: Draft, document: SharedDocument) => void;
 
 interface NextGeneration {
   /** Applied to the records of the current generation. */
@@ -108,26 +114,21 @@ export class OwnDocument {
   }
 
   /**
-   * Commits a change. The first one of a run that changes a record begins a new generation.
+   * Commits a change. The first one of a run that changes a record begins a new generation, and so may one that deletes
+   * or overwrites a record.
    *
    * @param change runs once, on a draft of `document`; if it throws, it must leave the draft unchanged
    */
-  write(change: (draft: Draft, document: SharedDocument) => void): Promise<void> {
+  write(change: Change): Promise<void> {
     return this.#commit((batch) => {
       const { held } = this;
-      if (held !== undefined && this.#isWritable) {
-        const draft = batch.draft(held.replica, held.client);
-        if (draft !== undefined) change(draft, held.replica.document);
-        return draft !== undefined;
-      }
+      if (held !== undefined && this.#isWritable) return this.#stageWrite(batch, held, change);
       if (!batch.isEmpty) return false;
       const document = this.#document();
       const draft = new Draft(document, 0);
       change(draft, document);
       const changes = draft.changes();
-      if (changes.length === 0) return true;
-      this.#stageGeneration(batch, { changes, isChecked: this.#isChecked });
-      batch.change([], () => this.#noteUnchecked(changes));
+      if (changes.length > 0) this.#stageGenerationWith(batch, changes);
       return true;
     });
   }
@@ -139,13 +140,7 @@ export class OwnDocument {
     this.#noteUnchecked(written);
     if (!this.isHidden) this.#components.broadcast({ kind: "node", guid: held.guid }, update);
     this.#writesSinceCheck += written.length;
-    if (this.#writesSinceCheck < MIN_WRITES_TO_CHECK) return;
-    const writes = writesOf(held.replica.document);
-    if (this.#writesSinceCheck < writes.length / RECORDS_A_CHECK) return;
-    this.#writesSinceCheck = 0;
-    const encodedBytes = held.replica.document.encode().length;
-    const freshBytes = encodeWrites(new SharedDocument(), held.client, writes).length;
-    if (!wantsReplacement({ encodedBytes, freshBytes }, this.#options)) return;
+    if (this.#writesSinceCheck < MIN_WRITES_TO_CHECK || !this.#checkSize(held)) return;
     await this.#commit((batch) => {
       if (!batch.isEmpty) return false;
       if (this.held === held) this.#stageGeneration(batch, { changes: [], isChecked: this.#isChecked });
@@ -219,6 +214,37 @@ export class OwnDocument {
       return true;
     });
     if (shown !== undefined) broadcast({ kind: "node", guid: shown.guid }, shown.replica.document.encode());
+  }
+
+  /** @returns false if the change has to wait for the next batch */
+  #stageWrite(batch: Batch, held: NodeReplica, change: Change): boolean {
+    const { document, bytes } = held.replica;
+    const mayReplace =
+      this.#writesSinceCheck >= MIN_WRITES_TO_CHECK_AHEAD && bytes <= SMALL_LOG_BYTES && batch.isEmpty;
+    const draft = batch.draft(held.replica, held.client);
+    if (draft === undefined) return false;
+    const pending = draft.fork();
+    change(pending, document);
+    const changes = mayReplace ? pending.changes() : [];
+    const leavesTombstone = changes.some(({ collection, id }) => document.cell(collection, id) !== undefined);
+    if (leavesTombstone && this.#checkSize(held)) this.#stageGenerationWith(batch, changes);
+    else pending.merge();
+    return true;
+  }
+
+  /** Measures the document, unless too few of its records have been written. @returns whether to replace it */
+  #checkSize({ replica: { document }, client }: NodeReplica): boolean {
+    const writes = writesOf(document);
+    if (this.#writesSinceCheck < writes.length / RECORDS_A_CHECK) return false;
+    this.#writesSinceCheck = 0;
+    const encodedBytes = document.encode().length;
+    const freshBytes = encodeWrites(new SharedDocument(), client, writes).length;
+    return wantsReplacement({ encodedBytes, freshBytes }, this.#options);
+  }
+
+  #stageGenerationWith(batch: Batch, changes: readonly Write[]): void {
+    this.#stageGeneration(batch, { changes, isChecked: this.#isChecked });
+    batch.change([], () => this.#noteUnchecked(changes));
   }
 
   #stageCheck(batch: Batch, copy: NodeReplica | undefined): void {

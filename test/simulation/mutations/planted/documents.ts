@@ -76,8 +76,8 @@ export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-stored-generation-is-continued",
     file: `${folder}/own-document.ts`,
-    find: "if (held !== undefined && this.#isWritable) {",
-    replace: "if (held !== undefined) {",
+    find: "if (held !== undefined && this.#isWritable) return",
+    replace: "if (held !== undefined) return",
     why: "A stored generation may lack writes that others have, and its clocks would be used twice.",
     invariant: "stored writes",
     hunt: { ...rollbacks, weights: { "old-disk": 2, partition: 3, kill: 2 } },
@@ -148,8 +148,13 @@ export const documentMutations: readonly Mutation[] = [
   {
     name: "documents-next-generation-of-old-content",
     file: `${folder}/own-document.ts`,
-    find: "if (this.held === held) this.#stageGeneration(batch, { changes: [],",
-    replace: "if (this.held === held) this.#stageGeneration(batch, { changes: writes,",
+    find: `await this.#commit((batch) => {
+      if (!batch.isEmpty) return false;
+      if (this.held === held) this.#stageGeneration(batch, { changes: [],`,
+    replace: `const writes = writesOf(held.replica.document);
+    await this.#commit((batch) => {
+      if (!batch.isEmpty) return false;
+      if (this.held === held) this.#stageGeneration(batch, { changes: writes,`,
     why: "A new generation has the content at the time it starts, not at the time it was scheduled.",
     invariant: "documents",
     hunt: {

@@ -19,7 +19,8 @@ const ROUND_MS = 1_000;
 const READS = { rest: 40, grpc: 40, mcp: 9 } as const;
 const BRIDGE_WARM_UP_MS = 3_000;
 const BRIDGE_MS = 10_000;
-const BRIDGE_PIN = 22;
+/** The bridge answers a polled input from samples, and asks the node for each read of an output. */
+const BRIDGE_PINS = { input: 22, output: 23 };
 
 type Edge = keyof typeof READS;
 
@@ -63,6 +64,13 @@ async function readsPerSecond(reader: PinReader, forMs: number): Promise<number>
   return (count * 1_000) / (performance.now() - startedMs);
 }
 
+/** Sets a pin high, as an input or an output. @returns its reads a second, after a warm-up */
+async function measureBridge(port: number, kind: keyof typeof BRIDGE_PINS): Promise<number> {
+  const reader = await bridgeReader(port, BRIDGE_PINS[kind], kind);
+  await readsPerSecond(reader, BRIDGE_WARM_UP_MS);
+  return readsPerSecond(reader, BRIDGE_MS);
+}
+
 const cleanup = new Cleanup();
 try {
   const [peer, other] = await enrolMesh(cleanup, 2, { meshName: "bench" });
@@ -84,15 +92,19 @@ try {
     );
   }
 
-  const { port } = await startBridge(cleanup, peer, [other.name, "--pins", String(BRIDGE_PIN)]);
-  const bridge = bridgeReader(port, BRIDGE_PIN);
-  await readsPerSecond(bridge, BRIDGE_WARM_UP_MS);
-  const perSecond = await readsPerSecond(bridge, BRIDGE_MS);
+  const { port } = await startBridge(cleanup, peer, [
+    other.name,
+    "--pins",
+    Object.values(BRIDGE_PINS).join(),
+  ]);
+  const polled = await measureBridge(port, "input");
+  const roundTrips = await measureBridge(port, "output");
 
   const [rest, grpc, mcp] = [median(times.rest), median(times.grpc), median(times.mcp)];
   console.log(
     `edges rest_us=${rest.toFixed(0)} grpc_us=${grpc.toFixed(0)} mcp_us=${mcp.toFixed(0)} ` +
-      `grpc_ratio=${(grpc / rest).toFixed(2)} bridge_per_s=${perSecond.toFixed(0)}`,
+      `grpc_ratio=${(grpc / rest).toFixed(2)} bridge_per_s=${polled.toFixed(0)} ` +
+      `bridge_round_trips_per_s=${roundTrips.toFixed(0)}`,
   );
 } finally {
   await cleanup.run();

@@ -121,6 +121,15 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     await allReleased();
   });
 
+  it("shows each write at once to a loop that polls the wired input", async () => {
+    const { child, evaluate } = startProgram();
+    await evaluate("(led := LED(22), sense := InputDevice(27))");
+    const levels = await evaluate("[(led.toggle(), [sense.value for _ in range(20)])[1] for _ in range(4)]");
+    expect(levels).toEqual([1, 0, 1, 0].map((level) => Array.from({ length: 20 }, () => level)));
+    child.stdin.end();
+    await allReleased();
+  });
+
   it("passes gpiozero's own tests of real pins, except on pins that a bus owns", async () => {
     const directory = cleanup.temporaryDirectory();
     copyFileSync(join(gpiozeroDirectory, "test_real_pins.py"), join(directory, "test_real_pins.py"));

@@ -80,18 +80,22 @@ export function grpcReader({ ca, reservation, token, url }: Target): PinReader {
   };
 }
 
-/** Sends pigpio's READ. */
-export function bridgeReader(port: number, gpio: number): PinReader {
+/** Source: pigpio.h, "pud". */
+const PULL_UP = 2;
+
+/** Sets a pin high, by a pull or a write, and then sends pigpio's READ. */
+export async function bridgeReader(port: number, gpio: number, kind: "input" | "output"): Promise<PinReader> {
   const socket = connect({ host: "127.0.0.1", port, noDelay: true });
-  const read = encodeCommand(command.READ, gpio, 0);
-  return {
-    async read() {
-      socket.write(read);
-      const [response] = (await once(socket, "data")) as [Buffer];
-      return response;
-    },
-    isValid: (response) => decodeResponse(response).result >= 0,
+  const send = async (request: Uint8Array) => {
+    socket.write(request);
+    const [response] = (await once(socket, "data")) as [Buffer];
+    return response;
   };
+  await send(
+    kind === "input" ? encodeCommand(command.PUD, gpio, PULL_UP) : encodeCommand(command.WRITE, gpio, 1),
+  );
+  const read = encodeCommand(command.READ, gpio, 0);
+  return { read: () => send(read), isValid: (response) => decodeResponse(response).result === 1 };
 }
 
 function httpsReader(

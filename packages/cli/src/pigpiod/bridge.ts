@@ -8,8 +8,10 @@ import { type Listener, listenOnLoopback } from "./listen.ts";
 import { Notifier } from "./notifier.ts";
 import type { BridgeOptions } from "./options.ts";
 import { featuresOf } from "./pin-state.ts";
+import { batchedReads } from "./remote/batched-reads.ts";
 import { Devices } from "./remote/devices.ts";
 import { EdgeStream } from "./remote/edge-stream.ts";
+import { InputCache } from "./remote/input-cache.ts";
 import { Link } from "./remote/link.ts";
 import type { RemoteNode } from "./remote/remote-node.ts";
 import { RemotePin } from "./remote/remote-pin.ts";
@@ -43,7 +45,9 @@ export class Bridge {
     const link = new Link(components);
     const ticks = new Ticks(clock);
     const notifier = new Notifier({ ...components, ticks });
-    const parts = { ...components, link, ticks, notifier };
+    const readPin = batchedReads(node.channel);
+    const inputs = new InputCache({ ...components, readPin });
+    const parts = { ...components, link, ticks, notifier, readPin, inputs };
     const pins = new Map(
       options.pins.map((gpio) => [gpio, new RemotePin(parts, gpio, featuresOf(node.board, gpio))]),
     );

@@ -1,5 +1,6 @@
 import { CommandError } from "../command-error.ts";
 import { Handles } from "../handles.ts";
+import type { InputCache } from "./input-cache.ts";
 import { isLeaseGone, Lease } from "./lease.ts";
 import type { Link } from "./link.ts";
 import type { Grant, RemoteNode } from "./remote-node.ts";
@@ -8,6 +9,7 @@ import type { User } from "./remote-pin.ts";
 interface Components {
   readonly node: RemoteNode;
   readonly link: Link;
+  readonly inputs: Pick<InputCache, "changing">;
   readonly warn: (message: string) => void;
 }
 
@@ -64,7 +66,7 @@ export class Devices<Settings> {
       await this.#components.link.whenUp(user.signal);
       if (this.#handles.get(handle) !== entry)
         throw new CommandError("BAD_HANDLE", `Handle ${handle} was closed`);
-      return entry.lease.use((grant) => run(grant, entry.settings));
+      return this.#components.inputs.changing(() => entry.lease.use((grant) => run(grant, entry.settings)));
     };
     return attempt().catch((error: unknown) => {
       if (!isLeaseGone(error)) throw error;

@@ -1,6 +1,7 @@
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { abortable } from "@pi-controller/runtime";
 import type { Ticks } from "../ticks.ts";
+import type { InputCache } from "./input-cache.ts";
 import type { Link } from "./link.ts";
 import type { RemoteNode } from "./remote-node.ts";
 import type { RemotePin } from "./remote-pin.ts";
@@ -8,6 +9,7 @@ import type { RemotePin } from "./remote-pin.ts";
 interface Components {
   readonly node: Pick<RemoteNode, "follow">;
   readonly link: Pick<Link, "noteOutage">;
+  readonly inputs: Pick<InputCache, "invalidate">;
   readonly ticks: Ticks;
   readonly pins: ReadonlyMap<number, RemotePin>;
   readonly warn: (message: string) => void;
@@ -62,7 +64,9 @@ export class EdgeStream {
   }
 
   #deliver(changes: readonly GpioChange[]): void {
-    const { pins, ticks } = this.#components;
+    const { inputs, pins, ticks } = this.#components;
+    // A program's callback may read this pin or another, as for a rotary encoder, and must not get a level from before the edge.
+    if (changes.some(({ gpio }) => pins.has(gpio))) inputs.invalidate();
     const lastEdge = changes.findLast((change) => change.kernelTimestampNs !== null)?.kernelTimestampNs;
     if (typeof lastEdge === "string") ticks.align(lastEdge);
     for (const change of changes) {

@@ -15,7 +15,7 @@ export interface RemoteNode {
   readonly board: Pick<NodeGpio, "nodeName" | "header" | "pwm" | "lastStopAt">;
   /** The board's revision code; 0 if it has none. */
   readonly revision: number;
-  readonly channel: Pick<PinChannel, "read" | "write" | "setMode" | "i2c" | "spi">;
+  readonly channel: Pick<PinChannel, "read" | "readAll" | "write" | "setMode" | "i2c" | "spi" | "status">;
   /** Asks the node itself. @throws UNAVAILABLE if it does not answer */
   probe(): Promise<Pick<NodeGpio, "lastStopAt">>;
   /** Reserves a pin or device, and renews the lease. */

@@ -12,6 +12,8 @@ import {
   type PinState,
   writeBetween,
 } from "../pin-state.ts";
+import type { ReadPin } from "./batched-reads.ts";
+import type { InputCache } from "./input-cache.ts";
 import { isLeaseGone, Lease } from "./lease.ts";
 import { isUnreachable, type Link } from "./link.ts";
 import type { Grant, RemoteNode } from "./remote-node.ts";
@@ -20,6 +22,8 @@ interface Components {
   readonly node: RemoteNode;
   readonly clock: Clock;
   readonly link: Link;
+  readonly readPin: ReadPin;
+  readonly inputs: InputCache;
   readonly notifier: Notifier;
   readonly warn: (message: string) => void;
 }
@@ -135,11 +139,13 @@ export class RemotePin {
 
   /** A PWM signal reads as the level that it has most of the time. @throws MeshError */
   async read(user: User): Promise<Level> {
-    const { node, link } = this.#components;
+    const { inputs, link, readPin } = this.#components;
     this.#users.add(user);
     const { level, dutyCycle } = await link.persist(async () => {
       if (this.#current === undefined) await this.#queue.run(() => this.#apply());
-      return this.#lease.use((grant) => node.channel.read(grant));
+      // An output is never read from a sample, so that it shows an emergency stop at once.
+      const isInput = this.#state.signal.kind === "input";
+      return this.#lease.use((grant) => (isInput ? inputs.read(grant, user) : readPin(grant)));
     }, user.signal);
     const read = level ?? ((dutyCycle ?? 0) >= 0.5 ? "high" : "low");
     this.#noteLevel(read);
@@ -235,7 +241,7 @@ export class RemotePin {
 
   /** @param isWrite send it even if nothing seems to change, since a stop may have gone unnoticed */
   async #apply(update: Update = (state) => state, isWrite = false): Promise<void> {
-    const { link } = this.#components;
+    const { inputs, link } = this.#components;
     const current = this.#current;
     const { outages } = link;
     if (isDriven(this.#state)) {
@@ -247,8 +253,8 @@ export class RemotePin {
     if (isWrite || !isDeepStrictEqual(current, mode)) {
       const { lastStopAt } = link;
       try {
-        const reservation = await this.#lease.use((grant) =>
-          this.#send(grant, current, mode).then(() => grant.id),
+        const reservation = await inputs.changing(() =>
+          this.#lease.use((grant) => this.#send(grant, current, mode).then(() => grant.id)),
         );
         this.#applied = { mode, reservation, outages };
       } catch (error) {
@@ -321,6 +327,6 @@ export class RemotePin {
     this.#isSetUp = false;
     this.#applied = undefined;
     this.#components.notifier.setWatchdog(this.gpio, 0);
-    await this.#lease.release();
+    await this.#components.inputs.changing(() => this.#lease.release());
   }
 }

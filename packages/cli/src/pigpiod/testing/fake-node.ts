@@ -50,6 +50,12 @@ export class FakeNode implements RemoteNode {
   /** Resources whose hardware does not respond. */
   readonly faulty = new Set<string>();
   isDown = false;
+  /** The number of requests that have read pins. */
+  reads = 0;
+  /** The responses to reads, which have already been made, wait for this. */
+  readDelay: Promise<void> | undefined;
+  /** For each input that is wired to an output, that output. */
+  readonly jumpers = new Map<string, string>();
   /** The levels that outputs were driven to, in order, such as `GPIO17 high`. */
   readonly driven: string[] = [];
   stream: GpioStreamHandlers | undefined;
@@ -60,7 +66,14 @@ export class FakeNode implements RemoteNode {
   #isStopped = false;
 
   readonly channel: RemoteNode["channel"] = {
-    read: async (grant) => this.#observe(this.#find(grant)),
+    status: { state: "live", node: "kitchen" },
+    read: async (grant) => (await this.channel.readAll([grant]))[0] as Observed,
+    readAll: async (grants) => {
+      this.reads++;
+      const states = grants.map((grant) => this.#observe(this.#find(grant)));
+      await this.readDelay;
+      return states;
+    },
     setMode: async (grant, mode) => this.#set(this.#find(grant), mode as GpioMode),
     write: async (grant, value) => {
       const pin = this.#find(grant);
@@ -155,6 +168,12 @@ export class FakeNode implements RemoteNode {
     this.stream?.onChanges([{ type: "gpio.state.changed", ...about, ...change }], 0);
   }
 
+  /** Closes the connection to the node that the bridge talks to. */
+  disconnect(): void {
+    this.isDown = true;
+    Object.assign(this.channel, { status: { state: "connecting", attempt: 1 } });
+  }
+
   stop(): void {
     this.#stops++;
     this.#isStopped = true;
@@ -205,6 +224,10 @@ export class FakeNode implements RemoteNode {
     const observed = { level: null, dutyCycle: null, frequencyHz: null, stopped: isStopped, fault: null };
     if (mode.kind === "pwm") return { ...observed, dutyCycle: mode.dutyCycle };
     if (mode.kind === "output") return { ...observed, level: isStopped ? "low" : mode.initial };
+    const source = [...this.#reservations.values()].find(
+      (each) => each.resource === this.jumpers.get(resource),
+    );
+    if (source?.mode.kind === "output") return { ...observed, level: this.#observe(source).level };
     const isPulledUp = mode.kind === "input" && mode.pull === "up";
     return { ...observed, level: this.#wires.get(resource) ?? (isPulledUp ? "high" : "low") };
   }

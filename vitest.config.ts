@@ -6,6 +6,18 @@ import { PATIENCE_MS } from "./test/support/wait.ts";
 
 const SETUP_FILES = ["test/support/own-compile-cache.ts", "test/support/wait-defaults.ts"];
 
+/**
+ * Node loads the product's sources itself, which costs each process seconds less than passing them through Vite. Unit tests need
+ * Vite for `vi.mock`. Runs that measure coverage keep it too, so that all suites report on the same code.
+ */
+const LOADED_BY_NODE = {
+  server: {
+    deps: {
+      external: process.argv.includes("--coverage") ? [] : [/\/(packages\/.+|peer)\/src\/.+\.ts$/],
+    },
+  },
+} satisfies TestUserConfig;
+
 function project(name: Project, options: TestUserConfig): TestProjectInlineConfiguration {
   const shared = {
     setupFiles: SETUP_FILES,
@@ -13,6 +25,7 @@ function project(name: Project, options: TestUserConfig): TestProjectInlineConfi
     expect: { poll: { timeout: 15_000 } },
     // `npm test` starts many vitest processes; the cache spares each one transforming the same sources again.
     fsModuleCache: true,
+    ...(name === "unit" ? {} : LOADED_BY_NODE),
   };
   return { test: { name, include: projectPatterns[name], ...shared, ...options } };
 }
@@ -46,7 +59,8 @@ export default defineConfig({
         isolate: false,
         setupFiles: [...SETUP_FILES, "test/support/property-seed.ts"],
       }),
-      project("simulation", { testTimeout: 900_000 }),
+      // The files of a folder share a worker: loading and warming up the product takes longer than most of their tests.
+      project("simulation", { testTimeout: 900_000, isolate: false, fileParallelism: false }),
       project("integration", { ...PROCESSES, env: PATIENT_DETECTOR }),
       project("e2e", { ...PROCESSES, env: PATIENT_DETECTOR }),
       project("kubernetes", { ...PROCESSES, env: PATIENT_DETECTOR, testTimeout: 600_000 }),

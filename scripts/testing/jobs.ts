@@ -1,4 +1,5 @@
 // Splits test files into vitest processes, in the order in which they should start.
+import { dirname } from "node:path";
 import { type History, usualDurationMs } from "./history.ts";
 import { isQuick, type Project, type TestFile } from "./test-files.ts";
 
@@ -29,16 +30,23 @@ export interface Job {
 }
 
 /**
- * Quick unit tests share one process, because they share loaded modules. Every other file is a job of its own, so that a core
- * never idles while files are waiting. The longest files start first, so that the run does not end with one of them.
+ * Quick unit tests share one process, because they share loaded modules, and so does each folder of the simulation. Every other
+ * file is a job of its own, so that a core never idles while files are waiting. The longest jobs start first, so that the run
+ * does not end with one of them.
  */
 export function jobsFor(files: readonly TestFile[], history: History): Job[] {
-  const durationMs = ({ path, project }: TestFile): number =>
-    usualDurationMs(history, path) ?? ASSUMED_DURATION_MS[project];
-  const others = files
-    .filter((file) => !isQuickUnitTest(file))
-    .toSorted((one, other) => durationMs(other) - durationMs(one))
-    .map(jobOf);
+  const durationMs = (group: readonly TestFile[]): number =>
+    group.reduce(
+      (sum, { path, project }) => sum + (usualDurationMs(history, path) ?? ASSUMED_DURATION_MS[project]),
+      0,
+    );
+  const groups = Map.groupBy(
+    files.filter((file) => !isQuickUnitTest(file)),
+    jobNameOf,
+  );
+  const others = [...groups]
+    .toSorted(([, one], [, other]) => durationMs(other) - durationMs(one))
+    .map(([name, group]) => jobOf(name, group));
   const unit = files.filter(isQuickUnitTest).map(({ path }) => path);
   const sharing = others.length === 0 ? "alone" : "any";
   const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing, isRetried: false };
@@ -52,14 +60,19 @@ export function yearAhead(job: Job): Job {
   return { ...job, name: `${job.name}, a year ahead`, sharing: "any", yearAhead: true };
 }
 
-function jobOf({ path, project }: TestFile): Job {
+function jobNameOf({ path, project }: TestFile): string {
+  return project === "simulation" ? dirname(path) : path;
+}
+
+function jobOf(name: string, files: readonly TestFile[]): Job {
+  const projects = [...new Set(files.map(({ project }) => project))];
   return {
-    name: path,
-    projects: [project],
-    args: [path],
-    sharing: project === "timed" ? "timed" : "any",
+    name,
+    projects,
+    args: files.map(({ path }) => path),
+    sharing: projects.includes("timed") ? "timed" : "any",
     // Unit tests and the simulation are deterministic, so a failure that does not repeat is a bug all the same.
-    isRetried: project !== "unit" && project !== "simulation",
+    isRetried: !projects.includes("unit") && !projects.includes("simulation"),
   };
 }
 

@@ -11,7 +11,7 @@ const tests = [
   describeTestFile("integration", "long", ""),
   describeTestFile("integration", IN_GATE, 'import "../capabilities.ts"; skipWithout(capabilities.mounts)'),
   describeTestFile("integration", "test/integration/damaged-files.test.ts", ""),
-  describeTestFile("simulation", "seeds", ""),
+  describeTestFile("simulation", "seeds/first", ""),
   describeTestFile("e2e", "on-machines", ""),
   describeTestFile("kubernetes", "pods", ""),
   describeTestFile("timed", "latency", ""),
@@ -19,7 +19,7 @@ const tests = [
 const passedIn = (seconds: number) => [{ durationMs: seconds * 1000, result: "passed" as const }];
 const history = {
   short: passedIn(1),
-  seeds: passedIn(2),
+  "seeds/first": passedIn(2),
   long: passedIn(3),
   [IN_GATE]: passedIn(4),
   pods: passedIn(5),
@@ -30,6 +30,12 @@ const namesOf = (...args: string[]): string[] => plan(...args).map(({ name }) =>
 describe("npm test", () => {
   it("runs the quick tests by default, the longest first", () => {
     expect(namesOf()).toEqual(["unit", "long", "seeds", "short"]);
+  });
+
+  it("runs a folder of the simulation as one job, which is as long as its files together", () => {
+    const more = [...tests, describeTestFile("simulation", "seeds/second", "")];
+    const jobs = planJobs(parseRequest([]), more, { ...history, "seeds/second": passedIn(2) });
+    expect(jobs[1]).toMatchObject({ name: "seeds", args: ["seeds/first", "seeds/second"] });
   });
 
   it("starts the suite system with the timed tests, and guesses the duration of new files", () => {

@@ -110,10 +110,10 @@ describe("every command", () => {
   it("accepts the flags and values that it completes", async () => {
     const checked = new Set<string>();
     for (const command of commands) {
-      for (const flag of await completions(...wordsOf(command), "--")) {
-        const { stderr } = await pictl(`${wordsOf(command).join(" ")} --help ${flag} x`);
-        expect(stderr, `${command.name} ${flag}`).toBe("");
-      }
+      // All on one line, because each run renders the command's whole help. The error names a flag that is refused.
+      const flags = (await completions(...wordsOf(command), "--")).map((flag) => `${flag} x`);
+      const { stderr } = await pictl([...wordsOf(command), "--help", ...flags].join(" "));
+      expect(stderr, command.name).toBe("");
       for (const field of allFields(command).filter(({ type }) => type.kind !== "switch")) {
         if (field.secret !== null) continue;
         for (const word of await completions(...wordsOf(command), `--${field.flag}`, "")) {

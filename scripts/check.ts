@@ -1,4 +1,5 @@
 // Static checks: types, lint rules and formatting.
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { installedProgram, nodeCommand, repositoryRoot, run, secondsSince } from "./processes.ts";
 
@@ -14,12 +15,19 @@ const checks = [
 /** tsc and the type-aware lint rules are Go programs. With the default of 100, they spend much of their time collecting garbage. */
 const ENVIRONMENT = { GOGC: "250", ...process.env };
 
+/**
+ * Each thread of the type-aware lint rules has a type checker of its own, which repeats much of the others' work. That only pays on
+ * a core that would otherwise be idle.
+ */
+const LINT_BESIDE_TESTS = { GOMAXPROCS: String(Math.ceil(availableParallelism() / 2)), ...ENVIRONMENT };
+
 /** @returns the names of the checks that failed */
-export async function check(): Promise<string[]> {
+export async function check({ isBesideTests = false } = {}): Promise<string[]> {
   const failed: string[] = [];
   for (const { name, command } of checks) {
     const startedMs = performance.now();
-    const code = await run(command, { env: ENVIRONMENT });
+    const env = isBesideTests && name === "lint" ? LINT_BESIDE_TESTS : ENVIRONMENT;
+    const code = await run(command, { env });
     console.log(`${code === 0 ? "ok" : "FAILED"}: ${name} (${secondsSince(startedMs)})`);
     if (code !== 0) failed.push(name);
   }

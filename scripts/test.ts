@@ -55,8 +55,9 @@ async function main(args: readonly string[]): Promise<number> {
     return 0;
   }
   const isDefault = args.length === 0;
+  // The build leaves a core idle, and the checks do not need its result.
+  const checking = isDefault ? check({ isBesideTests: true }) : Promise.resolve([]);
   await buildFor(jobs);
-  const checking = isDefault ? check() : Promise.resolve([]);
   const results: JobResult[] = [];
   await runJobs(jobs, CAPACITY, async (job) => {
     // The checks take the second slot.

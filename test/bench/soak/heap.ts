@@ -17,7 +17,7 @@ export async function liveHeapMb(port: number): Promise<number> {
   // No domain is enabled, so the inspector sends nothing but responses.
   const call = async <Result>(method: string): Promise<Result> => {
     socket.send(JSON.stringify({ id: 1, method }));
-    const [{ data }] = (await once(socket, "message", { signal })) as [MessageEvent<string>];
+    const [{ data }] = (await once(socket, "message", { signal })) as [{ readonly data: string }];
     return (JSON.parse(data) as { result: Result }).result;
   };
   try {

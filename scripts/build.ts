@@ -9,8 +9,8 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { basename, join } from "node:path";
-import { build } from "esbuild";
+import { basename, dirname, join, relative } from "node:path";
+import { build, type Metafile } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
 import { buildUi, builtFrom, manualDirectory, uiDirectory } from "./build-ui.ts";
@@ -25,9 +25,9 @@ import {
   systemOfSystemInformation,
   tagsSortedWithoutLocale,
 } from "./bundle-plugins.ts";
+import { type ChunkScript, chunkScripts, type Layer, layerOf } from "./chunk-scripts.ts";
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { type MergeOptions, mergeChunks } from "./merge-chunks.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, secondsSince } from "./processes.ts";
 
 /** Entries of dist/ other than the program: packages, build metadata, and data of peers and tests. */
@@ -70,27 +70,11 @@ export ${assignments.join(" ")}
 exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"
 `;
 
-/**
- * Node caches V8's compiled code next to the bundle, or where systemd says, if that is writable, which saves a fifth of the
- * CPU time of later starts. The cache is also flushed soon after the start, since a peer is seldom shut down cleanly.
- *
- * `--optimize-for-size` makes V8 collect sooner and compact its heap, which otherwise grows for hours under use. It is set
- * late because it makes V8 reject the compiled code of Node's own modules, which would slow the start by a fifth.
- */
-const ENTRY = `// Starts the peer, from compiled code where there is some.
-if (Number(process.versions.node.split(".")[0]) < 24) {
+/** Comes first in dist/peer.mjs, before any code that an older Node lacks. */
+const NODE_CHECK = `if (Number(process.versions.node.split(".")[0]) < 24) {
   console.error("Pi-Controller needs Node 24 or later; this is " + process.version + ". Choose another one with NODE=...");
   process.exit(1);
-}
-const { enableCompileCache, flushCompileCache } = process.getBuiltinModule("node:module");
-const cache = process.env.CACHE_DIRECTORY ?? import.meta.dirname;
-enableCompileCache({ directory: cache + "/compile-cache", portable: true });
-await import("./program.mjs");
-setTimeout(() => {
-  flushCompileCache();
-  process.getBuiltinModule("node:v8").setFlagsFromString("--optimize-for-size");
-}, 10_000).unref();
-`;
+}`;
 
 /** The bundle's sources. */
 export const PEER_SOURCES: readonly string[] = [
@@ -98,7 +82,8 @@ export const PEER_SOURCES: readonly string[] = [
   "{peer,ui}/src/**/*",
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
-  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas,merge-chunks}.ts",
+  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas}.ts",
+  "scripts/{chunk-loader,chunk-scripts,code-cache,module-as-function,peer-entry}.ts",
   "{package.json,pnpm-lock.yaml}",
 ];
 
@@ -116,15 +101,11 @@ const OPTIONS = {
   platform: "node",
   format: "esm",
   target: "node24",
-  // Dependencies that are CommonJS inside expect these.
-  banner: {
-    js: 'import { createRequire as __createRequire } from "node:module";const require=__createRequire(import.meta.url),__dirname=import.meta.dirname;',
-  },
   logLevel: "warning",
 } as const;
 
 /** The files that a member loads at its start. There are several so that other commands and stages load less. */
-const LAYERS: MergeOptions["layers"] = {
+const LAYERS: Readonly<Record<string, Layer>> = {
   settings: { atStart: [MAIN], others: ["peer/src/status/print-status.ts"] },
   base: { atStart: ["peer/src/log.ts"], others: ["peer/src/machine/run-board-plugin.ts"] },
   node: {
@@ -156,11 +137,26 @@ async function buildPrograms(sources: string): Promise<void> {
   for (const name of readdirSync(bundleDirectory).filter((entry) => entry !== "packages")) {
     rmSync(join(bundleDirectory, name), { recursive: true });
   }
-  const result = await build({
+  await buildChunks(version);
+  await buildSwitchingThread();
+  warnOfWideSources();
+  writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
+  symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
+  cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
+  cpSync(join(repositoryRoot, JOB_SUPERVISOR), join(bundleDirectory, basename(JOB_SUPERVISOR)));
+  copyAddons(bundleDirectory, repositoryRoot);
+  await buildHelper(bundleDirectory);
+  await buildCli(bundleDirectory, version);
+  writeFileSync(join(bundleDirectory, ".sources"), sources);
+  console.log(`Built dist/peer.mjs (${secondsSince(startedMs)}).`);
+}
+
+/** Makes the peer's scripts, dist/peer.mjs, which runs them, and dist/meta.json, which says what they contain. */
+async function buildChunks(version: string): Promise<void> {
+  const { metafile, outputFiles } = await build({
     ...OPTIONS,
     entryPoints: { program: join(repositoryRoot, MAIN) },
     outdir: bundleDirectory,
-    outExtension: { ".js": ".mjs" },
     splitting: true,
     chunkNames: "chunks/[name]-[hash]",
     // ssh2 uses the first only to choose a cipher, and grpc-js the second only for services that we do not offer.
@@ -182,25 +178,39 @@ async function buildPrograms(sources: string): Promise<void> {
       PI_CONTROLLER_BUILD_DATE_MS: String(Date.now() - 86_400_000),
     },
     metafile: true,
+    write: false,
   });
-  await mergeChunks(result.metafile.outputs, { main: MAIN, layers: LAYERS, options: OPTIONS });
-  await buildSwitchingThread();
-  warnOfWideSources();
-  refuseNamesOfCommonJs(result.metafile);
-  writeFileSync(join(bundleDirectory, "meta.json"), JSON.stringify(result.metafile));
-  writeFileSync(join(bundleDirectory, "peer.mjs"), ENTRY);
-  writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
-  symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
-  cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
-  cpSync(join(repositoryRoot, JOB_SUPERVISOR), join(bundleDirectory, basename(JOB_SUPERVISOR)));
-  copyAddons(bundleDirectory, repositoryRoot);
-  await buildHelper(bundleDirectory);
-  await buildCli(bundleDirectory, version);
-  writeFileSync(join(bundleDirectory, ".sources"), sources);
-  console.log(`Built dist/peer.mjs (${secondsSince(startedMs)}).`);
+  refuseNamesOfCommonJs(metafile);
+  const modules = new Map(outputFiles.map(({ path, text }) => [relative(repositoryRoot, path), text]));
+  const read = (output: string) => modules.get(output) ?? "";
+  const scripts = chunkScripts(metafile.outputs, { main: MAIN, layers: LAYERS, read });
+  for (const { code, file } of scripts) {
+    mkdirSync(dirname(join(repositoryRoot, file)), { recursive: true });
+    writeFileSync(join(repositoryRoot, file), code);
+  }
+  writeFileSync(join(bundleDirectory, "meta.json"), JSON.stringify(withLayers(metafile, scripts)));
+  await build({
+    ...OPTIONS,
+    entryPoints: [join(import.meta.dirname, "peer-entry.ts")],
+    outfile: join(bundleDirectory, "peer.mjs"),
+    banner: { js: NODE_CHECK },
+    plugins: [builtinsWhenUsed],
+    define: {
+      PI_CONTROLLER_LAYER_OF: JSON.stringify(layerOf(scripts, relative(repositoryRoot, bundleDirectory))),
+    },
+  });
 }
 
-/** Bundled by itself: a worker that shared the peer's merged chunks would evaluate all of their code a second time. */
+/** Replaces the metafile's outputs with the scripts that contain them. */
+function withLayers({ inputs, outputs }: Metafile, scripts: readonly ChunkScript[]): Metafile {
+  const described = scripts.map(({ chunks, code, file }) => {
+    const contents = chunks.flatMap((chunk) => Object.entries(outputs[chunk]?.inputs ?? {}));
+    return [file, { bytes: code.length, imports: [], exports: [], inputs: Object.fromEntries(contents) }];
+  });
+  return { inputs, outputs: Object.fromEntries(described) };
+}
+
+/** Bundled by itself: a worker that shared the peer's chunks would need a second copy of their code. */
 async function buildSwitchingThread(): Promise<void> {
   await build({
     ...OPTIONS,
@@ -215,7 +225,7 @@ async function buildSwitchingThread(): Promise<void> {
  * esbuild escapes such characters, except in regular expressions.
  */
 function warnOfWideSources(): void {
-  for (const file of globSync("**/*.mjs", { cwd: bundleDirectory })) {
+  for (const file of globSync(["*.{js,mjs}", "chunks/*.js"], { cwd: bundleDirectory })) {
     const wide = /[^\0-\u00ff]/.exec(readFileSync(join(bundleDirectory, file), "utf8"));
     if (wide === null) continue;
     const near = wide.input.slice(Math.max(0, wide.index - 40), wide.index + 10);

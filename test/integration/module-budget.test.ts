@@ -2,7 +2,6 @@
 // Features: all
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { Metafile } from "esbuild";
 import { afterEach, expect, it } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
@@ -35,8 +34,8 @@ async function filesLoadedAtStart(): Promise<string[]> {
   );
   return readFileSync(list, "utf8")
     .split("\n")
-    .filter((url) => url.startsWith("file:"))
-    .map((url) => relative(repositoryRoot, fileURLToPath(url)));
+    .filter((path) => path !== "")
+    .map((path) => relative(repositoryRoot, path));
 }
 
 /** Counts the source modules that have code in these files of the bundle. */

@@ -1,13 +1,15 @@
-// For `node --import`: appends the URL of each module that the process loads to the file that LOADED_FILES names.
+// For `node --import`: appends the path of each script that the bundle's loader compiles to the file that LOADED_FILES names.
 import { appendFileSync } from "node:fs";
-import { registerHooks } from "node:module";
+import vm, { type ScriptOptions } from "node:vm";
 
-const list = process.env.LOADED_FILES;
-if (list === undefined) throw new Error("LOADED_FILES must name a file");
+const list = process.env.LOADED_FILES ?? "";
+if (list === "") throw new Error("LOADED_FILES must name a file");
 
-registerHooks({
-  load(url, context, nextLoad) {
-    appendFileSync(list, `${url}\n`);
-    return nextLoad(url, context);
-  },
-});
+class ListedScript extends vm.Script {
+  constructor(code: string, options?: ScriptOptions) {
+    super(code, options);
+    appendFileSync(list, `${options?.filename}\n`);
+  }
+}
+
+Object.assign(vm, { Script: ListedScript });

@@ -8,6 +8,8 @@ export interface CachedScript {
   readonly script: Script;
   /** Saves what has been compiled so far, unless the script came from a valid cache. Never throws. */
   readonly saveCache: () => void;
+  /** Like `saveCache`, but also replaces a valid cache. */
+  readonly replaceCache: () => void;
 }
 
 /** A cache file starts with a CRC-32 of the source and the code. V8 checks only their lengths, and crashes on damaged code. */
@@ -24,11 +26,14 @@ export function loadScript(file: string, cacheFile: string | undefined): CachedS
   const sourceChecksum = crc32(source, crc32(`${process.version} ${process.arch}`));
   const cachedData = cacheFile === undefined ? undefined : readCache(cacheFile, sourceChecksum);
   const script = new Script(source.toString(), { filename: file, ...(cachedData && { cachedData }) });
+  const replaceCache = () => {
+    if (cacheFile !== undefined) writeCache(cacheFile, script.createCachedData(), sourceChecksum);
+  };
   return {
     script,
+    replaceCache,
     saveCache() {
-      if (cacheFile !== undefined && script.cachedDataRejected !== false)
-        writeCache(cacheFile, script.createCachedData(), sourceChecksum);
+      if (script.cachedDataRejected !== false) replaceCache();
     },
   };
 }

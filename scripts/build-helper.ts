@@ -1,13 +1,15 @@
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { builtinsWhenUsed } from "./bundle-plugins.ts";
+import { builtinsWhenUsed, schemasWhenUsed } from "./bundle-plugins.ts";
 import { repositoryRoot } from "./processes.ts";
 
 /** Programs that run as root, each bundled into one small file. The helper starts on demand, and card.mjs before the peer. */
 const programs = {
-  helper: "peer/src/helper/main.ts",
-  card: "peer/src/card/main.ts",
-  apps: "peer/src/helper/apps.ts",
+  // A job on an idle node waits for it, and needs few of its schemas and of Node's modules.
+  helper: { source: "peer/src/helper/main.ts", plugins: [builtinsWhenUsed, schemasWhenUsed] },
+  card: { source: "peer/src/card/main.ts", plugins: [] },
+  // It starts for each task, and most tasks need neither HTTP nor TLS.
+  apps: { source: "peer/src/helper/apps.ts", plugins: [builtinsWhenUsed] },
 } as const;
 
 /** Drops unused modules, even if their package is not marked as free of side effects. */
@@ -25,7 +27,7 @@ const onlyWhatIsUsed: Plugin = {
 
 /** Makes helper.mjs, card.mjs and apps.mjs. */
 export async function buildHelper(directory: string): Promise<void> {
-  for (const [name, source] of Object.entries(programs)) {
+  for (const [name, { plugins, source }] of Object.entries(programs)) {
     await build({
       entryPoints: [join(repositoryRoot, source)],
       outfile: join(directory, `${name}.mjs`),
@@ -35,8 +37,7 @@ export async function buildHelper(directory: string): Promise<void> {
       platform: "node",
       format: "esm",
       target: "node24",
-      // apps.mjs starts for each task, and most tasks need neither HTTP nor TLS.
-      plugins: [...(name === "apps" ? [builtinsWhenUsed] : []), onlyWhatIsUsed],
+      plugins: [...plugins, onlyWhatIsUsed],
       // For dependencies that are CommonJS inside.
       banner: {
         js: 'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);',

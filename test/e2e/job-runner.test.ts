@@ -17,6 +17,7 @@ import {
   type Program,
   type Runner,
   type RunRequest,
+  resolveLimits,
   SupervisedRunner,
   SystemdLauncher,
 } from "@pi-controller/jobs/runner";
@@ -44,6 +45,7 @@ import { BUSYBOX_IMAGE, importTestImage, withPodman } from "../support/machines/
 import { ADAPTER, plugAdapter, prepareSerialPorts } from "../support/machines/serial-ports.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
+import { describeSpareSandbox } from "./job-runner/describe-spare-sandbox.ts";
 
 const MIB = 2 ** 20;
 const SETTINGS = "/etc/pi-controller/jobs.yaml";
@@ -90,7 +92,11 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
     new SupervisedRunner({
       clock,
       logger: silentLogger,
-      launcher: new SystemdLauncher(rootClient(jobActions), machine.path("/")),
+      launcher: new SystemdLauncher(
+        // Aborted, so that only tests and the peer prepare spare sandboxes.
+        { clock, logger: silentLogger, root: rootClient(jobActions), signal: AbortSignal.abort() },
+        machine.path("/"),
+      ),
     });
   const underTest = (shell: RunnerUnderTest["shell"]) => (): RunnerUnderTest => ({
     runner,
@@ -217,28 +223,35 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
     });
   });
 
-  it("isolates a run from the peer, the helper, devices and its supervisor", async () => {
-    const attempts = {
-      keys: "ls /var/lib/pi-controller",
-      helper: `test -w ${HELPER_SOCKET}`,
-      "set-up code": "ls /run/pi-controller",
-      devices: "test -e /dev/gpiochip9",
-      deadline: "echo stop > ../../control",
-      supervisor: "kill -0 $PPID",
-      system: "touch /etc/new",
-      namespaces: "unshare --user true",
-    };
-    await machine.run(["ln", "--symbolic", "null", "/dev/gpiochip9"]);
-    onTestFinished(async () => void (await machine.run(["rm", "/dev/gpiochip9"])));
-    const tries = Object.entries(attempts).map(
-      ([what, attempt]) => `(${attempt}) >/dev/null && echo ${what}`,
-    );
-    const { stdout } = await runToEnd(runner, {
-      program: onHost([...tries, "id -un; id -Gn; nice"].join("\n")),
-    });
-    expect(stdout).toBe("pi-controller-job\npi-controller-job\n10\n");
-    expect(await show("pi_controller_jobs.slice", "MemoryMax")).toMatch(/^\d+$/);
-  });
+  describeSpareSandbox(() => ({ machine, root: rootClient(jobActions), runner }));
+
+  it.each(["a new", "a spare"])(
+    "isolates a run in %s sandbox from the peer, the helper, devices and its supervisor",
+    async (kind) => {
+      const attempts = {
+        keys: "ls /var/lib/pi-controller",
+        helper: `test -w ${HELPER_SOCKET}`,
+        "set-up code": "ls /run/pi-controller",
+        devices: "test -e /dev/gpiochip9",
+        deadline: "echo stop > ../../control",
+        supervisor: "kill -0 $PPID",
+        system: "touch /etc/new",
+        namespaces: "unshare --user true",
+      };
+      await machine.run(["ln", "--symbolic", "null", "/dev/gpiochip9"]);
+      onTestFinished(async () => void (await machine.run(["rm", "/dev/gpiochip9"])));
+      const tries = Object.entries(attempts).map(
+        ([what, attempt]) => `(${attempt}) >/dev/null && echo ${what}`,
+      );
+      if (kind === "a spare") await rootClient(jobActions).prepareSpareSandbox({ limits: resolveLimits() });
+      const { id, stdout } = await runToEnd(runner, {
+        program: onHost([...tries, "id -un; id -Gn; nice"].join("\n")),
+      });
+      expect(existsSync(machine.path(`/run/pi-controller-jobs/${id}/unit`))).toBe(kind === "a spare");
+      expect(stdout).toBe("pi-controller-job\npi-controller-job\n10\n");
+      expect(await show("pi_controller_jobs.slice", "MemoryMax")).toMatch(/^\d+$/);
+    },
+  );
 
   it("reports out of memory when a run's files fill its memory", async () => {
     const program = onHost("exec dd if=/dev/zero of=file bs=4M count=25");
@@ -258,6 +271,22 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
     expect(await runToEnd(runner, request)).toMatchObject({ stdout: "0\n0\n" });
     await machine.run(["chown", "pi-controller", SETTINGS]);
     await expect(runToEnd(runner, request)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  });
+
+  it("ends the spare sandbox when the peer restarts, but not a job that began in one", async () => {
+    const hasSpare = () => rootClient(jobActions).hasSpareSandbox();
+    await ended(await submit("true"));
+    await waitFor("the peer has prepared a spare", hasSpare);
+    const id = await submit("until test -e /run/go-on; do sleep 0.1; done; cat /proc/self/cgroup");
+    const isRunning = async () => (await command<Job>("GET", `jobs/${id}`)).state === "running";
+    await waitFor("the job runs", isRunning);
+    await waitFor("the peer has prepared another spare", hasSpare);
+    await machine.run(["systemctl", "restart", "pi-controller.service"]);
+    expect(await hasSpare()).toBe(false);
+    await machine.run(["touch", "/run/go-on"]);
+    const { latestRuns, state } = await ended(id);
+    expect([state, latestRuns.length]).toEqual(["succeeded", 1]);
+    expect((await outputOf(runner, latestRuns[0]?.id ?? "")).stdout).toContain("pi-controller-job-sandbox-");
   });
 
   it("keeps the peer and its pins working while jobs exhaust their resource limits", async () => {
@@ -396,7 +425,9 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
 
   it("ends and deletes all runs when the machine leaves its mesh", async () => {
     await serve({ program: onHost("echo ready; exec sleep 601") });
+    await rootClient(jobActions).prepareSpareSandbox({ limits: resolveLimits() });
     await jobActions.cleanUp(rootClient, silentLogger);
+    expect((await machine.attempt(["pgrep", "--full", "job-supervisor"])).stdout).toBe("");
     expect(await sleepers()).toBe("");
     expect(await runner.list()).toEqual([]);
   });

@@ -44,9 +44,10 @@ export interface JobsFeature extends Feature {
 /** Jobs and terminals. */
 export function jobsFeature(context: FeatureContext<typeof manifest>, ports: JobsPorts): JobsFeature {
   const { directory } = context.paths;
+  const stopping = new AbortController();
   const runner = lazyRunner(async () => {
     const { createRunner } = await import("./runner/create-runner.ts");
-    return createRunner(context, { directory });
+    return createRunner(context, { directory, signal: stopping.signal });
   });
   const pins = new JobPins(ports.pins, runner);
   const directories = directoriesFeature(context);
@@ -88,6 +89,9 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     if (context.hasRoot() && loader.hasJobs)
       runner.list().catch((error: unknown) => context.logger.warn({ error }, "Could not list the runs"));
   });
+  const spareSandbox = backgroundService("spare sandbox", (subscriptions) =>
+    subscriptions.add(() => stopping.abort()),
+  );
   const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
 
   return {
@@ -109,6 +113,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     downloads: attachments.downloads,
     storageServices: [oldCopy],
     services: [
+      spareSandbox,
       pinSockets,
       ...attachments.services,
       ...directories.services,

@@ -8,10 +8,11 @@ import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
 import { JobDelivery, type JobDeliveryComponents } from "./delivery.ts";
 import { PendingJobQueues } from "./pending-job-queues.ts";
 import { Placer, type PlacerComponents } from "./placer.ts";
+import { WarmNodes } from "./warm-nodes.ts";
 
 export interface CustodianComponents
   extends Omit<JobDeliveryComponents, "peers">,
-    Omit<PlacerComponents, "queues" | "placed">,
+    Omit<PlacerComponents, "queues" | "placed" | "warmNodes">,
     Pick<SchedulerContext, "logger"> {
   readonly attachments?: Pick<AttachmentsPort, "inputs"> | undefined;
 }
@@ -22,11 +23,13 @@ export class Custodian {
   readonly #loops: JobLoops;
   readonly #queues: PendingJobQueues;
   readonly #placed = new Map<string, NodeId>();
+  readonly #warmNodes: WarmNodes;
 
   constructor(components: CustodianComponents) {
     this.#components = components;
     this.#loops = new JobLoops(components, (loop) => this.#keep(loop));
     this.#queues = new PendingJobQueues((id) => this.#loops.wake(id));
+    this.#warmNodes = new WarmNodes(components.clock);
   }
 
   /** The number of jobs in custody. */
@@ -81,6 +84,7 @@ export class Custodian {
     if (!members.custodiansOf(job).includes(nodes.self)) return;
     if (job.targets.length > 0 && !job.targets.includes(from)) return;
     journal.absorb(job, from, report);
+    this.#warmNodes.noteRuns(job, from, report.runs);
     if (job.targets.length === 0) this.#loops.wake(job.id);
     if (report.runs.some(hasRunEnded)) this.offerWaitingJobs();
   }
@@ -95,7 +99,8 @@ export class Custodian {
         logger.info({ error, job: id }, "Could not copy a job's input files");
       });
     }
-    await new Placer({ ...this.#components, queues: this.#queues, placed: this.#placed }, loop).run();
+    const shared = { queues: this.#queues, placed: this.#placed, warmNodes: this.#warmNodes };
+    await new Placer({ ...this.#components, ...shared }, loop).run();
     const job = store.job(id);
     if (job !== undefined && !isStanding(job) && (job.targets.length > 0 || job.state !== "active")) {
       await new JobDelivery(this.#components, loop).run();

@@ -15,6 +15,7 @@ import { isSameReason, shortened } from "../model/runs.ts";
 import type { LocksPort, SchedulerContext } from "../ports.ts";
 import { failureOf, type SchedulerRpc } from "../scheduler-rpc.ts";
 import type { PendingJobQueues } from "./pending-job-queues.ts";
+import type { WarmNodes } from "./warm-nodes.ts";
 
 /** Delay between successive custodians' attempts. */
 const STAGGER_MS = 2_000;
@@ -34,6 +35,7 @@ export interface PlacerComponents extends Pick<SchedulerContext, "clock" | "node
   readonly store: JobStore;
   /** The node that each job in this node's custody was last offered to, while it may be running there. */
   readonly placed: Map<string, NodeId>;
+  readonly warmNodes: Pick<WarmNodes, "hasSpareFor">;
 }
 
 /** Offers a job to the best node whenever it is due and no node is running it. */
@@ -132,12 +134,13 @@ export class Placer {
 
   /** @returns why each node declined; undefined if one has the job */
   async #offer(job: AcceptedJob): Promise<string | undefined> {
-    const { journal, members, peers, placed } = this.#components;
+    const { journal, members, peers, placed, warmNodes } = this.#components;
     const { signal } = this.#loop;
     placed.delete(job.id);
     const counts = Map.groupBy(placed.values(), (node) => node);
     const reasons: string[] = [];
-    for (const node of rankNodes(job.id, members.facts(), (id) => counts.get(id)?.length ?? 0)) {
+    const runsOn = (id: NodeId): number => counts.get(id)?.length ?? 0;
+    for (const node of rankNodes(job.id, members.facts(), runsOn, (id) => warmNodes.hasSpareFor(job, id))) {
       const known = members.isPresent(node.id) ? mismatches(job.spec, node) : ["down"];
       let answer: OfferAnswer = { result: "refused", reason: known.join(", ") };
       if (known.length === 0) {

@@ -1,5 +1,5 @@
 import type { JobStore } from "../history/job-store.ts";
-import { type AcceptedJob, isStanding } from "../model/definition.ts";
+import { type AcceptedJob, hasDirectory } from "../model/definition.ts";
 import type { DirectoriesPort, DirectoryUse, SchedulerContext } from "../ports.ts";
 import type { RunRequest } from "../runner/runner.ts";
 
@@ -39,8 +39,4 @@ export async function closeDirectory(
   await directories
     ?.close(run)
     .catch((error: unknown) => logger.warn({ error, run }, "Could not release a job's directory"));
-}
-
-function hasDirectory(job: AcceptedJob): boolean {
-  return isStanding(job) || job.copyOf !== undefined || job.isNamed === true;
 }

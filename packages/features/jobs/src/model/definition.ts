@@ -156,3 +156,8 @@ export function scheduleNameOf({ copyOf, id, spec }: JobDefinition): string | un
 export function lockNameOf({ copyOf, id }: Pick<JobDefinition, "copyOf" | "id">): string {
   return copyOf === undefined ? `jobs/${id}` : `jobs/${copyOf}/${id}`;
 }
+
+/** Whether the job's runs get a directory that outlasts them. */
+export function hasDirectory(job: AcceptedJob): boolean {
+  return isStanding(job) || job.copyOf !== undefined || job.isNamed === true;
+}

@@ -67,14 +67,17 @@ export function obstacles(demand: Demand, node: NodeFacts, usage: NodeUsage): st
 }
 
 /**
- * Orders nodes, best first: by the fewest runs, then by the lowest CPU usage in quarters, then differently for each job.
+ * Orders nodes, best first: by the fewest runs, then by the lowest CPU usage in quarters, then those with a spare sandbox,
+ * then differently for each job.
  *
  * @param runsOn the number of runs that the caller knows of on a node
+ * @param hasSpare whether a node probably has a sandbox ready for the job
  */
 export function rankNodes(
   jobId: string,
   nodes: readonly NodeFacts[],
   runsOn: (node: NodeId) => number,
+  hasSpare: (node: NodeId) => boolean = () => false,
 ): NodeFacts[] {
   const order = rendezvousOrder(
     `${jobId}/placement/`,
@@ -85,6 +88,7 @@ export function rankNodes(
     (one, other) =>
       runsOn(one.id) - runsOn(other.id) ||
       loadOf(one) - loadOf(other) ||
+      Number(hasSpare(other.id)) - Number(hasSpare(one.id)) ||
       order.indexOf(one.id) - order.indexOf(other.id),
   );
 }

@@ -1,11 +1,13 @@
 import { defineRootActions, rootAction, sourceFileSchema, unprivilegedAction } from "@pi-controller/hosts";
 import * as z from "zod";
 import { directoryKeySchema, fileNameSchema, runIdSchema, runSpecSchema } from "../runner/run-spec.ts";
+import { sandboxShapeSchema } from "../runner/spare.ts";
 import { allowsRoot, hasMemoryCgroup, hasPodman } from "./capabilities.ts";
 import { removeStrayContainers } from "./containers.ts";
 import { measureDirectory, prepareDirectory, removeDirectory } from "./directories.ts";
 import { placesOf, STATE_DIRECTORY } from "./places.ts";
 import { createPinsDirectory, removeAllRuns, removeRun, settleRun, startRun } from "./runs.ts";
+import { dropSpare, hasSpare, prepareSpare } from "./spare.ts";
 
 /** Each run has its own files and unit, so these need not wait for other writes, such as an installation of K3s. */
 const concurrentWrite = { effect: "write", concurrent: true } as const;
@@ -44,6 +46,15 @@ export const jobActions = defineRootActions(
     removeRun: rootAction({ ...onOneRun, run: removeRun }),
     removeAllRuns: rootAction({ effect: "write", run: removeAllRuns }),
     removeStrayContainers: rootAction({ ...concurrentWrite, run: removeStrayContainers }),
+
+    prepareSpareSandbox: rootAction({
+      ...concurrentWrite,
+      input: sandboxShapeSchema,
+      inputName: "sandbox",
+      run: prepareSpare,
+    }),
+    hasSpareSandbox: rootAction({ effect: "read", run: hasSpare }),
+    dropSpareSandbox: rootAction({ ...concurrentWrite, run: dropSpare }),
 
     prepareJobDirectory: rootAction({
       ...onOneDirectory,

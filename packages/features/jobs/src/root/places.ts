@@ -8,7 +8,7 @@ export const JOB_DIRECTORIES = "/var/lib/pi-controller-job-directories";
 /** The only one of these that the peer's sandbox lets it write to. */
 export const PINS_DIRECTORY = "/run/pi-controller-pins";
 export const SETTINGS_FILE = "/etc/pi-controller/jobs.yaml";
-const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
+export const SUPERVISOR = "/usr/lib/pi-controller/job-supervisor.pl";
 export const PEER_GROUP = "pi-controller";
 /** Prefix of unit and container names. */
 export const NAME_PREFIX = "pi-controller-job-";
@@ -16,9 +16,14 @@ export const NAME_PREFIX = "pi-controller-job-";
 /** Has no dashes, which would make it a child of other slices. */
 export const SLICE = "pi_controller_jobs.slice";
 
+/** The name of the spare sandbox's directories. It is not a valid run id. */
+export const SPARE = "_spare";
+
 /** Everything on the machine that is named after one run. */
 export interface RunPlaces {
   readonly unit: string;
+  /** Has the name of the unit instead, if that began as a spare sandbox. */
+  readonly unitNameFile: string;
   /** Exists for as long as systemd knows the unit. See systemd.unit(5). */
   readonly unitFile: string;
   readonly container: string;
@@ -34,7 +39,8 @@ export function placesOf(id: string): RunPlaces {
   const unit = `${NAME_PREFIX}${id}.service`;
   return {
     unit,
-    unitFile: `/run/systemd/transient/${unit}`,
+    unitNameFile: `${LIVE_DIRECTORY}/${id}/unit`,
+    unitFile: unitFileOf(unit),
     container: `${NAME_PREFIX}${id}`,
     live: `${LIVE_DIRECTORY}/${id}`,
     state: `${STATE_DIRECTORY}/${id}`,
@@ -43,10 +49,17 @@ export function placesOf(id: string): RunPlaces {
   };
 }
 
+export function unitFileOf(unit: string): string {
+  return `/run/systemd/transient/${unit}`;
+}
+
 export function jobDirectoryOf(key: string): string {
   return `${JOB_DIRECTORIES}/${key}`;
 }
 
-export function supervisorCommand(action: "run" | "recover", { live, state }: RunPlaces): readonly string[] {
+export function supervisorCommand(
+  action: "run" | "wait" | "recover",
+  { live, state }: RunPlaces,
+): readonly string[] {
   return ["/usr/bin/perl", SUPERVISOR, action, live, state];
 }

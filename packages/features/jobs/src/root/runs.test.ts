@@ -11,7 +11,8 @@ it.each([
 ])("removing a run %s", async (_name, paths, expected) => {
   const existing = new Set(paths);
   const verbs: string[] = [];
-  const access: Pick<RootAccess, "exists" | "remove" | "run"> = {
+  const access: Pick<RootAccess, "exists" | "read" | "remove" | "run"> = {
+    read: async () => undefined,
     exists: async (path) => existing.has(path),
     remove: async (path) => void existing.delete(path),
     async run(_program, [verb = ""]) {

@@ -4,50 +4,33 @@ import { MeshError } from "@pi-controller/schema";
 import type { RunSpec } from "../runner/run-spec.ts";
 import { allowsRoot, hasPodman } from "./capabilities.ts";
 import { removeContainers } from "./containers.ts";
-import { userOfDirectory } from "./directories.ts";
 import {
   LIVE_DIRECTORY,
   NAME_PREFIX,
   PEER_GROUP,
   PINS_DIRECTORY,
   placesOf,
-  type RunPlaces,
   SETTINGS_FILE,
   SLICE,
   STATE_DIRECTORY,
   supervisorCommand,
 } from "./places.ts";
-import { CONTAINER_INIT } from "./podman.ts";
-import { inspectSerialPort } from "./serial-ports.ts";
+import { startInSpare } from "./spare.ts";
+import { stopUnit } from "./stop-unit.ts";
 import { planUnit } from "./unit.ts";
-import { newJobUserId } from "./users.ts";
+import { gatherFacts } from "./unit-facts.ts";
 
-/** An exit code of `systemctl stop`. */
-const UNIT_NOT_LOADED = 5;
-
-/** @throws MeshError PERMISSION_DENIED for root, FAILED_PRECONDITION for a container, unless the machine allows them; as `inspectSerialPort` and `findAppShell` */
+/** @throws MeshError PERMISSION_DENIED for root, FAILED_PRECONDITION for a container, unless the machine allows them; as `gatherFacts` */
 export async function startRun(access: RootAccess, spec: RunSpec): Promise<void> {
   const places = placesOf(spec.id);
   const { live, state } = places;
-  for (const path of [live, `${state}/started`, `${state}/exit`]) {
-    if (await access.exists(path)) return;
-  }
+  const traces = [live, `${state}/started`, `${state}/exit`];
+  if ((await Promise.all(traces.map((path) => access.exists(path)))).includes(true)) return;
   try {
     await requireSupport(access, spec);
-    const { program } = spec;
-    const { args, files } = planUnit(spec, {
-      userId: spec.directory === undefined ? newJobUserId() : await userOfDirectory(access, spec.directory),
-      availableBytes: await availableMemoryBytes(access),
-      hasPodman: await hasPodman(access),
-      passwd: (await access.read("/etc/passwd")) ?? "",
-      group: (await access.read("/etc/group")) ?? "",
-      hasContainerInit: await access.exists(CONTAINER_INIT),
-      serialPorts: await Promise.all((spec.serialPorts ?? []).map((path) => inspectSerialPort(access, path))),
-      appShell:
-        program.kind === "app-shell"
-          ? await (await import("./app-shell.ts")).findAppShell(access, program)
-          : undefined,
-    });
+    const facts = await gatherFacts(access, spec);
+    if (startInSpare(spec, facts)) return;
+    const { args, files } = planUnit(spec, facts);
     for (const { mode, path, text } of files) await access.write(path, text, mode);
     await runChecked(access, "systemd-run", args, { timeoutMs: STOP_WITHIN_MS });
   } catch (error) {
@@ -58,12 +41,6 @@ export async function startRun(access: RootAccess, spec: RunSpec): Promise<void>
     await access.remove(state);
     throw error;
   }
-}
-
-async function availableMemoryBytes(access: RootAccess): Promise<number> {
-  const [, kibibytes = "Infinity"] =
-    /^MemAvailable:\s+(\d+) kB/m.exec((await access.read("/proc/meminfo")) ?? "") ?? [];
-  return Number(kibibytes) * 1_024;
 }
 
 async function requireSupport(access: RootAccess, { asRoot, program }: RunSpec): Promise<void> {
@@ -119,15 +96,4 @@ export async function createPinsDirectory(access: RootAccess, id: string): Promi
   await runChecked(access, "install", ["--directory", `--group=${PEER_GROUP}`, "--mode=0750", pins]);
   await runChecked(access, "install", ["--directory", `--group=${PEER_GROUP}`, "--mode=0775", pinSockets]);
   return pinSockets;
-}
-
-/** Stops a unit, and has systemd forget it. @returns how it had ended, such as `watchdog` */
-async function stopUnit(access: RootAccess, { unit, unitFile }: RunPlaces): Promise<string> {
-  if (!(await access.exists(unitFile))) return "";
-  const { exitCode, stderr } = await access.run("systemctl", ["stop", unit], { timeoutMs: STOP_WITHIN_MS });
-  if (exitCode === UNIT_NOT_LOADED) return "";
-  if (exitCode !== 0) throw new MeshError("INTERNAL", `Could not stop ${unit}: ${stderr.trim()}`);
-  const result = await runChecked(access, "systemctl", ["show", "--value", "--property=Result", unit]);
-  await access.run("systemctl", ["reset-failed", unit]);
-  return result.trim();
 }

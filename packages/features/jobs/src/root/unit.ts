@@ -43,6 +43,8 @@ export interface UnitFacts {
 export interface UnitPlan {
   /** To write before the unit starts. */
   readonly files: readonly { readonly path: string; readonly text: string; readonly mode: number }[];
+  /** All of the unit's settings, as `NAME=VALUE`. */
+  readonly properties: readonly string[];
   /** The arguments of `systemd-run`. */
   readonly args: readonly string[];
 }
@@ -67,7 +69,10 @@ const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const USER_NAME = "pi-controller-job";
 /** So that a run gets all of its own limits. */
 const SUPERVISOR_OVERHEAD = { memoryBytes: 8 * 2 ** 20, tasks: 1 } as const;
-/** How long after its time limit systemd ends a run whose supervisor has not. It includes the time to copy files. */
+/**
+ * How long after its time limit systemd ends a run whose supervisor has not. It covers the time to copy files, and the time
+ * that the unit may have waited as a spare.
+ */
 const TIME_LIMIT_SLACK_MS = STOP_GRACE_MS + 300_000;
 
 /** Marks the processes of a shell in an app's container. */
@@ -82,7 +87,7 @@ done
 `;
 
 /** Where the peer, or the card it came on, keeps secrets. File permissions already protect most of these. */
-const HIDDEN_PATHS = [
+export const HIDDEN_PATHS = [
   "/var/lib/pi-controller",
   "/etc/pi-controller",
   "/run/pi-controller",
@@ -111,16 +116,25 @@ export function planUnit(spec: RunSpec, facts: UnitFacts): UnitPlan {
   const all = [...lifeCycle(spec), ...limits(spec), ...properties];
   return {
     files: [...files, { path: `${live}/spec`, text: encodeSpec(spec, execution), mode: 0o600 }],
-    args: [
-      "--quiet",
-      `--unit=${unit}`,
-      `--slice=${SLICE}`,
-      `--description=Pi-Controller job ${spec.id}`,
-      ...all.map((property) => `--property=${property}`),
-      "--",
-      ...supervisorCommand("run", places),
-    ],
+    properties: all,
+    args: [...unitOptions(unit, `Pi-Controller job ${spec.id}`, all), ...supervisorCommand("run", places)],
   };
+}
+
+/** The arguments of `systemd-run` that come before the command. */
+export function unitOptions(
+  unit: string,
+  description: string,
+  properties: readonly string[],
+): readonly string[] {
+  return [
+    "--quiet",
+    `--unit=${unit}`,
+    `--slice=${SLICE}`,
+    `--description=${description}`,
+    ...properties.map((property) => `--property=${property}`),
+    "--",
+  ];
 }
 
 function confine(spec: RunSpec, places: RunPlaces, facts: UnitFacts): Confinement {

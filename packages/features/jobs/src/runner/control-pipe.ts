@@ -13,6 +13,17 @@ export function hasSupervisor(liveDirectory: string): boolean {
   return pipe !== undefined;
 }
 
+/** Tells the supervisor of a spare sandbox that its run has come. */
+export function wakeSupervisor(liveDirectory: string): void {
+  const pipe = openPipe(liveDirectory);
+  if (pipe === undefined) throw new MeshError("UNAVAILABLE", "The sandbox ended before the run could start");
+  try {
+    writeSync(pipe, "\n");
+  } finally {
+    closeSync(pipe);
+  }
+}
+
 /**
  * Sends a command to a run's supervisor, if there is one.
  *

@@ -14,20 +14,21 @@ export type RunnerContext = Pick<
 >;
 
 /**
- * Creates the runner for this machine. It holds no resources, so it needs no stopping, and it creates no files before the first run.
+ * Creates the runner for this machine. It creates no files before the first run.
  *
  * @param directory where runs are kept if they are child processes
+ * @param signal ends its timers and its spare sandbox; runs keep going
  */
 export async function createRunner(
   context: RunnerContext,
-  { directory }: { readonly directory: string },
+  { directory, signal }: { readonly directory: string; readonly signal: AbortSignal },
 ): Promise<Runner> {
   if (usesSystemd(context)) {
     const root = context.rootClient(jobActions);
     removeStrayContainers(root).catch((error: unknown) =>
       context.logger.warn({ error }, "Could not remove the containers of ended runs"),
     );
-    return new SupervisedRunner({ ...context, launcher: new SystemdLauncher(root) });
+    return new SupervisedRunner({ ...context, launcher: new SystemdLauncher({ ...context, root, signal }) });
   }
   const launcher = new ChildLauncher(directory);
   await launcher.adoptRuns();

@@ -2,13 +2,15 @@
 # Supervises one run: starts its program, keeps a bounded copy of its output, and ends it on time. README.md beside this file
 # describes the files and commands.
 #
-#   job-supervisor.pl run LIVE STATE        the main process of the run's unit
-#   job-supervisor.pl recover LIVE STATE    records the result if that process has been killed
+#   job-supervisor.pl run LIVE STATE             the main process of the run's unit
+#   job-supervisor.pl wait LIVE STATE SECONDS    the same in a spare sandbox, which waits that long for a run
+#   job-supervisor.pl recover LIVE STATE         records the result if that process has been killed
 #
 # This is Perl because there is one process for each run: it starts in milliseconds and takes 1 MB, where Node takes 10 MB and,
 # on a small Pi, half a second. It may only use the modules of perl-base, which every Debian system has.
 use strict;
 use warnings;
+use Config;
 use Fcntl;
 use POSIX ();
 
@@ -28,8 +30,11 @@ my ($STDOUT, $STDERR) = (1, 2);
 my ($TIOCSPTLCK, $TIOCGPTN, $TIOCSCTTY, $TIOCSWINSZ) = (0x40045431, 0x80045430, 0x540E, 0x5414);
 # Linux's values. Loading the module Socket for them would add 50 % to the start-up time.
 my ($AF_UNIX, $SOCK_DGRAM) = (1, 2);
+# The number of mount(2) on each processor. Starting mount(8) three times would take longer than all the rest of a start.
+my %SYS_MOUNT = (aarch64 => 40, arm => 21, x86_64 => 165);
+my $MS_BIND = 4096;
 
-my ($action, $live, $state) = @ARGV;
+my ($action, $live, $state, $wait_seconds) = @ARGV;
 my $is_unit = defined $ENV{INVOCATION_ID};
 
 my %spec;
@@ -37,6 +42,8 @@ my ($child, $terminal, $control);
 # The open ends of the child's output, by stream number.
 my %streams;
 my ($pending_commands, $pending_input) = ('', '');
+# Those that were sent before there was a child.
+my @early_signals;
 # Why the run is being ended; undefined while nothing has interfered with it.
 my $reason;
 # The child has been reaped, so its process id may belong to somebody else.
@@ -50,7 +57,23 @@ my ($segment_bytes, $printed_bytes) = (0, 0);
 my %journal_lines;
 my ($journal_day_end, $journal_count) = (0, 0);
 
-$action eq 'run' ? run() : recover();
+if    ($action eq 'run')  { run() }
+elsif ($action eq 'wait') { run() if wait_for_run() }
+else                      { recover() }
+
+# The root helper writes the spec, gives both directories the run's id as their name, and sends an empty command. The peer can
+# write to the pipe too, so only the new name shows that the spec is complete. Returns false if no run has come.
+sub wait_for_run {
+  open_control();
+  notify('READY=1');
+  vec(my $readable = '', fileno $control, 1) = 1;
+  select $readable, undef, undef, $wait_seconds;
+  my ($id) = readlink('/proc/self/fd/' . fileno $control) =~ m{([^/]+)/control\z} or return 0;
+  return 0 if $live =~ m{/\Q$id\E\z};
+  s{[^/]+\z}{$id} for $live, $state;
+  notify("STATUS=Run $id");
+  return 1;
+}
 
 sub run {
   umask 027;
@@ -59,7 +82,7 @@ sub run {
   return if -e "$state/exit";
   write_file("$state/started", '');
   write_file("$live/private-output", '') if $spec{terminal};
-  open_control();
+  open_control() unless $control;
   $SIG{TERM} = sub { stop('lost') };
   $SIG{CHLD} = sub { };    # Interrupts select.
   $SIG{PIPE} = 'IGNORE';
@@ -112,8 +135,7 @@ sub prepare_directory {
   for (@{ $spec{temporary} }) {
     my ($path, $mount_point) = split /:/;
     mkdir $path and chmod 01777, $path or die "cannot create $path: $!\n";
-    # Only the unit sees these mounts, and they end with it.
-    !$mount_point or system('mount', '--no-mtab', '--bind', $path, $mount_point) == 0 or die "cannot mount $mount_point\n";
+    bind_mount($path, $mount_point) if $mount_point;
   }
   my $work = $spec{work};
   mkdir $work, 0700;
@@ -129,6 +151,13 @@ sub prepare_directory {
   }
   chmod 0700, $work, @files;
   chown $spec{owner}, $spec{owner}, @files, $work if $spec{owner};
+}
+
+# Only the unit sees the mount, and it ends with the unit.
+sub bind_mount {
+  my ($path, $mount_point) = @_;
+  my $number = $SYS_MOUNT{ $Config{archname} =~ s/-.*//r } // die "cannot mount on $Config{archname}\n";
+  syscall($number, $path, $mount_point, 0, $MS_BIND, 0) == 0 or die "cannot mount $mount_point: $!\n";
 }
 
 # Returns false if the run has ended before it could start.
@@ -147,6 +176,7 @@ sub start_child {
   }
   close $executing;
   readline $executed;
+  signal_child($_) for @early_signals;
   $time_limit = now() + $spec{time_limit} if defined $spec{time_limit};
   fcntl $_, F_SETFL, O_NONBLOCK for values %streams;
   return 1;
@@ -268,7 +298,7 @@ sub read_commands {
   while ($pending_commands =~ s/\A(.*)\n//) {
     my $command = $1;
     if    ($command eq 'stop')                       { stop('stopped') }
-    elsif ($command =~ /\Asignal SIG([A-Z12]+)\z/)   { signal_child($1) }
+    elsif ($command =~ /\Asignal SIG([A-Z12]+)\z/)   { $child ? signal_child($1) : push @early_signals, $1 }
     elsif ($command =~ /\Adeadline (\d+\.\d+)\z/)    { set_deadline($1) if defined $deadline }
     elsif ($command =~ /\Aresize (\d+) (\d+)\z/)     { resize($1, $2) if $spec{terminal} }
     elsif ($command =~ /\Ainput ([0-9a-f]+)\z/)      { type(pack 'H*', $1) if $spec{terminal} }

@@ -134,6 +134,8 @@ export const MAX_OUTPUT_BYTES = 2 * 2 ** 20;
 export const STOP_GRACE_MS = 10_000;
 /** How long before its deadline a run is killed. */
 export const DEADLINE_MARGIN_MS = 1_000;
+/** How long a node keeps a spare sandbox after a run. */
+export const SPARE_LIFETIME_MS = 120_000;
 
 /**
  * Port: executes runs on this node. Runs outlive the peer, so every method also works for those that an earlier peer process

@@ -153,8 +153,11 @@ export class SupervisedRunner implements Runner {
     return this.#launcher.pinsDirectory(checked(id));
   }
 
-  list(): Promise<readonly string[]> {
-    return namesAfter(this.#launcher.stateDirectory, "");
+  async list(): Promise<readonly string[]> {
+    // The spare sandbox has a directory here too, under a name that no run can have.
+    return (await namesAfter(this.#launcher.stateDirectory, "")).filter(
+      (name) => runIdSchema.safeParse(name).success,
+    );
   }
 
   async remove(id: string): Promise<void> {

@@ -16,7 +16,10 @@ it("starts a queued run with the deadline that was extended while it waited", as
   const killAtSeconds: number[] = [];
   const startRun = async (spec: RunSpec) => void killAtSeconds.push(spec.killAtSeconds ?? 0);
   const root = { startRun } as unknown as RootClient<typeof jobActions>;
-  const launcher = new SystemdLauncher(root, join(tmpdir(), "no-such-machine"));
+  const launcher = new SystemdLauncher(
+    { clock, logger: silentLogger, root, signal: new AbortController().signal },
+    join(tmpdir(), "no-such-machine"),
+  );
   const runner = new SupervisedRunner({ clock, launcher, logger: silentLogger });
   const start = (id: string) =>
     runner.start({ id, program: { kind: "command", argv: ["true"] }, deadlineMs: clock.monotonic() + 5_000 });

@@ -1,0 +1,45 @@
+import type { Clock } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { hasRunEnded } from "../contract/views.ts";
+import { type AcceptedJob, hasDirectory } from "../model/definition.ts";
+import { resourcesOf, usesSerialPorts } from "../model/placement.ts";
+import type { RunRecord } from "../model/runs.ts";
+import { SPARE_LIFETIME_MS } from "../runner/runner.ts";
+
+/** Guesses from their reports which nodes have a spare sandbox. A wrong guess only makes a start slower. */
+export class WarmNodes {
+  readonly #clock: Pick<Clock, "monotonic">;
+  /** On the monotonic clock. */
+  readonly #warmUntilMs = new Map<NodeId, number>();
+
+  constructor(clock: Pick<Clock, "monotonic">) {
+    this.#clock = clock;
+  }
+
+  /** Only a success counts, so that a node on which jobs fail does not attract the next ones. */
+  noteRuns(job: AcceptedJob, node: NodeId, runs: readonly RunRecord[]): void {
+    const run = runs.findLast(hasRunEnded);
+    if (run === undefined || !canUseSpare(job)) return;
+    const ranMs = Date.parse(run.endedAt ?? "") - Date.parse(run.startedAt ?? "");
+    if (run.state === "succeeded")
+      this.#warmUntilMs.set(node, this.#clock.monotonic() + SPARE_LIFETIME_MS - ranMs);
+    else this.#warmUntilMs.delete(node);
+  }
+
+  hasSpareFor(job: AcceptedJob, node: NodeId): boolean {
+    return canUseSpare(job) && this.#clock.monotonic() < (this.#warmUntilMs.get(node) ?? 0);
+  }
+}
+
+/** The counterpart of `sandboxShapeOf` for a job. */
+function canUseSpare(job: AcceptedJob): boolean {
+  const { spec } = job;
+  const usesHardware = resourcesOf(spec).length > 0 || usesSerialPorts(spec);
+  return (
+    !hasDirectory(job) &&
+    !usesHardware &&
+    !spec.asRoot &&
+    spec.image === undefined &&
+    spec.inputs.length === 0
+  );
+}

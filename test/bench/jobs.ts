@@ -2,20 +2,26 @@
 //
 // start_ms     from submitting an "anywhere" job until its process reads the clock. nomad_ratio compares that with a batch
 //              job on one Nomad agent with raw_exec, which has no sandbox and no other node to agree with.
+//              The node has run a job just before, so it has a spare sandbox.
+// first_ratio  the same on nodes that have run no job for minutes: they have no spare, and their root helper is not running.
 // all_ratio    `pictl run --all -- true` against `pdsh true` over SSH, both started on the first machine.
 // per_second   "anywhere" jobs that run `true`, from the first submission until the last has ended.
 //
-// The rivals take turns with the product, and the first round is not counted. All machines share this computer's cores.
+// The rivals take turns with the product, and the first round is not counted. All machines share this computer's cores, so a
+// rival's turn begins only once our nodes have prepared their next sandbox.
+import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import type { Job, JobProgress } from "@pi-controller/jobs/contract";
 import { downloadPackagesOf } from "../../scripts/debian-source.ts";
 import { capabilities } from "../capabilities.ts";
+import type { Machine } from "../support/machines/machine.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { allowRootLogin } from "../support/machines/root-login.ts";
 import { RELEASE } from "../support/machines/system.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
+import { waitFor } from "../support/wait.ts";
 import { Nomad, nomadProgram } from "./jobs/nomad.ts";
 
 const { values: flags } = parseArgs({
@@ -23,6 +29,7 @@ const { values: flags } = parseArgs({
 });
 const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
 const CONCURRENT_CLIENTS = 10;
+const SPARE_IS_READY = "/run/pi-controller-jobs/_spare/offer";
 
 const { name, missing } = capabilities.machines;
 if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
@@ -40,14 +47,20 @@ try {
     (round) => nomad.timeStartMs(`job-${round}`),
   );
   console.log(`from submission to running: ${start.toFixed(0)} ms, Nomad ${nomadStart.toFixed(0)} ms`);
+  const [firstStart, nomadFirst] = await mediansInTurns(
+    () => makeIdle(mesh).then(() => timeStartMs(mesh)),
+    (round) => nomad.timeStartMs(`first-${round}`),
+  );
+  console.log(`the same on idle nodes: ${firstStart.toFixed(0)} ms, Nomad ${nomadFirst.toFixed(0)} ms`);
   const [all, pdsh] = await mediansInTurns(
-    () => timeMs(() => mesh.pictl("run", "--all", "--", "true")),
+    () => timeMs(() => mesh.pictl("run", "--all", "--", "true")).finally(() => awaitSpares(mesh.machines)),
     () => timeMs(() => first.run(["pdsh", "-S", "-R", "ssh", "-w", NAMES.join(), "true"])),
   );
   console.log(`on all nodes: ${all.toFixed(0)} ms, pdsh ${pdsh.toFixed(0)} ms`);
   const perSecond = await jobsPerSecond(mesh, Number(flags.jobs));
   console.log(
     `jobs start_ms=${start.toFixed(0)} nomad_ratio=${(start / nomadStart).toFixed(2)} ` +
+      `first_ms=${firstStart.toFixed(0)} first_ratio=${(firstStart / nomadFirst).toFixed(2)} ` +
       `all_ratio=${(all / pdsh).toFixed(2)} per_second=${perSecond.toFixed(1)}`,
   );
 } finally {
@@ -88,7 +101,22 @@ async function timeMs(work: () => Promise<unknown>): Promise<number> {
 
 async function timeStartMs(mesh: MachineMesh): Promise<number> {
   const submittedAtMs = Date.now();
-  return Number(await runJob(mesh, ["/bin/sh", "-c", "date +%s%3N"])) - submittedAtMs;
+  const { node, output } = await runJob(mesh, ["/bin/sh", "-c", "date +%s%3N"]);
+  await awaitSpares([mesh.machine(node)]);
+  return Number(output) - submittedAtMs;
+}
+
+async function awaitSpares(machines: readonly Machine[]): Promise<void> {
+  const areReady = () => machines.every((machine) => existsSync(machine.path(SPARE_IS_READY)));
+  await waitFor("the next sandboxes are prepared", areReady);
+}
+
+/** Ends what would end by itself within three minutes without a job. */
+async function makeIdle({ machines }: MachineMesh): Promise<void> {
+  for (const machine of machines) {
+    await machine.run(["systemctl", "stop", "pi-controller-job-*", "pi-controller-helper.service"]);
+    await machine.run(["rm", "-rf", "/run/pi-controller-jobs/_spare", "/var/lib/pi-controller-jobs/_spare"]);
+  }
 }
 
 async function jobsPerSecond(mesh: MachineMesh, count: number): Promise<number> {
@@ -101,8 +129,11 @@ async function jobsPerSecond(mesh: MachineMesh, count: number): Promise<number> 
   );
 }
 
-/** Runs a job to its end. @returns its output @throws Error if it does not succeed */
-async function runJob({ command }: MachineMesh, argv: readonly string[]): Promise<string> {
+/** Runs a job to its end. @returns its output, and the name of its node @throws Error if it does not succeed */
+async function runJob(
+  { command }: MachineMesh,
+  argv: readonly string[],
+): Promise<{ readonly node: string; readonly output: string }> {
   const { id } = await command<Job>("POST", "jobs", { command: argv, startWithinMs: 120_000 });
   const query = new URLSearchParams({ waitMs: "5000" });
   for (let output = ""; ; ) {
@@ -113,7 +144,7 @@ async function runJob({ command }: MachineMesh, argv: readonly string[]): Promis
     output += chunks.map(({ base64 }) => Buffer.from(base64, "base64").toString()).join("");
     query.set("cursor", cursor);
     if (!isDone) continue;
-    if (job.state === "succeeded") return output;
+    if (job.state === "succeeded") return { node: job.latestRuns[0]?.nodeName ?? "", output };
     throw new Error(`A job is ${job.state}: ${job.reason}`);
   }
 }

@@ -73,7 +73,7 @@ async function installPdsh({ machines }: MachineMesh): Promise<void> {
   const [first] = machines;
   const files = downloadPackagesOf(
     RELEASE,
-    ["pdsh", "libgenders0", "libreadline8"],
+    ["pdsh", "libgenders0", "libreadline8t64"],
     cleanup.temporaryDirectory(),
   );
   for (const file of files) await first.copy(file, `/root/${basename(file)}`);

@@ -9,7 +9,7 @@ import { repositoryRoot } from "./processes.ts";
 function parseEachTargetOnce(): void {
   const parse = markdownIt.parse.bind(markdownIt);
   const parsed = new Map<string, ReturnType<typeof parse>>();
-  const spy = vi.spyOn(markdownIt, "parse").mockImplementation((text, env) => {
+  const spy = vi.spyOn(markdownIt, "parse").mockImplementation((text: string, env: unknown) => {
     const tokens = parsed.get(text) ?? parse(text, env);
     parsed.set(text, tokens);
     return tokens;

@@ -1,6 +1,7 @@
 import { defineConfig } from "vite";
 import { firstPageChunks } from "./chunks.ts";
 import { precompress } from "./precompress.ts";
+import { serviceWorker } from "./service-worker.ts";
 
 /** The peer to which `vite dev` proxies API calls. */
 const peerUrl = process.env["PI_CONTROLLER_PEER_URL"] ?? "http://127.0.0.1:8080";
@@ -8,7 +9,7 @@ const peerUrl = process.env["PI_CONTROLLER_PEER_URL"] ?? "http://127.0.0.1:8080"
 export default defineConfig({
   // A proxy may serve the UI under a path that is unknown at build time.
   base: "./",
-  plugins: [firstPageChunks(), precompress()],
+  plugins: [firstPageChunks(), serviceWorker(), precompress()],
   server: {
     proxy: {
       // The peer refuses event streams from a page of another origin.

@@ -53,6 +53,7 @@ const OWN = [
   "GET /api/v1/signatures",
   "POST /api/v1/api-tokens",
   "POST /api/v1/api-tokens/{id}/revoke",
+  "POST /api/v1/session/failover-pass",
   "POST /api/v1/session/jwt",
   "POST /api/v1/session/second-factor/begin",
   "POST /api/v1/session/second-factor/confirm",

@@ -38,6 +38,9 @@ const PHONE = { width: 360, height: 740 };
 /** Browser errors caused by a peer that is down, not by the page. */
 const LOST_PEER = /ERR_|WebSocket/;
 
+/** Chromium refuses a service worker if the certificate is only accepted, as in `openPage`, and not trusted. */
+const WORKER_REFUSED = "An SSL certificate error occurred when fetching the script.";
+
 /** Browser warnings about headers of ours that it does not understand. */
 const HEADERS = /Permissions-Policy|Content.Security.Policy/i;
 
@@ -100,6 +103,7 @@ export async function openPage(
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(error.message));
   page.on("console", (message) => {
+    if (message.text() === WORKER_REFUSED) return;
     const complains = message.type() === "error" || HEADERS.test(message.text());
     if (complains && !LOST_PEER.test(message.text())) complaints.push(message.text());
   });

@@ -10,6 +10,7 @@ import { allFeatures } from "./features/all-features.ts";
 import { browserTabChannel, Identity } from "./identity/identity.ts";
 import { ResponseWatch } from "./identity/response-watch.ts";
 import { resumeAfterProvider } from "./login/return-path.ts";
+import { resumeOffline } from "./offline/loader.ts";
 import { followLocation, ownUrl, path } from "./route/location.ts";
 import { matchRoute } from "./route/route.ts";
 import { watchUrlForCode } from "./setup/code-in-url.ts";
@@ -42,6 +43,7 @@ if (root !== null && standalone !== undefined) {
   render(standalone.render(), root);
 } else if (root !== null) {
   followLocation();
+  resumeOffline(identity);
   resumeAfterProvider();
   // The requested page's code must not wait for the session.
   const match = matchRoute(

@@ -17,7 +17,9 @@ import {
   Users,
   type ValidSignatures,
 } from "@pi-controller/access";
+import type { FailoverPasses } from "@pi-controller/access/failover";
 import type { SecondFactors, SecondFactorsComponents } from "@pi-controller/access/second-factors";
+import { type Documents, defineCollection } from "@pi-controller/document";
 import type { Membership, Network } from "@pi-controller/mesh";
 import type { JobRuns } from "@pi-controller/procedures";
 import {
@@ -41,13 +43,21 @@ import {
   passwordKeyring,
   type Trust,
 } from "@pi-controller/trust";
+import * as z from "zod";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
+/** In each node's document: its sessions that have a failover pass. Other nodes accept a pass only while it is listed. */
+const failoverSessions = defineCollection({
+  name: "failover-sessions",
+  schema: z.object({ id: z.string() }),
+});
+
 export interface AuthenticationComponents {
+  readonly documents: Pick<Documents, "node" | "own">;
   readonly component: Component;
   readonly trust: Trust;
   readonly nodeKey: NodeKey;
@@ -68,6 +78,7 @@ export interface Authentication {
     | "apiTokens"
     | "authenticator"
     | "evidence"
+    | "failover"
     | "intents"
     | "oidc"
     | "oidcProviders"
@@ -80,6 +91,8 @@ export interface Authentication {
   readonly keyring: Keyring;
   readonly sessionStore: Service;
   readonly sessions: Service;
+  /** Withdraws the failover passes of sessions that ended while the peer was not running. */
+  readonly failoverCleanup: Service;
   /** Tells other nodes which one-time codes have been used. */
   readonly codeClaims: Service;
   /** The name of the single sign-on provider, if one is configured. */
@@ -96,13 +109,17 @@ export function createAuthentication(config: Config, components: AuthenticationC
   const hasher = new PasswordHasher(component("users"));
   const passwords = passwordKeyring({ trust, hasher });
   const keyring = limitedKeyring({ ...component("users"), keyring: passwords });
-  const store = new SessionStore(common, {
-    ...defaultSessionOptions,
-    file: join(config.dataDir, "sessions.db"),
-    idleMs: config.sessionIdleHours * HOUR_MS,
-    absoluteMs: config.sessionDays * DAY_MS,
-    rememberedMs: config.sessionRememberDays * DAY_MS,
-  });
+  const onEnded = () => withdrawEndedSessions(components, store);
+  const store: SessionStore = new SessionStore(
+    { ...common, onEnded },
+    {
+      ...defaultSessionOptions,
+      file: join(config.dataDir, "sessions.db"),
+      idleMs: config.sessionIdleHours * HOUR_MS,
+      absoluteMs: config.sessionDays * DAY_MS,
+      rememberedMs: config.sessionRememberDays * DAY_MS,
+    },
+  );
   const isDown = (id: NodeId) => membership.member(id)?.state === "dead";
   let loaded: Promise<SecondFactors> | undefined;
   const secondFactors = (): Promise<SecondFactors> =>
@@ -121,14 +138,17 @@ export function createAuthentication(config: Config, components: AuthenticationC
     onAuthorityUnlocked,
   });
   const provider = oidcProvider(config);
-  const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node, jobRuns });
+  let passes: Promise<FailoverPasses> | undefined;
+  const failover = () => (passes ??= loadFailover(components, store));
+  const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node, jobRuns, failover });
   const apiTokens = new ApiTokens({ trust, keyring }, { node });
   return {
     useCases: {
       authenticator,
       sessions,
       secondFactors,
-      evidence: createEvidence({ ...common, store, nodeKey, authenticator, jobRuns }),
+      failover,
+      evidence: createEvidence({ ...common, store, nodeKey, authenticator, jobRuns, failover }),
       intents: new Intents({ trust, store, nodeKey }),
       oidc: createOidcLogins({ ...common, store }, { node, provider }),
       oidcProviders: new TrustedProviders({ ...common, keyring, store }, { provider }),
@@ -147,6 +167,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
     keyring,
     sessionStore: store,
     sessions,
+    failoverCleanup: backgroundService("failover passes", onEnded),
     codeClaims: backgroundService("code claims", (subscriptions) => {
       subscriptions.add(
         network.handle(CLAIM_METHOD, async (request) => (await secondFactors()).answerClaim(request)),
@@ -154,6 +175,46 @@ export function createAuthentication(config: Config, components: AuthenticationC
     }),
     oidcLabel: provider?.label,
   };
+}
+
+async function loadFailover(
+  components: AuthenticationComponents,
+  store: SessionStore,
+): Promise<FailoverPasses> {
+  const { documents, nodeKey, trust } = components;
+  const module = await import("@pi-controller/access/failover");
+  return new module.FailoverPasses({
+    trust,
+    nodeKey,
+    store,
+    published: {
+      async add(id) {
+        const published = documents.own.collection(failoverSessions);
+        // A page renews its pass often, which must not write to every node's card.
+        if (published.get(id) === undefined) await published.put(id, { id });
+        // The session may have ended during the write.
+        withdrawEndedSessions(components, store);
+      },
+      has: (node, id) => documents.node(node).collection(failoverSessions).get(id) !== undefined,
+    },
+  });
+}
+
+/** After a failed write, the next call tries again. */
+function withdrawEndedSessions(
+  { component, documents }: AuthenticationComponents,
+  store: SessionStore,
+): void {
+  const published = documents.own.collection(failoverSessions);
+  for (const { id } of published.all()) {
+    if (store.get(id) !== undefined) continue;
+    published.delete(id).catch((error: unknown) => {
+      component("sessions").logger.warn(
+        { error, session: id },
+        "Failed to withdraw the failover pass of a session",
+      );
+    });
+  }
 }
 
 async function loadSecondFactors(

@@ -186,7 +186,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       authentication.codeClaims,
       certificates,
     ],
-    late: [authentication.sessions, enrolment, inquiry],
+    late: [authentication.sessions, authentication.failoverCleanup, enrolment, inquiry],
   };
 }
 

@@ -3,6 +3,7 @@ import type { Browser, BrowserContext, Page } from "playwright-core";
 import type { MeshAccess } from "../../../scripts/mesh-setup.ts";
 import { homeTrusting, launchBrowser, logInOn, onPhone } from "../../support/browser.ts";
 import type { Cleanup } from "../../support/peer-process.ts";
+import { waitFor } from "../../support/wait.ts";
 import type { ShapedLink } from "./shaped-link.ts";
 
 /** Times are in ms since the navigation began. */
@@ -81,7 +82,7 @@ export class Phone {
   /** Loads a page with empty caches, and then again in a new tab. Each load needs a new connection. */
   async loadTwice(url: string): Promise<readonly [cold: Load, warm: Load]> {
     await using context = await this.#newProfile(this.#storage);
-    return [await this.#load(context, url), await this.#load(context, url)];
+    return [await this.#load(context, url, untilInstalled), await this.#load(context, url)];
   }
 
   /** Loads a page in a browser that has nothing but the cookie. */
@@ -93,6 +94,7 @@ export class Phone {
   async open(url: string): Promise<Page> {
     const page = await (await this.#newProfile(this.#storage)).newPage();
     await page.goto(url);
+    await untilInstalled(page);
     return page;
   }
 
@@ -107,7 +109,12 @@ export class Phone {
     return context;
   }
 
-  async #load(context: BrowserContext, url: string): Promise<Load> {
+  /** @param beforeClosing runs after the measurement */
+  async #load(
+    context: BrowserContext,
+    url: string,
+    beforeClosing?: (page: Page) => Promise<void>,
+  ): Promise<Load> {
     await using page = await context.newPage();
     this.#link.disconnect();
     await sleep(SETTLE_MS);
@@ -115,7 +122,15 @@ export class Phone {
     const timeout = setTimeout(() => void page.close({ reason: `${url} showed no live tile` }), 60_000);
     const load = await page.evaluate<Load>("measuredLoad").finally(() => clearTimeout(timeout));
     await page.locator("[data-loading]").first().waitFor({ state: "detached" });
+    await beforeClosing?.(page);
     await sleep(SETTLE_MS);
     return load;
   }
+}
+
+/** Waits until the service worker has downloaded the UI, which would otherwise compete for the link. */
+async function untilInstalled(page: Page): Promise<void> {
+  await waitFor("the service worker is installed", () =>
+    page.evaluate<boolean>("navigator.serviceWorker.controller !== null"),
+  );
 }

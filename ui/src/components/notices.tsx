@@ -2,6 +2,7 @@ import { storageAdvice } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useIdentity } from "../context.ts";
 import { formatClockError } from "../format/time.ts";
+import { reloadFromNode } from "../offline/reload.ts";
 import { Button } from "./button.tsx";
 import { HelpLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
@@ -55,7 +56,7 @@ export function ReloadAdvice() {
   return (
     <p>
       If the node is running, it may have a new certificate that this browser does not trust yet.{" "}
-      <Button text="Reload the page" look="inline" onClick={() => window.location.reload()} />
+      <Button text="Reload the page" look="inline" onClick={reloadFromNode} />
     </p>
   );
 }

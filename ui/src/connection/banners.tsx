@@ -5,6 +5,7 @@ import { Banner, ClockNotice, ReloadAdvice, StorageNotice } from "../components/
 import { Parts } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
 import { SessionEndBanner } from "../identity/session-end-banner.tsx";
+import { isOutdated } from "../offline/loader.ts";
 import { pageWithoutPrefix } from "../route/location.ts";
 import {
   useAge,
@@ -141,11 +142,13 @@ function VersionBanner() {
   const version = useSession().mesh.value?.value.version;
   const first = useRef(version);
   first.current ??= version;
-  if (version === first.current) return null;
+  if (version === first.current && !isOutdated.value) return null;
   return (
     <Banner kind="info" label="Update" role="status">
       <p>
-        This node was updated to version {version}. The page is still from version {first.current}.
+        {version === first.current
+          ? "This page is out of date. Reload it when you have finished what you are doing."
+          : `This node was updated to version ${version}. The page is still from version ${first.current}.`}
       </p>
       <Button text="Reload" onClick={() => window.location.reload()} />
     </Banner>

@@ -20,6 +20,7 @@ export interface SecurityProceduresComponents {
     | "audit"
     | "certificates"
     | "enrolment"
+    | "failover"
     | "oidcProviders"
     | "secondFactors"
     | "sessions"
@@ -41,6 +42,9 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     local(contract.changePassword, (change, by) => sessions.changePassword(change, by)),
     local(contract.createJwt, (_, by, { credentials }) => sessions.jwt(by, credentials)),
     local(contract.createStopPass, (_, by, { credentials }) => sessions.stopPass(by, credentials)),
+    local(contract.createFailoverPass, async ({ publicKey }, by, { credentials }) =>
+      (await components.security.failover()).issue(publicKey, by, credentials),
+    ),
     local(contract.listSessions, ({ all }, by) => ({ items: [...sessions.list(by, all === "true")] })),
     local(contract.endSession, ({ id }, by, requester) => {
       const mayEndAll = requester.refusal({ verb: "delete", resource: "sessions" }) === undefined;

@@ -11,6 +11,7 @@ import type { SecondFactors } from "./second-factor/second-factors.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import type { ApiTokens } from "./tokens/api-tokens.ts";
 import type { Evidence } from "./tokens/evidence.ts";
+import type { FailoverPasses } from "./tokens/failover.ts";
 import type { Intents } from "./tokens/intents.ts";
 import type { TerminalLogins } from "./tokens/terminal-logins.ts";
 import type { Users } from "./users/users.ts";
@@ -25,6 +26,8 @@ export interface SecurityUseCases {
   readonly sessions: Omit<Sessions, keyof Service | "publishKeepingSession">;
   /** Loaded on first use. */
   readonly secondFactors: () => Promise<Omit<SecondFactors, "answerClaim" | "useCode">>;
+  /** Loaded on first use. */
+  readonly failover: () => Promise<Pick<FailoverPasses, "issue">>;
   readonly evidence: Evidence;
   readonly intents: PublicPart<Intents>;
   readonly oidc: OidcLogins;

@@ -122,6 +122,16 @@ describe("a cross-origin page", () => {
     expect(read.headers.get("access-control-allow-origin")).toBeNull();
     expect(read.headers.get("cross-origin-resource-policy")).toBe("same-origin");
   });
+
+  it("sees the response of a shared route only if it has sent a bearer token", async () => {
+    const { url } = await startApi();
+    const sharedWith = async (credentials: object) => {
+      const headers = { origin: "http://evil.example", "content-type": "application/json", ...credentials };
+      const response = await fetch(`${url}/api/v1/gpio-stops`, { method: "POST", headers, body: "{}" });
+      return response.headers.get("access-control-allow-origin");
+    };
+    expect([await sharedWith({}), await sharedWith(asUser("ada"))]).toEqual([null, "*"]);
+  });
 });
 
 describe("responses", () => {

@@ -104,7 +104,12 @@ export class DeviceStore {
 
   /** A device's state. It is `unknown` while the stream is down, so that an old value is never taken for the current one. */
   stateOf(name: string): DeviceState {
-    return this.#hasList.value && !this.#interrupted.value ? this.#signalOf(name).value : NOT_CURRENT;
+    return this.isCurrent ? this.#signalOf(name).value : NOT_CURRENT;
+  }
+
+  /** Whether the states are being updated. */
+  get isCurrent(): boolean {
+    return this.#hasList.value && !this.#interrupted.value;
   }
 
   /** Lists a device that was just added. The stream delivers it a moment later. */

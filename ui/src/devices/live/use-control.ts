@@ -1,5 +1,5 @@
 import { commandsOf, operating } from "@pi-controller/devices/contract";
-import { MeshError, rulesAllow } from "@pi-controller/schema";
+import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { useMemo, useState } from "preact/hooks";
 import { usePrincipal } from "../../context.ts";
 import { latestWrite } from "../../pins/latest-write.ts";
@@ -26,9 +26,17 @@ export interface Control {
 
 /** Sends commands to a device, one at a time, so that they cannot overtake each other. It asks first if the device wants that. */
 export function useControl(device: ListedDevice): Control {
+  return useControlThrough(useDeviceStore(), device, usePrincipal().rules);
+}
+
+/** Carries out commands, like `DeviceStore.operate`. */
+interface Operator {
+  operate(name: string, command: Command, onWaiting: () => void): Promise<void>;
+}
+
+/** Like `useControl`, for a page that has no session. */
+export function useControlThrough(store: Operator, device: ListedDevice, rules: readonly Rule[]): Control {
   const { name } = device;
-  const store = useDeviceStore();
-  const { rules } = usePrincipal();
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
   const [confirmation, setConfirmation] = useState<Confirmation | null>(null);

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { NoDataYet, Problem } from "../../components/loaded-content.tsx";
+import { useOffline } from "../../offline/loader.ts";
 import { useSession } from "../../session/session-context.ts";
 import type { ListedDevice } from "./device-store.ts";
 import { TimeZoneProvider } from "./time-zone.tsx";
@@ -14,7 +15,9 @@ interface Properties {
 /** Renders its children with the live list of devices, and says so while that is loading or interrupted. */
 export function WithDevices({ children }: Properties) {
   const store = useDeviceStore();
-  const { lost } = useSession();
+  const session = useSession();
+  const { lost } = session;
+  useOffline(session, store);
   const devices = store.devices.value;
   const problem = store.problem.value;
   // The session notices that the peer is back sooner than the stream's next attempt.

@@ -1,4 +1,5 @@
 import type { DeviceState } from "@pi-controller/device-model";
+import type { ComponentChildren } from "preact";
 import { SimulatedTag } from "../../components/badges.tsx";
 import { Alarms } from "../../rules/alarms.tsx";
 import { ControlFeedback } from "../live/control-feedback.tsx";
@@ -29,11 +30,28 @@ export function TileGrid({ devices }: { readonly devices: readonly ListedDevice[
   );
 }
 
-/** A tap on the icon switches a working switch or dimmer. The rest of the tile opens the device's page. */
 function DeviceTile({ device }: { readonly device: ListedDevice }) {
-  const { name, displayName, kind, momentary = false } = device;
+  const { kind, name } = device;
   const state = useDeviceStore().stateOf(name);
   const control = useControl(device);
+  const note = (isOperable: boolean) => (
+    <StateNote kind={kind} state={state} brief besideStepper={isOperable && kind === "thermostat"} />
+  );
+  return <Tile device={device} state={state} control={control} href={devicePath(name)} note={note} />;
+}
+
+interface TileProperties {
+  readonly device: ListedDevice;
+  readonly state: DeviceState;
+  readonly control: Control;
+  /** The device's page, if that can be opened. */
+  readonly href?: string;
+  readonly note: (isOperable: boolean) => ComponentChildren;
+}
+
+/** A tap on the icon switches a working switch or dimmer. The rest of the tile opens the device's page. */
+export function Tile({ control, device, href, note, state }: TileProperties) {
+  const { displayName, kind, momentary = false } = device;
   const summary = summaryOf(device, state);
   const { look } = summary;
   // A second tap cancels a command that is still waiting.
@@ -44,13 +62,13 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
   const icon = <DeviceIcon device={device} look={look} />;
   return (
     <li class={`device-tile device-${look} ${isWide ? "device-wide" : ""}`} aria-busy={control.busy}>
-      <a
-        class="device-name"
-        href={devicePath(name)}
-        aria-label={toggles ? `Details of ${displayName}` : undefined}
-      >
-        {displayName}
-      </a>
+      {href === undefined ? (
+        <span class="device-name">{displayName}</span>
+      ) : (
+        <a class="device-name" href={href} aria-label={toggles ? `Details of ${displayName}` : undefined}>
+          {displayName}
+        </a>
+      )}
       {toggles ? (
         <button
           type="button"
@@ -66,9 +84,7 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
       )}
       <div class="device-text">
         {!(operable && kind === "number") && <Readings summary={summary} state={state} />}
-        <p class="device-note">
-          <StateNote kind={kind} state={state} brief besideStepper={operable && kind === "thermostat"} />
-        </p>
+        <p class="device-note">{note(operable)}</p>
       </div>
       {operable && isWide && (
         <div class="device-controls">

@@ -12,7 +12,7 @@ import {
 import type { PresentedCredentials, Principal } from "../caller.ts";
 import { nowOf, principalOfSession, type Session, sessionExpired } from "../sessions/session.ts";
 import type { SessionStore } from "../sessions/session-store.ts";
-import { type Bearer, findBearer } from "./bearer.ts";
+import { type Bearer, findBearer, isFailoverToken, type LoadFailover } from "./bearer.ts";
 import { principalOfCredential, principalOfUnixUser } from "./principal.ts";
 
 export interface AuthenticatorComponents {
@@ -25,6 +25,8 @@ export interface AuthenticatorComponents {
   readonly limit?: AddressLimit;
   /** Without it, jobs' tokens are refused. */
   readonly jobRuns?: Pick<JobRuns, "ofToken"> | undefined;
+  /** Without it, failover passes are refused. */
+  readonly failover?: LoadFailover;
 }
 
 /** Size of the cache of principals, for each kind of credential. */
@@ -102,8 +104,10 @@ export class CredentialAuthenticator {
   }
 
   async #ofBearer(text: string, address: string): Promise<Principal> {
-    const run = this.#components.jobRuns?.ofToken(text);
+    const { failover, jobRuns } = this.#components;
+    const run = jobRuns?.ofToken(text);
     if (run !== undefined) return this.#ofJob(await run);
+    if (failover !== undefined && isFailoverToken(text)) return this.#ofFailover(failover, text, address);
     const { view, nowMs } = this.#freshView();
     const key = hash("sha256", text, "base64url");
     const kept = this.#bearers.get(key);
@@ -124,6 +128,14 @@ export class CredentialAuthenticator {
   async #ofJob(run: JobRun): Promise<Principal> {
     const { jobBearer } = await import("./job-bearer.ts");
     const found = await jobBearer(run, this.#freshView().view);
+    this.#bearerOf.set(found.principal, found);
+    return found.principal;
+  }
+
+  /** Not cached, because a session ends without a change of the trust view. */
+  async #ofFailover(load: LoadFailover, text: string, address: string): Promise<Principal> {
+    const find = async () => (await load()).verify(text, this.#components.node);
+    const found = await this.#limit.guard(address, TOO_MANY, find);
     this.#bearerOf.set(found.principal, found);
     return found.principal;
   }

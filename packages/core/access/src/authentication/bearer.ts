@@ -1,4 +1,4 @@
-import { MeshError, type Rule } from "@pi-controller/schema";
+import { MeshError, type NodeId, type Rule } from "@pi-controller/schema";
 import {
   equalBytes,
   fromBase64Url,
@@ -8,6 +8,7 @@ import {
 } from "@pi-controller/trust";
 import { stopsOnlyScope } from "../authorize.ts";
 import type { Principal } from "../caller.ts";
+import { FAILOVER_SEPARATOR } from "../contract/index.ts";
 import { accessJwt, isStopPass, stopPass } from "../tokens/access-jwt.ts";
 import { type VerifiedJwt, verifyUserJwt } from "../tokens/user-jwt.ts";
 import { type ApiToken, credentialState, principalOf, principalOfCredential } from "./principal.ts";
@@ -18,6 +19,14 @@ const API_TOKEN_PREFIX = "pic_";
 export interface Bearer {
   readonly principal: Principal;
   renewed(view: TrustView, nowMs: number): Principal | undefined;
+}
+
+/** Loads the code that verifies a failover pass, which the page has sent to `audience`. */
+export type LoadFailover = () => Promise<{ verify(text: string, audience: NodeId): Promise<Bearer> }>;
+
+/** Whether a token has the form of a failover pass with its proof. */
+export function isFailoverToken(text: string): boolean {
+  return text.includes(FAILOVER_SEPARATOR);
 }
 
 /**

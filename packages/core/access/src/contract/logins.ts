@@ -135,6 +135,35 @@ export const createStopPass = procedure({
   http: { method: "POST", path: `${session}/stop-pass` },
 });
 
+/** The `typ` of the JWT with which a page proves that it has the key of its failover pass. */
+export const FAILOVER_PROOF_TYPE = "pi-failover-proof+jwt";
+/** Joins a failover pass and its proof into one bearer token. No other token contains it. */
+export const FAILOVER_SEPARATOR = "~";
+
+const failoverPassSchema = jwtSchema.extend({
+  remembered: z
+    .boolean()
+    .describe("Whether the session outlives the browser, so that the page may store the pass"),
+});
+export type FailoverPass = z.infer<typeof failoverPassSchema>;
+
+export const createFailoverPass = procedure({
+  name: "session.create-failover-pass",
+  summary: "Get a pass with which a page operates devices through other nodes",
+  description:
+    "For pages whose node may go down. It works only with the page's key, and ends with the session.",
+  input: z.strictObject({
+    publicKey: z.base64url().max(128).describe("The page's key: an uncompressed P-256 point, in base64url"),
+  }),
+  output: failoverPassSchema,
+  returns: "The pass",
+  right: "authenticated",
+  isFrequent: true,
+  idempotency: "none",
+  errors: [],
+  http: { method: "POST", path: `${session}/failover-pass` },
+});
+
 export const listSessions = procedure({
   name: "sessions.list",
   summary: "List your sessions on this node",

@@ -161,7 +161,9 @@ export class Gateway implements Service {
         throw new MeshError("PERMISSION_DENIED", "Only users can do this, not jobs", {
           manual: "guides/job-roles",
         });
-      throw new MeshError("PERMISSION_DENIED", "This token can only be used for emergency stops");
+      const mayDoMore = principal.rules.some(({ resources }) => !resources.includes("gpio-stops"));
+      const uses = mayDoMore ? "devices and emergency stops" : "emergency stops";
+      throw new MeshError("PERMISSION_DENIED", `This token can only be used for ${uses}`);
     }
     const refusal = (access: Access) => this.#components.security.authorize(principal, access);
     demandRight({ right, withForce, allUsersRight }, input, { requester: { refusal } });

@@ -16,6 +16,11 @@ export function isRequiredOf({ roles }: StatementOf<"user">, { secondFactorRequi
   );
 }
 
+/** Whether the user's password logins are restricted until they set up a second factor. */
+export function lacksRequiredFactor(user: StatementOf<"user">, view: TrustView): boolean {
+  return isRequiredOf(user, view) && factorOf(user.id, view) === undefined;
+}
+
 /**
  * Whether a password login is still valid as far as the second factor goes. Turning one on ends earlier logins, and so does
  * a reset, because a lost phone may be logged in.

@@ -19,6 +19,8 @@ export interface SessionStoreComponents {
   /** Wall clock of the mesh, see `Trust.now`. */
   readonly trust: { now(): number };
   readonly logger: Logger;
+  /** Called after sessions have ended, except for those that expired while the peer was not running. */
+  readonly onEnded?: () => void;
 }
 
 export interface SessionStoreOptions extends SessionLimits {
@@ -189,7 +191,10 @@ export class SessionStore implements Service {
       this.#delegationKeys.delete(session.id);
       this.#changed(session.id);
     }
-    if (ended.length > 0) this.#write();
+    if (ended.length > 0) {
+      this.#write();
+      this.#components.onEnded?.();
+    }
     return ended.length;
   }
 

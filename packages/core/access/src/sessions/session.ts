@@ -5,7 +5,7 @@ import * as z from "zod";
 import { principalOf } from "../authentication/principal.ts";
 import { stopsOnlyScope } from "../authorize.ts";
 import type { Principal } from "../caller.ts";
-import { factorOf, isRequiredOf, secondFactorHolds } from "../second-factor/state.ts";
+import { lacksRequiredFactor, secondFactorHolds } from "../second-factor/state.ts";
 
 /** Credentials that let this node act for an OpenID login on other nodes. */
 export const oidcGrantSchema = z.object({
@@ -100,8 +100,7 @@ export function principalOfSession(
     idleExpiresAtMs: ends.idleMs,
     expiresAtMs: ends.absoluteMs,
   } as const;
-  const mustSetUp =
-    session.via === "password" && isRequiredOf(user, view) && factorOf(user.id, view) === undefined;
+  const mustSetUp = session.via === "password" && lacksRequiredFactor(user, view);
   if (!mustSetUp) return principalOf(user, view, facts);
   const restricted = principalOf(user, view, { ...facts, scope: stopsOnlyScope });
   return { ...restricted, canUnseal: false, mustSetUpSecondFactor: true };

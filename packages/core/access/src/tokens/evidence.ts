@@ -4,7 +4,7 @@ import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { AddressLimit, type AttemptPolicy, type Trust, type TrustView } from "@pi-controller/trust";
 import type { CredentialAuthenticator } from "../authentication/authenticator.ts";
-import { principalOfJwt } from "../authentication/bearer.ts";
+import { isFailoverToken, type LoadFailover, principalOfJwt } from "../authentication/bearer.ts";
 import { timestamp } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
@@ -17,6 +17,8 @@ export interface EvidenceComponents extends JwtSourceComponents {
   readonly authenticator: Pick<CredentialAuthenticator, "stillValid">;
   /** Without it, calls of jobs are neither forwarded nor accepted. */
   readonly jobRuns?: Pick<JobRuns, "evidenceFor" | "ofEvidence"> | undefined;
+  /** Without it, failover passes are not accepted. */
+  readonly failover?: LoadFailover;
 }
 
 const evidence: UserJwtKind = { type: EVIDENCE_TYPE, lifetimeMs: 5 * 60_000 };
@@ -52,7 +54,7 @@ export type Evidence = ReturnType<typeof createEvidence>;
  * the cost of a call, so both sides cache evidence until it expires or the trust view changes.
  */
 export function createEvidence(components: EvidenceComponents) {
-  const { authenticator, jobRuns, nodeKey, trust } = components;
+  const { authenticator, failover, jobRuns, nodeKey, trust } = components;
   const limit = new AddressLimit(components, { policy: LIMIT });
   const made = new RecentMap<string, Kept<string>>(MAX_KEPT);
   const verified = new RecentMap<string, Kept<Principal>>(MAX_KEPT);
@@ -70,6 +72,8 @@ export function createEvidence(components: EvidenceComponents) {
         if (authenticator.stillValid(acting.principal)) return jobRuns.evidenceFor(credentialId, audience);
         throw new MeshError("UNAUTHENTICATED", "The job's run has ended, or its rights have changed");
       }
+      // This node cannot sign for a login on another one. The page's proof names this node instead.
+      if (credentials.bearer !== undefined && isFailoverToken(credentials.bearer)) return credentials.bearer;
       const key = `${via} ${credentialId} ${audience}`;
       const { view, nowMs } = fresh();
       const aheadByMs = trust.clock.nowAt(audience) - nowMs;
@@ -109,6 +113,9 @@ export function createEvidence(components: EvidenceComponents) {
     if (run !== undefined) {
       const { jobBearer } = await import("../authentication/job-bearer.ts");
       return { ...(await jobBearer(run, view)).principal, expiresAt: timestamp(nowMs + JOB_RECHECK_MS) };
+    }
+    if (failover !== undefined && isFailoverToken(text)) {
+      return (await (await failover()).verify(text, from)).principal;
     }
     const jwt = await verifyUserJwt(evidence, text, view, nowMs);
     if (jwt.payload.aud !== nodeKey.node) {

@@ -79,6 +79,7 @@ describe("the route table", () => {
       "POST /api/v1/installation/package",
       "POST /api/v1/installation/script",
       "POST /api/v1/session",
+      "POST /api/v1/session/failover-pass",
       "POST /api/v1/session/jwt",
       "POST /api/v1/session/stop-pass",
       "POST /api/v1/terminal-logins",

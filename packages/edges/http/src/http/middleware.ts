@@ -104,9 +104,9 @@ function trafficOf(ctx: Context): Traffic {
 const REMEMBERED_S = 600;
 
 /**
- * Enables CORS for the few routes that allow it, so that a page whose node is down can stop outputs through another node. Any
- * origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses are shared only with
- * requests that carry no cookie.
+ * Enables CORS for the few routes that allow it, so that a page whose node is down can use devices and stop outputs through
+ * another node. Any origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses are
+ * shared only with requests that carry no cookie.
  */
 export function allowOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
   const match = createRouter(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
@@ -115,6 +115,8 @@ export function allowOtherNodes(requestFilter: RequestFilter, routes: readonly R
     const method = isPreflight ? ctx.get("access-control-request-method") : ctx.method;
     const isShared = match(method, stateOf(ctx).target.path).kind === "route";
     if (!isShared || ctx.headers.origin === undefined) return next();
+    // Some browsers present a client certificate even with a request that should have no credentials.
+    if (!isPreflight && ctx.headers.authorization === undefined) return next();
     ctx.set("access-control-allow-origin", "*");
     if (!isPreflight) return next();
     requestFilter.admitTarget(ctx.req);

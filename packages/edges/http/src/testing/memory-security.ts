@@ -83,6 +83,14 @@ export class MemorySecurity implements SecurityUseCases {
   readonly authorize = ({ userName, rules }: Principal, access: Access): string | undefined =>
     rulesAllow(rules, access) ? undefined : `${userName} may not ${access.verb} ${access.resource}`;
 
+  readonly failover: SecurityUseCases["failover"] = async () => ({
+    issue: async () => ({
+      token: `${SECRET}.failover`,
+      expiresAt: "2026-11-21T18:00:00.000Z",
+      remembered: false,
+    }),
+  });
+
   readonly sessions: SecurityUseCases["sessions"] = {
     login: async ({ userName, password }) => {
       if (accounts[userName] === undefined || password !== PASSWORD) {

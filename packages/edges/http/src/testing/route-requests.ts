@@ -38,6 +38,10 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
     path: "/api/v1/session/password",
     body: { password: PASSWORD, newPassword: "staple-staple-staple" },
   },
+  "POST /api/v1/session/failover-pass": {
+    path: "/api/v1/session/failover-pass",
+    body: { publicKey: "BAAA" },
+  },
   "POST /api/v1/session/jwt": { path: "/api/v1/session/jwt" },
   "POST /api/v1/session/stop-pass": { path: "/api/v1/session/stop-pass" },
   "GET /api/v1/sessions": { path: "/api/v1/sessions?all=true" },

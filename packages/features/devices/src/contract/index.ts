@@ -93,6 +93,7 @@ export const listDevices = procedure({
   http: {
     method: "GET",
     path,
+    fromOtherNodes: true,
     basic: {
       output: z.object({ items: z.array(basicDeviceSchema) }),
       narrow: ({ items }) => ({ items: items.filter(isBasic) }),
@@ -183,7 +184,7 @@ export const setDevice = procedure({
   right: { verb: "update", resource: "device-controls", name: "name" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "An emergency stop is active, or two nodes have a device of this name" },
-  http: { method: "POST", path: `${path}/{name}/state` },
+  http: { method: "POST", path: `${path}/{name}/state`, fromOtherNodes: true },
 });
 
 const reportedValuesSchema = z

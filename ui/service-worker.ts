@@ -1,0 +1,44 @@
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { build, type Plugin } from "vite";
+import type { Build } from "./src/offline/worker/decisions.ts";
+
+const SOURCE = join(import.meta.dirname, "src/offline/worker/worker.ts");
+
+/** Writes `sw.js`, with the list of this build's files in it. So it changes with every build, and browsers install it again. */
+export function serviceWorker(): Plugin {
+  return {
+    name: "service-worker",
+    apply: "build",
+    // Runs last, because `index.html` is generated in this hook too.
+    generateBundle: {
+      order: "post",
+      async handler(_options, bundle) {
+        const page = bundle["index.html"];
+        if (page?.type !== "asset") throw new Error("The build has no index.html");
+        const html = Buffer.from(page.source).toString();
+        const assets = Object.keys(bundle).filter((name) => /^assets\/.*(?<!\.br|\.gz)$/.test(name));
+        const id = createHash("sha256")
+          .update([html, ...assets].join())
+          .digest("hex")
+          .slice(0, 16);
+        const source = await compile({ id, assets, linked: assets.filter((name) => html.includes(name)) });
+        this.emitFile({ type: "asset", fileName: "sw.js", source });
+      },
+    },
+  };
+}
+
+/** A build of its own, because the worker must be one classic script that shares no chunk with the page. */
+async function compile(files: Build): Promise<string> {
+  const result = await build({
+    configFile: false,
+    publicDir: false,
+    logLevel: "warn",
+    define: { BUILD: JSON.stringify(files) },
+    build: { write: false, target: "es2021", lib: { entry: SOURCE, formats: ["iife"], name: "worker" } },
+  });
+  const [first] = [result].flat();
+  if (first === undefined || !("output" in first)) throw new Error("The service worker was not built");
+  return first.output[0].code;
+}

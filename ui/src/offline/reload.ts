@@ -1,0 +1,12 @@
+/** The worker leaves any address with a query to the network. With this one, the page also removes the worker. */
+export const RESET_PARAMETER = "reset";
+
+/** Reloads past the service worker, which would hide the browser's question about a new certificate. */
+export function reloadFromNode(): void {
+  const hasWorker = "serviceWorker" in navigator && navigator.serviceWorker.controller !== null;
+  if (!hasWorker) return window.location.reload();
+  const url = new URL(window.location.href);
+  url.hash = "";
+  url.searchParams.set(RESET_PARAMETER, "");
+  window.location.assign(url);
+}

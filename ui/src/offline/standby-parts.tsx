@@ -1,0 +1,103 @@
+import type { Client } from "@pi-controller/client";
+import type { StopList } from "@pi-controller/pins/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { Dialog } from "../components/dialog.tsx";
+import { Icon } from "../components/icon.tsx";
+import { Banner, ReloadAdvice } from "../components/notices.tsx";
+import { FormDialog } from "../forms/form.tsx";
+import { path } from "../route/location.ts";
+import { stopOutputs } from "../stops/stop-elsewhere.ts";
+import { UnprotectedDevices } from "../stops/unprotected-devices.tsx";
+import { browserClock } from "../time/page-clock.ts";
+import { ageText, type Snapshot } from "./snapshot.ts";
+
+interface BannerProperties {
+  readonly snapshot: Snapshot;
+  /** The name of the node that the tiles work through; undefined while they are old. */
+  readonly through: string | undefined;
+  readonly step: "connecting" | "searching" | "failed";
+  /** Set if the user can log in at this address. */
+  readonly onLogin: (() => void) | undefined;
+}
+
+/** Says whether the tiles are current, and how to get to the rest of the UI. */
+export function StandbyBanner({ onLogin, snapshot, step, through }: BannerProperties) {
+  const { currentAtMs, home, others } = snapshot;
+  const trouble = navigator.onLine ? `${home.name} is not responding.` : "This device is offline.";
+  const search = {
+    connecting: "",
+    searching: "Looking for another node…",
+    failed: others.length > 0 ? "No other node answers either. Still trying." : "Still trying.",
+  };
+  return (
+    <Banner kind={through !== undefined || step === "connecting" ? "info" : "bad"} label="Connection">
+      <div>
+        {/* The age is outside the status, which screen readers would otherwise repeat every second. */}
+        <p role="status">
+          <strong>{step === "connecting" ? `Connecting to ${home.name}…` : trouble}</strong>{" "}
+          {through === undefined ? search[step] : `Your devices work through ${through} meanwhile.`}
+        </p>
+        {through === undefined && (
+          <p>These values are from {ageText(currentAtMs, browserClock.now())}, and may have changed.</p>
+        )}
+        {step !== "connecting" && (
+          <details>
+            <summary>Other options</summary>
+            {others.length > 0 && (
+              <p class="others">
+                <span>For all other pages, log in on another node:</span>
+                {others.map(({ id, name, url }) => (
+                  <a key={id} class="button" href={url + path.value}>
+                    {name} <Icon name="external" />
+                  </a>
+                ))}
+              </p>
+            )}
+            <ReloadAdvice />
+          </details>
+        )}
+      </div>
+      {onLogin !== undefined && <Button text="Log in" onClick={onLogin} />}
+    </Banner>
+  );
+}
+
+/** The emergency stop through the node that the tiles use. That of the header needs a stop pass, which soon expires. */
+export function StandbyStop({ client }: { readonly client: Pick<Client, "call"> }) {
+  const [isOpen, setOpen] = useState(false);
+  const [stopped, setStopped] = useState<StopList | null>(null);
+  return (
+    <>
+      <button type="button" class="danger stop-button" onClick={() => setOpen(true)}>
+        <Icon name="stop" /> Stop outputs
+        <span class="visually-hidden">: emergency stop</span>
+      </button>
+      {isOpen && (
+        <FormDialog
+          title="Stop all outputs?"
+          action="Stop all outputs"
+          busyText="Stopping…"
+          danger
+          onSubmit={() => stopOutputs(client, { node: null, reason: "" })}
+          onDone={setStopped}
+          onClose={() => setOpen(false)}
+        >
+          <p>
+            All outputs go to their safe state, and cannot be changed until somebody logs in and clears the
+            stop. Nodes that are down stop their outputs as soon as they reconnect.
+          </p>
+        </FormDialog>
+      )}
+      {stopped !== null && (
+        <Dialog title="Outputs are stopped" onClose={() => setStopped(null)}>
+          <p role="status">They stay in their safe state until the stop is cleared.</p>
+          <UnprotectedDevices list={stopped} />
+          <div class="actions">
+            <Button text="Done" look="primary" autoFocus onClick={() => setStopped(null)} />
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,120 @@
+import { type Client, createClient } from "@pi-controller/client";
+import { MeshError, rulesAllow } from "@pi-controller/schema";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { OtherPeer } from "../connection/other-peers.ts";
+import { DEVICES_PATH } from "../devices/paths.ts";
+import type { Identity } from "../identity/identity.ts";
+import { ownUrl, path } from "../route/location.ts";
+import { browserClock, tabVisibility, useSecond } from "../time/page-clock.ts";
+import { Failover } from "./failover.ts";
+import { deviceSource } from "./loader.ts";
+import type { Memory } from "./memory.ts";
+import { type Outage, outageOf, reactionTo } from "./outage.ts";
+import { tokenFor } from "./pass.ts";
+import { roomsOf, type Snapshot } from "./snapshot.ts";
+import { StandbyBanner, StandbyStop } from "./standby-parts.tsx";
+import { LiveTiles, OldTiles } from "./standby-tiles.tsx";
+import "./standby.css";
+
+interface Properties {
+  readonly identity: Identity;
+  readonly memory: Memory;
+}
+
+/** Takes the place of the overview and the Devices page while their node is away. They stay mounted, and lose nothing. */
+export function Standby({ identity, memory }: Properties) {
+  const snapshot = memory.snapshot.value;
+  const outage = outageOf(identity.status.value, deviceSource.value?.session.lost.value === true);
+  const showsTiles = path.value === "/" || path.value === `/${DEVICES_PATH}`;
+  if (snapshot === null || outage === null || !showsTiles) return null;
+  return <DuringOutage key={outage} {...{ identity, memory, outage, snapshot }} />;
+}
+
+interface OutageProperties extends Properties {
+  readonly outage: Outage;
+  readonly snapshot: Snapshot;
+}
+
+function DuringOutage(properties: OutageProperties) {
+  const now = useSecond();
+  const since = useRef(now).current;
+  const isShown = useRef(false);
+  const [wantsLogin, setWantsLogin] = useState(false);
+  const reaction = reactionTo(properties.outage, now - since);
+  // Hiding the page would hide a half-filled dialog with it.
+  isShown.current ||= reaction !== "wait" && document.querySelector("dialog[open]") === null;
+  if (!isShown.current || wantsLogin) return null;
+  return (
+    <StandbyPage {...properties} failsOver={reaction === "fail-over"} onLogin={() => setWantsLogin(true)} />
+  );
+}
+
+interface PageProperties extends OutageProperties {
+  readonly failsOver: boolean;
+  readonly onLogin: () => void;
+}
+
+function StandbyPage({ failsOver, identity, memory, onLogin, outage, snapshot }: PageProperties) {
+  const failover = useMemo(() => createFailover(memory, snapshot, identity.status.peek()?.node), []);
+  useEffect(() => (failsOver ? failover.start() : undefined), [failsOver]);
+  const link = failover.link.value;
+  const hasStop = link !== null && rulesAllow(snapshot.rules, { verb: "create", resource: "gpio-stops" });
+  // The stylesheet hides the parts of the UI that this page replaces.
+  useLayoutEffect(() => {
+    document.body.dataset["standby"] = hasStop ? "with-stop" : "";
+    return () => void delete document.body.dataset["standby"];
+  }, [hasStop]);
+  return (
+    <div class={outage === "lost" ? "content" : undefined}>
+      <main class="standby">
+        <div class="title">
+          <h1>Devices</h1>
+          {hasStop && <StandbyStop client={link.client} />}
+        </div>
+        <StandbyBanner
+          snapshot={snapshot}
+          through={link?.node.name}
+          step={!failsOver ? "connecting" : failover.hasFailed.value ? "failed" : "searching"}
+          onLogin={outage === "taken-over" ? onLogin : undefined}
+        />
+        {link === null ? (
+          <OldTiles snapshot={snapshot} />
+        ) : (
+          <LiveTiles devices={link.devices} rules={snapshot.rules} failover={failover} />
+        )}
+      </main>
+    </div>
+  );
+}
+
+/** @param nodeHere the node that last answered at the page's own address */
+function createFailover(memory: Memory, snapshot: Snapshot, nodeHere: string | undefined): Failover {
+  const nodes = snapshot.others.map((node) => (node.id === nodeHere ? { ...node, url: ownUrl } : node));
+  const connect = ({ id, url }: OtherPeer): Client =>
+    createClient({
+      baseUrl: url,
+      credentials: {
+        async bearer() {
+          const pass = await memory.pass();
+          if (pass === undefined)
+            throw new MeshError("PERMISSION_DENIED", "This login works on one node only");
+          return tokenFor(pass, id, browserClock.now() + snapshot.clockOffsetMs);
+        },
+      },
+      fetch: (input, init) => fetch(input, { ...init, credentials: "omit" }),
+    });
+  return new Failover(
+    {
+      connect,
+      clock: browserClock,
+      visibility: tabVisibility,
+      onDevices(devices) {
+        // Nothing is recorded after a logout.
+        if (memory.snapshot.peek() === null) return;
+        memory.record({ ...snapshot, rooms: roomsOf(devices), currentAtMs: browserClock.now() });
+      },
+      onRefused: () => memory.erase(),
+    },
+    nodes,
+  );
+}

@@ -111,4 +111,13 @@ describe("Memory", () => {
     expect(disk).toEqual({});
     expect(await memory.pass()).toBeUndefined();
   });
+
+  it("stores the first values of the next login at once", () => {
+    const { logIn, open } = browser();
+    const memory = logIn();
+    memory.erase();
+    memory.keepPass(passOf(true));
+    memory.record(snapshotAt(1));
+    expect(open().snapshot.value?.currentAtMs).toBe(1);
+  });
 });

@@ -87,6 +87,7 @@ export class Memory {
     this.snapshot.value = null;
     this.#pass = Promise.resolve(undefined);
     this.#expiresAt = null;
+    this.#writtenAt = Number.NEGATIVE_INFINITY;
     this.#components.storage.erase();
   }
 }

@@ -1,7 +1,7 @@
 import type { CallOptions, Client } from "@pi-controller/client";
 import { MeshError, type MeshEvent, type NodeView } from "@pi-controller/schema";
 import { createContext } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { linksTo, type OtherPeer, otherPeers } from "../connection/other-peers.ts";
 import { ageOf } from "../connection/peer-clock.ts";
 import { useIdentity, useProvided } from "../context.ts";
@@ -102,8 +102,10 @@ export function useLoaded<Value>(
   const [error, setError] = useState<MeshError | null>(null);
   const [round, setRound] = useState(0);
   const { reconnects } = session.connection.value;
+  const inFlight = useRef<AbortController | null>(null);
   useEffect(() => {
     const cancelled = new AbortController();
+    inFlight.current = cancelled;
     const read = async () => {
       try {
         const answer = await load(session.client, { signal: cancelled.signal });
@@ -113,12 +115,22 @@ export function useLoaded<Value>(
       } catch (caught) {
         if (!(caught instanceof MeshError)) throw caught;
         if (caught.code !== "CANCELLED") setError(caught);
+      } finally {
+        if (inFlight.current === cancelled) inFlight.current = null;
       }
     };
     void read();
     return () => cancelled.abort();
   }, [session, round, reconnects, ...dependencies]);
-  return { value, error, reload: () => setRound(round + 1), replace: setValue };
+  const reload = () => setRound((before) => before + 1);
+  const replace = (next: Value) => {
+    setValue(next);
+    if (inFlight.current === null) return;
+    // That read may have been answered before the write, and would bring the old value back.
+    inFlight.current.abort();
+    reload();
+  };
+  return { value, error, reload, replace };
 }
 
 /**

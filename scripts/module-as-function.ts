@@ -128,8 +128,7 @@ function rewriteExpressions(
       const read = live.get(name);
       if (read === undefined) return;
       const parent = ancestors.at(-2);
-      const key =
-        parent !== undefined && "shorthand" in parent && parent.shorthand === true ? `${name}:` : "";
+      const key = parent !== undefined && "shorthand" in parent && parent.shorthand ? `${name}:` : "";
       // The comma keeps a call from getting the exports as `this`.
       edits.push({ start, end, text: `${key}(0,${read})` });
     },

@@ -53,7 +53,11 @@ try {
   );
   console.log(`the same on idle nodes: ${firstStart.toFixed(0)} ms, Nomad ${nomadFirst.toFixed(0)} ms`);
   const [all, pdsh] = await mediansInTurns(
-    () => timeMs(() => mesh.pictl("run", "--all", "--", "true")).finally(() => awaitSpares(mesh.machines)),
+    async () => {
+      const elapsedMs = await timeMs(() => mesh.pictl("run", "--all", "--", "true"));
+      await awaitSpares(mesh.machines);
+      return elapsedMs;
+    },
     () => timeMs(() => first.run(["pdsh", "-S", "-R", "ssh", "-w", NAMES.join(), "true"])),
   );
   console.log(`on all nodes: ${all.toFixed(0)} ms, pdsh ${pdsh.toFixed(0)} ms`);

@@ -117,10 +117,12 @@ describe("a failover pass", () => {
 
   it("is refused once its user must set up a second factor", async () => {
     const token = await (await openPage()).tokenFor(ENTRY.node);
-    const { renewed } = await passes.verify(token, ENTRY.node);
+    const bearer = await passes.verify(token, ENTRY.node);
     const { view } = mesh.trust;
-    expect(renewed(view, mesh.trust.now())).toBeDefined();
-    expect(renewed({ ...view, secondFactorRequiredOf: "everybody" }, mesh.trust.now())).toBeUndefined();
+    expect(bearer.renewed(view, mesh.trust.now())).toBeDefined();
+    expect(
+      bearer.renewed({ ...view, secondFactorRequiredOf: "everybody" }, mesh.trust.now()),
+    ).toBeUndefined();
   });
 
   it("lasts as long as an unused session", async () => {

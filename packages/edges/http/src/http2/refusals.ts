@@ -16,7 +16,10 @@ export function refusalOf(
   maxHeaderBytes: number,
 ): MeshError | undefined {
   const { ":authority": authority, ":method": method, ":path": path, expect, host } = fields;
-  const bytes = Object.entries(fields).reduce((sum, [name, value]) => sum + `${name}${value}`.length, 0);
+  const bytes = Object.entries(fields).reduce(
+    (sum, [name, value]) => sum + name.length + String(value).length,
+    0,
+  );
   if (bytes > maxHeaderBytes) return headersTooLarge();
   // Only CONNECT has no path.
   if (path === undefined || !METHODS.includes(String(method))) return malformedRequest();

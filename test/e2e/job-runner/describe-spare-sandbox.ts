@@ -110,6 +110,18 @@ function testFallbacks(setting: () => SpareSetting): void {
     expect([stdout, hadSpare(id)]).toEqual(["pi-controller-job\n", false]);
   });
 
+  it("is not used after a drive is unmounted and mounted again", async () => {
+    const mount = "mount --bind /var/tmp /mnt";
+    await sh(mount);
+    onTestFinished(async () => void (await sh("umount /mnt")));
+    await prepare();
+    await sh(`umount /mnt; ${mount}`);
+    // Unlike a start, this ignores the machine's mount table, which is the same as before only if Linux has reused the id.
+    expect(await setting().root.hasSpareSandbox()).toBe(false);
+    const { id, stderr } = await run(shell("touch /mnt/file"));
+    expect([stderr, hadSpare(id)]).toEqual([expect.stringContaining("Read-only file system"), false]);
+  });
+
   it("is passed over and removed once it has died", async () => {
     const { root } = setting();
     const unit = await prepare();

@@ -1,7 +1,7 @@
 // The spare sandbox: a unit whose supervisor waits for a run. ../runner/README.md has the design.
 // Files are used synchronously here, so that no other call of the helper comes between checking the spare and taking it.
-import { hash, randomBytes } from "node:crypto";
-import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type RootAccess, runChecked, STOP_WITHIN_MS } from "@pi-controller/hosts";
 import { SerialQueue } from "@pi-controller/runtime";
@@ -9,33 +9,33 @@ import { hasSupervisor, wakeSupervisor } from "../runner/control-pipe.ts";
 import { machineSeconds, type RunSpec } from "../runner/run-spec.ts";
 import { SPARE_LIFETIME_MS } from "../runner/runner.ts";
 import { type SandboxShape, sandboxShapeOf } from "../runner/spare.ts";
-import { placesOf, SPARE, SUPERVISOR, supervisorCommand } from "./places.ts";
+import { placesOf, SPARE, supervisorCommand } from "./places.ts";
+import { fingerprintOf, mountsFingerprintOf } from "./spare-fingerprints.ts";
 import { stopUnit } from "./stop-unit.ts";
-import { HIDDEN_PATHS, planUnit, type UnitFacts, unitOptions } from "./unit.ts";
+import { planUnit, type UnitFacts, unitOptions } from "./unit.ts";
 import { gatherFacts } from "./unit-facts.ts";
 
 /** With less, the memory of the spare and the helper is worth more than a quick start. */
 const MIN_AVAILABLE_BYTES = 256 * 2 ** 20;
 /** The supervisor waits this much longer than the spare is used, so that it never gives up just as a run comes. */
 const WAIT_MARGIN_SECONDS = 10;
-/** systemd touches this file when it reloads, and so may have read new drop-ins. */
-const UNITS_LOADED = "/run/systemd/systemd-units-load";
-/** What `ProtectHome=` hides. */
-const HOME_PATHS = ["/home", "/root", "/run/user"];
 
 const spare = placesOf(SPARE);
-/** Exists while the spare can be taken. It has the spare's fingerprint, and its expiry in `machineSeconds`. */
+/** Exists while the spare can be taken. It has the spare's fingerprint, its expiry in `machineSeconds`, and the fingerprint of its mounts. */
 const OFFER = `${spare.live}/offer`;
+/** The supervisor writes its process id here. */
+const PID_FILE = `${spare.live}/pid`;
 /** Preparing and dropping use the same directories. */
 const changes = new SerialQueue();
 
-/** Starts a spare for runs of this shape, unless there is one. @returns false if the machine is short of memory */
+/** Starts a spare for runs of this shape, unless there is one. @returns false if the machine is short of memory, or has no fingerprint */
 export function prepareSpare(access: RootAccess, shape: SandboxShape): Promise<boolean> {
   return changes.run(async () => {
     const spec = placeholderRun(shape);
     const facts = await gatherFacts(access, spec);
     const { files, properties } = planUnit(spec, facts);
     const fingerprint = fingerprintOf(properties);
+    if (fingerprint === undefined) return false;
     if (offeredFingerprint() === fingerprint) return true;
     await discard(access);
     // Scratch space that is cut down to the available memory would have another size for each run.
@@ -53,7 +53,9 @@ export function prepareSpare(access: RootAccess, shape: SandboxShape): Promise<b
       for (const { mode, path } of files) writeFileSync(path, "", { mode });
       const options = unitOptions(unit, "Pi-Controller job sandbox", properties);
       await runChecked(access, "systemd-run", [...options, ...command], { timeoutMs: STOP_WITHIN_MS });
-      writeFileSync(OFFER, `${fingerprint} ${expiresAtSeconds}`, { mode: 0o600 });
+      writeFileSync(OFFER, `${fingerprint} ${expiresAtSeconds} ${mountsFingerprintOf(PID_FILE)}`, {
+        mode: 0o600,
+      });
       return true;
     } catch (error) {
       await discard(access);
@@ -67,7 +69,7 @@ export async function hasSpare(): Promise<boolean> {
   return offeredFingerprint() !== undefined;
 }
 
-/** Removes what is left of a spare that has expired or died. One that is still waiting stays. */
+/** Removes what is left of a spare that has expired, died or had its mounts changed. One that is still waiting stays. */
 export function dropSpare(access: RootAccess): Promise<void> {
   return changes.run(async () => {
     if (offeredFingerprint() === undefined) await discard(access);
@@ -95,25 +97,12 @@ export function startInSpare(spec: RunSpec, facts: UnitFacts): boolean {
   return true;
 }
 
-/** @returns undefined unless a spare is alive, unused and not expired */
+/** @returns undefined unless a spare is alive, unused and not expired, and has the mounts that it started with */
 function offeredFingerprint(): string | undefined {
   if (!existsSync(OFFER) || !existsSync(spare.state) || !hasSupervisor(spare.live)) return undefined;
-  const [fingerprint, expiresAtSeconds] = readFileSync(OFFER, "utf8").split(" ");
-  return machineSeconds() < Number(expiresAtSeconds) ? fingerprint : undefined;
-}
-
-/**
- * Covers a unit's settings, and all else that systemd builds its sandbox from. A file system that is mounted later would be
- * writable in the spare, and a path that is created or replaced later would not be hidden or covered.
- */
-function fingerprintOf(properties: readonly string[]): string {
-  const statusOf = (path: string) => statSync(path, { throwIfNoEntry: false });
-  const identities = [...HIDDEN_PATHS, ...HOME_PATHS, "/etc/passwd", "/etc/group"]
-    .map(statusOf)
-    .map((status) => [status?.ino, status?.birthtimeMs]);
-  const versions = [SUPERVISOR, UNITS_LOADED].map((path) => statusOf(path)?.ctimeMs);
-  const mounts = readFileSync("/proc/self/mountinfo", "utf8");
-  return hash("sha256", JSON.stringify([properties, identities, versions, mounts]));
+  const [fingerprint, expiresAtSeconds, mounts = ""] = readFileSync(OFFER, "utf8").split(" ");
+  const isUsable = machineSeconds() < Number(expiresAtSeconds) && mounts === mountsFingerprintOf(PID_FILE);
+  return isUsable ? fingerprint : undefined;
 }
 
 function placeholderRun(shape: SandboxShape): RunSpec {

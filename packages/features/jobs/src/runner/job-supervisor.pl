@@ -65,6 +65,8 @@ else                      { recover() }
 # write to the pipe too, so only the new name shows that the spec is complete. Returns false if no run has come.
 sub wait_for_run {
   open_control();
+  # The helper checks this process's mounts before it hands over a run.
+  write_file("$live/pid", $$);
   notify('READY=1');
   vec(my $readable = '', fileno $control, 1) = 1;
   select $readable, undef, undef, $wait_seconds;

@@ -1,29 +1,52 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { transportOf } from "./transport.ts";
 
-/** @returns the number of connections over which these bodies arrive, each sent by a transport of its own */
+async function listen(server: Server): Promise<URL> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  return new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+}
+
+/** Sends a request by a transport of its own. @returns the response's body */
+async function ask(
+  url: URL,
+  method: string,
+  body: string | Blob | null = null,
+  keepAlive = false,
+): Promise<string> {
+  const response = await transportOf({ rootCertificate: null }, undefined, keepAlive).fetch(url, {
+    method,
+    headers: {},
+    body,
+    signal: new AbortController().signal,
+    cache: "no-store",
+    credentials: "same-origin",
+    redirect: "error",
+  });
+  return response.text();
+}
+
+/** @returns the number of connections over which these bodies arrive */
 async function connectionsFor(bodies: readonly (string | Blob | null)[]): Promise<number> {
   let connections = 0;
   const server = createServer((request, response) => request.resume().once("end", () => response.end()));
-  await once(server.on("connection", () => connections++).listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-  const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  for (const body of bodies) {
-    const response = await transportOf({ rootCertificate: null }).fetch(url, {
-      method: "POST",
-      headers: {},
-      body,
-      signal: new AbortController().signal,
-      cache: "no-store",
-      credentials: "same-origin",
-      redirect: "error",
-    });
-    await response.text();
-  }
+  const url = await listen(server.on("connection", () => connections++));
+  for (const body of bodies) await ask(url, "POST", body);
   return connections;
+}
+
+/** A server that answers each request with its number, counting from 1, but closes the connection at those in `dropped`. */
+async function serverDropping(...dropped: readonly number[]): Promise<URL> {
+  let count = 0;
+  return listen(
+    createServer((request, response) => {
+      if (dropped.includes(++count)) request.socket.destroy();
+      else response.end(String(count));
+    }),
+  );
 }
 
 it("sends consecutive requests over one connection", async () => {
@@ -32,4 +55,29 @@ it("sends consecutive requests over one connection", async () => {
 
 it("gives an upload a connection of its own", async () => {
   expect(await connectionsFor([null, new Blob(["file"])])).toBe(2);
+});
+
+it.each([false, true])(
+  "resends a GET if its kept connection was closed (keepAlive: %s)",
+  async (keepAlive) => {
+    const url = await serverDropping(2);
+    await ask(url, "GET", null, keepAlive);
+    expect(await ask(url, "GET", null, keepAlive)).toBe("3");
+  },
+);
+
+it("resends a GET only once", async () => {
+  const url = await serverDropping(3, 4);
+  await Promise.all([ask(url, "GET"), ask(url, "GET")]);
+  await expect(ask(url, "GET")).rejects.toMatchObject({ code: "ECONNRESET" });
+});
+
+it("does not resend a GET that failed on a new connection", async () => {
+  await expect(ask(await serverDropping(1), "GET")).rejects.toMatchObject({ code: "ECONNRESET" });
+});
+
+it.each(["POST", "PUT", "PATCH", "DELETE"])("does not resend a %s", async (method) => {
+  const url = await serverDropping(2);
+  await ask(url, "GET");
+  await expect(ask(url, method)).rejects.toMatchObject({ code: "ECONNRESET" });
 });

@@ -12,12 +12,14 @@ import {
   type ClientRequest,
   errorOfAnswer,
 } from "@pi-controller/client";
+import { errorCode } from "@pi-controller/runtime";
 import { parseJson, statusOfCode } from "@pi-controller/schema";
 import type { ServerTrust } from "./contexts.ts";
 import type { Failover } from "./failover.ts";
 
 export type Transport = Required<Pick<ClientOptions, "fetch">>;
 
+const CLOSED_CODES = new Set<string | undefined>(["ECONNRESET", "EPIPE"]);
 /** Long enough for requests that follow each other at once, and so short that a node hardly ever goes away in between. */
 const BRIEF_REUSE = { keepAlive: true, timeout: 250 };
 /** An agent reuses a connection only for requests that trust the same roots. An idle connection does not delay the exit. */
@@ -136,16 +138,25 @@ export function quickFetch(
   return (url, request) => send(url, request, routeTo(url, request), onAnswer);
 }
 
-async function send(
-  url: URL,
-  { body, headers, method, signal }: ClientRequest,
-  route: Route,
-  onAnswer: (answer: IncomingMessage) => void,
-): ReturnType<ClientFetch> {
-  const request = url.protocol === "https:" ? requestByTls : requestPlain;
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    const options = { method, headers, signal, agent: false, ...route } as const;
-    const outgoing = request(url, options, resolve).once("error", reject);
+/**
+ * Resolves once the response's headers have arrived. If the node turns out to have closed a kept connection, a GET is sent once
+ * more on a new one. Any other request fails, because the node may have acted on it.
+ */
+function exchange(url: URL, request: ClientRequest, route: Route): Promise<IncomingMessage> {
+  const { body, headers, method, signal } = request;
+  const open = url.protocol === "https:" ? requestByTls : requestPlain;
+  return new Promise((resolve, reject) => {
+    const outgoing = open(url, { method, headers, signal, agent: false, ...route });
+    let isAnswered = false;
+    outgoing.once("response", (answer) => {
+      isAnswered = true;
+      resolve(answer);
+    });
+    outgoing.once("error", (error) => {
+      const wasStale = outgoing.reusedSocket && !isAnswered && CLOSED_CODES.has(errorCode(error));
+      if (wasStale && method === "GET") resolve(exchange(url, request, { ...route, agent: false }));
+      else reject(error);
+    });
     if (body === null || typeof body === "string") {
       outgoing.end(body);
     } else {
@@ -157,6 +168,15 @@ async function send(
       );
     }
   });
+}
+
+async function send(
+  url: URL,
+  request: ClientRequest,
+  route: Route,
+  onAnswer: (answer: IncomingMessage) => void,
+): ReturnType<ClientFetch> {
+  const answer = await exchange(url, request, route);
   onAnswer(answer);
   const status = answer.statusCode ?? 0;
   return {

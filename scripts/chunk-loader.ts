@@ -29,6 +29,7 @@ export class ChunkLoader {
   readonly #options: ChunkLoaderOptions;
   readonly #unevaluated = new Map<string, () => unknown>();
   readonly #exports = new Map<string, unknown>();
+  readonly #errors = new Map<string, unknown>();
 
   constructor(options: ChunkLoaderOptions) {
     this.#options = options;
@@ -36,18 +37,25 @@ export class ChunkLoader {
 
   /**
    * @returns the chunk's exports; for the program's entry point, a promise that settles when it has run
-   * @throws what the chunk throws, or an error if its script is missing or belongs to another version
+   * @throws what the chunk threw when it was evaluated, as an ES module does, or an error if its script is missing or belongs to another version
    */
   load(chunk: string): unknown {
     if (this.#exports.has(chunk)) return this.#exports.get(chunk);
+    if (this.#errors.has(chunk)) throw this.#errors.get(chunk);
     if (!this.#unevaluated.has(chunk)) this.#read(chunk);
     const evaluate = this.#unevaluated.get(chunk);
     if (evaluate === undefined)
       throw new Error(`The program's files have changed, and no longer contain ${chunk}`);
-    const exports = evaluate();
-    this.#exports.set(chunk, exports);
-    this.#unevaluated.delete(chunk);
-    return exports;
+    try {
+      const exports = evaluate();
+      this.#exports.set(chunk, exports);
+      return exports;
+    } catch (error) {
+      this.#errors.set(chunk, error);
+      throw error;
+    } finally {
+      this.#unevaluated.delete(chunk);
+    }
   }
 
   #read(chunk: string): void {

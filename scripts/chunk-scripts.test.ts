@@ -80,6 +80,16 @@ it("reads the chunks of a layer from one script, and evaluates them only when th
   expect(read).toEqual(["program.js", "start.js", expect.stringMatching(/^b-/)]);
 });
 
+it("rethrows the error of a module without evaluating it again", async () => {
+  const { run } = await bundle({
+    "main.js": `import { list } from "./list.js"; const fail = () => import("./a.js").catch((error) => error);
+      export default [(await fail()) === (await fail()), list];`,
+    "list.js": "export const list = [];",
+    "a.js": `import { list } from "./list.js"; list.push("a"); throw new Error("broken");`,
+  });
+  expect(await run()).toEqual([true, ["a"]]);
+});
+
 it("refuses a layer that an upgrade has replaced", async () => {
   const older = await bundle(SHARED_LIST, START);
   const newer = await bundle({ ...SHARED_LIST, "list.js": "export const list = [];" }, START);

@@ -47,6 +47,27 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     await toggle(false).waitFor();
   });
 
+  it("cannot hit a switch that a notice has just pushed under the finger", async () => {
+    await expect.poll(() => page.locator("[data-moved]").count()).toBe(0);
+    const hits = await page.evaluate(`(async () => {
+      const toggle = document.querySelector("[role=switch]");
+      const isHit = () => {
+        const { x, y, width, height } = toggle.getBoundingClientRect();
+        return toggle.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+      };
+      const before = isHit();
+      const notice = document.createElement("div");
+      notice.style.height = "100px";
+      document.querySelector("main").prepend(notice);
+      // The page's observer runs first.
+      await Promise.resolve();
+      await new Promise(requestAnimationFrame);
+      return [before, isHit()];
+    })()`);
+    expect(hits).toEqual([true, false]);
+    await toggle(false).click({ trial: true });
+  });
+
   it("loads the first page within its budget of round trips, requests and bytes", async () => {
     const [askedEarly, tileShown] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     // Routing also disables the cache.

@@ -1,7 +1,7 @@
 import type { GpioValue, GpioView, PwmMode } from "@pi-controller/pins/contract";
 import { writePin } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
-import { useRef, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { usePinRights } from "../context.ts";
 import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
@@ -173,7 +173,10 @@ function usePinWriter(view: GpioView, applyWithinMs: number | null): PinWriter {
   // The writer outlives a render, so it must call the latest `send`.
   const newest = useRef(send);
   newest.current = send;
-  const [want] = useState(() => latestWrite((value: GpioValue) => newest.current(value)));
+  const want = useMemo(
+    () => latestWrite(`pins/${view.id}`, (value: GpioValue) => newest.current(value)),
+    [view.id],
+  );
   return {
     wanted,
     error,

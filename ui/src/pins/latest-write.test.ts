@@ -5,7 +5,7 @@ describe("latestWrite", () => {
   it("runs one write at a time, and only the latest of those waiting", async () => {
     const made: number[] = [];
     const answers: (() => void)[] = [];
-    const want = latestWrite<number>((value) => {
+    const want = latestWrite<number>("pin", (value) => {
       made.push(value);
       return new Promise((resolve) => answers.push(resolve));
     });

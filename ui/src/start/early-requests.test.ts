@@ -5,7 +5,7 @@ const DEVICES = "https://pi-a/api/v1/devices";
 const headers = { accept: "application/json" };
 
 function sendEarly(response = Promise.resolve(new Response("early"))) {
-  const time = { nowMs: 0 };
+  const time = { nowMs: 0, wallMs: 0 };
   const sent: RequestInit[] = [];
   const requests = new EarlyRequests({
     fetch(_url, init) {
@@ -13,6 +13,7 @@ function sendEarly(response = Promise.resolve(new Response("early"))) {
       return response;
     },
     monotonic: () => time.nowMs,
+    now: () => time.wallMs,
   });
   requests.send(DEVICES, headers.accept);
   return { requests, response, sent, time };
@@ -34,6 +35,12 @@ describe("EarlyRequests", () => {
   it("discards a response that has waited for long", () => {
     const { requests, time } = sendEarly();
     time.nowMs = 10_000;
+    expect(requests.take(DEVICES, { headers })).toBeUndefined();
+  });
+
+  it("discards a response from before the device slept", () => {
+    const { requests, time } = sendEarly();
+    time.wallMs = 10_000;
     expect(requests.take(DEVICES, { headers })).toBeUndefined();
   });
 

@@ -2,10 +2,12 @@ interface Components {
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
   /** In ms. */
   readonly monotonic: () => number;
+  /** The wall clock in ms. Unlike the monotonic one, it goes on while the device sleeps. */
+  readonly now: () => number;
 }
 
 interface EarlyRequest {
-  readonly sentAt: number;
+  readonly ageMs: () => number;
   readonly response: Promise<Response>;
   readonly controller: AbortController;
 }
@@ -24,13 +26,15 @@ export class EarlyRequests {
 
   /** Sends a request as the API client would. */
   send(url: string, accept: string): void {
-    const { fetch, monotonic } = this.#components;
+    const { fetch, monotonic, now } = this.#components;
     const controller = new AbortController();
     const { signal } = controller;
     const response = fetch(url, { headers: { accept }, cache: "no-store", redirect: "error", signal });
     // The caller of `take` gets the error. If there is none, nobody needed the response.
     response.catch(() => {});
-    this.#waiting.set(keyOf(url, accept), { sentAt: monotonic(), response, controller });
+    const sent = { monotonic: monotonic(), wall: now() };
+    const ageMs = () => Math.max(monotonic() - sent.monotonic, now() - sent.wall);
+    this.#waiting.set(keyOf(url, accept), { ageMs, response, controller });
   }
 
   /** Returns the response to an equal request that was sent early, or undefined if the caller must send it. */
@@ -41,7 +45,7 @@ export class EarlyRequests {
     const key = keyOf(url, new Headers(headers).get("accept") ?? "");
     const early = this.#waiting.get(key);
     this.#waiting.delete(key);
-    if (early === undefined || this.#components.monotonic() - early.sentAt > MAX_AGE_MS) return undefined;
+    if (early === undefined || early.ageMs() > MAX_AGE_MS) return undefined;
     signal?.addEventListener("abort", () => early.controller.abort(signal.reason));
     return early.response;
   }

@@ -10,6 +10,7 @@ const LISTS_DEVICES = `lists-devices:${document.baseURI}`;
 export const earlyRequests = new EarlyRequests({
   fetch: (url, init) => fetch(url, init),
   monotonic: () => performance.now(),
+  now: () => Date.now(),
 });
 
 /**

@@ -3,6 +3,7 @@ import type { DeviceState } from "@pi-controller/device-model";
 import type { Device, DeviceChange } from "@pi-controller/devices/contract";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
+import { ManualClock } from "../../testing/fake-peer.ts";
 import { device, IN_DEAD_TIME } from "../devices.fixture.ts";
 import { DeviceStore } from "./device-store.ts";
 
@@ -50,10 +51,11 @@ function startConnecting({ mayList = true } = {}) {
     stream = handlers;
     return { close() {} };
   };
+  const clock = new ManualClock();
   const store = new DeviceStore(
     {
       client: { follow, call } as unknown as Client,
-      clock: { setTimer: () => ({ cancel() {} }) },
+      clock,
       visibility: { visible: () => true, onChange: () => () => {} },
     },
     { mayList },
@@ -63,7 +65,7 @@ function startConnecting({ mayList = true } = {}) {
     response.resolve({ items: [device("pump", { state })] });
     await response.promise;
   };
-  return { store, stream, call, respond };
+  return { store, stream, call, clock, respond };
 }
 
 describe("DeviceStore, while its stream connects", () => {
@@ -72,6 +74,21 @@ describe("DeviceStore, while its stream connects", () => {
     await respond(on);
     stream?.onStatus?.({ state: "connecting", attempt: 1 });
     expect(store.stateOf("pump")).toEqual(on);
+  });
+
+  it("shows those states for only three seconds", async () => {
+    const { store, clock, respond } = startConnecting();
+    await respond(on);
+    await clock.advance(3000);
+    expect(store.stateOf("pump").status).toBe("unknown");
+  });
+
+  it("stays current once the stream has taken over", async () => {
+    const { store, stream, clock, respond } = startConnecting();
+    await respond(on);
+    stream?.onChanges([{ devices: [device("pump", { state: off })], states: {} }], 0);
+    await clock.advance(3000);
+    expect(store.stateOf("pump")).toEqual(off);
   });
 
   it("ignores a response that the stream has overtaken", async () => {

@@ -34,6 +34,8 @@ interface Options {
 
 /** Keeps the stream open while the user goes from one page to the next. */
 const LINGER_MS = 5_000;
+/** How long a list from a plain request counts as current while the stream has not delivered one. */
+const LIST_CURRENT_MS = 3_000;
 const NOT_CURRENT: DeviceState = { status: "unknown", values: {} };
 
 /**
@@ -52,7 +54,7 @@ export class DeviceStore {
   readonly #hasList = signal(false);
   readonly #interrupted = signal(false);
   #stream: ProcedureStream | undefined;
-  /** Cancels the request for a first list, which anything from the stream outdates. */
+  /** Cancels the request for a first list and its expiry, which anything from the stream outdates. */
   #listing: AbortController | undefined;
   #users = 0;
   #linger: { cancel(): void } | undefined;
@@ -143,7 +145,12 @@ export class DeviceStore {
     const { signal } = this.#listing;
     try {
       const { items } = await this.#components.client.call(listDevices, {}, { signal });
-      if (!signal.aborted) batch(() => this.#replace(items));
+      if (signal.aborted) return;
+      const expiry = this.#components.clock.setTimer(() => {
+        this.#hasList.value = false;
+      }, LIST_CURRENT_MS);
+      signal.addEventListener("abort", () => expiry.cancel());
+      batch(() => this.#replace(items));
     } catch (error) {
       // The stream delivers the list too, or reports the problem.
       if (!(error instanceof MeshError)) throw error;

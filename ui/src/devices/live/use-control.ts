@@ -1,9 +1,9 @@
 import { commandsOf, operating } from "@pi-controller/devices/contract";
-import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
-import { useMemo, useState } from "preact/hooks";
+import { type Rule, rulesAllow } from "@pi-controller/schema";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { usePrincipal } from "../../context.ts";
-import { latestWrite } from "../../pins/latest-write.ts";
 import { confirmationOf } from "../texts.ts";
+import { commandQueue, type Operator } from "./command-queue.ts";
 import type { Command, ListedDevice } from "./device-store.ts";
 import { useDeviceStore } from "./use-devices.ts";
 
@@ -29,32 +29,21 @@ export function useControl(device: ListedDevice): Control {
   return useControlThrough(useDeviceStore(), device, usePrincipal().rules);
 }
 
-/** Carries out commands, like `DeviceStore.operate`. */
-interface Operator {
-  operate(name: string, command: Command, onWaiting: () => void): Promise<void>;
-}
-
 /** Like `useControl`, for a page that has no session. */
 export function useControlThrough(store: Operator, device: ListedDevice, rules: readonly Rule[]): Control {
   const { name } = device;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
   const [confirmation, setConfirmation] = useState<Confirmation | null>(null);
+  const isMounted = useRef(true);
+  useLayoutEffect(
+    () => () => {
+      isMounted.current = false;
+    },
+    [],
+  );
   const write = useMemo(
-    () =>
-      latestWrite(
-        (command: Command) =>
-          // An "off" must not queue behind an "on" that waits for a dead time, or the output would go on first.
-          new Promise<void>((proceed) => {
-            void store
-              .operate(name, command, proceed)
-              .then(
-                () => setProblem(null),
-                (error: unknown) => setProblem(error instanceof MeshError ? error.message : String(error)),
-              )
-              .then(proceed);
-          }),
-      ),
+    () => commandQueue(store, name, { isMounted: () => isMounted.current, setProblem }),
     [store, name],
   );
   const ask = (command: Command): Promise<boolean> =>

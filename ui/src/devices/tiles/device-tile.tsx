@@ -15,6 +15,7 @@ import { DeviceIcon } from "./device-icon.tsx";
 import { LevelSlider } from "./level-slider.tsx";
 import { StateNote } from "./state-note.tsx";
 import { Stepper } from "./stepper.tsx";
+import { useMoveGuard } from "./use-move-guard.ts";
 import "./tiles.css";
 
 /** An ADC has eight channels, which are left to the device's page. */
@@ -59,9 +60,14 @@ export function Tile({ control, device, href, note, state }: TileProperties) {
   const operable = control.allowed && (isOn || look === "idle");
   const toggles = operable && (kind === "switch" || kind === "dimmer");
   const isWide = hasWideTile(device);
+  const ref = useMoveGuard();
   const icon = <DeviceIcon device={device} look={look} />;
   return (
-    <li class={`device-tile device-${look} ${isWide ? "device-wide" : ""}`} aria-busy={control.busy}>
+    <li
+      ref={ref}
+      class={`device-tile device-${look} ${isWide ? "device-wide" : ""}`}
+      aria-busy={control.busy}
+    >
       {href === undefined ? (
         <span class="device-name">{displayName}</span>
       ) : (

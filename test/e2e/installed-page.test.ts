@@ -167,6 +167,16 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       await pump(false).click();
       await expect.poll(pumpLevel).toBe("high");
       await page.getByRole("button", { name: /^Stop outputs/ }).click();
+      // The dialog must outlast a failed poll, and say that nothing was stopped.
+      other.signal("SIGSTOP");
+      try {
+        await page.locator(".device-old").first().waitFor();
+        await page.getByRole("button", { name: "Stop all outputs" }).click();
+        await page.getByRole("dialog").getByText("No node can be reached").waitFor();
+      } finally {
+        other.signal("SIGCONT");
+      }
+      await page.getByText("Your devices work through pi-b").waitFor();
       await page.getByRole("button", { name: "Stop all outputs" }).click();
       await page
         .getByRole("dialog", { name: "Outputs are stopped" })
@@ -203,6 +213,8 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       await restartHome();
       await page.getByText("This page is out of date").waitFor({ state: "attached" });
       expect(await name.inputValue()).toBe("Grace");
+      // The upgrade has erased the pass, and values are stored only with a new one.
+      await waitFor("the values are stored again", async () => String(await storedValues()) !== "");
       await page.keyboard.press("Escape");
       await goToPage(page, "Events");
       await page.getByRole("heading", { level: 1, name: "Events" }).waitFor();

@@ -8,15 +8,21 @@ import { Failover } from "./failover.ts";
 
 const ON = { status: "ok", values: { on: 1 } };
 
+type Errors = Record<string, ErrorCode | "ended" | undefined>;
+
 /** @param errors what the nodes `b` and `c` answer with; the test may change it */
-async function startFailover(errors: Record<string, ErrorCode | undefined>) {
+async function startFailover(errors: Errors) {
   const clock = new ManualClock();
-  const seen = { commands: [] as string[], refusals: 0 };
+  const seen = { commands: [] as string[], endings: 0 };
   const tab = { isVisible: true, onChange: () => {} };
   const connect = ({ id }: { readonly id: string }) => {
     async function call(definition: unknown): Promise<unknown> {
       if (definition === setDevice) seen.commands.push(id);
       const code = errors[id];
+      if (code === "ended")
+        throw new MeshError("UNAUTHENTICATED", "No", {
+          fields: [{ field: "session", message: "has ended" }],
+        });
       if (code !== undefined) throw new MeshError(code, "No");
       return definition === setDevice ? ON : { items: [device("pump")] };
     }
@@ -30,7 +36,7 @@ async function startFailover(errors: Record<string, ErrorCode | undefined>) {
     },
   };
   const failover = new Failover(
-    { connect, clock, visibility, onDevices() {}, onRefused: () => void seen.refusals++ },
+    { connect, clock, visibility, onDevices() {}, onSessionEnded: () => void seen.endings++ },
     ["b", "c"].map((id) => ({ id, name: id, url: `https://${id}` })),
   );
   failover.start();
@@ -41,7 +47,7 @@ async function startFailover(errors: Record<string, ErrorCode | undefined>) {
 
 describe("Failover", () => {
   it("stays with the node that it has found", async () => {
-    const errors: Record<string, ErrorCode | undefined> = { b: "UNAVAILABLE" };
+    const errors: Errors = { b: "UNAVAILABLE" };
     const { clock, through } = await startFailover(errors);
     errors["b"] = undefined;
     await clock.advance(5000);
@@ -49,7 +55,7 @@ describe("Failover", () => {
   });
 
   it("moves on when that node fails, without repeating a command", async () => {
-    const errors: Record<string, ErrorCode | undefined> = { b: "UNAVAILABLE" };
+    const errors: Errors = { b: "UNAVAILABLE" };
     const { clock, seen, switchOn, through } = await startFailover(errors);
     Object.assign(errors, { b: undefined, c: "DEADLINE_EXCEEDED" });
     await expect(switchOn()).rejects.toThrow("No");
@@ -59,19 +65,29 @@ describe("Failover", () => {
   });
 
   it("refuses a command while no node answers, and keeps searching", async () => {
-    const errors: Record<string, ErrorCode | undefined> = { b: "UNAVAILABLE", c: "UNAVAILABLE" };
+    const errors: Errors = { b: "UNAVAILABLE", c: "UNAVAILABLE" };
     const { clock, failover, seen, switchOn, through } = await startFailover(errors);
     expect(failover.hasFailed.value).toBe(true);
     await expect(switchOn()).rejects.toThrow("No node can be reached");
     errors["b"] = undefined;
     await clock.advance(3000);
     expect(through()).toBe("b");
-    expect(seen).toEqual({ commands: [], refusals: 0 });
+    expect(seen).toEqual({ commands: [], endings: 0 });
   });
 
-  it("reports a refusal only if no node accepts the pass", async () => {
-    expect((await startFailover({ b: "UNAUTHENTICATED" })).seen.refusals).toBe(0);
-    expect((await startFailover({ b: "UNAUTHENTICATED", c: "UNAVAILABLE" })).seen.refusals).toBe(1);
+  it("reports the end of the session only if no node accepts the pass", async () => {
+    expect((await startFailover({ b: "ended" })).seen.endings).toBe(0);
+    expect((await startFailover({ b: "ended", c: "UNAVAILABLE" })).seen.endings).toBe(1);
+  });
+
+  it("keeps the session after any other refusal, and asks that node again after a pause", async () => {
+    const errors: Errors = { b: "UNAUTHENTICATED", c: "UNAVAILABLE" };
+    const { clock, seen, through } = await startFailover(errors);
+    errors["b"] = undefined;
+    await clock.advance(27_000);
+    expect(through()).toBeUndefined();
+    await clock.advance(3000);
+    expect([through(), seen.endings]).toEqual(["b", 0]);
   });
 
   it("has no current devices while the page is hidden", async () => {

@@ -1,3 +1,4 @@
+import { FAILOVER_ENDED_FIELD } from "@pi-controller/access/contract";
 import type { Client } from "@pi-controller/client";
 import { type Device, listDevices, pendingOn, setDevice } from "@pi-controller/devices/contract";
 import { MeshError } from "@pi-controller/schema";
@@ -9,11 +10,11 @@ import type { PageClock, Visibility } from "../time/page-clock.ts";
 interface Components {
   /** A client that presents the failover pass to that node. */
   readonly connect: (node: OtherPeer) => Pick<Client, "call">;
-  readonly clock: Pick<PageClock, "setTimer">;
+  readonly clock: Pick<PageClock, "monotonic" | "setTimer">;
   readonly visibility: Visibility;
   readonly onDevices: (devices: readonly Device[]) => void;
-  /** Called if no node accepts the pass, and at least one says that it is invalid. */
-  readonly onRefused: () => void;
+  /** Called if no node accepts the pass, and at least one says that its session has ended. */
+  readonly onSessionEnded: () => void;
 }
 
 /** A node that has just answered, and what it said. */
@@ -27,6 +28,8 @@ export interface Link {
 const POLL_MS = 1000;
 const SEARCH_MS = 3000;
 const TIMEOUT_MS = 4000;
+/** A node blocks an address that it has refused often, even for an emergency stop with a stop pass. */
+const AFTER_REFUSAL_MS = 30_000;
 
 /** Finds a node that answers, and reads and operates the devices through it for as long as it does. */
 export class Failover {
@@ -37,6 +40,8 @@ export class Failover {
 
   readonly #components: Components;
   readonly #nodes: readonly OtherPeer[];
+  /** By node id, in monotonic time. */
+  readonly #pausedUntil = new Map<string, number>();
   #timer: { cancel(): void } | undefined;
   #polling: AbortController | undefined;
 
@@ -60,6 +65,13 @@ export class Failover {
     };
   }
 
+  /** @throws MeshError UNAVAILABLE if no node answers */
+  requireLink(): Link {
+    const link = this.link.peek();
+    if (link === null) throw new MeshError("UNAVAILABLE", "No node can be reached");
+    return link;
+  }
+
   /**
    * Sends a command once. It is never repeated on another node, because it may have been carried out.
    *
@@ -67,8 +79,7 @@ export class Failover {
    * @throws MeshError from the node; UNAVAILABLE if there is none
    */
   async operate(name: string, command: Command, onWaiting: () => void): Promise<void> {
-    const before = this.link.peek();
-    if (before === null) throw new MeshError("UNAVAILABLE", "No node can be reached");
+    const before = this.requireLink();
     const unsubscribe = this.link.subscribe((link) => {
       const state = link?.devices.find((device) => device.name === name)?.state;
       if (link !== before && state !== undefined && pendingOn(state) !== undefined) onWaiting();
@@ -90,18 +101,16 @@ export class Failover {
 
   /** Asks the node that answered last time, or else all of them at once. */
   async #poll(): Promise<void> {
-    const { clock, connect, onDevices, onRefused } = this.#components;
+    const { clock, onDevices, onSessionEnded } = this.#components;
     this.#timer?.cancel();
     this.#polling?.abort();
     this.#polling = new AbortController();
     const { signal } = this.#polling;
     const current = this.link.peek()?.node;
-    const ask = async (node: OtherPeer): Promise<Link> => {
-      const client = connect(node);
-      const { items } = await client.call(listDevices, {}, { signal, timeoutMs: TIMEOUT_MS });
-      return { node, client, devices: items };
-    };
-    const outcome = await Promise.any((current === undefined ? this.#nodes : [current]).map(ask)).catch(
+    const nodes = (current === undefined ? this.#nodes : [current]).filter(
+      ({ id }) => clock.monotonic() >= (this.#pausedUntil.get(id) ?? 0),
+    );
+    const outcome = await Promise.any(nodes.map((node) => this.#ask(node, signal))).catch(
       (error: AggregateError) => error,
     );
     if (signal.aborted) return;
@@ -111,10 +120,28 @@ export class Failover {
     const delayMs = link !== null ? POLL_MS : current === undefined ? SEARCH_MS : 0;
     this.#timer = clock.setTimer(() => void this.#poll(), delayMs);
     if (!(outcome instanceof AggregateError)) onDevices(outcome.devices);
-    else if (current === undefined && outcome.errors.some(isRefusal)) onRefused();
+    else if (current === undefined && outcome.errors.some(hasSessionEnded)) onSessionEnded();
+  }
+
+  async #ask(node: OtherPeer, signal: AbortSignal): Promise<Link> {
+    const { clock, connect } = this.#components;
+    const client = connect(node);
+    try {
+      const { items } = await client.call(listDevices, {}, { signal, timeoutMs: TIMEOUT_MS });
+      return { node, client, devices: items };
+    } catch (error) {
+      if (isRefusal(error) && !hasSessionEnded(error))
+        this.#pausedUntil.set(node.id, clock.monotonic() + AFTER_REFUSAL_MS);
+      throw error;
+    }
   }
 }
 
-function isRefusal(error: unknown): boolean {
+function isRefusal(error: unknown): error is MeshError {
   return error instanceof MeshError && error.code === "UNAUTHENTICATED";
+}
+
+/** A node also refuses a good pass if its clock is wrong, it has another node's address, or it runs an earlier release. */
+function hasSessionEnded(error: unknown): boolean {
+  return isRefusal(error) && (error.details.fields ?? []).some(({ field }) => field === FAILOVER_ENDED_FIELD);
 }

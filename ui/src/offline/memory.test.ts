@@ -94,6 +94,13 @@ describe("Memory", () => {
     expect(disk).toEqual({});
   });
 
+  it("erases everything when the pass expires on an open page", async () => {
+    const { clock, disk, logIn } = browser();
+    const memory = logIn();
+    await clock.advance(HOUR_MS);
+    expect([await memory.pass(), memory.snapshot.value, disk]).toEqual([undefined, null, {}]);
+  });
+
   it("erases what it cannot read", () => {
     const { disk, logIn, open } = browser();
     logIn();

@@ -28,6 +28,8 @@ const WRITE_EVERY_MS = 60_000;
  */
 export class Memory {
   readonly snapshot = signal<Snapshot | null>(null);
+  /** Counts the calls of `erase`, after which a login that goes on needs a new pass. */
+  readonly erasures = signal(0);
 
   readonly #components: Components;
   #pass: Promise<Pass | undefined> = Promise.resolve(undefined);
@@ -42,11 +44,11 @@ export class Memory {
 
   /** Reads what an earlier visit has stored, and erases it if it has expired or cannot be read. */
   load(): void {
-    const { clock, storage } = this.#components;
+    const { storage } = this.#components;
     const text = storage.readValues();
     if (text === null) return;
     const { data } = storedSchema.safeParse(parseJson(text));
-    if (data === undefined || clock.now() + data.snapshot.clockOffsetMs >= Date.parse(data.expiresAt)) {
+    if (data === undefined || this.#hasPassed(data.expiresAt, data.snapshot)) {
       this.erase();
       return;
     }
@@ -70,7 +72,11 @@ export class Memory {
     this.#hasChanged = false;
   }
 
-  pass(): Promise<Pass | undefined> {
+  /** Erases everything if the pass has expired. A node's refusal does not show that, because its clock may be wrong. */
+  async pass(): Promise<Pass | undefined> {
+    const pass = await this.#pass;
+    const snapshot = this.snapshot.peek();
+    if (pass !== undefined && snapshot !== null && this.#hasPassed(pass.expiresAt, snapshot)) this.erase();
     return this.#pass;
   }
 
@@ -89,5 +95,10 @@ export class Memory {
     this.#expiresAt = null;
     this.#writtenAt = Number.NEGATIVE_INFINITY;
     this.#components.storage.erase();
+    this.erasures.value = this.erasures.peek() + 1;
+  }
+
+  #hasPassed(meshTime: string, { clockOffsetMs }: Snapshot): boolean {
+    return this.#components.clock.now() + clockOffsetMs >= Date.parse(meshTime);
   }
 }

@@ -63,41 +63,49 @@ export function StandbyBanner({ onLogin, snapshot, step, through }: BannerProper
   );
 }
 
-/** The emergency stop through the node that the tiles use. That of the header needs a stop pass, which soon expires. */
-export function StandbyStop({ client }: { readonly client: Pick<Client, "call"> }) {
-  const [isOpen, setOpen] = useState(false);
-  const [stopped, setStopped] = useState<StopList | null>(null);
+/** That of the header needs a stop pass, which soon expires. */
+export function StandbyStopButton({ onClick }: { readonly onClick: () => void }) {
   return (
-    <>
-      <button type="button" class="danger stop-button" onClick={() => setOpen(true)}>
-        <Icon name="stop" /> Stop outputs
-        <span class="visually-hidden">: emergency stop</span>
-      </button>
-      {isOpen && (
-        <FormDialog
-          title="Stop all outputs?"
-          action="Stop all outputs"
-          busyText="Stopping…"
-          danger
-          onSubmit={() => stopOutputs(client, { node: null, reason: "" })}
-          onDone={setStopped}
-          onClose={() => setOpen(false)}
-        >
-          <p>
-            All outputs go to their safe state, and cannot be changed until somebody logs in and clears the
-            stop. Nodes that are down stop their outputs as soon as they reconnect.
-          </p>
-        </FormDialog>
-      )}
-      {stopped !== null && (
-        <Dialog title="Outputs are stopped" onClose={() => setStopped(null)}>
-          <p role="status">They stay in their safe state until the stop is cleared.</p>
-          <UnprotectedDevices list={stopped} />
-          <div class="actions">
-            <Button text="Done" look="primary" autoFocus onClick={() => setStopped(null)} />
-          </div>
-        </Dialog>
-      )}
-    </>
+    <button type="button" class="danger stop-button" onClick={onClick}>
+      <Icon name="stop" /> Stop outputs
+      <span class="visually-hidden">: emergency stop</span>
+    </button>
+  );
+}
+
+interface StopProperties {
+  /** The client of the node that works at this moment. @throws MeshError if there is none */
+  readonly client: () => Pick<Client, "call">;
+  readonly onClose: () => void;
+}
+
+/** Confirms the emergency stop, and shows its result. */
+export function StandbyStopDialog({ client, onClose }: StopProperties) {
+  const [stopped, setStopped] = useState<StopList | null>(null);
+  if (stopped !== null) {
+    return (
+      <Dialog title="Outputs are stopped" onClose={onClose}>
+        <p role="status">They stay in their safe state until the stop is cleared.</p>
+        <UnprotectedDevices list={stopped} />
+        <div class="actions">
+          <Button text="Done" look="primary" autoFocus onClick={onClose} />
+        </div>
+      </Dialog>
+    );
+  }
+  return (
+    <FormDialog
+      title="Stop all outputs?"
+      action="Stop all outputs"
+      busyText="Stopping…"
+      danger
+      onSubmit={async () => setStopped(await stopOutputs(client(), { node: null, reason: "" }))}
+      onClose={onClose}
+    >
+      <p>
+        All outputs go to their safe state, and cannot be changed until somebody logs in and clears the stop.
+        Nodes that are down stop their outputs as soon as they reconnect.
+      </p>
+    </FormDialog>
   );
 }

@@ -1,5 +1,6 @@
 import { type Client, createClient } from "@pi-controller/client";
 import { MeshError, rulesAllow } from "@pi-controller/schema";
+import { signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { OtherPeer } from "../connection/other-peers.ts";
 import { DEVICES_PATH } from "../devices/paths.ts";
@@ -12,7 +13,7 @@ import type { Memory } from "./memory.ts";
 import { type Outage, outageOf, reactionTo } from "./outage.ts";
 import { tokenFor } from "./pass.ts";
 import { roomsOf, type Snapshot } from "./snapshot.ts";
-import { StandbyBanner, StandbyStop } from "./standby-parts.tsx";
+import { StandbyBanner, StandbyStopButton, StandbyStopDialog } from "./standby-parts.tsx";
 import { LiveTiles, OldTiles } from "./standby-tiles.tsx";
 import "./standby.css";
 
@@ -21,13 +22,30 @@ interface Properties {
   readonly memory: Memory;
 }
 
+/** That of the standby page, while it is shown. */
+const shownFailover = signal<Failover | null>(null);
+const isStopOpen = signal(false);
+
 /** Takes the place of the overview and the Devices page while their node is away. They stay mounted, and lose nothing. */
 export function Standby({ identity, memory }: Properties) {
   const snapshot = memory.snapshot.value;
   const outage = outageOf(identity.status.value, deviceSource.value?.session.lost.value === true);
   const showsTiles = path.value === "/" || path.value === `/${DEVICES_PATH}`;
-  if (snapshot === null || outage === null || !showsTiles) return null;
-  return <DuringOutage key={outage} {...{ identity, memory, outage, snapshot }} />;
+  const isActive = snapshot !== null && outage !== null && showsTiles;
+  return (
+    <>
+      {isActive && <DuringOutage key={outage} {...{ identity, memory, outage, snapshot }} />}
+      {/* Only the user closes it, because a dialog that vanishes looks like a stop that has worked. */}
+      {isStopOpen.value && (
+        <StandbyStopDialog client={stopClient} onClose={() => (isStopOpen.value = false)} />
+      )}
+    </>
+  );
+}
+
+/** The page's own node may have come back since the dialog was opened. */
+function stopClient(): Pick<Client, "call"> {
+  return shownFailover.peek()?.requireLink().client ?? createClient({ baseUrl: ownUrl });
 }
 
 interface OutageProperties extends Properties {
@@ -41,8 +59,9 @@ function DuringOutage(properties: OutageProperties) {
   const isShown = useRef(false);
   const [wantsLogin, setWantsLogin] = useState(false);
   const reaction = reactionTo(properties.outage, now - since);
-  // Hiding the page would hide a half-filled dialog with it.
-  isShown.current ||= reaction !== "wait" && document.querySelector("dialog[open]") === null;
+  // Hiding the page would hide a half-filled dialog with it. The stop dialog is outside, and needs the other node.
+  isShown.current ||=
+    reaction !== "wait" && (isStopOpen.peek() || document.querySelector("dialog[open]") === null);
   if (!isShown.current || wantsLogin) return null;
   return (
     <StandbyPage {...properties} failsOver={reaction === "fail-over"} onLogin={() => setWantsLogin(true)} />
@@ -57,6 +76,12 @@ interface PageProperties extends OutageProperties {
 function StandbyPage({ failsOver, identity, memory, onLogin, outage, snapshot }: PageProperties) {
   const failover = useMemo(() => createFailover(memory, snapshot, identity.status.peek()?.node), []);
   useEffect(() => (failsOver ? failover.start() : undefined), [failsOver]);
+  useLayoutEffect(() => {
+    shownFailover.value = failover;
+    return () => {
+      shownFailover.value = null;
+    };
+  }, []);
   const link = failover.link.value;
   const hasStop = link !== null && rulesAllow(snapshot.rules, { verb: "create", resource: "gpio-stops" });
   // The stylesheet hides the parts of the UI that this page replaces.
@@ -69,7 +94,7 @@ function StandbyPage({ failsOver, identity, memory, onLogin, outage, snapshot }:
       <main class="standby">
         <div class="title">
           <h1>Devices</h1>
-          {hasStop && <StandbyStop client={link.client} />}
+          {hasStop && <StandbyStopButton onClick={() => (isStopOpen.value = true)} />}
         </div>
         <StandbyBanner
           snapshot={snapshot}
@@ -113,7 +138,7 @@ function createFailover(memory: Memory, snapshot: Snapshot, nodeHere: string | u
         if (memory.snapshot.peek() === null) return;
         memory.record({ ...snapshot, rooms: roomsOf(devices), currentAtMs: browserClock.now() });
       },
-      onRefused: () => memory.erase(),
+      onSessionEnded: () => memory.erase(),
     },
     nodes,
   );

@@ -39,9 +39,15 @@ export async function start(identity: Identity): Promise<void> {
   }
 
   const login = computed(() =>
-    identity.key.value === "" ? null : `${identity.status.value?.node} ${identity.key.value}`,
+    identity.key.value === "" || identity.departure.value !== null
+      ? null
+      : `${identity.status.value?.node} ${identity.key.value}`,
   );
-  effect(() => (isInstalled.value && login.value !== null ? renewPass(memory) : undefined));
+  effect(() => {
+    // An upgrade erases the pass of a login that goes on. Reading the signal subscribes to it.
+    void memory.erasures.value;
+    return isInstalled.value && login.value !== null ? renewPass(memory) : undefined;
+  });
   effect(() => (isInstalled.value ? untracked(() => recordValues(identity, memory)) : undefined));
 }
 

@@ -139,6 +139,8 @@ export const createStopPass = procedure({
 export const FAILOVER_PROOF_TYPE = "pi-failover-proof+jwt";
 /** Joins a failover pass and its proof into one bearer token. No other token contains it. */
 export const FAILOVER_SEPARATOR = "~";
+/** The field that a refusal of a failover pass names if its session has ended. Any other refusal may be temporary. */
+export const FAILOVER_ENDED_FIELD = "session";
 
 const failoverPassSchema = jwtSchema.extend({
   remembered: z

@@ -13,6 +13,7 @@ const HOUR_MS = 3_600_000;
 const ENTRY = testNode("entry");
 const OWNER = testNode("owner");
 const REFUSED = { code: "UNAUTHENTICATED" };
+const ENDED = { ...REFUSED, details: { fields: [{ field: "session" }] } };
 
 let mesh: TestMesh;
 let home: TestLogins;
@@ -106,13 +107,20 @@ describe("a failover pass", () => {
     await authenticate(token);
     published.clear();
     await expect(authenticate(token)).rejects.toThrow("its session has ended");
+    await expect(authenticate(token)).rejects.toMatchObject(ENDED);
+  });
+
+  it("is not reported as ended because of a wrong clock or address", async () => {
+    const { privateKey, tokenFor } = await openPage();
+    for (const token of [await tokenFor(ENTRY.node, privateKey, HOUR_MS), await tokenFor(OWNER.node)])
+      await expect(member(ENTRY).authenticate(token)).rejects.not.toMatchObject(ENDED);
   });
 
   it("is refused after a change of the password", async () => {
     const { principal, tokenFor } = await openPage();
     const change = { password: TEST_PASSWORD, newPassword: "seven violet ferns need water" };
     await home.sessions.changePassword(change, acting(principal));
-    await expect(member(ENTRY).authenticate(await tokenFor(ENTRY.node))).rejects.toMatchObject(REFUSED);
+    await expect(member(ENTRY).authenticate(await tokenFor(ENTRY.node))).rejects.toMatchObject(ENDED);
   });
 
   it("is refused once its user must set up a second factor", async () => {

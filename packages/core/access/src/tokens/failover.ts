@@ -4,11 +4,17 @@ import { fromBase64Url, type TrustView, toBase64Url } from "@pi-controller/trust
 import { jwtVerify } from "jose";
 import { type Bearer, principalOfJwt } from "../authentication/bearer.ts";
 import type { Acting, PresentedCredentials } from "../caller.ts";
-import { FAILOVER_PROOF_TYPE, FAILOVER_SEPARATOR, type FailoverPass } from "../contract/index.ts";
+import {
+  FAILOVER_ENDED_FIELD,
+  FAILOVER_PROOF_TYPE,
+  FAILOVER_SEPARATOR,
+  type FailoverPass,
+} from "../contract/index.ts";
 import { lacksRequiredFactor } from "../second-factor/state.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import { sessionExpired } from "../sessions/session.ts";
 import { invalidToken } from "./jws.ts";
+import { isAccountChange } from "./jwt-logins.ts";
 import { makeUserJwt, type UserJwtKind, type VerifiedJwt, verifyUserJwt } from "./user-jwt.ts";
 
 /** Port: the sessions whose passes are valid. Each node publishes its own, and withdraws them when they end. */
@@ -76,12 +82,16 @@ export class FailoverPasses {
    * Verifies a pass with its proof.
    *
    * @param audience the node that the page has sent them to
-   * @throws MeshError UNAUTHENTICATED
+   * @throws MeshError UNAUTHENTICATED, with the field `session` if that has ended
    */
   async verify(text: string, audience: NodeId): Promise<Bearer> {
     const { trust } = this.#components;
     const [passText = "", proof = ""] = text.split(FAILOVER_SEPARATOR);
-    const pass = await verifyUserJwt(failoverPass, passText, trust.view, trust.now());
+    const pass = await verifyUserJwt(failoverPass, passText, trust.view, trust.now()).catch(
+      (error: unknown) => {
+        throw isAccountChange(error) ? sessionEnded() : error;
+      },
+    );
     const provenUntilMs = await verifyProof(proof, String(pass.payload["key"]), audience, trust.now());
     const proven = { ...pass, expiresAtMs: Math.min(pass.expiresAtMs, provenUntilMs) };
     const renewed: Bearer["renewed"] = (view, nowMs) => {
@@ -91,7 +101,7 @@ export class FailoverPasses {
       return principal && { ...principal, rulesOnly: true };
     };
     const principal = renewed(trust.view, trust.now());
-    if (principal === undefined) throw invalidToken("its session has ended");
+    if (principal === undefined) throw sessionEnded();
     return { principal, renewed };
   }
 
@@ -104,6 +114,11 @@ export class FailoverPasses {
     if (oidc === undefined && lacksRequiredFactor(user, view)) return false;
     return this.#components.published.has(node, sessionId);
   }
+}
+
+function sessionEnded(): MeshError {
+  const { code, message } = invalidToken("its session has ended");
+  return new MeshError(code, message, { fields: [{ field: FAILOVER_ENDED_FIELD, message: "has ended" }] });
 }
 
 /** @returns when the proof expires, in ms since 1970 */

@@ -76,7 +76,7 @@ export async function verifyLogin(
   if (claims.via === "api-token") return ofApiToken(claims, token, view);
   if (token.kid !== claims.node) throw invalidToken("it was not signed by the node that it names");
   const user = view.users.get(claims.sub);
-  if (user === undefined || user.disabled) throw invalidToken("its user is unknown or disabled");
+  if (user === undefined || user.disabled) throw invalidToken(USER_GONE);
   switch (claims.via) {
     case "session":
       return ofSession(claims, token, user, view, nowMs);
@@ -89,6 +89,12 @@ export async function verifyLogin(
 
 const NOT_LOGGED_IN = "its user has not logged in on the node that issued it";
 const USER_CHANGED = "its user's account has changed, so they must log in again";
+const USER_GONE = "its user is unknown or disabled";
+
+/** Whether `verifyLogin` has refused a token because of a change to its user's account. */
+export function isAccountChange(error: unknown): boolean {
+  return error instanceof Error && [USER_CHANGED, USER_GONE].some((reason) => error.message.endsWith(reason));
+}
 
 async function ofSession(
   claims: ClaimsOf<"session">,

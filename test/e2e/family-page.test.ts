@@ -93,6 +93,8 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
   });
 
   it("follows a change of the member's devices in the family list", async () => {
+    // An open page polls the emergency stops, and would be refused as soon as the member loses that right.
+    await page.goto("about:blank");
     const admin = (await openAsAdmin(cleanup, browser, peer, { path: "/devices?view=family" })).page;
     await button("Change ann", admin).click();
     await admin.getByLabel("Device access").selectOption("chosen");

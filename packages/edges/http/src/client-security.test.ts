@@ -1,5 +1,6 @@
 import {
   approveTerminalLogin,
+  createFailoverPass,
   findTerminalLogin,
   finishRootReplacement,
   getRootStatus,
@@ -46,6 +47,7 @@ describe("the client's security API", () => {
     await session.changePassword({ ...confirmation, newPassword: "staple-staple-staple" });
     expect((await session.jwt()).token).not.toBe("");
     expect((await session.stopPass()).token).not.toBe("");
+    expect((await client.call(createFailoverPass, { publicKey: "A".repeat(88) })).token).not.toBe("");
     const [own] = await sessions.list({ all: true });
     await sessions.end(own?.id ?? "");
     expect(await apiTokens.list()).toHaveLength(1);

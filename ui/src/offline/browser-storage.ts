@@ -1,5 +1,5 @@
 import { withStorage } from "../start/storage.ts";
-import { STORAGE_KEY } from "./loader.ts";
+import { storageKey } from "./loader.ts";
 import type { MemoryStorage } from "./memory.ts";
 import type { Pass } from "./pass.ts";
 
@@ -8,13 +8,13 @@ const PASSES = "failover-passes";
 
 /** The values are in local storage, which can still be written while the page closes. Only IndexedDB can hold a key. */
 export const browserStorage: MemoryStorage = {
-  readValues: () => withStorage((storage) => storage.getItem(STORAGE_KEY)) ?? null,
-  writeValues: (text) => withStorage((storage) => storage.setItem(STORAGE_KEY, text)),
-  readPass: () => withPasses<Pass | undefined>((passes) => passes.get(STORAGE_KEY)),
-  writePass: (pass) => void withPasses((passes) => passes.put(pass, STORAGE_KEY)),
+  readValues: () => withStorage((storage) => storage.getItem(storageKey())) ?? null,
+  writeValues: (text) => withStorage((storage) => storage.setItem(storageKey(), text)),
+  readPass: () => withPasses<Pass | undefined>((passes) => passes.get(storageKey())),
+  writePass: (pass) => void withPasses((passes) => passes.put(pass, storageKey())),
   erase() {
-    withStorage((storage) => storage.removeItem(STORAGE_KEY));
-    void withPasses((passes) => passes.delete(STORAGE_KEY));
+    withStorage((storage) => storage.removeItem(storageKey()));
+    void withPasses((passes) => passes.delete(storageKey()));
   },
 };
 

@@ -10,7 +10,7 @@ import { withStorage } from "../start/storage.ts";
 import { RESET_PARAMETER } from "./reload.ts";
 
 /** One proxy may serve several meshes, each under its own path. */
-export const STORAGE_KEY = `last-values:${document.baseURI}`;
+export const storageKey = (): string => `last-values:${document.baseURI}`;
 /** A node that is up has answered by then, so that old values do not flash before the current ones. */
 const USUAL_START_MS = 400;
 const AFTER_FIRST_TILE_MS = 1000;
@@ -68,7 +68,7 @@ export function resumeOffline(identity: Identity): void {
   if (new URLSearchParams(window.location.search).has(RESET_PARAMETER)) return load(identity);
   const isNeeded =
     navigator.serviceWorker.controller !== null ||
-    withStorage((storage) => storage.getItem(STORAGE_KEY) !== null) === true;
+    withStorage((storage) => storage.getItem(storageKey()) !== null) === true;
   if (!isNeeded) return;
   effect(() => {
     // Without a login, the stored values must be erased before somebody else logs in.

@@ -6,8 +6,10 @@ import { allowsRoot, hasMemoryCgroup, hasPodman } from "./capabilities.ts";
 import { removeStrayContainers } from "./containers.ts";
 import { measureDirectory, prepareDirectory, removeDirectory } from "./directories.ts";
 import { placesOf, STATE_DIRECTORY } from "./places.ts";
-import { createPinsDirectory, removeAllRuns, removeRun, settleRun, startRun } from "./runs.ts";
-import { dropSpare, hasSpare, prepareSpare } from "./spare.ts";
+
+// Only the root helper runs these, so the peer need not load them.
+const runs = () => import("./runs.ts");
+const spare = () => import("./spare.ts");
 
 /** Each run has its own files and unit, so these need not wait for other writes, such as an installation of K3s. */
 const concurrentWrite = { effect: "write", concurrent: true } as const;
@@ -39,22 +41,31 @@ export const jobActions = defineRootActions(
         program.kind === "app-shell"
           ? `${id} in ${program.app}/${program.service}`
           : [asRoot ? `${id} as root` : id, ...serialPorts].join(" "),
-      run: startRun,
+      run: async (access, spec) => (await runs()).startRun(access, spec),
     }),
-    createRunPinsDirectory: rootAction({ ...onOneRun, run: createPinsDirectory }),
-    settleRun: rootAction({ ...onOneRun, run: settleRun }),
-    removeRun: rootAction({ ...onOneRun, run: removeRun }),
-    removeAllRuns: rootAction({ effect: "write", run: removeAllRuns }),
+    createRunPinsDirectory: rootAction({
+      ...onOneRun,
+      run: async (access, id) => (await runs()).createPinsDirectory(access, id),
+    }),
+    settleRun: rootAction({ ...onOneRun, run: async (access, id) => (await runs()).settleRun(access, id) }),
+    removeRun: rootAction({ ...onOneRun, run: async (access, id) => (await runs()).removeRun(access, id) }),
+    removeAllRuns: rootAction({
+      effect: "write",
+      run: async (access) => (await runs()).removeAllRuns(access),
+    }),
     removeStrayContainers: rootAction({ ...concurrentWrite, run: removeStrayContainers }),
 
     prepareSpareSandbox: rootAction({
       ...concurrentWrite,
       input: sandboxShapeSchema,
       inputName: "sandbox",
-      run: prepareSpare,
+      run: async (access, shape) => (await spare()).prepareSpare(access, shape),
     }),
-    hasSpareSandbox: rootAction({ effect: "read", run: hasSpare }),
-    dropSpareSandbox: rootAction({ ...concurrentWrite, run: dropSpare }),
+    hasSpareSandbox: rootAction({ effect: "read", run: async () => (await spare()).hasSpare() }),
+    dropSpareSandbox: rootAction({
+      ...concurrentWrite,
+      run: async (access) => (await spare()).dropSpare(access),
+    }),
 
     prepareJobDirectory: rootAction({
       ...onOneDirectory,

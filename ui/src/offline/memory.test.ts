@@ -72,7 +72,7 @@ describe("Memory", () => {
     expect(await memory.pass()).toEqual(passOf(false));
   });
 
-  it("writes once a minute, and when it is flushed", async () => {
+  it("stores changed values at most once a minute, unless it is flushed", async () => {
     const { clock, logIn, open, writes } = browser();
     const memory = logIn();
     for (let second = 10; second <= 70; second += 10) {

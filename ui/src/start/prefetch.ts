@@ -2,7 +2,7 @@
 import { EarlyRequests } from "./early-requests.ts";
 import { withStorage } from "./storage.ts";
 
-/** What the client accepts for a list of devices. A unit test fails if the two differ. */
+/** A copy of the `Accept` header with which the SDK lists devices. A unit test keeps the two equal. */
 const ALL_KINDS = "application/vnd.pi-controller.v2+json, application/json";
 /** One proxy may serve several meshes, each under its own path. */
 const LISTS_DEVICES = `lists-devices:${document.baseURI}`;

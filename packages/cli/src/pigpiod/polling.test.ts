@@ -167,7 +167,7 @@ describe("a bank read", () => {
     return { node, send };
   }
 
-  it("takes one request for all pins, and none while it is polled", async () => {
+  it("is fetched in one request, and an immediate second read sends none", async () => {
     const { node, send } = await readingBank();
     expect([await send("BR1"), await send("BR1"), node.reads]).toEqual([1 << 17, 1 << 17, 1]);
   });

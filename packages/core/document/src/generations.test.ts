@@ -113,7 +113,7 @@ describe("new generations", () => {
     expect(thingsOf(other, one)).toEqual([{ id: "thing-150", n: 150 }]);
   });
 
-  test("keep the write that begins them, and those queued behind it, through a kill", async () => {
+  test("lose neither their first write nor the queued ones when the peer is killed", async () => {
     const { fixture, one } = await twoPeers();
     await fixture.finish(putOwn(one, "thing-0", 0));
     const first = guidOf(one);

@@ -76,12 +76,12 @@ describe("compare", () => {
 describe("obsoleteCaches", () => {
   const own = (id: string) => cachePrefix(SCOPE) + id;
 
-  it("spares this build, the previous one, and other programs", () => {
+  it("keeps the caches of this build, the previous build and other programs", () => {
     const foreign = ["grafana", `${cachePrefix(`${SCOPE}shed/`)}a`];
     expect(obsoleteCaches([...foreign, own("a"), own("b"), own("c")], SCOPE, "c")).toEqual([own("a")]);
   });
 
-  it("spares the newer build after a rollback", () => {
+  it("keeps the newer build's cache after a rollback", () => {
     expect(obsoleteCaches([own("a"), own("b")], SCOPE, "a")).toEqual([]);
   });
 });

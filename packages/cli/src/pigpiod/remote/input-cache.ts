@@ -9,7 +9,7 @@ interface Components {
   readonly clock: Pick<Clock, "monotonic">;
 }
 
-/** Counted from the request for a sample, so it holds however slow or silent the link is. */
+/** A sample's age is measured from its request, so this limit also holds on a slow or dead link. */
 const MAX_AGE_MS = 20;
 /** A program that waits this long between reads is not polling, and may have waited for something to happen. */
 const PAUSE_MS = 2;

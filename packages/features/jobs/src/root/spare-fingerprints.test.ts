@@ -10,7 +10,7 @@ function newPath(): string {
   return join(directory, "home");
 }
 
-/** A link to itself, which fails whoever follows it. */
+/** Creates a symbolic link to itself, so following it fails with ELOOP. */
 function brokenLink(): string {
   const path = newPath();
   symlinkSync(path, path);

@@ -56,7 +56,7 @@ describe("SpareKeeper", () => {
     expect(started).toEqual([0, 2, 1]);
   });
 
-  it("keeps the helper running until the spare has gone, and then cleans up and falls silent", async () => {
+  it("polls the root helper until the spare sandbox is gone, then cleans up and stops", async () => {
     const { calls, clock, keeper, root } = setUp();
     keeper.noteRun(plain);
     await clock.advance(90_000);

@@ -5,7 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSyn
 import { dirname, join, relative } from "node:path";
 import { build } from "esbuild";
 import { type Manifest, npmPackage, readManifest } from "./npm-package.ts";
-import { repositoryRoot } from "./processes.ts";
+import { repositoryManifest, repositoryRoot } from "./processes.ts";
 
 const clientDirectory = join(repositoryRoot, "packages", "client");
 const ENTRIES = ["index", "node", "procedures"] as const;
@@ -42,7 +42,8 @@ export async function buildClient(
   copyFileSync(YAML_LICENSE, join(directory, "dist", "yaml.LICENSE"));
   for (const entry of ENTRIES)
     copyTypes(join(clientDirectory, ".types", `${entry}.d.ts`), join(directory, "dist", "types"));
-  const { name, version, license, dependencies } = manifest;
+  const { name, license, dependencies } = manifest;
+  const { version } = repositoryManifest();
   const packed = {
     name,
     version,

@@ -3,7 +3,6 @@ import { dirname, join } from "node:path";
 
 export interface Manifest {
   readonly name: string;
-  readonly version: string;
   readonly license: string;
   readonly exports: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;

@@ -10,7 +10,7 @@ const SOURCE_DATE_MS = Date.UTC(2026, 10, 1);
 /** The product's version: compiled into a bundle, or read from the repository. */
 export function productVersion(): string {
   if (typeof PI_CONTROLLER_VERSION === "string") return PI_CONTROLLER_VERSION;
-  const manifest = new URL("../package.json", import.meta.url);
+  const manifest = new URL("../../package.json", import.meta.url);
   return z.object({ version: z.string() }).parse(JSON.parse(readFileSync(manifest, "utf8"))).version;
 }
 

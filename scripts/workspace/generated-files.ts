@@ -13,6 +13,9 @@ const CATALOG = "packages/catalog";
 /** The core packages that have a manifest or a contract, as features do. */
 const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations", "packages/core/roster"];
 
+/** `npm pack` names its file before it runs our scripts, so these two need a copy of the product's version. No other package has one. */
+const PACKED = ["packages/cli", "packages/client"];
+
 /** The features that `pictl` loads only when a command may need them. Other features' commands cannot refer to their objects. */
 const ON_DEMAND = [
   "alerts",
@@ -61,12 +64,14 @@ export function outdatedFiles(root: string): GeneratedFile[] {
     catalogModule("pictl-eager", ["contracts", "cli"], eager),
     catalogModule("pictl-on-demand", ["contracts", "cli"], onDemand),
   ];
+  const { version } = JSON.parse(read(root, "package.json") ?? "{}") as { version?: string };
 
   return [
     ...modules.filter(({ path, text }) => read(root, path) !== text),
     ...updateJson(root, join(CATALOG, "package.json"), {
       dependencies: Object.fromEntries(names.map((name) => [name, "workspace:*"])),
     }),
+    ...PACKED.flatMap((directory) => updateJson(root, join(directory, "package.json"), { version })),
     ...references(".", packages),
     ...packages.flatMap(({ directory, dependencies }) =>
       references(

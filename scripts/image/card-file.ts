@@ -16,11 +16,21 @@ export interface CardFile {
 /** A file to fill in, with a set-up code of its own. */
 export function newCardFile(): CardFile {
   const setupCode = newSetupCode();
+  return { text: template(`setup-code: ${setupCode}`), setupCode, hostName: DEFAULT_NAME };
+}
+
+/** A file to fill in, for a public image. It has no example of a set-up code, since everybody would know that one. */
+export function publicCardFile(): string {
+  return template(`# Only needed if you gave Raspberry Pi Imager no user and password: make up 20 random digits.
+#setup-code: ...`);
+}
+
+function template(setupCodeLines: string): string {
   const text = `# Settings for this Raspberry Pi, read at each boot. Remove the # in front of those that you want.
 # Lines with errors are listed in pi-controller-errors.txt next to this file.
 
 #name: pi-kitchen
-setup-code: ${setupCode}
+${setupCodeLines}
 #join-token: picjoin_...
 #wifi:
 #  name: My network
@@ -37,7 +47,7 @@ setup-code: ${setupCode}
 #read-only-root: yes
 #second-system: yes
 `;
-  return { text: text.replaceAll("\n", "\r\n"), setupCode, hostName: DEFAULT_NAME };
+  return text.replaceAll("\n", "\r\n");
 }
 
 /**

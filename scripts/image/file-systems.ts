@@ -21,6 +21,13 @@ export class FatPartition {
     return code === 0 ? stdout : undefined;
   }
 
+  /** The names of the files in its top folder. @throws Error on failure */
+  async list(): Promise<string[]> {
+    const { code, stdout, stderr } = await this.#run(["mdir", "-a", "-b", "-i", this.#drive, "::/"]);
+    if (code !== 0) throw new Error(`The boot partition cannot be read: ${stderr.trim()}`);
+    return [...stdout.toString().matchAll(/^::\/([^/\n]+)$/gm)].map(([, name = ""]) => name);
+  }
+
   /** Writes a file, replacing any of the same name. @throws Error on failure */
   async write(name: string, content: string | Buffer): Promise<void> {
     const { code, stderr } = await this.#run(["mcopy", "-o", "-i", this.#drive, "-", `::/${name}`], content);
@@ -52,14 +59,26 @@ export class Ext4Partition {
     return complaints === "" ? stdout : undefined;
   }
 
+  /** Whether there is a file or folder at this path. */
+  async has(path: string): Promise<boolean> {
+    return (await this.#missing([path])).length === 0;
+  }
+
+  /** The names in a folder; none if it does not exist. */
+  async list(folder: string): Promise<string[]> {
+    const { stdout } = await this.#debugfs(["-R", `ls -p ${folder}`]);
+    // Each line is /inode/mode/owner/group/name/size/. Deleted entries have inode 0.
+    const entries = stdout.toString().matchAll(/^\/[1-9]\d*\/\d+\/\d+\/\d+\/([^/]+)\//gm);
+    return [...entries].map(([, name = ""]) => name).filter((name) => name !== "." && name !== "..");
+  }
+
   /** Writes a file owned by root, replacing any of the same name. @param mode its permissions */
   async write(path: string, content: Buffer | string, mode: number): Promise<void> {
     await using directory = await mkdtempDisposable(join(tmpdir(), "pi-controller-image-"));
     const source = join(directory.path, "content");
     await writeFile(source, content);
     await chmod(source, mode);
-    const isThere = (await this.#missing([path])).length === 0;
-    await this.#change([...(isThere ? [`rm ${path}`] : []), `write ${source} ${path}`]);
+    await this.#change([...((await this.has(path)) ? [`rm ${path}`] : []), `write ${source} ${path}`]);
   }
 
   /**

@@ -6,8 +6,11 @@ import { pipeline } from "node:stream/promises";
 import { pathToFileURL } from "node:url";
 import { repositoryManifest } from "../processes.ts";
 
-/** How the system receives Imager's settings: from cloud-init files since Debian 13, and from a script before that. */
-export type InitFormat = "cloudinit-rpi" | "systemd";
+/**
+ * How the system receives Imager's settings: from a script that systemd runs, from cloud-init's files with or without the
+ * module for a Pi's interfaces, or from rpi-preseed's file.
+ */
+export type InitFormat = "systemd" | "cloudinit" | "cloudinit-rpi" | "rpi-preseed";
 
 /** Boards with a 64-bit processor, by the tags that Imager's own list has for them. */
 const boards: Readonly<Record<string, string>> = {
@@ -25,12 +28,50 @@ export interface ImagerManifestOptions {
   readonly url?: string | undefined;
 }
 
-/** Writes the manifest of an image to `to`. Imager refuses an image whose hash is another one. */
+/** The size in bytes and the hexadecimal SHA-256 of a file. */
+export interface FileDigest {
+  readonly size: number;
+  readonly sha256: string;
+}
+
+/** An image as Imager lists it. */
+export interface ListedImage {
+  readonly version: string;
+  readonly description: string;
+  readonly iconUrl: string;
+  readonly url: string;
+  readonly initFormat: InitFormat;
+  /** What is written to the card. Imager refuses an image with another hash. */
+  readonly unpacked: FileDigest;
+  /** The file at `url`. */
+  readonly download: FileDigest;
+}
+
+export async function digestOf(path: string): Promise<FileDigest> {
+  const hash = createHash("sha256");
+  await pipeline(createReadStream(path), hash);
+  return { size: statSync(path).size, sha256: hash.digest("hex") };
+}
+
+/** Writes the manifest of an uncompressed image to `to`. */
 export async function writeImagerManifest(to: string, options: ImagerManifestOptions): Promise<void> {
   const { image, initFormat, url } = options;
-  const hash = createHash("sha256");
-  await pipeline(createReadStream(image), hash);
-  const { size } = statSync(image);
+  const digest = await digestOf(image);
+  writeImagerList(to, {
+    version: repositoryManifest().version,
+    description: `Raspberry Pi OS Lite (64-bit) with Pi-Controller, from ${basename(image)}`,
+    // One of Imager's own.
+    iconUrl: "../icons/use_custom.png",
+    url: url ?? pathToFileURL(image).href,
+    initFormat,
+    unpacked: digest,
+    download: digest,
+  });
+}
+
+/** Writes a list of operating systems with one entry to `to`. */
+export function writeImagerList(to: string, image: ListedImage): void {
+  const { description, download, iconUrl, initFormat, unpacked, url, version } = image;
   const manifest = {
     imager: {
       devices: Object.entries(boards).map(([tag, name]) => ({
@@ -44,14 +85,14 @@ export async function writeImagerManifest(to: string, options: ImagerManifestOpt
     },
     os_list: [
       {
-        name: `Pi-Controller ${repositoryManifest().version}`,
-        description: `Raspberry Pi OS Lite (64-bit) with Pi-Controller, from ${basename(image)}`,
-        // One of Imager's own.
-        icon: "../icons/use_custom.png",
-        url: url ?? pathToFileURL(image).href,
-        extract_size: size,
-        extract_sha256: hash.digest("hex"),
-        image_download_size: size,
+        name: `Pi-Controller ${version}`,
+        description,
+        icon: iconUrl,
+        url,
+        extract_size: unpacked.size,
+        extract_sha256: unpacked.sha256,
+        image_download_size: download.size,
+        image_download_sha256: download.sha256,
         release_date: new Date().toISOString().slice(0, 10),
         init_format: initFormat,
         devices: Object.keys(boards),

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import {
   mkdirSync,
   mkdtempSync,
@@ -12,8 +13,11 @@ import {
 } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { Ajv } from "ajv";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { LOGIN_CLAIM_FILE } from "../../packages/core/hosts/src/actions/machine-login.ts";
+import { readCardSettings } from "../../peer/src/card/card-settings.ts";
 import { capabilities, skipWithout } from "../../test/capabilities.ts";
 import {
   type CardImageOptions,
@@ -23,6 +27,7 @@ import {
 } from "../../test/support/card-image.ts";
 import { Ext4Partition, FatPartition } from "./file-systems.ts";
 import { makeImage } from "./make-image.ts";
+import { writePublicImage } from "./public-image.ts";
 
 const PROGRAM = Buffer.alloc(3_000_000, "a program");
 const CONTROL = `Package: pi-controller
@@ -33,6 +38,9 @@ Description: a trial
 `;
 const UNIT = "/etc/systemd/system/pi-controller-install.service";
 const NOTICE = "/etc/issue.d/pi-controller-install.issue";
+const CLOUD_INIT = "usr/lib/python3/dist-packages/cloudinit/config";
+/** The path of doc/json-schema/os-list-schema.json in a checkout of Raspberry Pi Imager. */
+const IMAGER_SCHEMA = process.env.IMAGER_SCHEMA;
 
 describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
   let packageDirectory: string;
@@ -67,6 +75,15 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
       rootMebibytes: 48,
       ...options,
     });
+  const cardWith = async (files: Readonly<Record<string, string>>, bootFiles: typeof files = {}) => {
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(directory, "system", path)), { recursive: true });
+      writeFileSync(join(directory, "system", path), text);
+    }
+    card();
+    const boot = new FatPartition(from, cardOffsets.boot);
+    for (const [name, text] of Object.entries(bootFiles)) await boot.write(name, text);
+  };
   const make = () =>
     makeImage({
       from,
@@ -105,6 +122,7 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
       "/usr/lib/peer/link\n",
     );
     expect(String(await system.read(UNIT))).toContain("dpkg --configure --pending");
+    expect(await system.has(LOGIN_CLAIM_FILE)).toBe(false);
     expect(String(await system.read(NOTICE))).toContain("is being installed");
     const enabled = list(UNIT.replace(/[^/]*$/, "multi-user.target.wants"));
     expect(enabled).toMatch(/120777.*pi-controller-install\.service/);
@@ -134,6 +152,15 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     card();
     await new FatPartition(from, cardOffsets.boot).write("user-data", "#cloud-config\n");
     expect(await make()).toBe("cloudinit-rpi");
+  });
+
+  it.each([
+    ["cloudinit", `${CLOUD_INIT}/cc_users_groups.py`],
+    ["cloudinit-rpi", `${CLOUD_INIT}/cc_raspberry_pi.py`],
+    ["rpi-preseed", "usr/lib/rpi-preseed/rpi-preseed"],
+  ])("chooses Imager's format %s for a system with %s", async (format, path) => {
+    await cardWith({ [path]: "" }, { "user-data": "#cloud-config\n" });
+    expect(await make()).toBe(format);
   });
 
   it("rejects a truncated image, and a file that is not an image", async () => {
@@ -168,5 +195,84 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     await expectRefused(/new\.img already exists/);
     [from, to] = [to, join(directory, "newer.img")];
     await expectRefused(/already contains Pi-Controller/);
+  });
+
+  describe("for the public", () => {
+    const publish = () =>
+      writePublicImage(join(directory, "release"), {
+        from,
+        packageFile,
+        architecture: "arm64",
+        address: "https://example.org/releases/",
+        compression: 0,
+      });
+    const released = (name: string) => readFileSync(join(directory, "release", name));
+    const sha256 = (bytes: Buffer) => createHash("sha256").update(bytes).digest("hex");
+    /** What pi-gen leaves in the places where a booted system has secrets. */
+    const neverBooted = () =>
+      cardWith(
+        {
+          "etc/machine-id": "uninitialized\n",
+          "etc/shadow":
+            "root:*:20000:0:99999:7:::\nsystemd-network:!*:20000::::::\npi:!:20000:0:99999:7:::\n",
+          "etc/ssh/sshd_config": "",
+          "home/pi/.bashrc": "",
+        },
+        { "user-data": "#cloud-config\n#users:\n#  passwd: $5$example\n" },
+      );
+
+    it("writes a compressed image without a set-up code, and a list that describes it", async () => {
+      await neverBooted();
+      const { image, list } = await publish();
+      expect(readdirSync(join(directory, "release")).sort()).toEqual(["icon.png", list, image]);
+      const unpacked = execFileSync("xz", ["--decompress"], { input: released(image), maxBuffer: 2 ** 28 });
+      expect(JSON.parse(String(released(list)))).toMatchObject({
+        os_list: [
+          {
+            name: "Pi-Controller 1",
+            url: "https://example.org/releases/pi-controller_1_arm64.img.xz",
+            icon: "https://example.org/releases/icon.png",
+            extract_size: unpacked.length,
+            extract_sha256: sha256(unpacked),
+            image_download_size: released(image).length,
+            image_download_sha256: sha256(released(image)),
+            init_format: "cloudinit-rpi",
+          },
+        ],
+      });
+      writeFileSync(to, unpacked);
+      expect(await new Ext4Partition(to, cardOffsets.root).has(LOGIN_CLAIM_FILE)).toBe(true);
+      const settings = await new FatPartition(to, cardOffsets.boot).read("pi-controller.yaml");
+      expect(String(settings)).toContain("#setup-code: ...");
+      const reading = readCardSettings(settings ?? Buffer.alloc(0));
+      expect([reading.problems, Object.values(reading.settings).filter(Boolean)]).toEqual([[], []]);
+    });
+
+    it.runIf(IMAGER_SCHEMA)("writes a list that passes Imager's own schema", async () => {
+      await neverBooted();
+      const { list } = await publish();
+      const schema = JSON.parse(readFileSync(IMAGER_SCHEMA ?? "", "utf8")) as object;
+      const validate = new Ajv({ strict: false }).compile(schema);
+      validate(JSON.parse(String(released(list))));
+      expect(validate.errors).toBeNull();
+    });
+
+    it("refuses a system that has secrets, and names each without its value", async () => {
+      const secrets = {
+        "etc/machine-id": `${"5e".repeat(16)}\n`,
+        "etc/shadow": "root:*:20000::::::\npi:$y$j9T$salt$secret:20000::::::\n",
+        "etc/ssh/ssh_host_ed25519_key": "secret",
+        "etc/NetworkManager/system-connections/home.nmconnection": "secret",
+        "home/pi/.ssh/authorized_keys": "secret",
+        "var/lib/pi-controller/setup-code": "secret",
+        "var/lib/systemd/random-seed": "secret",
+      };
+      const settings = { "userconf.txt": "pi:secret", "user-data": "user:\n  passwd: secret\n" };
+      await cardWith(secrets, settings);
+      const message = await publish().then(() => "published", String);
+      for (const place of Object.keys({ ...secrets, ...settings })) expect(message).toContain(place);
+      expect(message).not.toMatch(/secret|5e5e/);
+      expect(readdirSync(join(directory, "release"))).toEqual([]);
+    });
   });
 });

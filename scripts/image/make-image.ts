@@ -1,13 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
-import { cp, mkdir, open, rename, symlink } from "node:fs/promises";
+import { cp, mkdir, open, rename, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { LOGIN_CLAIM_FILE } from "../../packages/core/hosts/src/actions/machine-login.ts";
 import { type Architecture, elfMachines } from "../package/architecture.ts";
 import { repositoryRoot } from "../processes.ts";
 import { runProgram } from "../programs.ts";
 import { layoutOf } from "./disk-image.ts";
 import { Ext4Partition, FatPartition } from "./file-systems.ts";
 import type { InitFormat } from "./imager-manifest.ts";
+import { findSecrets } from "./secrets.ts";
 import { PACKAGE_LIST, unpackPackage } from "./unpacked-package.ts";
 
 const UNIT = "pi-controller-install.service";
@@ -20,6 +22,9 @@ const NOTICES = "etc/issue.d";
 const OLDEST_RELEASE = 12;
 /** Headroom for file system metadata, and for the system to boot. */
 const SPARE_BYTES = 16 * 1024 * 1024;
+const CLOUD_INIT_MODULES = "/usr/lib/python3/dist-packages/cloudinit/config";
+const LOGIN_CLAIM_TEXT =
+  "While this file exists and the Pi belongs to no mesh, its user's password can be used instead of its set-up code.\n";
 const XZ_MAGIC = Buffer.from([0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00]);
 
 export interface ImageOptions {
@@ -33,6 +38,8 @@ export interface ImageOptions {
   readonly architecture: Architecture;
   /** Text files for the partition that every computer can read, by their names. */
   readonly bootFiles: Readonly<Record<string, string>>;
+  /** For an image that anybody may download: `from` must have no secret, and the Pi's own login can claim it. */
+  readonly isPublic?: boolean;
 }
 
 /**
@@ -48,6 +55,7 @@ export async function makeImage({
   packageFile,
   architecture,
   bootFiles,
+  isPublic = false,
 }: ImageOptions): Promise<InitFormat> {
   const target = resolve(to);
   if (existsSync(target))
@@ -63,7 +71,9 @@ export async function makeImage({
     await unpack(resolve(from), unfinished);
     const { bootOffset, rootOffset, rootFreeBytes } = await layoutOf(unfinished);
     const system = new Ext4Partition(unfinished, rootOffset);
+    const boot = new FatPartition(unfinished, bootOffset);
     await checkSystem(system, architecture);
+    if (isPublic) await refuseSecrets(system, boot);
     const { entry, bytes } = await unpackPackage(resolve(packageFile), files);
     if (rootFreeBytes < bytes + SPARE_BYTES) {
       throw new Error(
@@ -72,15 +82,15 @@ export async function makeImage({
       );
     }
     await addUnits(files);
+    if (isPublic) await allowLoginClaim(files);
     await system.add(files);
     const others = (await system.read(PACKAGE_LIST))?.toString() ?? "";
     await system.write(PACKAGE_LIST, others + entry, 0o644);
-    const boot = new FatPartition(unfinished, bootOffset);
     for (const [name, text] of Object.entries(bootFiles)) await boot.write(name, text);
-    const hasCloudInit = (await boot.read("user-data")) !== undefined;
+    const initFormat = await initFormatOf(system, boot);
     await system.check();
     await rename(unfinished, target);
-    return hasCloudInit ? "cloudinit-rpi" : "systemd";
+    return initFormat;
   } finally {
     remove();
     process.off("exit", remove);
@@ -133,6 +143,29 @@ async function checkSystem(system: Ext4Partition, architecture: Architecture): P
   if ((await system.read(`/${UNITS}/${UNIT}`)) !== undefined) {
     throw new Error("The image already contains Pi-Controller: use an unmodified image");
   }
+}
+
+/** Deleting them would not do: their blocks would still be in the image. */
+async function refuseSecrets(system: Ext4Partition, boot: FatPartition): Promise<void> {
+  const secrets = await findSecrets(system, boot);
+  if (secrets.length === 0) return;
+  throw new Error(
+    `The image cannot be published, because all cards would share these:\n${secrets.map((secret) => `  ${secret}\n`).join("")}` +
+      "Use an unmodified image that has never been booted",
+  );
+}
+
+async function initFormatOf(system: Ext4Partition, boot: FatPartition): Promise<InitFormat> {
+  if (await system.has("/usr/lib/rpi-preseed")) return "rpi-preseed";
+  if ((await boot.read("user-data")) === undefined) return "systemd";
+  const modules = await system.list(CLOUD_INIT_MODULES);
+  return modules.length > 0 && !modules.includes("cc_raspberry_pi.py") ? "cloudinit" : "cloudinit-rpi";
+}
+
+async function allowLoginClaim(files: string): Promise<void> {
+  const path = join(files, LOGIN_CLAIM_FILE);
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, LOGIN_CLAIM_TEXT);
 }
 
 /** Adds the units that finish the installation at boot. */

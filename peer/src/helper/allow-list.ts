@@ -1,7 +1,7 @@
 import { appActions } from "@pi-controller/apps/root";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { firewallActions } from "@pi-controller/firewall/root";
-import { hostActions, type RootActionSet } from "@pi-controller/hosts";
+import { hostActions, loginActions, type RootActionSet } from "@pi-controller/hosts";
 import { imageActions } from "@pi-controller/images/root";
 import { jobActions } from "@pi-controller/jobs/root";
 import { machineActions } from "@pi-controller/machine/root";
@@ -15,6 +15,7 @@ import { upgradeActions } from "@pi-controller/upgrades/root";
 /** Everything that the peer can have done as root. The root helper and the simulated machine run nothing else. */
 export const allowList: readonly RootActionSet[] = [
   hostActions,
+  loginActions,
   firewallActions,
   addressActions,
   provisioningActions,

@@ -1,6 +1,7 @@
 export { explainAptFailure, runApt } from "./actions/apt-failure.ts";
 export * from "./actions/folders.ts";
 export * from "./actions/inhibitors.ts";
+export { acceptsLoginClaim, loginActions } from "./actions/machine-login.ts";
 export { memoryCgroupState } from "./actions/memory-cgroup.ts";
 export { findBusyPorts, findSockets } from "./actions/network-facts.ts";
 export { runChecked, withoutSecrets } from "./actions/run-checked.ts";

@@ -84,7 +84,7 @@ function install() {
  */
 function workingDirectory() {
   const { INIT_CWD, npm_lifecycle_event: script, npm_lifecycle_script: command = "" } = process.env;
-  const takesPaths = ["image", "peer", "pictl", "start", "test:kubernetes"].includes(script);
+  const takesPaths = ["image", "peer", "pictl", "release", "start", "test:kubernetes"].includes(script);
   return takesPaths && command.includes(program) ? INIT_CWD : undefined;
 }
 

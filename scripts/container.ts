@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { makeContainerImage } from "./container/container-image.ts";
+import { containerImageName, makeContainerImage } from "./container/container-image.ts";
 import { writeDeploymentFiles } from "./container/deployment-files.ts";
 import { architectures, wantedArchitectures } from "./package/architecture.ts";
 import { packagesDirectory } from "./package/debian-package.ts";
@@ -29,7 +29,7 @@ async function main(): Promise<void> {
   const { version } = repositoryManifest();
   for (const [index, architecture] of wanted.entries()) {
     const startedMs = performance.now();
-    const file = join(packagesDirectory, `pi-controller_${version}_${architecture}.oci.tar`);
+    const file = join(packagesDirectory, containerImageName(version, architecture));
     await makeContainerImage({ packageFile: packages[index] ?? "", architecture, version, to: file });
     const megabytes = (statSync(file).size / 1_000_000).toFixed(1);
     console.log(

@@ -29,7 +29,7 @@ is an apt repository that any web server can serve: see docs/reference/install.m
 const SOURCES = [
   ...PEER_SOURCES,
   ...MANUAL_SOURCES,
-  "scripts/{package,processes,programs}.ts",
+  "scripts/{files,package,processes,programs}.ts",
   "{scripts/package,packaging}/**/*",
 ];
 

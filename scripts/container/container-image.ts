@@ -5,13 +5,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { downloadPackagesOf } from "../debian-source.ts";
 import type { Architecture } from "../package/architecture.ts";
+import type { Component } from "../package/components.ts";
+import { readPackageFields } from "../package/package-fields.ts";
 import { runProgram } from "../programs.ts";
 import { packLayer, writeArchive } from "./oci-archive.ts";
 
 /** The oldest release that the package is for. */
 const RELEASE = "bookworm";
-/** The shared libraries that the program links to, plus busybox for the shell that starts it. */
-const basePackages = ["busybox-static", "libc6", "libgcc-s1", "libstdc++6"];
+const GCC_RUNTIME = "GPL-3.0-or-later WITH GCC-exception-3.1";
+/** The shared libraries that the program links to, plus busybox for the shell that starts it, with their licences. */
+const basePackages: Readonly<Record<string, string>> = {
+  "busybox-static": "GPL-2.0-only",
+  libc6: "LGPL-2.1-or-later",
+  "libgcc-s1": GCC_RUNTIME,
+  "libstdc++6": GCC_RUNTIME,
+};
 const shellPrograms = ["cat", "dirname", "env", "id", "ls", "ps", "readlink", "sh"];
 /** Files in our package that only Debian's systemd would read. */
 const unused = ["etc/issue.d", "usr/lib/motd.d", "usr/lib/systemd", "usr/lib/sysusers.d", "usr/lib/udev"];
@@ -28,17 +36,24 @@ export interface ContainerImageOptions {
   readonly to: string;
 }
 
-/** @throws Error with the cause, such as an unreachable Debian mirror */
-export async function makeContainerImage(options: ContainerImageOptions): Promise<void> {
+/** The name of an image's archive. */
+export function containerImageName(version: string, architecture: Architecture): string {
+  return `pi-controller_${version}_${architecture}.oci.tar`;
+}
+
+/**
+ * @returns the Debian packages that the image has besides ours
+ * @throws Error with the cause, such as an unreachable Debian mirror
+ */
+export async function makeContainerImage(options: ContainerImageOptions): Promise<Component[]> {
   const { packageFile, architecture, version, to } = options;
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-container-"));
   try {
     const [base, program] = [join(directory, "base"), join(directory, "program")];
     const downloads = join(directory, "downloads");
     for (const folder of [base, program, downloads]) mkdirSync(folder);
-    for (const file of downloadPackagesOf(RELEASE, basePackages, downloads, architecture)) {
-      await unpack(file, base);
-    }
+    const baseFiles = downloadPackagesOf(RELEASE, Object.keys(basePackages), downloads, architecture);
+    for (const file of baseFiles) await unpack(file, base);
     completeBase(base);
     await unpack(packageFile, program);
     for (const path of unused) rmSync(join(program, path), { recursive: true, force: true });
@@ -63,9 +78,16 @@ export async function makeContainerImage(options: ContainerImageOptions): Promis
         },
       },
     });
+    return await Promise.all(baseFiles.map(componentOf));
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
+}
+
+async function componentOf(file: string): Promise<Component> {
+  const { name, version } = await readPackageFields(file);
+  const text = `In the container images only, unchanged from Debian ${RELEASE}, which publishes its source and licence.\n`;
+  return { name, version, licence: basePackages[name] ?? "NOASSERTION", text };
 }
 
 async function unpack(file: string, to: string): Promise<void> {

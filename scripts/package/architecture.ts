@@ -19,6 +19,6 @@ export function wantedArchitectures(names: readonly string[] | undefined): reado
   return wanted.filter(isArchitecture);
 }
 
-function isArchitecture(text: string): text is Architecture {
+export function isArchitecture(text: string): text is Architecture {
   return Object.hasOwn(architectures, text);
 }

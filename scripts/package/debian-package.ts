@@ -1,6 +1,5 @@
 // One Debian package: its files put together, and packed by dpkg-deb.
 import {
-  chmodSync,
   copyFileSync,
   cpSync,
   globSync,
@@ -18,9 +17,11 @@ import { join } from "node:path";
 import { missingPackages } from "../../test/support/find-program.ts";
 import { programParts } from "../build.ts";
 import { copyAddons } from "../bundle-addons.ts";
+import { setPublicModes } from "../files.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, run } from "../processes.ts";
+import { runProgram } from "../programs.ts";
 import { type Architecture, architectures, elfMachines } from "./architecture.ts";
-import { thirdPartyLicences } from "./third-party-licences.ts";
+import { bundledComponents, licenceText } from "./components.ts";
 
 export const packagesDirectory = join(bundleDirectory, "packages");
 const packaging = join(repositoryRoot, "packaging");
@@ -66,20 +67,24 @@ export async function packFor(architecture: Architecture, dependencies: string):
     copyUdevRules(root);
     writeDocuments(join(root, "usr/share/doc/pi-controller"), dependencies, architecture);
     writeControl(root, architecture, version);
-    setModes(root);
 
     mkdirSync(packagesDirectory, { recursive: true });
     const file = packageFile(architecture);
-    const code = await run(["dpkg-deb", "--root-owner-group", "-Zzstd", "-z6", "--build", root, file], {
-      stdio: ["ignore", "ignore", "inherit"],
-    });
-    if (code !== 0) throw new Error(`dpkg-deb exited with code ${code}`);
-    const { size } = statSync(file);
-    if (size > MOST_BYTES) throw new Error(`${file} is ${size} bytes, over the limit of ${MOST_BYTES}`);
+    await packDirectory(root, file);
     return file;
   } finally {
     rmSync(root, { recursive: true, force: true });
   }
+}
+
+/** Packs a directory with a `DEBIAN` folder. @throws Error when the package is too large */
+export async function packDirectory(root: string, file: string): Promise<void> {
+  setPublicModes(root);
+  const command = ["dpkg-deb", "--root-owner-group", "-Zzstd", "-z6", "--build", root, file];
+  const { code, stderr } = await runProgram(command, { directory: root, debianPackage: "dpkg" });
+  if (code !== 0) throw new Error(`dpkg-deb cannot build ${file}: ${stderr.trim()}`);
+  const { size } = statSync(file);
+  if (size > MOST_BYTES) throw new Error(`${file} is ${size} bytes, over the limit of ${MOST_BYTES}`);
 }
 
 function copyProgram(program: string, architecture: Architecture, dependencies: string): void {
@@ -141,13 +146,12 @@ function copyUdevRules(root: string): void {
 
 function writeDocuments(directory: string, dependencies: string, architecture: Architecture): void {
   mkdirSync(directory, { recursive: true });
-  const node = join(dependencies, "node_modules", `node-linux-${architectures[architecture]}`, "LICENSE");
-  const parts = [
-    "Pi-Controller is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. It includes Node.js and npm packages, under the licences below.\n",
-    `Node.js\n\n${readFileSync(node, "utf8")}`,
-    ...thirdPartyLicences(bundleDirectory),
-  ];
-  writeFileSync(join(directory, "copyright"), parts.join(`\n${"-".repeat(80)}\n\n`));
+  const introduction =
+    "Pi-Controller is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. It includes Node.js and npm packages, under the licences below.";
+  writeFileSync(
+    join(directory, "copyright"),
+    licenceText(introduction, bundledComponents(architecture, dependencies)),
+  );
 }
 
 function writeControl(root: string, architecture: Architecture, version: string): void {
@@ -174,13 +178,4 @@ function writeControl(root: string, architecture: Architecture, version: string)
   const lines = Object.entries(control).map(([field, value]) => `${field}: ${value}\n`);
   writeFileSync(join(directory, "control"), lines.join(""));
   writeFileSync(join(directory, "conffiles"), "/etc/pi-controller/config.yaml\n");
-}
-
-/** Sets fixed modes, regardless of the umask and the modes in the repository. */
-function setModes(root: string): void {
-  for (const file of ["", ...globSync("**/*", { cwd: root })].map((name) => join(root, name))) {
-    const status = lstatSync(file);
-    if (status.isSymbolicLink()) continue;
-    chmodSync(file, status.isDirectory() || (status.mode & 0o100) !== 0 ? 0o755 : 0o644);
-  }
 }

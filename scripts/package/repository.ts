@@ -1,20 +1,12 @@
 // An apt repository: a folder with packages and what apt reads of them. Any web server can serve it.
 import { createHash } from "node:crypto";
-import {
-  createReadStream,
-  globSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { fillScript } from "../../packages/features/provisioning/src/install-script.ts";
+import { sha256OfFile } from "../files.ts";
 import { repositoryRoot } from "../processes.ts";
-import { runProgram } from "../programs.ts";
-import { type Architecture, architectures } from "./architecture.ts";
+import { architectures } from "./architecture.ts";
+import { readPackageFields } from "./package-fields.ts";
 import type { SigningKey } from "./signing-key.ts";
 
 const SUITE = "stable";
@@ -40,9 +32,11 @@ export async function writeRepository(
     const name = `${COMPONENT}/binary-${architecture}/Packages`;
     const index = packages.filter((of) => of.architecture === architecture).map(({ record }) => record);
     const text = index.join("\n");
-    mkdirSync(dirname(join(suite, name)), { recursive: true });
-    writeFileSync(join(suite, name), text);
-    hashes.push(` ${createHash("sha256").update(text).digest("hex")} ${Buffer.byteLength(text)} ${name}\n`);
+    const sha256 = createHash("sha256").update(text).digest("hex");
+    const byHash = join(suite, byHashName(name, sha256));
+    mkdirSync(dirname(byHash), { recursive: true });
+    for (const file of [join(suite, name), byHash]) writeFileSync(file, text);
+    hashes.push(` ${sha256} ${Buffer.byteLength(text)} ${name}\n`);
   }
   const now = new Date();
   const release = [
@@ -50,6 +44,7 @@ export async function writeRepository(
     `Suite: ${SUITE}\nCodename: ${SUITE}\n`,
     `Date: ${now.toUTCString().replace("GMT", "UTC")}\n`,
     `Architectures: ${Object.keys(architectures).join(" ")}\nComponents: ${COMPONENT}\n`,
+    "Acquire-By-Hash: yes\n",
     `SHA256:\n${hashes.join("")}`,
   ];
   writeFileSync(join(suite, "InRelease"), await key.sign(release.join("")));
@@ -61,6 +56,11 @@ export async function writeRepository(
     made: String(Math.floor(now.getTime() / 1000)),
   };
   writeFileSync(join(directory, "install.sh"), fillScript(script, values), { mode: 0o755 });
+}
+
+/** The name under which apt first asks for an index, so that a cache cannot pair `InRelease` with another release's index. */
+export function byHashName(index: string, sha256: string): string {
+  return `${dirname(index)}/by-hash/SHA256/${sha256}`;
 }
 
 /** The apt source entry for the repository, with the key to trust. */
@@ -75,26 +75,20 @@ function sourcesOf(address: string, publicKey: string): string {
 }
 
 interface PackageRecord {
-  readonly architecture: Architecture;
+  readonly architecture: string;
   readonly record: string;
 }
 
 function readPackage(directory: string): (name: string) => Promise<PackageRecord> {
   return async (name) => {
     const path = join(directory, name);
-    const command = ["dpkg-deb", "--field", path];
-    const { code, stdout, stderr } = await runProgram(command, { directory, debianPackage: "dpkg" });
-    if (code !== 0) throw new Error(`${path} is not a Debian package: ${stderr.trim()}`);
-    const control = stdout.toString().trimEnd();
-    const hash = createHash("sha256");
-    await pipeline(createReadStream(path), hash);
-    const [, architecture = ""] = /^Architecture: (.*)$/m.exec(control) ?? [];
+    const { control, architecture } = await readPackageFields(path);
     const lines = [
       control,
       `Filename: ${name}`,
       `Size: ${statSync(path).size}`,
-      `SHA256: ${hash.digest("hex")}`,
+      `SHA256: ${await sha256OfFile(path)}`,
     ];
-    return { architecture: architecture as Architecture, record: `${lines.join("\n")}\n` };
+    return { architecture, record: `${lines.join("\n")}\n` };
   };
 }

@@ -1,6 +1,6 @@
 // The OpenPGP key that signs a package repository, as apt requires.
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { runProgram } from "../programs.ts";
 
@@ -9,9 +9,18 @@ export interface SigningKey {
   readonly fingerprint: string;
   /** As text (ASCII armour). */
   readonly publicKey: string;
+  /** Whether the primary key is an Ed25519 key that can sign here, and that does not expire. */
+  readonly isPermanentEd25519: boolean;
   /** @returns the text with the signature around it, as `InRelease` has it */
   readonly sign: (text: string) => Promise<string>;
+  /** @returns an armoured signature of the text's exact bytes */
+  readonly signDetached: (text: string) => Promise<string>;
+  /** Whether this key made a detached signature of the text. */
+  readonly hasSigned: (text: string, signature: string) => Promise<boolean>;
 }
+
+/** Runs gpg on one keyring. @returns its output @throws Error with its message */
+type Gpg = (args: readonly string[], input?: string) => Promise<string>;
 
 /** The directory of the generated key. It is outside the repository, since it has to outlive checkouts. */
 export function ownKeyDirectory(): string {
@@ -21,19 +30,36 @@ export function ownKeyDirectory(): string {
 
 /** A key of the user's own. @param name as gpg knows it: fingerprint or e-mail address. @throws Error when it has none */
 export function userKey(name: string): Promise<SigningKey> {
-  return keyOf([], name);
+  return keyOf(gpg, name);
 }
 
 /** Uses the key in a directory; makes one when there is none yet. */
 export async function keptKey(directory: string): Promise<SigningKey> {
   if (!existsSync(directory)) await makeKey(directory);
-  const home = ["--homedir", directory];
-  try {
-    const { sign, ...key } = await keyOf(home);
-    return { ...key, sign: (text) => endingAgent(directory, () => sign(text)) };
-  } finally {
-    await endAgent(directory);
-  }
+  return keyOf(gpgIn(directory));
+}
+
+/**
+ * Uses the output of `gpg --armor --export-secret-keys`.
+ *
+ * @param directory is created for the key and its passphrase; the caller removes it
+ * @throws Error if the text has no secret key
+ */
+export async function importedKey(
+  directory: string,
+  secretKey: string,
+  passphrase: string,
+): Promise<SigningKey> {
+  mkdirSync(directory, { mode: 0o700 });
+  // Other users of the machine could see a command line.
+  const file = join(directory, "passphrase");
+  writeFileSync(file, `${passphrase}\n`, { mode: 0o600 });
+  const run = gpgIn(directory, ["--pinentry-mode", "loopback", "--passphrase-file", file]);
+  // gpg quotes the lines that it cannot parse.
+  await run(["--import"], secretKey).catch(() => {
+    throw new Error("gpg cannot import the key");
+  });
+  return keyOf(run);
 }
 
 async function makeKey(directory: string): Promise<void> {
@@ -41,26 +67,57 @@ async function makeKey(directory: string): Promise<void> {
   // Renamed into place only when complete.
   const unfinished = mkdtempSync(`${directory}-`);
   try {
-    const options = ["--homedir", unfinished, "--passphrase", "", "--pinentry-mode", "loopback"];
-    await endingAgent(unfinished, () =>
-      gpg([...options, "--quick-generate-key", "Pi-Controller packages", "ed25519", "sign", "never"]),
-    );
+    const run = gpgIn(unfinished, ["--passphrase", "", "--pinentry-mode", "loopback"]);
+    await run(["--quick-generate-key", "Pi-Controller packages", "ed25519", "sign", "never"]);
     renameSync(unfinished, directory);
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
 }
 
-async function keyOf(home: readonly string[], name?: string): Promise<SigningKey> {
-  const wanted = name === undefined ? [] : [name];
-  const listed = await gpg([...home, "--with-colons", "--list-secret-keys", ...wanted]);
+async function keyOf(run: Gpg, name?: string): Promise<SigningKey> {
+  const listed = await run(["--with-colons", "--list-secret-keys", ...(name === undefined ? [] : [name])]);
   const [, fingerprint] = /^fpr:+([0-9A-F]{40}):/m.exec(listed) ?? [];
   if (fingerprint === undefined) throw new Error("gpg has no secret key to sign packages with");
+  // The fields are described in GnuPG's doc/DETAILS. `#` marks a key whose secret part is kept elsewhere.
+  const fields = /^sec:.*/m.exec(listed)?.[0].split(":") ?? [];
+  const [expiry, capabilities = "", storage, curve] = [fields[6], fields[11], fields[14], fields[16]];
+  const primarySigns = capabilities.includes("s") && storage !== "#";
+  // Without `!`, gpg prefers a subkey, which machines that got the key earlier do not know.
+  const signer = ["--local-user", primarySigns ? `${fingerprint}!` : fingerprint, "--digest-algo", "SHA512"];
   return {
     fingerprint,
-    publicKey: await gpg([...home, "--armor", "--export-options", "export-minimal", "--export", fingerprint]),
-    sign: (text) =>
-      gpg([...home, "--local-user", fingerprint, "--digest-algo", "SHA512", "--clearsign"], text),
+    publicKey: await run(["--armor", "--export-options", "export-minimal", "--export", fingerprint]),
+    isPermanentEd25519: primarySigns && curve === "ed25519" && expiry === "",
+    sign: (text) => run([...signer, "--clearsign"], text),
+    signDetached: (text) => run([...signer, "--armor", "--no-textmode", "--detach-sign"], text),
+    hasSigned: async (text, signature) => (await signersOf(run, text, signature)).includes(fingerprint),
+  };
+}
+
+/** The fingerprints of the keyring's primary keys that made a valid signature. */
+async function signersOf(run: Gpg, text: string, signature: string): Promise<string[]> {
+  const directory = mkdtempSync(join(tmpdir(), "pi-controller-signature-"));
+  try {
+    const file = join(directory, "signature.asc");
+    writeFileSync(file, signature);
+    // gpg fails for a bad signature and for an unknown key alike.
+    const status = await run(["--status-fd", "1", "--verify", file, "-"], text).catch(() => "");
+    return status.match(/(?<=^\[GNUPG:\] VALIDSIG .* )[0-9A-F]{40}$/gm) ?? [];
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** gpg starts an agent for each home directory and would leave it running, so each call ends it. */
+function gpgIn(directory: string, options: readonly string[] = []): Gpg {
+  return async (args, input) => {
+    try {
+      return await gpg(["--homedir", directory, ...options, ...args], input);
+    } finally {
+      const command = ["gpgconf", "--homedir", directory, "--kill", "gpg-agent"];
+      await runProgram(command, { directory: "/", debianPackage: "gnupg" });
+    }
   };
 }
 
@@ -73,18 +130,4 @@ async function gpg(args: readonly string[], input = ""): Promise<string> {
   });
   if (code !== 0) throw new Error(`gpg cannot sign packages: ${stderr.trim()}`);
   return stdout.toString();
-}
-
-async function endingAgent<Result>(directory: string, act: () => Promise<Result>): Promise<Result> {
-  try {
-    return await act();
-  } finally {
-    await endAgent(directory);
-  }
-}
-
-/** gpg starts an agent for each home directory, and leaves it running. */
-async function endAgent(directory: string): Promise<void> {
-  const command = ["gpgconf", "--homedir", directory, "--kill", "gpg-agent"];
-  await runProgram(command, { directory: "/", debianPackage: "gnupg" });
 }

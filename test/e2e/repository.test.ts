@@ -1,14 +1,13 @@
 // Features: provisioning
-import { spawn } from "node:child_process";
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type InstallationPage, installCommand } from "@pi-controller/provisioning/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { becomesMember, claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
-import { writeRepository } from "../../scripts/package/repository.ts";
-import { keptKey } from "../../scripts/package/signing-key.ts";
+import type { SigningKey } from "../../scripts/package/signing-key.ts";
 import { repositoryManifest } from "../../scripts/processes.ts";
+import { readPreviousRelease } from "../../scripts/release/previous-release.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { askOver, commandOver, shownCode, statusOf } from "../support/machines/installed-peer.ts";
 import { packLater } from "../support/machines/later-package.ts";
@@ -17,7 +16,7 @@ import { MachineLan } from "../support/machines/machine-lan.ts";
 import { smallPackage } from "../support/machines/small-package.ts";
 import { debianSystem } from "../support/machines/system.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { waitFor } from "../support/wait.ts";
+import { buildReleaseFolder, releaseKey, releaseServer } from "../support/release-folder.ts";
 
 const SETTINGS = "/etc/pi-controller/config.yaml";
 const SOURCES = "/etc/apt/sources.list.d/pi-controller.sources";
@@ -25,34 +24,26 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.repositories))(
-  "the package repository on an ordinary web server",
+  "a release on an ordinary web server",
   () => {
     const { version } = repositoryManifest();
-    const directory = cleanup.temporaryDirectory();
-    const keys = cleanup.temporaryDirectory();
+    let directory: string;
+    let key: SigningKey;
     let address: string;
     let packageFile: string;
     let pi: Machine;
     let other: Machine;
     let lan: MachineLan;
     let access: MeshAccess;
-    const publish = async (keyName = "own") =>
-      writeRepository(directory, { address, key: await keptKey(join(keys, keyName)) });
 
     beforeAll(async () => {
       const small = await smallPackage(cleanup);
       packageFile = small.packageFile;
-      copyFileSync(packageFile, join(directory, `pi-controller_${version}_${ownArchitecture()}.deb`));
       lan = await MachineLan.start(cleanup, { system: small.withNode(await debianSystem()) });
-      const shop = lan.addHost("shop");
+      ({ address, directory } = await releaseServer(cleanup, lan.addHost("releases")));
       [pi, other] = [await lan.boot("pi-a"), await lan.boot("pi-b")];
-      address = `http://${shop.address}:8000`;
-      const [program, ...args] = [...shop.wrapper, "python3", "-m", "http.server", "8000"];
-      const server = spawn(program, args, { cwd: directory, stdio: "ignore" });
-      cleanup.add(() => server.kill());
-      await publish();
-      const answers = async () => (await pi.attempt(["curl", "--silent", "--head", address])).code === 0;
-      await waitFor("the web server", answers);
+      key = await releaseKey(cleanup);
+      await buildReleaseFolder(directory, { address, key, packageFile });
     });
 
     const installed = (machine: Machine) =>
@@ -69,18 +60,63 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
         ...args,
       ]);
 
-    it("lets apt install and upgrade the peer, keeping its settings", async () => {
-      await pi.copy(join(directory, "pi-controller.sources"), SOURCES);
-      await pi.run(["apt-get", "update"]);
-      await pi.run(["apt-get", "install", "--yes", "pi-controller"]);
+    /** Runs `act` while the server has another version of a file. */
+    const withChanged = async <Result>(
+      name: string,
+      content: string | Buffer,
+      act: () => Promise<Result>,
+    ) => {
+      const original = readFileSync(join(directory, name));
+      writeFileSync(join(directory, name), content);
+      try {
+        return await act();
+      } finally {
+        writeFileSync(join(directory, name), original);
+      }
+    };
+    const withWrongSignature = async <Result>(act: () => Promise<Result>) => {
+      const name = "dists/stable/InRelease";
+      const [text = ""] = /^Origin: [^]*?(?=^-----)/m.exec(readFileSync(join(directory, name), "utf8")) ?? [];
+      return withChanged(name, await (await releaseKey(cleanup)).sign(text), act);
+    };
+    const isInstalled = (machine: Machine) => existsSync(machine.path("/usr/lib/pi-controller"));
+
+    it("is not installed if it is signed with another key, and leaves apt's sources alone", async () => {
+      const { code, stderr } = await withWrongSignature(() => script(pi));
+      expect(code).toBe(1);
+      expect(stderr).toMatch(/Missing key|not signed\./);
+      expect([isInstalled(pi), existsSync(pi.path(SOURCES))]).toEqual([false, false]);
+    });
+
+    it("is not installed if its package was changed", async () => {
+      const name = `pi-controller_${version}_${ownArchitecture()}.deb`;
+      const changed = readFileSync(join(directory, name));
+      // The first member's date, which dpkg ignores: only the checksum can reveal this.
+      changed.write("0", 24);
+      const { code, stderr } = await withChanged(name, changed, () => script(pi));
+      expect(code).toBe(1);
+      expect(stderr).toContain("Hash Sum mismatch");
+      expect(isInstalled(pi)).toBe(false);
+    });
+
+    it("is installed with one line, and tells the node its address and key", async () => {
+      const { code, stdout, stderr } = await script(pi);
+      expect(code, stdout + stderr).toBe(0);
       expect(await installed(pi)).toBe(version);
+      expect(stdout).toContain(await shownCode(pi));
+      const origin: unknown = JSON.parse(await pi.run(["cat", "/usr/lib/pi-controller/release.json"]));
+      expect(origin).toEqual({ address, publicKey: key.publicKey });
+    });
+
+    it("lets apt upgrade the peer to the next release, keeping its settings", async () => {
+      await pi.copy(join(directory, "pi-controller.sources"), SOURCES);
       const settings = "# mine\nlog-level: warn\n";
       writeFileSync(pi.path(SETTINGS), settings);
       const before = await mainPid(pi);
-      packLater(packageFile, join(directory, `pi-controller_${version}+later_${ownArchitecture()}.deb`), {
-        isPacked: true,
-      });
-      await publish();
+      const later = join(cleanup.temporaryDirectory(), "later.deb");
+      packLater(packageFile, later);
+      const previous = await readPreviousRelease(directory, { key, version: `${version}+later` });
+      await buildReleaseFolder(directory, { address, key, packageFile: later, previous });
       await pi.run(["apt-get", "update"]);
       await pi.run(["apt-get", "upgrade", "--yes"]);
       expect(await installed(pi)).toBe(`${version}+later`);
@@ -89,12 +125,17 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.r
       expect(await shownCode(pi)).toMatch(/^[0-9A-Z-]{23}$/);
     });
 
-    it("is rejected if it is signed with another key", async () => {
-      await publish("another");
-      const { code, stderr } = await pi.attempt(["apt-get", "update", "--error-on=any"]);
+    it("lets apt go back to the previous release", async () => {
+      await pi.run(["apt-get", "install", "--yes", "--allow-downgrades", `pi-controller=${version}`]);
+      expect(await installed(pi)).toBe(version);
+    });
+
+    it("is rejected by `apt update` if it is signed with another key", async () => {
+      const { code, stderr } = await withWrongSignature(() =>
+        pi.attempt(["apt-get", "update", "--error-on=any"]),
+      );
       expect(code).not.toBe(0);
       expect(stderr).toMatch(/Missing key|not signed/);
-      await publish();
     });
 
     it("has an idempotent install script that sets up the first node", async () => {

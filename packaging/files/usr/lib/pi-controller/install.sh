@@ -216,14 +216,19 @@ install_from_repository() {
       "$1" "$architecture"
     printf '%s\n' "$signed_by" | sed 's/^$/./; s/^/ /'
   )
+  before=$(cat "$list" 2> /dev/null || true)
   if [ "$is_dry" = yes ]; then
     echo "Would write: $list"
-  elif [ ! -f "$list" ] || [ "$(cat "$list")" != "$text" ]; then
+  elif [ "$before" != "$text" ]; then
     printf '%s\n' "$text" > "$list"
   fi
   # This list alone: others may be out of reach.
   run apt-get update --quiet --error-on=any -o Dir::Etc::SourceList="$list" -o Dir::Etc::SourceParts=/dev/null \
-    -o APT::Get::List-Cleanup=0 || fail "$1 cannot be read, see above"
+    -o APT::Get::List-Cleanup=0 || {
+    # A source that apt refuses would make every later `apt update` fail.
+    if [ -n "$before" ]; then printf '%s\n' "$before" > "$list"; else rm -f "$list"; fi
+    fail "$1 cannot be read, or is not signed with this script's key: see above"
+  }
   run_apt install pi-controller
 }
 

@@ -1,0 +1,104 @@
+// The third-party software that a package contains, with its licences.
+import { existsSync, globSync, readFileSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { bundleDirectory, repositoryRoot } from "../processes.ts";
+import { type Architecture, architectures } from "./architecture.ts";
+
+export interface Component {
+  readonly name: string;
+  readonly version: string;
+  /** An SPDX expression. */
+  readonly licence: string;
+  /** Its licence and notice files; empty if it ships none. */
+  readonly text: string;
+}
+
+interface NpmManifest {
+  readonly name: string;
+  readonly version: string;
+  readonly license?: string;
+  /** The older form of `license`. */
+  readonly licenses?: readonly { readonly type: string }[];
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
+}
+
+/** Workspace packages that are bundled apart from the peer, so that its `meta.json` does not cover them. */
+const BUNDLED_APART = ["manual", "packages/cli", "packages/client", "packages/core/cli-kit", "ui"];
+/** `deps` is where addons keep the C libraries that they link in, such as LevelDB. */
+const LICENCE_FILES = ["{LICENSE,LICENCE,License,license,NOTICE}*", "deps/**/{LICENSE,COPYING}"];
+
+/**
+ * Lists Node.js and the npm packages in the program that is built in dist/.
+ *
+ * @param dependencies as `installFor` gives them
+ */
+export function bundledComponents(architecture: Architecture, dependencies: string): Component[] {
+  const node = join(dependencies, "node_modules", `node-linux-${architectures[architecture]}`);
+  const users = [
+    ...BUNDLED_APART.map((directory) => join(repositoryRoot, directory)),
+    join(dependencies, "packages/core/hardware"),
+  ];
+  return distinctComponents([
+    { ...readComponent(node), name: "Node.js" },
+    ...[...packagesInPeer(), ...dependenciesOf(users)].map(readComponent),
+  ]);
+}
+
+/** Sorts components by name, and keeps one of each version. */
+export function distinctComponents(components: readonly Component[]): Component[] {
+  const byId = new Map(components.map((each) => [`${each.name} ${each.version}`, each]));
+  return [...byId].sort(([one], [other]) => one.localeCompare(other, "en")).map(([, each]) => each);
+}
+
+/** Formats an introduction and the components' licences as one text file. */
+export function licenceText(introduction: string, components: readonly Component[]): string {
+  const parts = components.map(
+    ({ name, version, licence, text }) => `${name} ${version} (${licence})\n\n${text}`,
+  );
+  return [`${introduction}\n`, ...parts].join(`\n${"-".repeat(80)}\n\n`);
+}
+
+function packagesInPeer(): string[] {
+  const { inputs } = JSON.parse(readFileSync(join(bundleDirectory, "meta.json"), "utf8")) as {
+    inputs: object;
+  };
+  const directories = Object.keys(inputs).flatMap(
+    (file) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
+  );
+  return [...new Set(directories)]
+    .map((directory) => join(repositoryRoot, directory))
+    .filter((directory) => existsSync(join(directory, "package.json")));
+}
+
+/** The directories of the installed third-party packages that these workspace packages need, directly or not. */
+function dependenciesOf(users: readonly string[]): string[] {
+  const found = new Set(users.flatMap((user) => installedFor(user, join(user, "node_modules"))));
+  for (const directory of found) {
+    // pnpm puts a package's dependencies beside it. A name with a scope is one folder deeper.
+    const parent = dirname(directory);
+    const beside = parent.endsWith("node_modules") ? parent : dirname(parent);
+    for (const each of installedFor(directory, beside)) found.add(each);
+  }
+  return [...found];
+}
+
+function installedFor(directory: string, nodeModules: string): string[] {
+  const { dependencies, optionalDependencies } = readNpmManifest(directory);
+  return Object.entries({ ...dependencies, ...optionalDependencies })
+    .filter(([name, range]) => !range.startsWith("workspace:") && existsSync(join(nodeModules, name)))
+    .map(([name]) => realpathSync(join(nodeModules, name)));
+}
+
+function readComponent(directory: string): Component {
+  const { name, version, license, licenses } = readNpmManifest(directory);
+  const texts = globSync(LICENCE_FILES, { cwd: directory })
+    .sort()
+    .map((file) => readFileSync(join(directory, file), "utf8"));
+  const licence = license ?? licenses?.map(({ type }) => type).join(" OR ") ?? "NOASSERTION";
+  return { name, version, licence, text: texts.join("\n") };
+}
+
+function readNpmManifest(directory: string): NpmManifest {
+  return JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as NpmManifest;
+}

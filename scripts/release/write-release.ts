@@ -1,0 +1,42 @@
+// Puts a release folder together. docs/reference/install.md lists its files.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { writeRepository } from "../package/repository.ts";
+import type { SigningKey } from "../package/signing-key.ts";
+import { writeChecksums } from "./checksums.ts";
+import { PUBLIC_KEY, writeIndexPage } from "./index-page.ts";
+import { keepIndexes, keepPackages, type PreviousRelease } from "./previous-release.ts";
+import { addPackage, type ReleasePackage } from "./release-package.ts";
+import { replaceFolder } from "./replace-folder.ts";
+
+export interface ReleaseOptions {
+  /** Where the folder will be served, without a trailing slash. */
+  readonly address: string;
+  readonly key: SigningKey;
+  /** Absolute paths of Debian packages of one version, one for each architecture. */
+  readonly packageFiles: readonly string[];
+  readonly previous?: PreviousRelease | undefined;
+  /** Adds more files, before the index page and the checksums are written. */
+  readonly addMore?: (directory: string, packages: readonly ReleasePackage[]) => Promise<void>;
+}
+
+/** Writes a release to `target`, and replaces one that is there. @throws Error with the cause, leaving `target` as it was */
+export function writeRelease(target: string, options: ReleaseOptions): Promise<void> {
+  const { address, key, packageFiles, previous, addMore } = options;
+  return replaceFolder(target, async (directory) => {
+    const packages: ReleasePackage[] = [];
+    for (const file of packageFiles) {
+      packages.push(await addPackage(directory, file, { address, publicKey: key.publicKey }));
+    }
+    const [version, other] = new Set(packages.map((each) => each.version));
+    if (version === undefined || other !== undefined)
+      throw new Error("A release needs packages of one version");
+    if (previous !== undefined) await keepPackages(previous, directory);
+    await addMore?.(directory, packages);
+    await writeRepository(directory, { address, key });
+    if (previous !== undefined) await keepIndexes(previous, directory);
+    writeFileSync(join(directory, PUBLIC_KEY), key.publicKey);
+    writeIndexPage(directory, { address, version, fingerprint: key.fingerprint });
+    await writeChecksums(directory, key);
+  });
+}

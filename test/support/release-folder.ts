@@ -1,0 +1,47 @@
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { keptKey, type SigningKey } from "../../scripts/package/signing-key.ts";
+import { type ReleaseOptions, writeRelease } from "../../scripts/release/write-release.ts";
+import type { Host } from "./namespaces.ts";
+import type { Cleanup } from "./peer-process.ts";
+import { waitFor } from "./wait.ts";
+
+export interface ReleaseFolderOptions extends Pick<ReleaseOptions, "address" | "key" | "previous"> {
+  /** Any package of Pi-Controller. It decides the release's version and its only architecture. */
+  readonly packageFile: string;
+}
+
+export interface ReleaseServer {
+  readonly address: string;
+  /** Does not exist until a release is built in it. */
+  readonly directory: string;
+}
+
+/** Generates a signing key for one test file. */
+export function releaseKey(cleanup: Cleanup): Promise<SigningKey> {
+  return keptKey(join(cleanup.temporaryDirectory(), "key"));
+}
+
+/** Builds or replaces a release as `npm run release` does, without container images, npm packages and the manual. */
+export function buildReleaseFolder(
+  directory: string,
+  { packageFile, ...options }: ReleaseFolderOptions,
+): Promise<void> {
+  return writeRelease(directory, { ...options, packageFiles: [packageFile] });
+}
+
+/** Starts an ordinary static web server in the host's network namespace, or on loopback. The release is below a path, as on most hosts. */
+export async function releaseServer(cleanup: Cleanup, host?: Host): Promise<ReleaseServer> {
+  const root = cleanup.temporaryDirectory();
+  const ip = host?.address ?? "127.0.0.1";
+  const python = ["python3", "-u", "-m", "http.server", "--bind", ip, "0"];
+  const [program = "", ...args] = [...(host?.wrapper ?? []), ...python];
+  const server = spawn(program, args, { cwd: root, stdio: ["ignore", "pipe", "ignore"] });
+  cleanup.add(() => server.kill());
+  let output = "";
+  server.stdout.on("data", (chunk: Buffer) => {
+    output += chunk.toString();
+  });
+  const port = await waitFor("the web server listens", () => / port (\d+) /.exec(output)?.[1]);
+  return { address: `http://${ip}:${port}/pi-controller`, directory: join(root, "pi-controller") };
+}

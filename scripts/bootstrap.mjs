@@ -61,6 +61,10 @@ function install() {
   const lock = existsSync(join(root, "pnpm-lock.yaml")) ? "--frozen-lockfile" : "--no-frozen-lockfile";
   const result = spawnSync("npx", ["--yes", PNPM, "install", lock, "--reporter=append-only"], {
     cwd: root,
+    // Dependencies' install scripts must not see the key that signs releases.
+    env: Object.fromEntries(
+      Object.entries(process.env).filter(([name]) => !name.startsWith("PI_CONTROLLER_SIGNING_")),
+    ),
     stdio: ["ignore", 2, 2],
   });
   if (result.status !== 0) {

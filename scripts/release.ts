@@ -29,8 +29,13 @@ async function main(): Promise<void> {
   const previous = await findPrevious(args, key, version);
 
   const packageFiles = await makePackages(args.architectures);
-  await writeRelease(folder, { address, key, packageFiles, previous, addMore: addDownloads });
-  if (baseImage === undefined) console.log("This release has no card image: --image-from adds one.");
+  const image = baseImage === undefined ? undefined : { from: baseImage };
+  console.log(
+    image === undefined
+      ? "This release gets no card image: --image-from adds one."
+      : "Building the card image, which takes some minutes ...",
+  );
+  await writeRelease(folder, { address, key, packageFiles, previous, image, addMore: addDownloads });
   console.log(`Built release ${version} (${secondsSince(startedMs)}), signed with the key ${key.fingerprint}.
 Publish ${folder} at ${address}`);
 }

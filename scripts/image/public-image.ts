@@ -2,6 +2,7 @@
 import { copyFile, mkdir, mkdtempDisposable, rename } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { Architecture } from "../package/architecture.ts";
+import { readPackageFields } from "../package/package-fields.ts";
 import { repositoryRoot } from "../processes.ts";
 import { runProgram } from "../programs.ts";
 import { publicCardFile } from "./card-file.ts";
@@ -9,7 +10,7 @@ import { digestOf, writeImagerList } from "./imager-manifest.ts";
 import { makeImage } from "./make-image.ts";
 
 /** Imager only accepts an address that ends in .json or .rpi-imager-manifest. */
-const LIST = "os-list.json";
+export const IMAGER_LIST = "os-list.json";
 const ICON = "icon.png";
 /** xz's own default. */
 const DEFAULT_COMPRESSION = 6;
@@ -38,7 +39,7 @@ export async function writePublicImage(
 ): Promise<{ readonly image: string; readonly list: string }> {
   await mkdir(directory, { recursive: true });
   await using work = await mkdtempDisposable(resolve(directory, ".image-"));
-  const version = await versionOf(resolve(packageFile), work.path);
+  const { version } = await readPackageFields(resolve(packageFile));
   const card = join(work.path, "card.img");
   const bootFiles = { "pi-controller.yaml": publicCardFile() };
   const initFormat = await makeImage({
@@ -54,7 +55,7 @@ export async function writePublicImage(
   await rename(await compress(card, compression, work.path), join(directory, image));
   await copyFile(join(repositoryRoot, "ui/public/icon-192.png"), join(directory, ICON));
   const urlOf = (name: string) => `${address.replace(/\/+$/, "")}/${name}`;
-  writeImagerList(join(directory, LIST), {
+  writeImagerList(join(directory, IMAGER_LIST), {
     version,
     description:
       "Raspberry Pi OS Lite (64-bit) with Pi-Controller. Set a user and password: its page asks for them",
@@ -64,14 +65,7 @@ export async function writePublicImage(
     unpacked,
     download: await digestOf(join(directory, image)),
   });
-  return { image, list: LIST };
-}
-
-async function versionOf(packageFile: string, directory: string): Promise<string> {
-  const command = ["dpkg-deb", "--field", packageFile, "Version"];
-  const { code, stdout, stderr } = await runProgram(command, { directory, debianPackage: "dpkg" });
-  if (code !== 0) throw new Error(`${packageFile} is not a Debian package: ${stderr.trim()}`);
-  return stdout.toString().trim();
+  return { image, list: IMAGER_LIST };
 }
 
 /** Replaces a file with its compressed form. @returns the new path */

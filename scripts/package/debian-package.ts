@@ -41,7 +41,12 @@ const nativeParts = [
 
 /** Where the package of this version for an architecture is, once it was made. */
 export function packageFile(architecture: Architecture): string {
-  return join(packagesDirectory, `pi-controller_${repositoryManifest().version}_${architecture}.deb`);
+  return join(packagesDirectory, packageName(repositoryManifest().version, architecture));
+}
+
+/** Debian's customary file name. */
+export function packageName(version: string, architecture: Architecture): string {
+  return `pi-controller_${version}_${architecture}.deb`;
 }
 
 /**

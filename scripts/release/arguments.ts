@@ -8,7 +8,7 @@ import { KEY_VARIABLE, NEW_KEY_COMMAND, PASSPHRASE_VARIABLE } from "./release-ke
 export const USAGE = `Usage: npm run release -- --url ADDRESS [--sign-with KEY] [--to FOLDER] [--image-from IMAGE] [--previous PLACE]
                           [--arch ARCHITECTURE]...
 
-Builds a release: a folder that any static web server can host. See docs/reference/install.md. Does not need root.
+Builds a release: a folder that any static web server can host. See docs/reference/releases.md. Does not need root.
 
   --url ADDRESS        where the folder will be served, such as https://example.org/pi-controller
   --sign-with KEY      one of your gpg keys. Without it, ${KEY_VARIABLE} must hold an exported secret key,

@@ -44,6 +44,7 @@ function writeComponents(directory: string, components: readonly Component[]): v
   const introduction = [
     "Pi-Controller is under the Apache License 2.0, which follows. After it come the licences of the software that it includes.",
     "The card image also contains Raspberry Pi OS, whose licences are in the image's /usr/share/doc.",
+    "Its packages are unchanged. Their sources are in the archives of Debian and Raspberry Pi: `apt-get source NAME=VERSION` fetches them.",
     "",
     readFileSync(join(repositoryRoot, "LICENSE"), "utf8"),
   ];

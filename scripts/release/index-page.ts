@@ -1,11 +1,10 @@
 // The page at a release's address. Nothing in it needs escaping: addresses, versions and file names cannot contain markup.
 import { existsSync, globSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { IMAGER_LIST } from "../image/public-image.ts";
 import { CHECKSUMS, CHECKSUMS_SIGNATURE } from "./checksums.ts";
 
 export const PUBLIC_KEY = "pi-controller.asc";
-export const IMAGE_FOLDER = "image";
-const IMAGER_LIST = `${IMAGE_FOLDER}/os-list.json`;
 
 export interface IndexFacts {
   readonly address: string;
@@ -28,7 +27,7 @@ export function writeIndexPage(directory: string, { address, version, fingerprin
   const ifPresent = (name: string, html: string): string => (existsSync(join(directory, name)) ? html : "");
   const manual = `<p>Read <a href="manual/first-pi.html">Your first Pi</a>, <a href="manual/index.html">the manual</a>, or <a href="manual/project/changelog.html">what is new</a>.</p>`;
   const card = `<h2>Write a card</h2>
-<p>In Raspberry Pi Imager 2, open <b>App Options</b> and set the content repository to this address. Then choose Pi-Controller as the operating system.</p>
+<p>In Raspberry Pi Imager 2, open <b>App Options</b> and edit <b>Content Repository</b>. Choose <b>Use custom URL</b>, and enter this address. Then choose Pi-Controller as the operating system.</p>
 <pre>${address}/${IMAGER_LIST}</pre>`;
   const page = `<!doctype html>
 <html lang="en">
@@ -53,7 +52,7 @@ ${ifPresent(IMAGER_LIST, card)}
 ${downloadRows(directory, version).join("\n")}
 </table>
 <h2>Verify a download</h2>
-<p>Save <a href="${CHECKSUMS}">${CHECKSUMS}</a>, <a href="${CHECKSUMS_SIGNATURE}">its signature</a> and <a href="${PUBLIC_KEY}">the public key</a> beside the download${ifPresent(IMAGER_LIST, `, with a card image in a subfolder <code>${IMAGE_FOLDER}</code>`)}. The key's fingerprint is <code>${fingerprint}</code>.</p>
+<p>Save <a href="${CHECKSUMS}">${CHECKSUMS}</a>, <a href="${CHECKSUMS_SIGNATURE}">its signature</a> and <a href="${PUBLIC_KEY}">the public key</a> beside the download. The key's fingerprint is <code>${fingerprint}</code>.</p>
 <pre>gpg --import ${PUBLIC_KEY}
 gpg --verify ${CHECKSUMS_SIGNATURE} ${CHECKSUMS} &amp;&amp; sha256sum --check --ignore-missing ${CHECKSUMS}</pre>
 </main>
@@ -68,7 +67,7 @@ function downloadRows(directory: string, version: string): string[] {
   const find = (pattern: string, exclude: readonly string[] = []): string[] =>
     globSync(pattern, { cwd: directory, exclude }).sort();
   const downloads: Readonly<Record<string, readonly string[]>> = {
-    "Card image": find(`${IMAGE_FOLDER}/*.img.xz`),
+    "Card image": find("*.img.xz"),
     "Debian package": find(current),
     "Container image": find("*.oci.tar"),
     "Runs the container image": find("{compose,kubernetes}.yaml"),

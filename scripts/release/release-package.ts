@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type Architecture, isArchitecture } from "../package/architecture.ts";
-import { packDirectory } from "../package/debian-package.ts";
+import { packageName, packDirectory } from "../package/debian-package.ts";
 import { readPackageFields } from "../package/package-fields.ts";
 import { runProgram } from "../programs.ts";
 
@@ -32,7 +32,7 @@ export async function addPackage(
   const { version, architecture } = await readPackageFields(file);
   if (!isArchitecture(architecture))
     throw new Error(`${file} is for the unsupported architecture ${architecture}`);
-  const name = `pi-controller_${version}_${architecture}.deb`;
+  const name = packageName(version, architecture);
   const root = mkdtempSync(join(tmpdir(), "pi-controller-package-"));
   try {
     const command = ["dpkg-deb", "--raw-extract", file, root];

@@ -1,6 +1,8 @@
-// Puts a release folder together. docs/reference/install.md lists its files.
+// Puts a release folder together. docs/reference/releases.md lists its files.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { type PublicImageOptions, writePublicImage } from "../image/public-image.ts";
+import { packageName } from "../package/debian-package.ts";
 import { writeRepository } from "../package/repository.ts";
 import type { SigningKey } from "../package/signing-key.ts";
 import { writeChecksums } from "./checksums.ts";
@@ -16,13 +18,15 @@ export interface ReleaseOptions {
   /** Absolute paths of Debian packages of one version, one for each architecture. */
   readonly packageFiles: readonly string[];
   readonly previous?: PreviousRelease | undefined;
+  /** The base of the card image, which gets the arm64 package. Without it, the release has none. */
+  readonly image?: Pick<PublicImageOptions, "compression" | "from"> | undefined;
   /** Adds more files, before the index page and the checksums are written. */
   readonly addMore?: (directory: string, packages: readonly ReleasePackage[]) => Promise<void>;
 }
 
 /** Writes a release to `target`, and replaces one that is there. @throws Error with the cause, leaving `target` as it was */
 export function writeRelease(target: string, options: ReleaseOptions): Promise<void> {
-  const { address, key, packageFiles, previous, addMore } = options;
+  const { address, key, packageFiles, previous, image, addMore } = options;
   return replaceFolder(target, async (directory) => {
     const packages: ReleasePackage[] = [];
     for (const file of packageFiles) {
@@ -32,6 +36,11 @@ export function writeRelease(target: string, options: ReleaseOptions): Promise<v
     if (version === undefined || other !== undefined)
       throw new Error("A release needs packages of one version");
     if (previous !== undefined) await keepPackages(previous, directory);
+    if (image !== undefined) {
+      const architecture = "arm64";
+      const packageFile = join(directory, packageName(version, architecture));
+      await writePublicImage(directory, { ...image, packageFile, architecture, address });
+    }
     await addMore?.(directory, packages);
     await writeRepository(directory, { address, key });
     if (previous !== undefined) await keepIndexes(previous, directory);

@@ -6,8 +6,8 @@ import type { Host } from "./namespaces.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
-export interface ReleaseFolderOptions extends Pick<ReleaseOptions, "address" | "key" | "previous"> {
-  /** Any package of Pi-Controller. It decides the release's version and its only architecture. */
+export interface ReleaseFolderOptions extends Pick<ReleaseOptions, "address" | "image" | "key" | "previous"> {
+  /** Any package of Pi-Controller. It decides the release's version and its only architecture, which must be arm64 for `image`. */
   readonly packageFile: string;
 }
 

@@ -186,6 +186,10 @@ export const capabilities = {
       programMissing("pebble", "pebble") ??
       programMissing("/usr/sbin/knotd", "knot"),
   },
+  actionlint: {
+    name: "actionlint",
+    missing: findProgram("actionlint") ? undefined : "needs actionlint (conda-forge's actionlint)",
+  },
   caddy: { name: "Caddy", missing: programMissing("caddy", "caddy") },
   nginx: { name: "nginx", missing: programMissing("nginx", "nginx-light") },
   oathtool: { name: "oathtool", missing: programMissing("oathtool", "oathtool") },

@@ -50,6 +50,7 @@ export const slowTests: readonly string[] = [
 
 /** The system tests that `.ci/run` runs. Together they cross the whole product; keep them few, and within ten minutes. */
 export const gateTests: readonly string[] = [
+  "scripts/workflows.test.ts",
   "test/compatibility/",
   "test/e2e/first-mesh.test.ts",
   "test/e2e/switch-a-device.test.ts",

@@ -5,4 +5,6 @@ import { cacheDirectory } from "../../test/support/build-cache.ts";
 const bin = (prefix: string): string => join(cacheDirectory, "programs", prefix, "bin");
 
 // The clients come last, so that their Python does not replace the machine's.
-process.env.PATH = [bin("kubernetes"), bin("servers"), process.env.PATH, bin("clients")].join(":");
+process.env.PATH = [bin("kubernetes"), bin("servers"), bin("lint"), process.env.PATH, bin("clients")].join(
+  ":",
+);

@@ -1,0 +1,7 @@
+# The system that `.ci/in-debian` runs commands in. Packages must be built on Debian 12, the oldest release that they support.
+# Node 20 is the oldest that contributors may have. It only starts the project's own Node, which is the one that is shipped.
+FROM node:20-bookworm
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/micromamba
+# The checkout belongs to the host's user.
+RUN git config --system safe.directory '*'
+WORKDIR /src

@@ -1,14 +1,7 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 
 /** Includes Debian's directories for root's tools, which any user can run on their own files. */
 const PATH = `${process.env.PATH ?? ""}:/usr/sbin:/sbin`;
-
-const running = new Set<ChildProcess>();
-
-/** Ends the programs that `runProgram` has started, for a script that exits before they do. */
-export function killPrograms(): void {
-  for (const child of running) child.kill("SIGKILL");
-}
 
 export interface ProgramOutput {
   readonly code: number;
@@ -37,8 +30,6 @@ export function runProgram(
   const { promise, resolve, reject } = Promise.withResolvers<ProgramOutput>();
   const env = { ...process.env, PATH, LC_ALL: "C.UTF-8" };
   const child = spawn(program, args, { cwd: directory, env, stdio: ["pipe", output ?? "pipe", "pipe"] });
-  running.add(child);
-  child.on("close", () => running.delete(child));
   const stdout: Buffer[] = [];
   const stderr: Buffer[] = [];
   child.stdout?.on("data", (chunk: Buffer) => stdout.push(chunk));

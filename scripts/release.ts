@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
+import { killDescendants } from "../test/support/descendants.ts";
 import type { SigningKey } from "./package/signing-key.ts";
 import { makePackages } from "./package.ts";
 import { repositoryManifest, secondsSince } from "./processes.ts";
-import { killPrograms } from "./programs.ts";
 import { type ReleaseArguments, readArguments, USAGE } from "./release/arguments.ts";
 import { addDownloads } from "./release/downloads.ts";
 import { type PreviousRelease, readPreviousRelease } from "./release/previous-release.ts";
@@ -54,7 +54,8 @@ function useScratchDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-release-"));
   process.env.TMPDIR = directory;
   process.once("exit", () => {
-    killPrograms();
+    // Otherwise dpkg-deb or xz would go on writing to the folders that are being removed.
+    killDescendants(process.pid);
     rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   });
   return directory;

@@ -1,6 +1,7 @@
 // The format of container images (OCI image layout 1.0), in one tar archive.
 import { createHash } from "node:crypto";
 import {
+  copyFileSync,
   createReadStream,
   createWriteStream,
   mkdirSync,
@@ -82,7 +83,8 @@ export async function writeArchive(to: string, options: ArchiveOptions): Promise
     const packed = layers.map(({ path, digest }) => {
       const mediaType = "application/vnd.oci.image.layer.v1.tar+gzip";
       const descriptor = { mediaType, digest: `sha256:${digest}`, size: statSync(path).size };
-      renameSync(path, join(directory, BLOBS, digest));
+      // The layer may be on another file system.
+      copyFileSync(path, join(directory, BLOBS, digest));
       return descriptor;
     });
     const platform = { architecture, os: "linux" };

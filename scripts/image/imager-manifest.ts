@@ -1,9 +1,8 @@
 // The manifest that Raspberry Pi Imager 2 needs for a custom image before it asks for user, Wi-Fi and host name.
-import { createHash } from "node:crypto";
-import { createReadStream, statSync, writeFileSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { pathToFileURL } from "node:url";
+import { sha256OfFile } from "../files.ts";
 import { repositoryManifest } from "../processes.ts";
 
 /**
@@ -48,9 +47,7 @@ export interface ListedImage {
 }
 
 export async function digestOf(path: string): Promise<FileDigest> {
-  const hash = createHash("sha256");
-  await pipeline(createReadStream(path), hash);
-  return { size: statSync(path).size, sha256: hash.digest("hex") };
+  return { size: statSync(path).size, sha256: await sha256OfFile(path) };
 }
 
 /** Writes the manifest of an uncompressed image to `to`. */

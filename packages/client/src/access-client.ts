@@ -8,14 +8,17 @@ import {
   type JoinTokenRequest,
   joinRules,
   joinScope,
+  type LoginApproval,
   type LoginRequest,
   type NodeId,
   newTerminalLoginSchema,
   type PasswordChange,
   type PendingNodeLookup,
+  type PiLogin,
   type RestoreRequest,
   type RevocationRequest,
   type RoleChange,
+  revealedCodeSchema,
   type SessionStatus,
   type SetupRequest,
   sessionStatusSchema,
@@ -96,6 +99,14 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
       revoke: (id: string, confirmation: Confirmation, options?: CallOptions) =>
         callVoid(contract.revokeApiToken, { ...confirmation, id }, options),
     },
+    /**
+     * Gets the set-up code of a node that is not set up yet, for the user and password that Raspberry Pi Imager gave it.
+     *
+     * @throws MeshError INVALID_ARGUMENT with the field `piPassword`, RESOURCE_EXHAUSTED, FAILED_PRECONDITION
+     */
+    setupCode: async (body: PiLogin, options?: CallOptions) =>
+      (await http.read({ method: "POST", path: "/api/v1/setup/code", body }, revealedCodeSchema, options))
+        .code,
     /** Creates a mesh, on a node that is not set up yet. @throws MeshError INVALID_ARGUMENT with the field `code` */
     setup: (body: SetupRequest, options?: CallOptions) =>
       http.read({ method: "POST", path: "/api/v1/setup", body }, setupResultSchema, options),
@@ -171,6 +182,9 @@ export function enrolmentClient(http: HttpConnection, { callVoid, call }: Proced
       /** @throws MeshError INVALID_ARGUMENT with the field `code`, UNAUTHENTICATED with `password`, RESOURCE_EXHAUSTED */
       approve: (id: NodeId, approval: Approval, options?: CallOptions) =>
         call(contract.approveNode, { ...approval, id }, options),
+      /** Like `approve`, with the Pi's own user and password. A wrong one gives INVALID_ARGUMENT with the field `piPassword`. */
+      approveWithLogin: (id: NodeId, approval: LoginApproval, options?: CallOptions) =>
+        call(contract.approveNodeWithLogin, { ...approval, id }, options),
     },
     joinTokens: {
       list: async (options?: CallOptions) => (await call(contract.listJoinTokens, {}, options)).items,

@@ -1,3 +1,5 @@
+import { loginActions } from "@pi-controller/hosts";
+import { helperClient } from "@pi-controller/hosts/helper";
 import type { Network, PendingAnnouncer } from "@pi-controller/mesh";
 import type { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import type { Board, NodeId, RestoreRequest } from "@pi-controller/schema";
@@ -28,6 +30,8 @@ export interface UnclaimedIdentity {
   readonly privateKey: Awaited<ReturnType<typeof loadOrCreateIdentity>>["privateKey"];
   /** The set-up code, and the join token if there is one. */
   readonly secrets: Awaited<ReturnType<typeof loadEnrolmentSecrets>>;
+  /** Whether the Pi's own user and password can be used instead of the set-up code. */
+  readonly acceptsLogin: boolean;
   readonly boardModel: Board["model"];
   /** The API of a member that expects this node, besides those in the settings. */
   readonly joinOrigin: string | undefined;
@@ -77,6 +81,7 @@ export function createUnclaimedEnrolment(
       network,
       secrets,
       announcer,
+      readOwnerLogin: identity.acceptsLogin ? () => helperClient(loginActions).readOwnerLogin() : undefined,
       certificateRequest: () => certificates.certificateRequest(self, nodeKey),
       certifyWithToken: (view, token) => certificates.certifyWithToken(self, view, token),
     },

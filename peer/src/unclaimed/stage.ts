@@ -1,6 +1,7 @@
 import { networkInterfaces } from "node:os";
 import type { Move } from "@pi-controller/backups";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
+import { acceptsLoginClaim, localAccess } from "@pi-controller/hosts";
 import { helperClient } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http/setup";
 import {
@@ -61,6 +62,7 @@ export async function createUnclaimedStage(
     self,
     privateKey,
     secrets,
+    acceptsLogin: !isSimulated(config) && (await acceptsLoginClaim(localAccess())),
     boardModel: board.model,
     joinOrigin: joining?.origin,
   });
@@ -182,6 +184,7 @@ class UnclaimedStage implements Stage {
         self: this.#identity.self,
         name: this.#config.name,
         joinToken: this.#identity.secrets.joinToken?.id,
+        acceptsLogin: this.#identity.acceptsLogin,
         macAddresses: () => macAddressesOf(networkInterfaces()),
       },
     );

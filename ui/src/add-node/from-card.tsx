@@ -30,7 +30,10 @@ export function FromCard({ onFound, onClose }: Properties) {
     >
       <ol class="steps">
         <li>Flash a card with Pi-Controller, insert it into the Raspberry Pi, and power it on.</li>
-        <li>After about a minute, it appears at the top of this dialog. Approve it with its set-up code.</li>
+        <li>
+          After about a minute, it appears at the top of this dialog. Approve it with the user and password
+          that you gave Raspberry Pi Imager, or with its set-up code.
+        </li>
       </ol>
       <Field
         label="Not listed?"

@@ -1,5 +1,5 @@
-import { approveNode } from "@pi-controller/access/contract";
-import { approvalSchema, type PendingNode, parseInput } from "@pi-controller/schema";
+import { approveNode, approveNodeWithLogin } from "@pi-controller/access/contract";
+import { approvalSchema, loginApprovalSchema, type PendingNode, parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
 import { DoneDialog } from "../components/dialog.tsx";
@@ -12,6 +12,7 @@ import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/lab
 import { NameField } from "../forms/name-field.tsx";
 import { useSession } from "../session/session-context.ts";
 import { CodeField } from "../setup/code-field.tsx";
+import { isFilledIn, NO_LOGIN, PiLoginFields } from "../setup/pi-login.tsx";
 import { readSetupCode } from "../setup/setup-code.ts";
 
 interface Properties {
@@ -19,26 +20,34 @@ interface Properties {
   readonly onClose: () => void;
 }
 
-/** Approves a pending node. The set-up code authenticates the node, and the password authenticates the admin. */
+/** Approves a pending node. The set-up code or the Pi's login authenticates the node, and the password the admin. */
 export function ApproveDialog({ node, onClose }: Properties) {
   const client = useClient();
   const session = useSession();
   const [code, setCode] = useState("");
+  const [usesLogin, setUsesLogin] = useState(node.acceptsLogin === true);
+  const [login, setLogin] = useState(NO_LOGIN);
   const [name, setName] = useState(node.name);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);
   const [admitted, setAdmitted] = useState(false);
   const entered = readSetupCode(code);
+  const completeCode = entered.state === "complete" ? entered.code : "";
+  const hasProof = usesLogin ? isFilledIn(login) : completeCode !== "";
 
   const approve = async (password: string) => {
     const labels = labelsOf(rows);
     const approval = {
-      code: entered.state === "complete" ? entered.code : "",
       ...filledIn({ name: name.trim() }),
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
       password,
     };
-    const parsed = parseInput(approvalSchema, approval, "approval");
-    await client.call(approveNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+    if (usesLogin) {
+      const parsed = parseInput(loginApprovalSchema, { ...approval, ...login }, "approval");
+      await client.call(approveNodeWithLogin, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+    } else {
+      const parsed = parseInput(approvalSchema, { ...approval, code: completeCode }, "approval");
+      await client.call(approveNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+    }
     session.refreshNow();
     setAdmitted(true);
   };
@@ -55,7 +64,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
       title={`Approve ${node.name}?`}
       action="Approve"
       busyText="Approving…"
-      disabled={entered.state !== "complete" || repeatedKeys(rows).length > 0}
+      disabled={!hasProof || repeatedKeys(rows).length > 0}
       onSubmit={approve}
       onClose={onClose}
     >
@@ -65,16 +74,22 @@ export function ApproveDialog({ node, onClose }: Properties) {
           ["Address", <Address key="address" addresses={node.addresses} />],
         ]}
       />
-      <p>
-        Compare the fingerprint with the one on the node’s own page or console. If they differ, this is not
-        your node: do not enter the code.
-      </p>
-      <CodeField
-        value={code}
-        onInput={setCode}
-        autoFocus
-        hint="You can find it on the card’s printed label, on the node’s console, and in its log."
-      />
+      {usesLogin ? (
+        <PiLoginFields login={login} onChange={setLogin} onUseCode={() => setUsesLogin(false)} />
+      ) : (
+        <>
+          <p>
+            Compare the fingerprint with the one on the node’s own page or console. If they differ, this is
+            not your node: do not enter the code.
+          </p>
+          <CodeField
+            value={code}
+            onInput={setCode}
+            autoFocus
+            hint="You can find it on the card’s printed label, on the node’s console, and in its log."
+          />
+        </>
+      )}
       <NameField label="Name" value={name} onInput={setName} name="name" />
       <LabelEditor rows={rows} onChange={setRows} />
     </PasswordDialog>

@@ -83,10 +83,10 @@ export function PendingList({ nodes, onApprove }: PendingListProperties) {
   );
 }
 
-function stateOf({ joinToken, problem }: PendingNode) {
+function stateOf({ acceptsLogin, joinToken, problem }: PendingNode) {
   if (problem !== null) return <span class="problem">{problem}</span>;
   if (joinToken !== null) return "has a join token: joins automatically";
-  return "waiting for its set-up code";
+  return acceptsLogin === true ? "waiting for its user and password" : "waiting for its set-up code";
 }
 
 /** New nodes are rare, so polling on every second refresh is enough. */

@@ -24,8 +24,13 @@ import { CodeField } from "./code-field.tsx";
 import { codeInUrl } from "./code-in-url.ts";
 import { readSetupCode } from "./setup-code.ts";
 
+interface Properties {
+  /** The set-up code, if the node has given it for the Pi's login. Otherwise the form asks for it. */
+  readonly knownCode: string | null;
+}
+
 /** Creates a mesh and its first admin. The set-up code proves that the user owns the node. */
-export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
+export function CreateMeshForm({ knownCode, status }: Properties & { readonly status: SessionStatus }) {
   const identity = useIdentity();
   const submission = useSubmission();
   const [code, setCode] = useState(codeInUrl.value);
@@ -38,7 +43,7 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const lockedUntil = useLockFromStatus(status);
   const locked = useLocked(lockedUntil);
-  const entered = readSetupCode(code);
+  const entered = readSetupCode(knownCode ?? code);
   useEffect(() => {
     if (codeInUrl.value !== "") setCode(codeInUrl.value);
   }, [codeInUrl.value]);
@@ -66,12 +71,16 @@ export function CreateMeshForm({ status }: { readonly status: SessionStatus }) {
       {lockedUntil !== null && submission.lockedUntil === null && (
         <Lockout until={lockedUntil} what="Too many wrong set-up codes." />
       )}
-      <CodeField
-        value={code}
-        onInput={setCode}
-        autoFocus={code === ""}
-        hint="You can find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
-      />
+      {knownCode === null ? (
+        <CodeField
+          value={code}
+          onInput={setCode}
+          autoFocus={code === ""}
+          hint="You can find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
+        />
+      ) : (
+        <p role="status">This Raspberry Pi is yours. Now name the mesh, and choose a new login for it.</p>
+      )}
       <NameField
         label="Mesh name"
         schema={displayNameSchema}
@@ -111,14 +120,14 @@ function useLockFromStatus(status: SessionStatus): number | null {
 }
 
 /** Restores a mesh from a backup, using the key from the emergency kit. */
-export function RestoreForm() {
+export function RestoreForm({ knownCode }: Properties) {
   const identity = useIdentity();
   const [code, setCode] = useState(codeInUrl.value);
   const [file, setFile] = useState<File | null>(null);
   const [{ key, userName, password }, field] = useDraft({ key: "", userName: "admin", password: "" });
   const [isForgotten, setForgotten] = useState(false);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
-  const entered = readSetupCode(code);
+  const entered = readSetupCode(knownCode ?? code);
   const hasPassword = isForgotten ? newPasswordProblem(entry) === null : password !== "";
   const restore = async () => {
     if (file !== null && file.size > MAX_BACKUP_FILE_BYTES)
@@ -145,7 +154,9 @@ export function RestoreForm() {
       disabled={entered.state !== "complete" || file === null || key.trim() === "" || !hasPassword}
       onSubmit={restore}
     >
-      <CodeField value={code} onInput={setCode} hint="The set-up code of this node." />
+      {knownCode === null && (
+        <CodeField value={code} onInput={setCode} hint="The set-up code of this node." />
+      )}
       <FileField
         label="Backup"
         hint="An .age file downloaded from the Backups page."

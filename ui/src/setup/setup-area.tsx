@@ -8,7 +8,9 @@ import { Facts } from "../components/panel.tsx";
 import { useIdentity } from "../context.ts";
 import { formatCountdown } from "../format/time.ts";
 import { browserClock, useSecond } from "../time/page-clock.ts";
+import { codeInUrl } from "./code-in-url.ts";
 import { CreateMeshForm, RestoreForm } from "./mesh-forms.tsx";
+import { PiLoginForm } from "./pi-login.tsx";
 
 /**
  * The pages of a node without a mesh. They are loaded as one file, because the node cannot serve another one while it
@@ -25,7 +27,12 @@ function SetupPage() {
   const formerMesh = identity.formerMesh.value;
   // The restore form is rendered only on request, because its labels duplicate those of the form above.
   const [wantsRestore, setWantsRestore] = useState(false);
+  const [prefersCode, setPrefersCode] = useState(false);
+  const [knownCode, setKnownCode] = useState<string | null>(null);
   if (status === null) return null;
+  const acceptsLogin = status.acceptsLogin === true;
+  const needsLogin = acceptsLogin && knownCode === null && !prefersCode && codeInUrl.value === "";
+  const loginForm = <PiLoginForm onCode={setKnownCode} onUseCode={() => setPrefersCode(true)} />;
   return (
     <StartPage title={`Set up ${status.nodeName}`}>
       {formerMesh === null ? (
@@ -59,7 +66,7 @@ function SetupPage() {
       <section class="panel" aria-labelledby="make-a-mesh">
         <h2 id="make-a-mesh">Create a new mesh</h2>
         <p>For your first Raspberry Pi. You become the admin of the mesh.</p>
-        <CreateMeshForm status={status} />
+        {needsLogin ? loginForm : <CreateMeshForm status={status} knownCode={knownCode} />}
       </section>
       <section class="panel" aria-labelledby="add-to-a-mesh">
         <h2 id="add-to-a-mesh">Or add it to an existing mesh</h2>
@@ -71,7 +78,11 @@ function SetupPage() {
           <li>
             Check that the fingerprint shown there is <Fingerprint text={status.fingerprint} />.
           </li>
-          <li>Enter or scan this node’s set-up code there.</li>
+          <li>
+            {acceptsLogin
+              ? "Enter the user name and password that you gave Raspberry Pi Imager there."
+              : "Enter or scan this node’s set-up code there."}
+          </li>
         </ol>
         <p class="muted">This page updates automatically once the node is approved.</p>
       </section>
@@ -80,7 +91,7 @@ function SetupPage() {
         <p>Use this if you have lost all nodes of a mesh. You need a backup and the emergency kit.</p>
         <details onToggle={() => setWantsRestore(true)}>
           <summary>Restore from a backup</summary>
-          {wantsRestore && <RestoreForm />}
+          {wantsRestore && (needsLogin ? loginForm : <RestoreForm knownCode={knownCode} />)}
         </details>
       </section>
     </StartPage>

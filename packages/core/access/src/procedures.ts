@@ -70,6 +70,7 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     ),
     implement(contract.listPendingNodes, () => ({ items: [...enrolment.pending()] })),
     implement(contract.lookUpPendingNode, (lookup) => enrolment.lookUp(lookup)),
+    local(contract.approveNodeWithLogin, ({ id, ...approval }, by) => enrolment.approve(id, approval, by)),
     local(contract.approveNode, ({ id, ...approval }, by) => enrolment.approve(id, approval, by)),
     implement(contract.listJoinTokens, () => ({ items: [...enrolment.joinTokens()] })),
     local(contract.createJoinToken, (request, by) => enrolment.createJoinToken(request, by)),

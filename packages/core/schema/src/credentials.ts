@@ -35,3 +35,20 @@ export const setupCodeSchema = z
   .string("enter the node's set-up code")
   .min(1, "enter the node's set-up code")
   .max(200);
+
+/** The login of a Pi's own operating system, as given to Raspberry Pi Imager. */
+export const piLoginSchema = z.strictObject({
+  piUser: z
+    .string("enter the Pi's user name")
+    .min(1, "enter the Pi's user name")
+    .max(64, "must have at most 64 characters")
+    .describe("The user name that you gave Raspberry Pi Imager"),
+  piPassword: z
+    .string("enter the Pi's password")
+    .min(1, "enter the Pi's password")
+    // At three bytes each, this stays below the 512 bytes that crypt(3) takes.
+    .max(170, "must have at most 170 characters")
+    .refine((password) => !password.includes("\0"), "must not contain a null character")
+    .describe("The password that you gave Raspberry Pi Imager"),
+});
+export type PiLogin = z.infer<typeof piLoginSchema>;

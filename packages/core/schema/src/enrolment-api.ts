@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { passwordSchema, setupCodeSchema } from "./credentials.ts";
+import { passwordSchema, piLoginSchema, setupCodeSchema } from "./credentials.ts";
 import {
   countSchema,
   multiaddrTextSchema,
@@ -19,6 +19,8 @@ export const pendingNodeSchema = z.object({
   addresses: z.array(multiaddrTextSchema),
   /** The MAC addresses that the node has announced. */
   macAddresses: z.array(z.string()).exactOptional(),
+  /** True if the node says that the Pi's own user and password can approve it. */
+  acceptsLogin: z.boolean().exactOptional(),
   /** The id of the join token that the node claims to have. */
   joinToken: z.string().nullable(),
   foundAt: timestampSchema,
@@ -47,6 +49,10 @@ export const approvalSchema = z.strictObject({
   password: passwordSchema,
 });
 export type Approval = z.infer<typeof approvalSchema>;
+
+/** Body of `POST /api/v1/pending-nodes/{id}/approve-with-login`. */
+export const loginApprovalSchema = piLoginSchema.extend(approvalSchema.omit({ code: true }).shape);
+export type LoginApproval = z.infer<typeof loginApprovalSchema>;
 
 export const joinTokenRequestSchema = z.strictObject({
   label: labelSchema.optional().describe("Name of the token"),

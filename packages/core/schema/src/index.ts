@@ -5,7 +5,9 @@ export * from "./board.ts";
 export * from "./certificate-api.ts";
 export {
   newPasswordSchema,
+  type PiLogin,
   passwordSchema,
+  piLoginSchema,
   type SecondFactorRequirement,
   secondFactorRequirementSchema,
 } from "./credentials.ts";

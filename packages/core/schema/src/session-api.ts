@@ -31,6 +31,10 @@ export type SetupRequest = z.infer<typeof setupRequestSchema>;
 export const setupResultSchema = z.object({ meshId: z.string(), node: nodeIdSchema });
 export type SetupResult = z.infer<typeof setupResultSchema>;
 
+/** Response of `POST /api/v1/setup/code`, which takes the Pi's own login. */
+export const revealedCodeSchema = z.object({ code: z.string() });
+export type RevealedCode = z.infer<typeof revealedCodeSchema>;
+
 /** Body of `POST /api/v1/setup/restore`, which creates a mesh from a backup on an unclaimed node. */
 export const restoreRequestSchema = z
   .strictObject({
@@ -148,6 +152,8 @@ export const sessionStatusSchema = z.object({
     .optional(),
   /** When an unclaimed node accepts the next attempt at its set-up code. */
   lockedUntil: timestampSchema.nullable(),
+  /** True while an unclaimed node gives its set-up code for the Pi's own user and password. */
+  acceptsLogin: z.boolean().optional(),
 });
 export type SessionStatus = z.infer<typeof sessionStatusSchema>;
 

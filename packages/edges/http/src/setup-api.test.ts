@@ -41,6 +41,21 @@ describe("a node that is not set up", () => {
     expect((await setUp(SETUP_CODE)).status).toBe(201);
   });
 
+  it("gives its set-up code for the Pi's login, in an answer that is not cached", async () => {
+    const url = await startSetupApi();
+    const login = { piUser: "ann", piPassword: PASSWORD };
+    expect(await createClient({ baseUrl: url }).setupCode(login)).toBe(SETUP_CODE);
+    const post = (body: object) =>
+      fetch(`${url}/api/v1/setup/code`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(body),
+      });
+    expect((await post(login)).headers.get("cache-control")).toContain("no-store");
+    const cutOff = await post({ ...login, piPassword: `${PASSWORD}\0more` });
+    expect(await cutOff.json()).toMatchObject({ status: 400, fields: [{ field: "piPassword" }] });
+  });
+
   it("rejects oversized bodies and cross-origin requests", async () => {
     const url = await startSetupApi();
     const post = (headers: Record<string, string>, body: string) =>

@@ -1,6 +1,7 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import {
   approveNode,
+  approveNodeWithLogin,
   approveTerminalLogin,
   changePassword,
   createApiToken,
@@ -29,6 +30,8 @@ const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes st
     restart schedules and services with pictl signatures renew, or one with pictl jobs resume NAME
   - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
 `;
+
+const APPROVED = "Approved. The node will join the mesh in a moment.";
 
 const PASSWORD_CHANGED =
   "Password changed. If the old one may have been stolen, run pictl signatures list and review what was signed in your name.";
@@ -65,8 +68,9 @@ export const cli: FeatureCli = {
     command(lookUpPendingNode, { example: "192.168.1.30" }),
     command(approveNode, {
       example: "porch ABCDE-FGHJK-MNPQR-STVWX",
-      note: () => "Approved. The node will join the mesh in a moment.",
+      note: () => APPROVED,
     }),
+    command(approveNodeWithLogin, { example: "porch pi", note: () => APPROVED }),
     command(revokeNode, { plan: async () => REVOCATION_WARNING }),
     command(putRole, { verb: "set", example: "gardener get,list,resources=gpio" }),
     command(removeRole, { verb: "delete" }),

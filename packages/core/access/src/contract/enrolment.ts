@@ -4,6 +4,7 @@ import {
   confirmationSchema,
   joinTokenListSchema,
   joinTokenRequestSchema,
+  loginApprovalSchema,
   newJoinTokenSchema,
   nodeIdSchema,
   pendingNodeListSchema,
@@ -52,6 +53,19 @@ export const approveNode = procedure({
   right: { verb: "approve", resource: "pending-nodes", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
   http: { method: "POST", path: `${pendingNodes}/{id}/approve`, body: approvalSchema },
+});
+
+export const approveNodeWithLogin = procedure({
+  ...confirmedByPassword,
+  name: "pending-nodes.approve-with-login",
+  summary: "Approve a node with the user and password that you gave Raspberry Pi Imager",
+  description: "For cards from a release's image. The password is not sent to the new node.",
+  input: loginApprovalSchema.extend(node),
+  output: pendingNodeSchema,
+  returns: "The node, which becomes a member in a moment",
+  right: { verb: "approve", resource: "pending-nodes", name: "id" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
+  http: { method: "POST", path: `${pendingNodes}/{id}/approve-with-login`, body: loginApprovalSchema },
 });
 
 export const listJoinTokens = procedure({

@@ -38,6 +38,8 @@ describe("an unclaimed peer's announcement", () => {
     expect(read(pendingTexts(withToken))).toEqual(withToken);
     const withAdapters = { ...PEER, macAddresses: ["dc:a6:32:00:00:20", "dc:a6:32:00:00:21"] };
     expect(read(pendingTexts(withAdapters))).toEqual(withAdapters);
+    const withLogin = { ...PEER, acceptsLogin: true };
+    expect(read(pendingTexts(withLogin))).toEqual(withLogin);
   });
 
   it("ignores a repeated key", () => {

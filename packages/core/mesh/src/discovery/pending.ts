@@ -20,6 +20,8 @@ export interface PendingPeer extends DiscoveredPeer {
   readonly joinToken?: string;
   /** The MAC addresses of its adapters, by which others may know the machine. Earlier versions omit them. */
   readonly macAddresses?: readonly string[];
+  /** True if the Pi's own user and password can approve it. */
+  readonly acceptsLogin?: boolean;
 }
 
 export interface PendingChange {
@@ -57,10 +59,17 @@ const claimSchema = z.object({
 });
 
 /** The TXT strings of an unclaimed peer. */
-export function pendingTexts({ peer, addresses, name, joinToken, macAddresses = [] }: PendingPeer): string[] {
+export function pendingTexts(pending: PendingPeer): string[] {
+  const { peer, addresses, name, joinToken, macAddresses = [], acceptsLogin = false } = pending;
   const token = joinToken === undefined ? [] : [`t=${joinToken}`];
   const adapters = macAddresses.slice(0, MAX_MAC_ADDRESSES).map((macAddress) => `m=${macAddress}`);
-  return [...peerTexts(peer, addresses), `n=${name}`, ...token, ...adapters];
+  return [
+    ...peerTexts(peer, addresses),
+    `n=${name}`,
+    ...token,
+    ...adapters,
+    ...(acceptsLogin ? ["l=1"] : []),
+  ];
 }
 
 /** Parses the output of `pendingTexts`. @returns undefined if it is invalid */
@@ -78,6 +87,7 @@ export function pendingPeerOf(received: ReceivedAnnouncement): PendingPeer | und
     name,
     ...(joinToken === undefined ? {} : { joinToken }),
     ...(macAddresses.length === 0 ? {} : { macAddresses }),
+    ...(valueOf("l", received.texts) === "1" ? { acceptsLogin: true } : {}),
   };
 }
 
@@ -88,6 +98,7 @@ interface Options {
   /** The id of the join token that it carries: never the token itself. */
   readonly joinToken?: string | undefined;
   readonly macAddresses?: () => readonly string[];
+  readonly acceptsLogin?: boolean;
 }
 
 /** Announces an unclaimed peer to the members of any mesh on the local network. */
@@ -95,14 +106,21 @@ export function pendingAnnouncer(
   components: Pick<TopicComponents, "mdns">,
   options: Options,
 ): PendingAnnouncer {
-  const { self: peer, name, joinToken, macAddresses = () => [] } = options;
+  const { self: peer, name, joinToken, macAddresses = () => [], acceptsLogin = false } = options;
   let known: readonly string[] = [];
   const topic: MdnsTopic = {
     announced(local) {
       const addresses = dialableOn(local, known);
       if (addresses.length === 0) return undefined;
       const token = joinToken === undefined ? {} : { joinToken };
-      const texts = pendingTexts({ peer, addresses, name, ...token, macAddresses: macAddresses() });
+      const texts = pendingTexts({
+        peer,
+        addresses,
+        name,
+        ...token,
+        macAddresses: macAddresses(),
+        acceptsLogin,
+      });
       return { service: PENDING_SERVICE, instance: peer, texts };
     },
   };

@@ -4,7 +4,7 @@ import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { AddressBook, type Network, openGater } from "@pi-controller/mesh";
 import { libp2pRequests } from "@pi-controller/mesh/libp2p";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, describe, expect, it } from "vitest";
 import {
   type JoinTokenSecret,
   type NodeKey,
@@ -18,9 +18,11 @@ import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
 import { actingAs, knownSecrets, ORIGIN, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { TEST_BUILD_MS, TEST_PASSWORD, temporaryDirectory, testCost } from "../testing/mesh.ts";
+import { IMAGER_HASH, PI_LOGIN, RASPBERRY_HASH } from "../testing/pi-login.ts";
 import { createEnrolment } from "./member/enrolment.ts";
 import type { Enrolment } from "./member/types.ts";
 import { UnclaimedNode } from "./pending/unclaimed-node.ts";
+import type { HashedLogin, ReadOwnerLogin } from "./pi-login/login-gate.ts";
 
 const clock = systemClock();
 const closing: (() => Promise<unknown> | void)[] = [];
@@ -46,7 +48,11 @@ async function openNetwork(listen: readonly string[]) {
   return { privateKey, network };
 }
 
-async function unclaimedMachine(name: string, joinToken?: JoinTokenSecret): Promise<Machine> {
+async function unclaimedMachine(
+  name: string,
+  joinToken?: JoinTokenSecret,
+  readOwnerLogin?: ReadOwnerLogin,
+): Promise<Machine> {
   const { network, privateKey } = await openNetwork(["/ip4/127.0.0.1/tcp/0"]);
   const key = nodeKeyOf(peerIdFromPrivateKey(privateKey).toString(), privateKey);
   const dataDirectory = temporaryDirectory();
@@ -57,6 +63,7 @@ async function unclaimedMachine(name: string, joinToken?: JoinTokenSecret): Prom
       clock,
       logger: silentLogger,
       secrets: { setupCode: newSetupCode(), joinToken },
+      readOwnerLogin,
       hasher: new PasswordHasher({ clock }, { cost: testCost }),
       createRoot: async () => ({ certificatePem: "PEM", privateKeyPkcs8: new Uint8Array(138).fill(3) }),
       store: async (meshId, envelopes) => TrustStore.create(dataDirectory, meshId, envelopes).close(),
@@ -130,4 +137,59 @@ it("creates a mesh and enrols nodes by set-up code and by join token, over libp2
   expect(await third.unclaimed.enrolled).toEqual({ meshId, by: "join-token", nodeName: undefined });
   expect(third.trust().hash).toBe(trust.hash);
   expect(trust.view.members.size).toBe(3);
+});
+
+// Only Linux's crypt(3) has the methods of Raspberry Pi Imager.
+describe.runIf(process.platform === "linux")("approving a node with the Pi's login", () => {
+  /** Founds a mesh, and has it find a new node. @param owner undefined for a node that accepts no login */
+  async function meshWithPending(owner: HashedLogin | null | undefined) {
+    const first = await unclaimedMachine("pi-one");
+    const request = {
+      code: first.unclaimed.setupCode,
+      meshName: "home",
+      userName: "ada",
+      password: TEST_PASSWORD,
+    };
+    await first.unclaimed.setup.setUp(request, ORIGIN);
+    const trust = first.trust();
+    const enrolment = await serveEnrolment(first, trust, new TestDiscovery());
+    const second = await unclaimedMachine(
+      "pi-two",
+      undefined,
+      owner === undefined ? undefined : async () => owner,
+    );
+    const found = await enrolment.lookUp({ address: second.network.status().addresses[0] ?? "" });
+    const approve = (login = PI_LOGIN) =>
+      enrolment.approve(found.id, { ...login, password: TEST_PASSWORD }, actingAs(trust));
+    return { approve, found, second, trust };
+  }
+  const wrong = { code: "INVALID_ARGUMENT", details: { fields: [{ field: "piPassword" }] } };
+
+  it("admits the node only for the right user and password", async () => {
+    const { approve, found, second, trust } = await meshWithPending({ userName: "ann", hash: IMAGER_HASH });
+    expect(found.acceptsLogin).toBe(true);
+    await expect(approve({ ...PI_LOGIN, piPassword: "another password" })).rejects.toMatchObject(wrong);
+    await expect(approve({ ...PI_LOGIN, piUser: "bob" })).rejects.toMatchObject(wrong);
+    expect(trust.view.members.size).toBe(1);
+    await approve();
+    expect(await second.unclaimed.enrolled).toMatchObject({ meshId: trust.view.meshId });
+    expect(trust.view.members.has(found.id)).toBe(true);
+  });
+
+  it("does not admit somebody else's Pi that has the same name", async () => {
+    const { approve, trust } = await meshWithPending({ userName: "ann", hash: RASPBERRY_HASH });
+    await expect(approve()).rejects.toMatchObject(wrong);
+    expect(trust.view.members.size).toBe(1);
+  });
+
+  it("says that a Pi has no password", async () => {
+    const { approve } = await meshWithPending(null);
+    await expect(approve()).rejects.toThrow("This Pi has no user with a password");
+  });
+
+  it("asks for the set-up code of a node that accepts no login", async () => {
+    const { approve, found } = await meshWithPending(undefined);
+    expect(found.acceptsLogin).toBeUndefined();
+    await expect(approve()).rejects.toThrow("does not accept the Pi's user and password");
+  });
 });

@@ -1,4 +1,11 @@
-import type { RestoreRequest, SessionStatus, SetupRequest, SetupResult } from "@pi-controller/schema";
+import type {
+  PiLogin,
+  RestoreRequest,
+  RevealedCode,
+  SessionStatus,
+  SetupRequest,
+  SetupResult,
+} from "@pi-controller/schema";
 import type { UserId } from "../statements/statements.ts";
 
 export interface RequestOrigin {
@@ -17,6 +24,13 @@ export interface ActingUser {
 export interface SetupUseCases {
   /** @param origin the caller, because lockouts apply per address */
   status(origin?: Pick<RequestOrigin, "address">): SessionStatus;
+  /**
+   * Returns the set-up code to a caller who knows the Pi's own user and password.
+   *
+   * @throws MeshError INVALID_ARGUMENT naming `piPassword`, RESOURCE_EXHAUSTED while the address is locked out,
+   *   FAILED_PRECONDITION if no login can claim the node
+   */
+  revealCode(login: PiLogin, origin: Pick<RequestOrigin, "address">): Promise<RevealedCode>;
   /**
    * @throws MeshError INVALID_ARGUMENT naming `code` when it is wrong, RESOURCE_EXHAUSTED while attempts are locked
    *   out, FAILED_PRECONDITION when the node was enrolled meanwhile

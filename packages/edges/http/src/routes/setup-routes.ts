@@ -1,5 +1,7 @@
 import {
+  piLoginSchema,
   restoreRequestSchema,
+  revealedCodeSchema,
   sessionStatusSchema,
   setupRequestSchema,
   setupResultSchema,
@@ -26,6 +28,22 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
       access: "public",
       answers: { 200: { description: "The node, which is not set up yet", body: sessionStatusSchema } },
       handle: ({ caller }) => ({ status: 200, body: setup.status(caller.origin) }),
+    }),
+    route({
+      method: "POST",
+      path: "/api/v1/setup/code",
+      operationId: "revealSetupCode",
+      tag: "enrolment",
+      summary: "Get the set-up code for the user and password that you gave Raspberry Pi Imager",
+      access: "public",
+      action: "get set-up code",
+      body: piLoginSchema,
+      answers: { 200: { description: "This node's set-up code", body: revealedCodeSchema } },
+      errors: ["FAILED_PRECONDITION"],
+      handle: async ({ body, caller }) => ({
+        status: 200,
+        body: await setup.revealCode(body, caller.origin),
+      }),
     }),
     route({
       method: "POST",

@@ -49,6 +49,10 @@ export function memorySetup(): SetupUseCases {
       lockedUntil: lockedOut.has(origin?.address ?? "") ? "2026-11-21T10:01:00.000Z" : null,
     }),
     checkCode,
+    async revealCode({ piPassword }) {
+      confirm({ password: piPassword });
+      return { code: SETUP_CODE };
+    },
     setUp,
     restore: ({ code }, origin) => setUp({ code } as Parameters<typeof setUp>[0], origin),
   };
@@ -146,7 +150,7 @@ const enrolment: SecurityUseCases["enrolment"] = {
   async approve(node, approval) {
     confirm(approval);
     expectId(node, nodeId(7));
-    if (approval.code !== SETUP_CODE) {
+    if ("code" in approval && approval.code !== SETUP_CODE) {
       const fields = [{ field: "code", message: "this is not the set-up code of the node" }];
       throw new MeshError("INVALID_ARGUMENT", "The set-up code is wrong", { fields });
     }

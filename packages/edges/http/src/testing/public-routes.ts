@@ -35,5 +35,6 @@ export const publicSetupRoutes: readonly string[] = [
   "GET /readyz",
   "GET /api/v1/session",
   "POST /api/v1/setup",
+  "POST /api/v1/setup/code",
   "POST /api/v1/setup/restore",
 ];

@@ -90,6 +90,10 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
     path: `/api/v1/pending-nodes/${nodeId(7)}/approve`,
     body: { code: SETUP_CODE, ...confirmation },
   },
+  "POST /api/v1/pending-nodes/{id}/approve-with-login": {
+    path: `/api/v1/pending-nodes/${nodeId(7)}/approve-with-login`,
+    body: { piUser: "pi", piPassword: PASSWORD, ...confirmation },
+  },
   "POST /api/v1/enrolment/knock": {
     path: "/api/v1/enrolment/knock",
     body: {

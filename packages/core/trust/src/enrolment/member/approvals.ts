@@ -1,4 +1,11 @@
-import { type Approval, MeshError, type NodeId, type PendingNode } from "@pi-controller/schema";
+import type { Clock } from "@pi-controller/runtime";
+import {
+  type Approval,
+  type LoginApproval,
+  MeshError,
+  type NodeId,
+  type PendingNode,
+} from "@pi-controller/schema";
 import { fingerprintOf, parseSetupCode } from "../../crypto/index.ts";
 import { type AuthorityKey, withAuthority } from "../../keys.ts";
 import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
@@ -8,23 +15,25 @@ import type { Contact } from "./contacts.ts";
 import { greet, proveCode } from "./exchange.ts";
 
 /**
- * Admits a node whose set-up code a user has entered, and announces it to the mesh before it adds itself to the roster.
+ * Admits a node whose set-up code or login a user has entered, and announces it to the mesh before it adds itself to the
+ * roster.
  *
  * @throws MeshError as `Enrolment.approve`; NOT_FOUND if the node is not pending
  */
 export async function approve(
   components: AdmitterComponents,
   node: NodeId,
-  { code: typed, labels, name, password }: Approval,
+  approval: Approval | LoginApproval,
   acting: ActingUser,
 ): Promise<PendingNode> {
   const { admission, clock, contacts, enterNode, events, keyring, pending, trust } = components;
-  const code = parseSetupCode(typed);
-  if (code === undefined) throw codeError("Invalid set-up code", SETUP_CODE_FORM);
+  const { labels, name, password } = approval;
+  const codeOf = codeSource(clock, approval);
   const found = pending.get(node) ?? interrupted(components, node);
   const { addresses } = found;
 
   const meet = async (contact: Contact, authority: AuthorityKey) => {
+    const code = await codeOf(contact);
     const { conversation } = await greet(clock, contact, trust.view.meshId);
     const application = await proveCode(clock, contact, conversation, code);
     const admittedBy = { kind: "authority", user: authority.user.user.id } as const;
@@ -53,6 +62,19 @@ export async function approve(
     pending.forget(node);
     return { ...found, problem: null };
   });
+}
+
+/**
+ * @returns a function that gives the node's set-up code: the one that was typed, or the one that the node gives for the Pi's login
+ * @throws MeshError INVALID_ARGUMENT naming `code` if it is malformed
+ */
+function codeSource(clock: Clock, approval: Approval | LoginApproval): (contact: Contact) => Promise<string> {
+  if (!("code" in approval)) {
+    return async (contact) => (await import("../pi-login/fetch-code.ts")).fetchCode(clock, contact, approval);
+  }
+  const code = parseSetupCode(approval.code);
+  if (code === undefined) throw codeError("Invalid set-up code", SETUP_CODE_FORM);
+  return async () => code;
 }
 
 /** Handles a node that is no longer pending because it became a member without its approver finding out. */

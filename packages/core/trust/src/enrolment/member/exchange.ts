@@ -10,6 +10,7 @@ import {
   verifyEncodedSignature,
 } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
+import { loginRefused } from "../pi-login/login-rules.ts";
 import {
   ADMIT_METHOD,
   type Application,
@@ -24,6 +25,7 @@ import {
   helloAnswerSchema,
   PROVE_METHOD,
   proveAnswerSchema,
+  SALT_METHOD,
   TOKEN_PROOF_DOMAIN,
 } from "../protocol/messages.ts";
 import {
@@ -123,7 +125,8 @@ export async function admit(
   if (meshId !== conversation.meshId) throw refused("it is in another mesh");
 }
 
-async function ask<Schema extends z.ZodType>(
+/** Sends a request, and validates the answer. @throws MeshError whose message is never the node's own */
+export async function ask<Schema extends z.ZodType>(
   { network, pending }: Contact,
   method: string,
   message: object,
@@ -133,7 +136,7 @@ async function ask<Schema extends z.ZodType>(
   const answer = await network
     .request(pending, method, encodeMessage(message), { timeoutMs })
     .catch((error: unknown) => {
-      throw error instanceof MeshError ? ownError(error) : error;
+      throw error instanceof MeshError ? ownError(error, method) : error;
     });
   try {
     return decodeMessage(answerSchema, answer, "response from the pending node");
@@ -144,13 +147,14 @@ async function ask<Schema extends z.ZodType>(
 }
 
 /** Replaces an untrusted node's error message with our own, so that users never see its text. */
-function ownError({ code, details }: MeshError): MeshError {
+function ownError({ code, details }: MeshError, method: string): MeshError {
   if (code === "UNAUTHENTICATED") return new MeshError(code, "The node rejected the proof");
   if (code === "RESOURCE_EXHAUSTED") {
     const retryAfterMs = boundedWaitMs(details.retryAfterMs);
     return new MeshError(code, "The node is not accepting more attempts right now", { retryAfterMs });
   }
   if (code === "ALREADY_EXISTS") return new MeshError(code, "The node is already a member of this mesh");
+  if (code === "UNIMPLEMENTED" && method === SALT_METHOD) return loginRefused("off");
   if (code === "FAILED_PRECONDITION") {
     return refused("it is in another mesh, the attempt timed out, or it rejected the request");
   }
@@ -160,7 +164,8 @@ function ownError({ code, details }: MeshError): MeshError {
   return refused(`it returned ${code}`);
 }
 
-async function patiently<Result>(clock: Clock, attempt: () => Promise<Result>): Promise<Result> {
+/** Repeats an attempt a few times while the node asks for a short wait. */
+export async function patiently<Result>(clock: Clock, attempt: () => Promise<Result>): Promise<Result> {
   for (let count = 1; ; count++) {
     try {
       return await attempt();

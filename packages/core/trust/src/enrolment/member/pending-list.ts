@@ -20,7 +20,10 @@ const MAX_LOOKED_UP = 64;
 const LOOKED_UP_FOR_MS = 10 * 60_000;
 
 /** A pending node's own description, and its addresses. */
-export type PendingNodeReport = Pick<PendingNode, "id" | "name" | "addresses" | "joinToken" | "macAddresses">;
+export type PendingNodeReport = Pick<
+  PendingNode,
+  "id" | "name" | "addresses" | "joinToken" | "macAddresses" | "acceptsLogin"
+>;
 
 interface Note {
   readonly foundAt: string;
@@ -53,7 +56,14 @@ export class PendingList {
     for (const found of this.#components.discovery?.pending() ?? []) {
       const { peer: id, name, joinToken = null, macAddresses = [] } = found;
       const addresses = [...new Set([...found.addresses, ...(reports.get(id)?.addresses ?? [])])];
-      reports.set(id, { id, name, addresses, joinToken, macAddresses: [...macAddresses] });
+      reports.set(id, {
+        id,
+        name,
+        addresses,
+        joinToken,
+        macAddresses: [...macAddresses],
+        ...loginFlagOf(found),
+      });
     }
     return [...reports.values()].map((report) => this.#shown(report));
   }
@@ -121,13 +131,20 @@ export async function lookUpPending(
     return await contacts.reach({ addresses }, async (contact) => {
       const { answer } = await greet(clock, contact, trust.view.meshId);
       const { joinToken, name } = answer;
-      return pending.add({ id: contact.pending, name, joinToken, addresses: addresses.map(withoutPeerId) });
+      const found = { id: contact.pending, name, joinToken, addresses: addresses.map(withoutPeerId) };
+      return pending.add({ ...found, ...loginFlagOf(answer) });
     });
   } catch (error) {
     if (!(error instanceof MeshError) || error.code === "RESOURCE_EXHAUSTED") throw error;
     const message = `No pending node found at ${address}: ${error.message}`;
     throw new MeshError("NOT_FOUND", message, { cause: error });
   }
+}
+
+function loginFlagOf(node: {
+  readonly acceptsLogin?: boolean | undefined;
+}): Pick<PendingNode, "acceptsLogin"> {
+  return node.acceptsLogin === true ? { acceptsLogin: true } : {};
 }
 
 /** Uses the system resolver, which may include mDNS. */

@@ -8,6 +8,7 @@ import type {
   JoinTokenRequest,
   JoinTokenView,
   Labels,
+  LoginApproval,
   NewJoinToken,
   NodeId,
   PendingNode,
@@ -107,10 +108,10 @@ export interface Enrolment extends Service {
   /** Returns proof that a node was revoked or left, but only to that node. @throws MeshError RESOURCE_EXHAUSTED */
   revocationOf(question: RevocationQuestion, origin: Pick<RequestOrigin, "address">): RevocationAnswer;
   /**
-   * @throws MeshError UNAUTHENTICATED (the acting user's password), INVALID_ARGUMENT naming `code` when it is wrong,
-   *   RESOURCE_EXHAUSTED while the node or this peer locks further attempts out, UNAVAILABLE when it cannot be reached
+   * @throws MeshError UNAUTHENTICATED (the acting user's password), INVALID_ARGUMENT naming `code` or `piPassword` when it is
+   *   wrong, RESOURCE_EXHAUSTED while the node or this peer locks further attempts out, UNAVAILABLE when it cannot be reached
    */
-  approve(node: NodeId, approval: Approval, acting: ActingUser): Promise<PendingNode>;
+  approve(node: NodeId, approval: Approval | LoginApproval, acting: ActingUser): Promise<PendingNode>;
   joinTokens(): readonly JoinTokenView[];
   createJoinToken(request: JoinTokenRequest, acting: ActingUser): Promise<NewJoinToken>;
   /** Whether a join token is currently valid, without revealing why not. */

@@ -19,7 +19,7 @@ import {
 } from "../../limits/attempts.ts";
 
 /** Four wrong codes are free. The fifth locks out for a minute, and each further one doubles that, up to an hour. */
-const codePolicy: AttemptPolicy = {
+export const codePolicy: AttemptPolicy = {
   free: 5,
   initialMs: 60_000,
   maximumMs: 3_600_000,

@@ -73,6 +73,7 @@ export interface EnrolmentResponderOptions {
   readonly setupCode: string;
   readonly name: string;
   readonly board: string;
+  readonly acceptsLogin?: boolean;
 }
 
 const NEW_CONNECTION_MS = 100;
@@ -126,7 +127,7 @@ export class EnrolmentResponder {
 
   async #answerHello({ from, payload }: IncomingRequest): Promise<Uint8Array> {
     const { binding, clock, limits, network } = this.#components;
-    const source = this.#sourceOf(from);
+    const source = sourceOf(network, from);
     limits.greet(source);
     const hello = decodeMessage(helloSchema, payload, "greeting");
     binding.check(hello.meshId);
@@ -145,6 +146,7 @@ export class EnrolmentResponder {
       board: this.#options.board,
       joinToken: this.#token?.id ?? null,
       token: presented ?? null,
+      ...(this.#options.acceptsLogin === true && { acceptsLogin: true }),
     };
     const awaits = presented === undefined ? "proof" : "token-admission";
     this.#attempts.open(conversation, source, { awaits }, clock.monotonic());
@@ -246,22 +248,21 @@ export class EnrolmentResponder {
     if (attempt === undefined) throw attemptOver();
     return attempt;
   }
+}
 
-  /**
-   * The IP address of a peer's connection. Limits go by address, because a new peer id costs nothing.
-   *
-   * @throws MeshError RESOURCE_EXHAUSTED while the connection is too new for the network to list it; a retry succeeds
-   */
-  #sourceOf(peer: NodeId): string {
-    const { network } = this.#components;
-    const { connections } = network.status();
-    const multiaddr = connections.find((candidate) => candidate.peer === peer)?.address ?? "";
-    // A link-local address begins with its zone: /ip6zone/eth0/ip6/fe80::1/tcp/4101.
-    const address = /\/ip[46]\/([^/]+)/.exec(multiaddr)?.[1];
-    if (address !== undefined) return address;
-    const details = { retryAfterMs: NEW_CONNECTION_MS };
-    throw new MeshError("RESOURCE_EXHAUSTED", "This connection is not ready yet", details);
-  }
+/**
+ * The IP address of a peer's connection. Limits go by address, because a new peer id costs nothing.
+ *
+ * @throws MeshError RESOURCE_EXHAUSTED while the connection is too new for the network to list it; a retry succeeds
+ */
+export function sourceOf(network: Pick<Network, "status">, peer: NodeId): string {
+  const { connections } = network.status();
+  const multiaddr = connections.find((candidate) => candidate.peer === peer)?.address ?? "";
+  // A link-local address begins with its zone: /ip6zone/eth0/ip6/fe80::1/tcp/4101.
+  const address = /\/ip[46]\/([^/]+)/.exec(multiaddr)?.[1];
+  if (address !== undefined) return address;
+  const details = { retryAfterMs: NEW_CONNECTION_MS };
+  throw new MeshError("RESOURCE_EXHAUSTED", "This connection is not ready yet", details);
 }
 
 function attemptOver(): MeshError {

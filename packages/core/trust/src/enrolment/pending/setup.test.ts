@@ -107,6 +107,13 @@ describe("setting up an unclaimed node", () => {
     expect(stored).toHaveLength(1);
   });
 
+  it("accepts no login unless the machine allows that", async () => {
+    const setup = setupWith();
+    expect(setup.status().acceptsLogin).toBeUndefined();
+    const revealing = setup.revealCode({ piUser: "ann", piPassword: TEST_PASSWORD }, origin);
+    await expect(revealing).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+  });
+
   it("reports a clock that is behind, and never dates the mesh before the build", async () => {
     const setup = setupWith();
     expect(setup.status().clock).toBeNull();

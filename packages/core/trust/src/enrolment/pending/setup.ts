@@ -10,6 +10,8 @@ import {
 } from "../../crypto/index.ts";
 import { type FoundedMesh, newMesh } from "../../statements/building/mesh.ts";
 import type { Envelope } from "../../statements/statements.ts";
+import type { LoginGate } from "../pi-login/login-gate.ts";
+import { loginRefused } from "../pi-login/login-rules.ts";
 import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
 import type { AttemptLimits } from "./attempt-limits.ts";
@@ -21,6 +23,8 @@ export interface SetupComponents {
   readonly logger: Logger;
   readonly limits: AttemptLimits;
   readonly binding: MeshBinding;
+  /** Omitted if only the set-up code can claim this node. */
+  readonly gate?: LoginGate | undefined;
   readonly hasher: Hasher;
   /** Creates a mesh's X.509 root. */
   readonly createRoot: (
@@ -67,7 +71,7 @@ export interface Setup extends Omit<SetupUseCases, "restore"> {
 
 /** Backs the set-up page of an unclaimed node, which creates a mesh with that node as its first member. */
 export function createSetup(components: SetupComponents, options: SetupOptions): Setup {
-  const { binding, clock, createRoot, hasher, limits, logger, nodeKey, onCreated, signFirst, store } =
+  const { binding, clock, createRoot, gate, hasher, limits, logger, nodeKey, onCreated, signFirst, store } =
     components;
   const { buildDateMs, name, setupCode } = options;
 
@@ -86,7 +90,14 @@ export function createSetup(components: SetupComponents, options: SetupOptions):
         oidc: null,
         clock: behindByMs > BEHIND_TOLERANCE_MS ? { behindByMs } : null,
         lockedUntil: lockedMs === 0 ? null : new Date(nowMs + lockedMs).toISOString(),
+        ...(gate !== undefined && { acceptsLogin: true }),
       };
+    },
+    async revealCode(login, { address }) {
+      if (gate === undefined) throw loginRefused("off");
+      await gate.check(login, address);
+      logger.info({ address }, "Gave the set-up code to somebody who knows this Pi's login");
+      return { code: setupCode };
     },
     setUp: (request, origin) => found({ ...request, create: () => createMesh(request) }, origin),
     found,

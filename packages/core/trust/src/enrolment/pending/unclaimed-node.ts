@@ -12,6 +12,8 @@ import type { NodeId } from "@pi-controller/schema";
 import { fingerprintOf, type JoinTokenSecret, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { TrustView } from "../../statements/view.ts";
+import { LoginGate, type ReadOwnerLogin } from "../pi-login/login-gate.ts";
+import { answerLogins } from "../pi-login/login-responder.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
 import { EnrolmentResponder } from "./enrolment-responder.ts";
 import {
@@ -33,6 +35,8 @@ export interface UnclaimedNodeComponents
   readonly random?: Random | undefined;
   /** From `loadEnrolmentSecrets`. */
   readonly secrets: EnrolmentSecrets;
+  /** Omitted if only the set-up code can claim this node. */
+  readonly readOwnerLogin?: ReadOwnerLogin | undefined;
   /** Omitted if multicast is unavailable. */
   readonly announcer?: Pick<PendingAnnouncer, "announce"> | undefined;
   /** Sends a join request to a member's API. Defaults to `httpsJoinRequest`. */
@@ -81,6 +85,7 @@ export class UnclaimedNode implements Service {
   readonly #components: UnclaimedNodeComponents;
   readonly #options: UnclaimedNodeOptions;
   readonly #limits: AttemptLimits;
+  readonly #gate: LoginGate | undefined;
   readonly #responder: EnrolmentResponder;
   readonly #subscriptions = new Subscriptions();
   #stopping = new AbortController();
@@ -92,14 +97,16 @@ export class UnclaimedNode implements Service {
   constructor(components: UnclaimedNodeComponents, options: UnclaimedNodeOptions) {
     this.#components = components;
     this.#options = options;
-    const { clock, logger, nodeKey, secrets } = components;
+    const { clock, logger, nodeKey, readOwnerLogin, secrets } = components;
     const store = components.lockOuts ?? lockOutFile({ logger }, join(options.dataDirectory, LOCK_OUT_FILE));
     this.#limits = new AttemptLimits({ clock, logger, store });
     const shared = { ...components, binding: new MeshBinding(), limits: this.#limits };
+    this.#gate = readOwnerLogin && new LoginGate({ ...shared, readOwnerLogin });
     const { setupCode, joinToken } = secrets;
     this.setup = createSetup(
       {
         ...shared,
+        gate: this.#gate,
         onCreated: ({ meshId, nodeName }) => this.#onEnrolled({ meshId, nodeName, by: "set-up" }, undefined),
       },
       { ...options, setupCode },
@@ -124,7 +131,7 @@ export class UnclaimedNode implements Service {
         },
         onAdmitted: ({ by, meshId, member }) => this.#onEnrolled({ meshId, by, nodeName: undefined }, member),
       },
-      { setupCode, name: options.name, board: options.board },
+      { setupCode, name: options.name, board: options.board, acceptsLogin: this.#gate !== undefined },
     );
   }
 
@@ -157,6 +164,11 @@ export class UnclaimedNode implements Service {
         if (event.kind === "disconnected" && event.peer === this.#member) this.#finish();
       }),
     );
+    if (this.#gate !== undefined) {
+      this.#subscriptions.add(
+        answerLogins({ network, limits: this.#limits, gate: this.#gate }, this.setupCode),
+      );
+    }
     announcer?.announce(network.status().addresses);
     this.#stopping = new AbortController();
     this.#joining = this.#sendJoinRequests();

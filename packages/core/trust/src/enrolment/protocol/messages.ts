@@ -9,6 +9,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { fromBase64Url, utf8 } from "../../crypto/index.ts";
+import { CRYPT_SETTING } from "../../crypto/unix-crypt.ts";
 import { envelopeSchema, meshIdSchema, tokenIdSchema } from "../../statements/statements.ts";
 import { ENROLMENT_VERSION, NONCE_BYTES, PROOF_BYTES } from "./transcript.ts";
 
@@ -16,6 +17,9 @@ import { ENROLMENT_VERSION, NONCE_BYTES, PROOF_BYTES } from "./transcript.ts";
 export const HELLO_METHOD = "enrolment.hello";
 export const PROVE_METHOD = "enrolment.prove";
 export const ADMIT_METHOD = "enrolment.admit";
+/** Only on a node that accepts the Pi's login. */
+export const SALT_METHOD = "enrolment.salt";
+export const LOGIN_METHOD = "enrolment.login";
 
 /** Size limit for every message except a bundle of statements. */
 const MAX_SMALL_BYTES = 128 * 1024;
@@ -91,6 +95,7 @@ export const helloAnswerSchema = z.object({
   version: z.literal(ENROLMENT_VERSION, `must be enrolment protocol version ${ENROLMENT_VERSION}`),
   nonce: nonceSchema,
   ...self,
+  acceptsLogin: z.boolean().optional(),
   /** Answers `joinToken` of the hello. */
   token: z
     .object({
@@ -115,6 +120,17 @@ export const admitSchema = z.strictObject({
 });
 
 export const admitAnswerSchema = z.object({ meshId: meshIdSchema });
+
+export const saltAnswerSchema = z.union([
+  z.object({ setting: z.string().regex(CRYPT_SETTING) }),
+  z.object({ refusal: z.enum(["no-password", "too-many-guesses"]) }),
+]);
+
+export const loginSchema = z.strictObject({ nonce: nonceSchema, share: bytes(32) });
+export type LoginMessage = z.infer<typeof loginSchema>;
+
+export const loginAnswerSchema = z.object({ share: bytes(32), sealedCode: z.string().max(200) });
+export type LoginAnswer = z.infer<typeof loginAnswerSchema>;
 
 export function encodeMessage(message: object): Uint8Array {
   return encodeJson(message);

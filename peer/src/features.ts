@@ -27,7 +27,7 @@ import { provisioningFeature } from "@pi-controller/provisioning";
 import { signaturesFeature } from "@pi-controller/signatures";
 import { linksFeature, topologyFeature } from "@pi-controller/topology";
 import { trustIntroduction } from "@pi-controller/trust";
-import { upgradesFeature } from "@pi-controller/upgrades";
+import { updatesFeature, upgradesFeature } from "@pi-controller/upgrades";
 import { type ServiceOffers, serviceOffersFeature, workloadsFeature } from "@pi-controller/workloads";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { peerSetup } from "./doctor/peer-setup.ts";
@@ -36,7 +36,7 @@ import { type Member, openShared } from "./member/feature-context.ts";
 import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { sealOf } from "./member/own-seal.ts";
-import { buildDateMs, productVersion } from "./version.ts";
+import { buildDateMs, productVersion, releaseOrigin } from "./version.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
 
@@ -103,7 +103,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     createKubernetes(member, context, { clusters, meshPins: pins.remote, ownPins: pins.local }),
     backups,
     createProvisioning(member, context),
-    createUpgrades(member, context),
+    ...createUpgrades(member, context),
     power,
     clusterLocks,
     locks,
@@ -196,13 +196,18 @@ function createNodes(
   });
 }
 
-function createUpgrades(member: Member, context: Context): MemberFeature {
-  return upgradesFeature({
-    ...context(manifests.upgrades),
-    runningVersion: productVersion(),
-    watchPackages: watchDpkg,
-    deviceRemarks: lazyDeviceRemarks(member),
+function createUpgrades(member: Member, context: Context): readonly MemberFeature[] {
+  const upgradesContext = context(manifests.upgrades);
+  const common = { runningVersion: productVersion(), deviceRemarks: lazyDeviceRemarks(member) };
+  const upgrades = upgradesFeature({ ...upgradesContext, ...common, watchPackages: watchDpkg });
+  const updates = updatesFeature(upgradesContext, {
+    ...common,
+    catalogue: upgrades.catalogue,
+    versions: upgrades.versions,
+    origin: releaseOrigin,
+    openWeb: async () => new (await import("@pi-controller/files/web-client")).WebClient(member.env),
   });
+  return [upgrades, updates];
 }
 
 function lazyDeviceRemarks({ procedures }: Member): PowerPorts["deviceRemarks"] {

@@ -1,4 +1,8 @@
 import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { ifThere } from "@pi-controller/runtime";
+import { parseJson } from "@pi-controller/schema";
+import type { ReleaseOrigin } from "@pi-controller/upgrades";
 import * as z from "zod";
 
 declare const PI_CONTROLLER_VERSION: string | undefined;
@@ -17,4 +21,11 @@ export function productVersion(): string {
 /** Unix time in ms. A lower bound for the current time, whatever a Pi's unset clock says. */
 export function buildDateMs(): number {
   return typeof PI_CONTROLLER_BUILD_DATE_MS === "number" ? PI_CONTROLLER_BUILD_DATE_MS : SOURCE_DATE_MS;
+}
+
+/** Reads the file that a release has next to `peer.mjs`. @returns undefined for other builds */
+export async function releaseOrigin(): Promise<ReleaseOrigin | undefined> {
+  // In a bundle, this module is one directory below that file.
+  const text = await ifThere(readFile(new URL("../release.json", import.meta.url), "utf8"));
+  return z.object({ address: z.string(), publicKey: z.string() }).safeParse(parseJson(text ?? "")).data;
 }

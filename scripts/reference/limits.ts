@@ -65,6 +65,7 @@ import * as ledger from "../../packages/features/pins/src/ledger/decide.ts";
 import * as rules from "../../packages/features/rules/src/contract/index.ts";
 import * as upgrades from "../../packages/features/upgrades/src/contract/index.ts";
 import * as upgradePlan from "../../packages/features/upgrades/src/plan-upgrade.ts";
+import * as release from "../../packages/features/upgrades/src/updates/release-description.ts";
 import * as podLogs from "../../packages/features/workloads/src/contract/logs.ts";
 import * as workloads from "../../packages/features/workloads/src/kube-objects.ts";
 import { page, section, table } from "./markdown.ts";
@@ -187,6 +188,7 @@ const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, value: 
     ["A backup of the mesh", bytes(backupFile.MAX_BACKUP_CHARACTERS)],
     ["A cluster's data in a backup", bytes(clusterBackup.MAX_CLUSTER_BYTES)],
     ["An uploaded package of Pi-Controller", bytes(upgrades.MAX_PACKAGE_BYTES)],
+    ["The signed description of a release", bytes(release.MAX_DESCRIPTION_BYTES)],
     ["Nodes that one upgrade changes", count(upgradePlan.MAX_NODES)],
   ],
   "Clusters and images": [

@@ -6,6 +6,7 @@ import { packageName } from "../package/debian-package.ts";
 import { writeRepository } from "../package/repository.ts";
 import type { SigningKey } from "../package/signing-key.ts";
 import { writeChecksums } from "./checksums.ts";
+import { writeReleaseDescription } from "./description.ts";
 import { PUBLIC_KEY, writeIndexPage } from "./index-page.ts";
 import { keepIndexes, keepPackages, type PreviousRelease } from "./previous-release.ts";
 import { addPackage, type ReleasePackage } from "./release-package.ts";
@@ -41,6 +42,7 @@ export function writeRelease(target: string, options: ReleaseOptions): Promise<v
       const packageFile = join(directory, packageName(version, architecture));
       await writePublicImage(directory, { ...image, packageFile, architecture, address });
     }
+    await writeReleaseDescription(directory, { version, key, packages });
     await addMore?.(directory, packages);
     await writeRepository(directory, { address, key });
     if (previous !== undefined) await keepIndexes(previous, directory);

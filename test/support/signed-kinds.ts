@@ -8,6 +8,7 @@ import { writePeerPackage } from "@pi-controller/hosts/testing";
 import type { OperationView } from "@pi-controller/operations";
 import { expect } from "vitest";
 import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
+import { SAMPLE_RELEASE_KEY } from "../../packages/features/upgrades/src/updates/testing/samples.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { bearerOf, json, nodeOf, type Person } from "./acts.ts";
 import { k3sProgram } from "./k3s-program.ts";
@@ -172,6 +173,12 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   },
   "backup-schedule": {
     make: ({ send }) => send("PUT", "backup-schedule", { everyHours: null, keep: 5 }),
+    whenLapsed: persists,
+  },
+  "update-setting": {
+    // The address serves no release, and the checks that fail there do not matter.
+    make: ({ author: { password }, home, send }) =>
+      send("PUT", "updates", { address: home.url, releaseKey: SAMPLE_RELEASE_KEY, password }),
     whenLapsed: persists,
   },
   "mesh-address": {

@@ -58,6 +58,7 @@ const RELEASED = [
   "tls-leaf.pem",
   "tpm-key.json",
   "trust.db",
+  "update-setting",
 ];
 
 let directory: string;

@@ -9,7 +9,7 @@ import { Machine, type MachineModel } from "./machine.ts";
 import { debianSystem } from "./system.ts";
 
 /** A drop-in, so that it also applies to a peer that is installed later, and to tests that write their own config.yaml. */
-const PATIENT_PEER = {
+export const PATIENT_PEER = {
   "etc/systemd/system/pi-controller.service.d/patient-detector.conf": `[Service]\n${Object.entries(
     PATIENT_DETECTOR,
   )

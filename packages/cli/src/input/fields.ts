@@ -60,7 +60,7 @@ export interface InputFields {
 export const OUTPUT_DEVICE_FLAG = "output-device";
 
 const ASKED = /password$|passphrase$|kitKey$|signingSecret$|accessToken$|userKey$/i;
-const IN_FILE = /privateKey$|^secrets$|^caCertificate$/;
+const IN_FILE = /privateKey$|^secrets$|^caCertificate$|^releaseKey$/;
 
 /** Maps a procedure's input to arguments and flags. The arguments are its path fields, followed by its other required fields. */
 export function fieldsOf(

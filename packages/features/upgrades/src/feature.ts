@@ -24,8 +24,13 @@ import { upgradeActions } from "./root/index.ts";
 import { upgradeSteps } from "./steps.ts";
 import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
 
+export interface UpgradesFeature extends Feature {
+  readonly catalogue: PackageCatalogue;
+  readonly versions: NodeVersions;
+}
+
 /** Upgrades Pi-Controller and the operating system on the nodes of the mesh. */
-export function upgradesFeature(peer: UpgradesContext): Feature {
+export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
   const context = { ...peer, host: { ...peer.host, ...peer.rootClient(upgradeActions) } };
   const { apiUrl, confirm, documents, host, isReady, logger, nodes, operations } = context;
   const health: PeerHealthPort = {
@@ -61,6 +66,8 @@ export function upgradesFeature(peer: UpgradesContext): Feature {
   const systems = createSystemUpgrades({ ...context, health });
   const holds = holdWatch(context, () => Promise.all([versions.publishHold(), systems.publish()]));
   return {
+    catalogue,
+    versions,
     procedures: [
       ...systems.procedures,
       implement(listUpgrades, async () => ({

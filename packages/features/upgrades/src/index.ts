@@ -1,2 +1,4 @@
 export * from "./contract/index.ts";
 export { upgradesFeature } from "./feature.ts";
+export type { ReleaseOrigin } from "./updates/components.ts";
+export { updatesFeature } from "./updates/feature.ts";

@@ -91,6 +91,26 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
     }),
   ],
   [
+    "upgrades.update.available",
+    ({ field }) => ({
+      topic: "nodes",
+      severity: "info",
+      title: `Pi-Controller ${field("version")} is available`,
+      text: "The Upgrades page shows what is new.",
+      subject: [field("version")],
+    }),
+  ],
+  [
+    "upgrades.update.check-failed",
+    ({ field, period }) => ({
+      topic: "nodes",
+      severity: "warning",
+      title: "The check for updates failed",
+      text: field("problem"),
+      subject: [period(DAY_MS)],
+    }),
+  ],
+  [
     "storage.card.outdated",
     ({ node }) => ({
       topic: "disks",

@@ -4,9 +4,11 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
 import { nodeIdSchema, passwordSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { healthyWithinSchema } from "./healthy-within.ts";
 
 export { comparePackageVersions } from "@pi-controller/hosts/contract";
 export * from "./systems.ts";
+export * from "./updates.ts";
 
 /** A Debian package of Pi-Controller, identified by its hash. */
 export const peerPackageSchema = z.object({
@@ -59,12 +61,7 @@ const wanted = {
   version: packageVersionSchema
     .optional()
     .describe("The version to install (default: the newest package in the mesh)"),
-  healthyWithinMs: z
-    .int()
-    .min(10_000)
-    .max(3_600_000)
-    .default(300_000)
-    .describe("How long each node may take to rejoin the mesh before it rolls back"),
+  healthyWithinMs: healthyWithinSchema,
 };
 
 export const listUpgrades = procedure({

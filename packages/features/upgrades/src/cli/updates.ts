@@ -1,0 +1,61 @@
+import { ageText, type CommandEntry, command, plainText } from "@pi-controller/cli-kit";
+import {
+  CHECK_TIMEOUT_MS,
+  checkUpdates,
+  disableUpdates,
+  enableUpdates,
+  getUpdates,
+  planUpdate,
+  type ReleaseView,
+  startUpdate,
+  type UpdateStatus,
+  updateSummary,
+} from "../contract/updates.ts";
+
+export const updateCommands: readonly CommandEntry[] = [
+  command([getUpdates, enableUpdates, checkUpdates], {
+    text: async (status) => printed(statusLines(status)),
+  }),
+  command(checkUpdates, {
+    timeoutMs: CHECK_TIMEOUT_MS,
+    problems: ({ problem }) => (problem === null ? [] : ["The check failed"]),
+  }),
+  command(disableUpdates, { emptyText: "Checks for updates are off" }),
+  command(startUpdate, {
+    timeoutMs: CHECK_TIMEOUT_MS,
+    async plan(client, wanted) {
+      const { remarks, title } = await client.call(planUpdate, wanted);
+      return printed([title, ...remarks]);
+    },
+  }),
+];
+
+function statusLines(status: UpdateStatus): readonly string[] {
+  const { address, checkedAt, checkedBy, enabled, keyFingerprint, problem, release, warning } = status;
+  if (!enabled) return [updateSummary(status), "To turn them on: pictl updates enable"];
+  return [
+    updateSummary(status),
+    ...(problem === null ? [] : [`The last check failed. ${problem}.`]),
+    ...(warning === null ? [] : [`${warning}.`]),
+    `Address: ${address ?? "unknown"}`,
+    `Key:     ${keyFingerprint ?? "unknown"}`,
+    checkedAt === null
+      ? "To check now: pictl updates check"
+      : `Checked: ${ageText(checkedAt)}, by ${checkedBy}`,
+    ...(release === null ? [] : releaseLines(release)),
+  ];
+}
+
+function releaseLines({ changes, outdatedNodes }: ReleaseView): readonly string[] {
+  if (outdatedNodes.length === 0) return [];
+  return [
+    ...changes.flatMap(({ text, version }) => ["", `New in ${version}`, "", ...text.split("\n")]),
+    "",
+    `Older nodes: ${outdatedNodes.join(", ")}`,
+    "To upgrade them: pictl updates start",
+  ];
+}
+
+function printed(lines: readonly string[]): string {
+  return lines.map((line) => `${plainText(line)}\n`).join("");
+}

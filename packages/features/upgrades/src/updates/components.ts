@@ -1,0 +1,27 @@
+import type { FeatureContext } from "@pi-controller/feature";
+import type { WebClient } from "@pi-controller/files/web-client";
+import type { DeviceRemarksPort } from "../device-remarks.ts";
+import type { manifest } from "../manifest.ts";
+import type { NodeVersions } from "../node-versions.ts";
+import type { PackageCatalogue } from "../packages/package-catalogue.ts";
+
+/** Where the installed release was published, and the key that signed it. */
+export interface ReleaseOrigin {
+  readonly address: string;
+  /** An armoured OpenPGP key. */
+  readonly publicKey: string;
+}
+
+export type Web = Pick<WebClient, "file" | "text">;
+
+export interface UpdatesPorts extends DeviceRemarksPort {
+  readonly catalogue: Pick<PackageCatalogue, "records" | "store" | "views">;
+  readonly versions: Pick<NodeVersions, "all">;
+  /** The version of this process. */
+  readonly runningVersion: string;
+  /** Undefined for a build that is not a release. */
+  readonly origin: () => Promise<ReleaseOrigin | undefined>;
+  readonly openWeb: () => Promise<Web>;
+}
+
+export type UpdatesComponents = FeatureContext<typeof manifest> & UpdatesPorts;

@@ -1,0 +1,78 @@
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import { oneOf, stepAction } from "@pi-controller/operations";
+import { implement } from "@pi-controller/procedures";
+import { backgroundService } from "@pi-controller/runtime";
+import * as z from "zod";
+import {
+  checkFromNode,
+  checkUpdates,
+  disableUpdates,
+  enableUpdates,
+  getUpdates,
+  planUpdate,
+  startUpdate,
+  type UpdateStatus,
+} from "../contract/updates.ts";
+import type { manifest } from "../manifest.ts";
+import { packageRecordSchema } from "../packages/package-records.ts";
+import { updatesBackupPart } from "./backup-part.ts";
+import type { UpdatesPorts } from "./components.ts";
+import { UpdateSetting } from "./setting.ts";
+import type { Updates } from "./updates.ts";
+
+/** Checks for new releases, and upgrades the mesh to one. While checks are off, only their setting is loaded. */
+export function updatesFeature(context: FeatureContext<typeof manifest>, ports: UpdatesPorts): Feature {
+  const components = { ...context, ...ports };
+  const updates: LazyService<Updates> = new LazyService("updates", async () => {
+    const loaded = await import("./updates.ts");
+    return new loaded.Updates({ ...components, setting, web: await ports.openWeb() }, await ports.origin());
+  });
+  const followSetting = () => {
+    if (setting.enabled === undefined && updates.loaded === undefined) return;
+    updates
+      .load()
+      .then((loaded) => loaded.followSetting())
+      .catch((error: unknown) => context.logger.warn({ error }, "Could not apply the setting for updates"));
+  };
+  const setting: UpdateSetting = new UpdateSetting(components, followSetting);
+  const status = async (): Promise<UpdateStatus> =>
+    setting.enabled === undefined
+      ? statusWhileOff((await ports.origin())?.address)
+      : (await updates.load()).status();
+  return {
+    procedures: [
+      implement(getUpdates, status),
+      implement(enableUpdates, async ({ address = null, password, releaseKey = null }, call) => {
+        (await updates.load()).validate({ address, releaseKey });
+        await context.confirm(password, call);
+        await setting.set({ address, releaseKey }, call);
+        return status();
+      }),
+      implement(disableUpdates, (_, call) => setting.set(null, call)),
+      implement(checkUpdates, async (_, call) => (await updates.load()).check(call)),
+      implement(checkFromNode, async (input) => (await updates.load()).checkHere(input.setting)),
+      implement(planUpdate, async (wanted, call) => (await updates.load()).preview(wanted, call)),
+      implement(startUpdate, async ({ password, ...wanted }, call) => {
+        await context.confirm(password, call);
+        return (await updates.load()).install(wanted, call);
+      }),
+    ],
+    actions: [
+      stepAction({
+        name: "upgrades.download",
+        isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
+        input: z.object({ url: z.string(), record: packageRecordSchema }),
+        run: async (input, step) => (await updates.load()).download(input, step),
+      }),
+    ],
+    signedRecords: [setting.records],
+    backupParts: [updatesBackupPart(setting)],
+    services: [updates, setting, backgroundService("checks for updates", followSetting)],
+  };
+}
+
+function statusWhileOff(address: string | undefined): UpdateStatus {
+  const unknown = { keyFingerprint: null, release: null, checkedAt: null, checkedBy: null };
+  return { enabled: false, address: address ?? null, ...unknown, problem: null, warning: null };
+}

@@ -1,0 +1,149 @@
+import { repeat, type Timer } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { DAY_MS, HOUR_MS, isCheckDue, overdueWarning, turnOrder } from "./check-history.ts";
+import { CheckRecords } from "./check-records.ts";
+import type { UpdatesComponents, Web } from "./components.ts";
+import type { ReleaseKey } from "./openpgp.ts";
+import {
+  compareReleases,
+  DESCRIPTION_FILE,
+  MAX_DESCRIPTION_BYTES,
+  openDescription,
+  parseSignedDescription,
+  type ReleaseDescription,
+} from "./release-description.ts";
+import { releaseView } from "./release-view.ts";
+import type { EnabledSetting } from "./setting.ts";
+
+/** Where releases are looked for, and the key that they must be signed with. */
+export interface ReleaseSource {
+  /** Without a trailing slash. */
+  readonly address: string;
+  readonly key: ReleaseKey;
+}
+
+export type CheckerComponents = UpdatesComponents & { readonly web: Web };
+
+export const ANSWER_WITHIN_MS = 15_000;
+/** The time that each node has for a due check before the next one tries. */
+const TURN_MS = 5 * 60_000;
+
+/**
+ * Checks for releases under one version of the setting. There is no election: when a check is due, nodes take turns until one
+ * succeeds. That covers nodes that are down, have no internet, or are too old to check.
+ */
+export class ReleaseChecker {
+  readonly setting: EnabledSetting;
+  readonly source: ReleaseSource;
+  readonly records: CheckRecords;
+  readonly #components: CheckerComponents;
+  readonly #stopping = new AbortController();
+  #timer: Timer | undefined;
+  #checking: Promise<ReleaseDescription> | undefined;
+  /** The turns that have passed since a check became due. */
+  #turns = 0;
+  #retry: { readonly atMs: number; readonly pauseMs: number } | undefined;
+
+  constructor(components: CheckerComponents, setting: EnabledSetting, source: ReleaseSource) {
+    this.#components = components;
+    this.setting = setting;
+    this.source = source;
+    this.records = new CheckRecords(components, { key: source.key, setting: setting.version });
+  }
+
+  start(): void {
+    const { clock, logger } = this.#components;
+    const warn = (error: unknown) => {
+      if (!this.#stopping.signal.aborted) logger.warn({ error }, "Could not check for updates");
+    };
+    this.#timer = repeat(clock, TURN_MS, () => this.#takeTurn(), warn);
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    this.#stopping.abort(new MeshError("CANCELLED", "The check was interrupted"));
+    await Promise.allSettled([this.#checking]);
+  }
+
+  /** The live nodes, in the order in which they try. */
+  order(): readonly NodeId[] {
+    const { nodes } = this.#components;
+    return turnOrder(
+      this.records.history(),
+      nodes.all().filter((node) => nodes.isAlive(node)),
+    );
+  }
+
+  /** Checks from this node, and records the result. @throws MeshError DATA_LOSS if it refuses the release; as `WebClient.text` */
+  check(): Promise<ReleaseDescription> {
+    this.#checking ??= this.#fetchRelease()
+      .catch(async (error: unknown) => {
+        if (error instanceof MeshError && !this.#stopping.signal.aborted) await this.#recordFailure(error);
+        throw error;
+      })
+      .finally(() => {
+        this.#checking = undefined;
+      });
+    return this.#checking;
+  }
+
+  async #takeTurn(): Promise<void> {
+    const { clock, nodes, now } = this.#components;
+    if (!isCheckDue(this.records.history(), now())) {
+      this.#turns = 0;
+      this.#retry = undefined;
+      return;
+    }
+    if (this.#turns++ < this.order().indexOf(nodes.self) || clock.monotonic() < (this.#retry?.atMs ?? 0))
+      return;
+    // Kept in memory, so that it also holds while the disk is full.
+    const pauseMs = this.#retry === undefined ? HOUR_MS : Math.min(2 * this.#retry.pauseMs, DAY_MS);
+    this.#retry = { atMs: clock.monotonic() + pauseMs, pauseMs };
+    await this.check();
+  }
+
+  async #fetchRelease(): Promise<ReleaseDescription> {
+    const { events, nodes } = this.#components;
+    const signed = parseSignedDescription(await this.#download());
+    this.#stopping.signal.throwIfAborted();
+    const release = openDescription(signed, this.source.key);
+    const known = this.records.latestRelease();
+    if (known !== undefined && compareReleases(release, known) < 0) {
+      throw new MeshError(
+        "DATA_LOSS",
+        `The address offers ${release.version}, which is older than the ${known.version} that it had before. It may be an outdated copy`,
+      );
+    }
+    await this.records.putSuccess(signed);
+    if (release.version !== known?.version && releaseView(this.#components, release).outdatedNodes.length > 0)
+      events.emit("upgrades.update.available", { node: nodes.self, data: { version: release.version } });
+    return release;
+  }
+
+  async #download(): Promise<string> {
+    const { clock, web } = this.#components;
+    const timeout = new AbortController();
+    const timer = clock.setTimer(() => timeout.abort(), ANSWER_WITHIN_MS);
+    const signal = AbortSignal.any([timeout.signal, this.#stopping.signal]);
+    try {
+      return await web.text(`${this.source.address}/${DESCRIPTION_FILE}`, MAX_DESCRIPTION_BYTES, signal);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  /** An outage is ordinary, so it causes an event only once it has lasted. A refusal does at once. */
+  async #recordFailure(error: MeshError): Promise<void> {
+    const { events, nodes, now } = this.#components;
+    const history = this.records.history();
+    const failure = { message: error.message.slice(0, 1_000), isRefusal: error.code === "DATA_LOSS" };
+    const wasReported = history.failures.some(
+      ({ isRefusal, isReported }) => isReported && isRefusal === failure.isRefusal,
+    );
+    const isSerious =
+      failure.isRefusal || overdueWarning(history, this.setting.changedAt, now()) !== undefined;
+    await this.records.putFailure({ ...failure, isReported: wasReported || isSerious });
+    if (isSerious && !wasReported)
+      events.emit("upgrades.update.check-failed", { node: nodes.self, data: { problem: failure.message } });
+  }
+}

@@ -1,0 +1,63 @@
+// Written by GnuPG 2.2.40. The private keys were discarded.
+
+/** An Ed25519 key that expired at the end of 2020. */
+export const SAMPLE_RELEASE_KEY = `-----BEGIN PGP PUBLIC KEY BLOCK-----
+
+mDMEXgvhABYJKwYBBAHaRw8BAQdA0SSJWdnQQ16/zCUf7jHzFXRM6qQKOzt2LfLx
+NquxIbK0BlNhbXBsZYiWBBMWCAA+FiEEZ5b/jdtXZQF29Mp0W3uLkrp2ujMFAl4L
+4QACGwMFCQHhM4AFCwkIBwIGFQoJCAsCBBYCAwECHgECF4AACgkQW3uLkrp2ujNP
+1gEApeQWERiYkMVzHVnCxo8HfetnSk3Kyu9JJBPgvSu/3S0A/0XNtCZFQ42+V6kg
+Dzyyuyo081qrPoQl6i8VIPlMfv0C
+=X7Cl
+-----END PGP PUBLIC KEY BLOCK-----
+`;
+export const SAMPLE_FINGERPRINT = "6796FF8DDB57650176F4CA745B7B8B92BA76BA33";
+
+export const NIST_KEY = `-----BEGIN PGP PUBLIC KEY BLOCK-----
+
+mFIEazYSRxMIKoZIzj0DAQcCAwQfEO7Z6l+uMsNGLEEAkCzQKmGepU6dOCbE/MNJ
+p1EWOEKHg90pWjlLUS5YGZLg36O5TsKboeNWbHgn/J3b4x8etAROaXN0iJAEExMI
+ADgWIQR+JwYm/u2jtE0B7NDGgTrf0jdSiwUCazYSRwIbAwULCQgHAgYVCgkICwIE
+FgIDAQIeAQIXgAAKCRDGgTrf0jdSi5BKAQDfZb8Ha6QUTD6eQC5r86Axnv78EExy
+a2fe8gdovfdDgQD/ayg8truON5UKhPODhUyBLf/XCxELPuoU8olwuBM9awk=
+=kY47
+-----END PGP PUBLIC KEY BLOCK-----
+`;
+
+export const SIGNED_TEXT = "Grüße\n";
+
+export const signatures = {
+  ordinary: `-----BEGIN PGP SIGNATURE-----
+
+iHUEABYKAB0WIQRnlv+N21dlAXb0ynRbe4uSuna6MwUCXgvtgAAKCRBbe4uSuna6
+M1ewAQCuM/vZPu+13df615vsq7fIoN353V3ziOnfg9z+73t2SgD/ebI6oKAc8S/6
+r6uXJ0GaqQvdRaNnUHnVyYubqXtbwQM=
+=V48L
+-----END PGP SIGNATURE-----
+`,
+  /** One of its two numbers starts with a zero byte, as in 1 of about 128 signatures. */
+  short: `-----BEGIN PGP SIGNATURE-----
+
+iHQEABYKAB0WIQRnlv+N21dlAXb0ynRbe4uSuna6MwUCXgvthwAKCRBbe4uSuna6
+M6VKAPYq8+A7VzO07saGH53x5t5G5HtqBcJvtqeUiaPYQKr0AP4mmwMDeOmqgMuQ
+L6Rho9c+SsSigcFzZ1YGFFWx3hAyDg==
+=z29N
+-----END PGP SIGNATURE-----
+`,
+  withSha256: `-----BEGIN PGP SIGNATURE-----
+
+iHUEABYIAB0WIQRnlv+N21dlAXb0ynRbe4uSuna6MwUCXgvtgAAKCRBbe4uSuna6
+M4LVAP9m663zqpN5XboKZGUlsY2Y7XkjKEZGVqN30J9Iz+JWJwD/SF+lKAGkSxhi
+vXsIXsc4WY2mY2hy9dpzgBX2ScdjWA0=
+=0vzj
+-----END PGP SIGNATURE-----
+`,
+  byOtherKey: `-----BEGIN PGP SIGNATURE-----
+
+iHUEABYKAB0WIQR3FPJjfY6v2SRyvLU5vbyGdOCBNQUCazYSSwAKCRA5vbyGdOCB
+NdiQAP9lxsbt4ThLFTc6pTpZVmGFRTfuY4+ZHgiEj+z0+756nQD/Y1gqsibxyzUD
+9GlRlxhQfz//TCsZGhhMYva3i1z3wgc=
+=Zbhx
+-----END PGP SIGNATURE-----
+`,
+};

@@ -1,0 +1,233 @@
+import type { OperationPlan, OperationView, StepContext } from "@pi-controller/operations";
+import type { CallContext } from "@pi-controller/procedures";
+import { type Service, sleep, unlessLate } from "@pi-controller/runtime";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { checkFromNode, type UpdateStatus } from "../contract/updates.ts";
+import { withDeviceRemarks } from "../device-remarks.ts";
+import type { SignedPackage } from "../packages/package-records.ts";
+import { fail } from "../plan-upgrade.ts";
+import { ageWarning, overdueWarning } from "./check-history.ts";
+import { deleteOwnRecords } from "./check-records.ts";
+import type { ReleaseOrigin } from "./components.ts";
+import { type Download, downloadPackage } from "./download-package.ts";
+import { readReleaseKey } from "./openpgp.ts";
+import { type UpdatePlan, updatePlan, withDownloads } from "./plan-update.ts";
+import {
+  ANSWER_WITHIN_MS,
+  type CheckerComponents,
+  ReleaseChecker,
+  type ReleaseSource,
+} from "./release-checker.ts";
+import { releaseView } from "./release-view.ts";
+import type { ChosenSource, UpdateSetting } from "./setting.ts";
+
+type Components = CheckerComponents & { readonly setting: UpdateSetting };
+
+interface Wanted {
+  readonly version?: string | undefined;
+  readonly healthyWithinMs: number;
+}
+
+/** The release that a node has found, or why no node has found one. */
+type Found = { readonly node: NodeId; readonly version: string } | { readonly problem: string };
+
+/** How many nodes try when a user waits for the result. */
+const MAX_TRIES = 3;
+const OTHER_NODE_WITHIN_MS = ANSWER_WITHIN_MS + 5_000;
+const NO_ORIGIN = "This node was not installed from a release, so it has no address or key to check with";
+
+/** The use cases of updates. It runs a `ReleaseChecker` for the current setting. */
+export class Updates implements Service {
+  readonly name = "updates";
+  readonly #components: Components;
+  readonly #origin: ReleaseOrigin | undefined;
+  /** The setting that `#checker` belongs to, as text. Concurrent changes can have the same version. */
+  #followed: string | undefined;
+  #checker: ReleaseChecker | undefined;
+
+  constructor(components: Components, origin: ReleaseOrigin | undefined) {
+    this.#components = components;
+    this.#origin = origin;
+  }
+
+  async start(): Promise<void> {
+    this.#current();
+  }
+
+  async stop(): Promise<void> {
+    await this.#checker?.stop();
+  }
+
+  /** Starts or stops checking after the setting has changed. */
+  async followSetting(): Promise<void> {
+    if (this.#current() === undefined) await deleteOwnRecords(this.#components);
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, naming the field, if this node could not check there */
+  validate(chosen: ChosenSource): void {
+    if (this.#sourceOf(chosen) !== undefined) return;
+    const field = chosen.address === null && this.#origin === undefined ? "address" : "releaseKey";
+    const message =
+      chosen[field] === null
+        ? "is required, because this node was not installed from a release"
+        : "must be a complete Ed25519 key, as gpg --armor --export writes it";
+    throw fieldError(`Cannot check for updates: ${field}`, field, message);
+  }
+
+  /** The status while checks are on. */
+  status(): UpdateStatus {
+    const { nodes, now } = this.#components;
+    const checker = this.#current();
+    const release = checker?.records.latestRelease();
+    const history = checker?.records.history() ?? { success: undefined, failures: [] };
+    const [failure] = history.failures;
+    const problem = failure === undefined ? null : `${nodes.nameOf(failure.node)}: ${failure.message}`;
+    const overdue = checker && overdueWarning(history, checker.setting.changedAt, now());
+    return {
+      enabled: true,
+      address: checker?.source.address ?? null,
+      keyFingerprint: checker?.source.key.fingerprint ?? null,
+      release: release === undefined ? null : releaseView(this.#components, release),
+      checkedAt: history.success?.at ?? null,
+      checkedBy: history.success === undefined ? null : nodes.nameOf(history.success.node),
+      problem: checker === undefined ? NO_ORIGIN : problem,
+      warning: overdue ?? (release && ageWarning(release.publishedAt, now())) ?? null,
+    };
+  }
+
+  /** Checks now. A failure is part of the status. @throws MeshError FAILED_PRECONDITION if checks are off */
+  async check(call: CallContext): Promise<UpdateStatus> {
+    const { clock } = this.#components;
+    const checker = this.#required();
+    const found = await this.#find(checker, call);
+    // Another node's records arrive a moment after its answer.
+    const isKnown = () => "problem" in found || checker.records.latestRelease()?.version === found.version;
+    for (let waits = 0; waits < 20 && !isKnown(); waits++) await sleep(clock, 100);
+    return { ...this.status(), problem: "problem" in found ? found.problem : null };
+  }
+
+  /** @param version of the setting that the asking node has. @throws MeshError as `ReleaseChecker.check` */
+  async checkHere(version: number): Promise<{ version: string }> {
+    await this.#components.setting.records.settled();
+    const checker = this.#required();
+    if (checker.setting.version !== version) fail("This node does not have the same setting for updates yet");
+    return { version: (await checker.check()).version };
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION, with advice, if there is nothing to upgrade to */
+  async preview(wanted: Wanted, call: CallContext): Promise<OperationView> {
+    const { nodes, operations } = this.#components;
+    const checker = this.#required();
+    const { missing, upgrade } = await this.#plan(checker, wanted);
+    const downloads = missing.map(({ file, url }) => ({
+      url,
+      record: { ...this.#unsigned(file, call), signature: "" },
+    }));
+    const plan = this.#withDownloads(upgrade, downloads, checker.order()[0] ?? nodes.self);
+    return operations.preview(await withDeviceRemarks(this.#components, plan, call), call);
+  }
+
+  /** Starts the upgrade. @throws MeshError as `preview` and `Operations.start` */
+  async install(wanted: Wanted, call: CallContext): Promise<OperationView> {
+    const { catalogue, operations } = this.#components;
+    const checker = this.#required();
+    const { missing, upgrade } = await this.#plan(checker, wanted);
+    const version = missing[0]?.file.version;
+    if (version === undefined) return operations.start(upgrade, call);
+    // This finds a node that reaches the address now, and notices a release that has been replaced since the last check.
+    const found = await this.#find(checker, call);
+    if ("problem" in found) fail(`Cannot download ${version}. ${found.problem}`);
+    if (found.version !== version) fail(replaced(version, found.version));
+    // Only the user's node can sign for them, so the records are signed now, and stored after the download.
+    const downloads: Download[] = [];
+    for (const { file, url } of missing)
+      downloads.push({ url, record: await catalogue.records.sign(this.#unsigned(file, call), call) });
+    return operations.start(this.#withDownloads(upgrade, downloads, found.node), call);
+  }
+
+  download(download: Download, step: StepContext): Promise<void> {
+    return downloadPackage(this.#components, download, step);
+  }
+
+  async #plan(
+    { records, source }: ReleaseChecker,
+    { healthyWithinMs, version }: Wanted,
+  ): Promise<UpdatePlan> {
+    const { catalogue, nodes, versions } = this.#components;
+    const release = records.latestRelease() ?? fail("No release is known yet. Check for updates first");
+    if (version !== undefined && version !== release.version) fail(replaced(version, release.version));
+    const stored = await catalogue.views();
+    const { address, key } = source;
+    const plan = updatePlan({
+      release,
+      address,
+      stored,
+      healthyWithinMs,
+      self: nodes.self,
+      nodes: versions.all(),
+    });
+    const origin = `The release is signed with the key ${key.fingerprint}, and comes from ${new URL(address).host}.`;
+    return { ...plan, upgrade: { ...plan.upgrade, remarks: [origin, ...plan.upgrade.remarks] } };
+  }
+
+  #withDownloads(upgrade: OperationPlan, downloads: readonly Download[], id: NodeId): OperationPlan {
+    return withDownloads(upgrade, downloads, { id, name: this.#components.nodes.nameOf(id) });
+  }
+
+  #unsigned(file: SignedPackage, { requester }: CallContext): Omit<Download["record"], "signature"> {
+    return { ...file, addedBy: requester.userName, addedAt: new Date(this.#components.now()).toISOString() };
+  }
+
+  /** This node tries first, so that a user does not depend on what other members say. */
+  async #find(checker: ReleaseChecker, call: CallContext): Promise<Found> {
+    const { calls, clock, nodes } = this.#components;
+    const late = () => Promise.reject(new MeshError("DEADLINE_EXCEEDED", "It did not respond in time"));
+    const failures: { readonly text: string; readonly isRefusal: boolean }[] = [];
+    for (const node of [...new Set([nodes.self, ...checker.order()])].slice(0, MAX_TRIES)) {
+      try {
+        const checking = calls.call(checkFromNode, { node, setting: checker.setting.version }, call);
+        return { node, ...(await unlessLate(clock, OTHER_NODE_WITHIN_MS, checking, late)) };
+      } catch (error) {
+        if (!(error instanceof MeshError)) throw error;
+        failures.push({
+          text: `${nodes.nameOf(node)}: ${error.message}`,
+          isRefusal: error.code === "DATA_LOSS",
+        });
+      }
+    }
+    // A refusal says more than an outage does.
+    return {
+      problem: (failures.find(({ isRefusal }) => isRefusal) ?? failures[0])?.text ?? "No node has tried",
+    };
+  }
+
+  #required(): ReleaseChecker {
+    const isOff = this.#components.setting.enabled === undefined;
+    return this.#current() ?? fail(isOff ? "Checks for updates are off. Turn them on first" : NO_ORIGIN);
+  }
+
+  /** Replaces the checker if the setting has changed. @returns undefined if this node does not check */
+  #current(): ReleaseChecker | undefined {
+    const { enabled } = this.#components.setting;
+    const followed = enabled && JSON.stringify([enabled.version, enabled.source]);
+    if (followed === this.#followed) return this.#checker;
+    void this.#checker?.stop();
+    const source = enabled && this.#sourceOf(enabled.source);
+    this.#followed = followed;
+    this.#checker = enabled && source && new ReleaseChecker(this.#components, enabled, source);
+    this.#checker?.start();
+    return this.#checker;
+  }
+
+  #sourceOf(chosen: ChosenSource): ReleaseSource | undefined {
+    const address = chosen.address ?? this.#origin?.address;
+    const key = readReleaseKey(chosen.releaseKey ?? this.#origin?.publicKey ?? "");
+    return address === undefined || key === undefined
+      ? undefined
+      : { address: address.replace(/\/+$/, ""), key };
+  }
+}
+
+function replaced(wanted: string, latest: string): string {
+  return `The latest release is ${latest}, not ${wanted}. Review what is new in it, then try again`;
+}

@@ -7,6 +7,7 @@ import { allConnected, allSee, Cleanup, type PeerProcess } from "../support/peer
 import { describeOverview } from "./web-ui/describe-overview.ts";
 import { describeRememberedLogin } from "./web-ui/describe-remembered-login.ts";
 import { describeStopPass } from "./web-ui/describe-stop-pass.ts";
+import { describeUpdatesPanel } from "./web-ui/describe-updates.ts";
 import { describeUpgradesPage } from "./web-ui/describe-upgrades.ts";
 import type { TwoNodeUi } from "./web-ui/shared.ts";
 
@@ -32,6 +33,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of two nodes", ()
 
   describeOverview(() => ui);
   describeUpgradesPage(() => ui);
+  describeUpdatesPanel(() => ui);
   describeRememberedLogin(() => ui);
   describeStopPass(() => ui);
 });

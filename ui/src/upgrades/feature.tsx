@@ -2,6 +2,10 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 
 const UpgradesPage = lazyPage(async () => (await import("./upgrades-page.tsx")).UpgradesPage);
+const UpdatesAttention = lazyPage(
+  async () => (await import("./updates/updates-attention.tsx")).UpdatesAttention,
+  null,
+);
 
 export const feature: UiFeature = {
   page: {
@@ -12,4 +16,5 @@ export const feature: UiFeature = {
     needs: { verb: "list", resource: "upgrades" },
     routes: [{ path: "upgrades", render: () => <UpgradesPage /> }],
   },
+  attention: [{ order: 70, when: ({ may }) => may("create", "upgrades"), component: UpdatesAttention }],
 };

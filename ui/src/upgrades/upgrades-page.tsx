@@ -13,6 +13,7 @@ import { NodeVersionTable } from "./node-version-table.tsx";
 import { packageVersionsOf } from "./package-versions.ts";
 import { PackageTable, UploadPackageDialog } from "./packages.tsx";
 import { SystemsPanel } from "./systems-panel.tsx";
+import { UpdatesPanel } from "./updates/updates-panel.tsx";
 import { type UpgradeCallbacks, UpgradeDialog } from "./upgrade-dialog.tsx";
 
 /** Shows and upgrades each node's Pi-Controller version and operating system. */
@@ -31,6 +32,7 @@ export function UpgradesPage() {
         <PageHelp />
       </div>
       <LatestOperation latest={latest} onChange={loaded.reload} />
+      <UpdatesPanel latest={latest.value} onStarted={latest.replace} />
       <Panel title="Pi-Controller versions" label="Versions">
         <LoadedContent loaded={loaded}>
           {(list) => (

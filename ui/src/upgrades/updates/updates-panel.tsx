@@ -1,0 +1,180 @@
+import type { OperationView } from "@pi-controller/operations/contract";
+import {
+  CHECK_TIMEOUT_MS,
+  checkUpdates,
+  disableUpdates,
+  getUpdates,
+  planUpdate,
+  type ReleaseView,
+  startUpdate,
+  type UpdateStatus,
+  updateSummary,
+} from "@pi-controller/upgrades/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { LoadedContent, Problem } from "../../components/loaded-content.tsx";
+import { Facts, Panel } from "../../components/panel.tsx";
+import { Ago } from "../../components/time.tsx";
+import { useClient, useMay } from "../../context.ts";
+import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
+import { useChanges, useSession } from "../../session/session-context.ts";
+import { usePolled } from "../../session/use-polled.ts";
+import { PlannedUpgradeDialog, type UpgradeCallbacks } from "../upgrade-dialog.tsx";
+import { EnableDialog } from "./enable-dialog.tsx";
+import "./updates.css";
+
+const POLL_EVERY_REFRESHES = 5;
+const PATIENTLY = { timeoutMs: CHECK_TIMEOUT_MS };
+
+interface Properties extends Pick<UpgradeCallbacks, "onStarted"> {
+  /** The latest upgrade of any kind. Only one can run at a time. */
+  readonly latest: OperationView | null;
+}
+
+/** Shows whether there is a new release and what is new in it, and upgrades to it. */
+export function UpdatesPanel({ latest, onStarted }: Properties) {
+  const changes = useChanges(({ type }) => type.startsWith("upgrades.update."), POLL_EVERY_REFRESHES);
+  const loaded = usePolled((client, call) => client.call(getUpdates, {}, call), changes, [latest?.endedAt]);
+  const isRunning = latest !== null && latest.endedAt === null;
+  return (
+    <Panel title="New releases" manual="guides/updates">
+      <LoadedContent loaded={loaded}>
+        {(status) => (
+          <div class="stack">
+            <Status status={status} />
+            <Actions status={status} isRunning={isRunning} onChange={loaded.reload} onStarted={onStarted} />
+          </div>
+        )}
+      </LoadedContent>
+    </Panel>
+  );
+}
+
+function Status({ status }: { readonly status: UpdateStatus }) {
+  const { address, checkedAt, checkedBy, enabled, keyFingerprint, problem, release, warning } = status;
+  if (!enabled) return <p class="muted">{updateSummary(status)}</p>;
+  return (
+    <>
+      <p>
+        <b>{updateSummary(status)}</b>
+      </p>
+      <Problem
+        text={problem && `The last check failed. ${problem}.`}
+        manual="reference/updates#failed-checks"
+      />
+      <Problem text={warning && `${warning}.`} />
+      {release !== null && release.outdatedNodes.length > 0 && <Changes release={release} />}
+      <Facts
+        facts={[
+          checkedAt !== null && [
+            "Checked",
+            <>
+              <Ago timestamp={checkedAt} />, by {checkedBy}
+            </>,
+          ],
+          address !== null && ["Address", address],
+          keyFingerprint !== null && [
+            "Key",
+            <code key="key">{keyFingerprint.replace(/.{4}(?!$)/g, "$& ")}</code>,
+          ],
+        ]}
+      />
+    </>
+  );
+}
+
+function Changes({ release: { changes } }: { readonly release: ReleaseView }) {
+  return (
+    <>
+      {changes.map(({ text, version }) => (
+        <div key={version}>
+          <h3>New in {version}</h3>
+          <div class="release-changes" role="region" aria-label={`New in ${version}`} tabIndex={0}>
+            {text}
+          </div>
+        </div>
+      ))}
+    </>
+  );
+}
+
+interface ActionsProperties extends Pick<Properties, "onStarted"> {
+  readonly status: UpdateStatus;
+  readonly isRunning: boolean;
+  readonly onChange: () => void;
+}
+
+function Actions({
+  status: { address, enabled, release },
+  isRunning,
+  onChange,
+  onStarted,
+}: ActionsProperties) {
+  const client = useClient();
+  const { lost } = useSession();
+  const mayUpgrade = useMay()("create", "upgrades");
+  const checking = useSubmission(onChange);
+  const disabling = useSubmission(onChange);
+  const [isEnabling, setEnabling] = useState(false);
+  // The dialog keeps the version that the user has read about, even if a newer one is found meanwhile.
+  const [chosen, setChosen] = useState<string | null>(null);
+  if (!mayUpgrade) return null;
+  const check = () => void checking.run(() => client.call(checkUpdates, {}, PATIENTLY));
+  const onEnabled = () => {
+    onChange();
+    check();
+  };
+  return (
+    <>
+      <SubmissionError of={checking} />
+      <SubmissionError of={disabling} />
+      <div class="toolbar">
+        {release !== null && release.outdatedNodes.length > 0 && (
+          <Button
+            text={`Upgrade to ${release.version}…`}
+            look="primary"
+            disabled={isRunning || lost.value}
+            onClick={() => setChosen(release.version)}
+          />
+        )}
+        {enabled ? (
+          <>
+            <Button
+              text={checking.busy ? "Checking…" : "Check for a release"}
+              disabled={checking.busy || lost.value}
+              onClick={check}
+            />
+            <Button
+              text="Turn off"
+              disabled={disabling.busy || lost.value}
+              onClick={() => void disabling.run(() => client.call(disableUpdates, {}))}
+            />
+          </>
+        ) : (
+          <Button text="Turn on…" disabled={lost.value} onClick={() => setEnabling(true)} />
+        )}
+      </div>
+      {isEnabling && <EnableDialog address={address} onDone={onEnabled} onClose={() => setEnabling(false)} />}
+      {chosen !== null && (
+        <UpdateDialog version={chosen} onStarted={onStarted} onClose={() => setChosen(null)} />
+      )}
+    </>
+  );
+}
+
+function UpdateDialog({ version, ...dialog }: UpgradeCallbacks & { readonly version: string }) {
+  return (
+    <PlannedUpgradeDialog
+      title={`Upgrade to ${version}`}
+      chosen={version}
+      plan={(client, call) => client.call(planUpdate, { version }, call)}
+      start={(client, password) => client.call(startUpdate, { version, password }, PATIENTLY)}
+      {...dialog}
+    >
+      <p>
+        The release is downloaded and verified first. Nodes are then upgraded one at a time, and all roll back
+        if it fails on one of them.
+      </p>
+    </PlannedUpgradeDialog>
+  );
+}

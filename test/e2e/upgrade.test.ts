@@ -4,19 +4,30 @@ import { join } from "node:path";
 import type { OperationView } from "@pi-controller/operations";
 import type { GpioView } from "@pi-controller/pins/contract";
 import type { NodePage } from "@pi-controller/schema";
-import type { UpgradeList } from "@pi-controller/upgrades";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { UpdateStatus, UpgradeList } from "@pi-controller/upgrades";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
+import { ownArchitecture } from "../../scripts/package/architecture.ts";
+import type { SigningKey } from "../../scripts/package/signing-key.ts";
 import { repositoryManifest } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
+import { latestRelease } from "../compatibility/releases.ts";
 import { askItself, type Command, commandOver, upload } from "../support/machines/installed-peer.ts";
 import { packLater } from "../support/machines/later-package.ts";
 import type { Machine } from "../support/machines/machine.ts";
-import { startMachineMesh } from "../support/machines/machine-mesh.ts";
+import { PATIENT_PEER } from "../support/machines/machine-lan.ts";
+import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { MeshWatch } from "../support/machines/mesh-watch.ts";
+import { releasePackage } from "../support/machines/release-package.ts";
 import { smallPackage } from "../support/machines/small-package.ts";
 import { endOf } from "../support/operation-end.ts";
 import { Cleanup } from "../support/peer-process.ts";
+import {
+  buildReleaseFolder,
+  type ReleaseServer,
+  releaseKey,
+  releaseServer,
+} from "../support/release-folder.ts";
 import { waitFor } from "../support/wait.ts";
 
 const NAMES = ["pi-a", "pi-b", "pi-c"];
@@ -32,7 +43,14 @@ function breakOn(hostName: string, directory: string): void {
   writeFileSync(launcher, text.replace("\n", `\n[ "$(uname -n)" = ${hostName} ] && exit 1\n`));
 }
 
-describe.skipIf(skipWithout(capabilities.machines))(
+/** Restarts the peer with the failure detector that suits a busy computer. */
+async function makePatient(machine: Machine): Promise<void> {
+  for (const [path, text] of Object.entries(PATIENT_PEER))
+    await machine.run(["sh", "-c", 'mkdir -p "${1%/*}" && cat > "$1"', "sh", `/${path}`], text);
+  await machine.run(["sh", "-c", "systemctl daemon-reload && systemctl restart pi-controller"]);
+}
+
+describe.skipIf([capabilities.machines, capabilities.history, capabilities.repositories].some(skipWithout))(
   "an upgrade of three machines",
   { timeout: UPGRADED_WITHIN_MS },
   () => {
@@ -43,30 +61,37 @@ describe.skipIf(skipWithout(capabilities.machines))(
     let command: Command;
     let held: readonly GpioView[];
     let watch: MeshWatch;
-    const packages = { broken: "", good: "" };
+    let pictl: MachineMesh["pictl"];
+    let site: ReleaseServer;
+    let key: SigningKey;
+    const packages = { first: "", broken: "", good: "" };
 
     beforeAll(async () => {
-      const { packageFile, withNode } = await smallPackage(cleanup);
+      const [small, old] = await Promise.all([smallPackage(cleanup), releasePackage(latestRelease)]);
       const directory = cleanup.temporaryDirectory();
+      packages.first = small.packageFile;
       packages.broken = join(directory, "broken.deb");
       const change = (unpacked: string) => breakOn("pi-c", unpacked);
-      packLater(packageFile, packages.broken, { suffix: "+2", isPacked: true, change });
+      packLater(packages.first, packages.broken, { suffix: "+2", isPacked: true, change });
       packages.good = join(directory, "good.deb");
-      packLater(packageFile, packages.good, { suffix: "+3", isPacked: true });
+      packLater(packages.first, packages.good, { suffix: "+3", isPacked: true });
+      // The last release refuses the setting that makes the detector patient.
       const mesh = await startMachineMesh(cleanup, NAMES, {
-        packageFile,
-        withLayers: withNode,
+        packageFile: old,
+        withLayers: small.withNode,
         kubernetes: false,
+        failureDetector: "default",
       });
-      ({ machines, access, command } = mesh);
+      ({ machines, access, command, pictl } = mesh);
       [first, second] = [mesh.machine("pi-a"), mesh.machine("pi-b")];
-      await haveVersion(FIRST);
-      const { items } = await command<NodePage>("GET", "nodes");
-      held = await Promise.all(items.map(({ id }) => hold(id)));
-      watch = new MeshWatch(machines, access);
-      cleanup.add(() => watch.end());
-    });
+      [site, key] = await Promise.all([
+        releaseServer(cleanup, mesh.lan.addHost("releases")),
+        releaseKey(cleanup),
+      ]);
+    }, UPGRADED_WITHIN_MS);
 
+    const publish = (packageFile: string, by = key) =>
+      buildReleaseFolder(site.directory, { address: site.address, key: by, packageFile });
     /** Reserves an output that stays high until its holder changes it. */
     const hold = async (node: string) => {
       const request = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
@@ -74,10 +99,13 @@ describe.skipIf(skipWithout(capabilities.machines))(
       await command("PUT", `gpio/${granted.id}`, { token: granted.token, value: { level: "high" } });
       return granted;
     };
-    const haveVersion = (version: string) =>
-      waitFor(`all nodes report ${version}`, async () => {
+    const haveVersion = (version?: string) =>
+      waitFor(`all nodes report ${version ?? "a version"}`, async () => {
         const { items } = await command<UpgradeList>("GET", "upgrades");
-        return items.length === NAMES.length && items.every((item) => item.version === version);
+        const known = items.filter((item) => item.isAlive && item.version !== null);
+        return (
+          known.length === NAMES.length && known.every((item) => item.version === (version ?? item.version))
+        );
       });
     /** Read from any node that answers, since the one that was asked first also goes down briefly. */
     const view = async (id: string) => {
@@ -90,7 +118,35 @@ describe.skipIf(skipWithout(capabilities.machines))(
     };
     const start = () => command<OperationView>("POST", "upgrades", { password: access.password });
 
+    const check = () => command<UpdateStatus>("POST", "updates/check", {});
+    const update = () => command<OperationView>("POST", "updates", { password: access.password });
+
+    it("upgrades a mesh of the last release to the package in a release folder", async () => {
+      await publish(packages.first);
+      const file = `pi-controller_${FIRST}_${ownArchitecture()}.deb`;
+      await first.run(["curl", "--fail", "--silent", "--output", `/root/${file}`, `${site.address}/${file}`]);
+      await pictl("upgrades", "upload", `/root/${file}`);
+      await haveVersion();
+      const { id } = await start();
+      expect(await endOf(() => view(id), UPGRADED_WITHIN_MS)).toMatchObject({ state: "done", problem: null });
+      await haveVersion(FIRST);
+    });
+
+    it("checks for updates at the address and with the key of the installed release", async () => {
+      expect(await command("GET", "updates")).toMatchObject({ enabled: false, address: site.address });
+      await pictl("updates", "enable");
+      const release = { version: FIRST, outdatedNodes: [] };
+      expect(await check()).toMatchObject({ keyFingerprint: key.fingerprint, release, problem: null });
+    });
+
     it("rolls back everywhere when it fails on one node, although another one loses power", async () => {
+      await Promise.all(machines.map(makePatient));
+      await haveVersion(FIRST);
+      const { items } = await command<NodePage>("GET", "nodes");
+      held = await Promise.all(items.map((node) => hold(node.id)));
+      watch = new MeshWatch(machines, access);
+      cleanup.add(() => watch.end());
+
       await upload(first, access, packages.broken);
       const { id } = await start();
       // Not earlier: a test machine loses power one process at a time. The link exists for as long as the node's upgrade lasts.
@@ -113,9 +169,32 @@ describe.skipIf(skipWithout(capabilities.machines))(
       await haveVersion(FIRST);
     });
 
-    it("succeeds with a working package after a rollback", async () => {
-      await upload(first, access, packages.good);
-      const { id } = await start();
+    it("refuses a newer release that is signed with another key", async () => {
+      await publish(packages.good, await releaseKey(cleanup));
+      const problem = expect.stringContaining(`not signed with the key ${key.fingerprint}`);
+      expect(await check()).toMatchObject({ release: { version: FIRST }, problem });
+    });
+
+    it("learns of a newer release", async () => {
+      await publish(packages.good);
+      expect(await pictl("updates", "check")).toContain(`Pi-Controller ${FIRST}+3 is available`);
+    });
+
+    it("refuses a package that was changed on the server", async () => {
+      const file = join(site.directory, `pi-controller_${FIRST}+3_${ownArchitecture()}.deb`);
+      const genuine = readFileSync(file);
+      onTestFinished(() => writeFileSync(file, genuine));
+      writeFileSync(file, genuine.with(1_000, genuine.readUInt8(1_000) ^ 1));
+      const { id } = await update();
+      const problem = {
+        message: expect.stringContaining("not the file that the release's signature covers"),
+      };
+      expect(await endOf(() => view(id), UPGRADED_WITHIN_MS)).toMatchObject({ state: "failed", problem });
+      await haveVersion(FIRST);
+    });
+
+    it("upgrades to the newer release with one confirmation, after a rollback", async () => {
+      const { id } = await update();
       expect(await endOf(() => view(id), UPGRADED_WITHIN_MS)).toMatchObject({ state: "done", problem: null });
       await haveVersion(`${FIRST}+3`);
     });

@@ -86,7 +86,7 @@ export async function makeContainerImage(options: ContainerImageOptions): Promis
 
 async function componentOf(file: string): Promise<Component> {
   const { name, version } = await readPackageFields(file);
-  const text = `In the container images only, unchanged from Debian ${RELEASE}. Debian's archive has its source and licence: apt-get source ${name}=${version}\n`;
+  const text = `In the container images only, unchanged from Debian ${RELEASE}. Debian's archive has its source and licence.\n`;
   return { name, version, licence: basePackages[name] ?? "NOASSERTION", text };
 }
 

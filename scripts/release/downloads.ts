@@ -44,7 +44,7 @@ function writeComponents(directory: string, components: readonly Component[]): v
   const introduction = [
     "Pi-Controller is under the Apache License 2.0, which follows. After it come the licences of the software that it includes.",
     "The card image also contains Raspberry Pi OS, whose licences are in the image's /usr/share/doc.",
-    "Its packages are unchanged. Their sources are in the archives of Debian and Raspberry Pi: `apt-get source NAME=VERSION` fetches them.",
+    "Its packages are unchanged. Their sources are in the archives of Debian and Raspberry Pi: `apt-get source NAME` fetches them.",
     "",
     readFileSync(join(repositoryRoot, "LICENSE"), "utf8"),
   ];
@@ -67,7 +67,8 @@ async function addNpmPackage(
   const folder = mkdtempSync(join(tmpdir(), "pi-controller-npm-"));
   try {
     await build(folder, readManifest(join(repositoryRoot, "packages", name, "package.json")));
-    copyFileSync(join(directory, LICENCES), join(folder, "LICENSE"));
+    copyFileSync(join(repositoryRoot, "LICENSE"), join(folder, "LICENSE"));
+    copyFileSync(join(directory, LICENCES), join(folder, "dist", LICENCES));
     const command = ["npm", "pack", folder, "--ignore-scripts", "--pack-destination", directory];
     const { code, stderr } = await runProgram(command, { directory: folder, debianPackage: "npm" });
     if (code !== 0) throw new Error(`npm cannot pack packages/${name}: ${stderr.trim()}`);

@@ -34,7 +34,6 @@ export const routeAliases: Readonly<Record<string, Alias>> = {
   "pending-nodes.list": { operationId: "listPendingNodes", tag: "enrolment" },
   "pending-nodes.look-up": { operationId: "lookUpPendingNode", tag: "enrolment", acceptsAnyKey: true },
   "pending-nodes.approve": { operationId: "approveNode", tag: "enrolment" },
-  "pending-nodes.approve-with-login": { operationId: "approveNodeWithLogin", tag: "enrolment" },
   "join-tokens.list": { operationId: "listJoinTokens", tag: "enrolment" },
   "join-tokens.create": { operationId: "createJoinToken", tag: "enrolment" },
   "join-tokens.revoke": { operationId: "revokeJoinToken", tag: "enrolment" },

@@ -293,6 +293,8 @@ export class PlayedMesh {
         this.#runs.set(operation.id, run);
         return operation;
       },
+      startScheduled: () => Promise.reject(new Error("This mesh runs no schedules")),
+      checkScheduled: () => () => undefined,
       list: ({ state }) => {
         const items = [...running.values()].filter((it) => it.state === state);
         return { items, total: items.length, nextCursor: null };

@@ -6,12 +6,12 @@ import type { EventsOf } from "@pi-controller/schema";
 import type { manifest } from "./manifest.ts";
 import type { StepAction } from "./step-action.ts";
 
-type OperationEventData = EventsOf<typeof manifest>["operation.started"];
+type OperationEventData = EventsOf<typeof manifest>["operation.schedule.failed"];
 
 /** Port: publishes events to the mesh. */
 export interface OperationEvents {
   emit(
-    type: "operation.started" | "operation.cancelled" | "operation.ended",
+    type: "operation.started" | "operation.cancelled" | "operation.ended" | "operation.schedule.failed",
     data: OperationEventData,
     correlationId?: string,
   ): void;

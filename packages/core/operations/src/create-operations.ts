@@ -10,7 +10,7 @@ import { OperationStore } from "./operation-store.ts";
 import { progressGossip } from "./progress-gossip.ts";
 import { StepQueries } from "./step-queries.ts";
 import { StepRunner } from "./target/step-runner.ts";
-import type { Operations } from "./use-cases.ts";
+import type { Operations, ScheduleCheck } from "./use-cases.ts";
 import { queryMethod, type StepAnswer, type StepRequest, stepMethod } from "./wire.ts";
 
 export const defaultOperationsOptions: OperationsOptions = {
@@ -26,7 +26,8 @@ export function createOperations(
 ): { readonly useCases: Operations; readonly services: readonly Service[] } {
   const { documents, events, network, nodes } = components;
   const { self } = network;
-  const parts = { ...components, store: new OperationStore(documents) };
+  const store = new OperationStore(documents);
+  const parts = { ...components, store, scheduleChecks: new Map<string, ScheduleCheck>() };
   const queries = new StepQueries(parts);
   const progress = progressGossip(parts);
   const runner = new StepRunner({ ...parts, queries, progress }, { self });
@@ -37,8 +38,14 @@ export function createOperations(
       forget: (olderThanMs) => runner.forget(olderThanMs),
       send: (node, request, signal) =>
         node === self ? runner.answer(self, request) : sendStep(components, node, request, signal),
-      onEnd: ({ by, id, plan }, state) =>
-        events.emit("operation.ended", { operation: id, ...planEventData(plan), state, by }),
+      onEnd({ by, id, plan, schedule }, state) {
+        const data = { operation: id, ...planEventData(plan), state, by };
+        events.emit("operation.ended", data);
+        if (schedule === undefined || state !== "failed") return;
+        const { advice, message } = store.run(id)?.problem ?? {};
+        const problem = [message, advice].filter(Boolean).join("\n");
+        events.emit("operation.schedule.failed", { ...data, problem });
+      },
     },
     { ...options, self },
   );

@@ -17,4 +17,6 @@ export {
   type Operations,
   operationProcedures,
   type PlannedStep,
+  type ScheduleCheck,
+  type ScheduledOperation,
 } from "./use-cases.ts";

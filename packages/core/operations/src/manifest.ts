@@ -23,5 +23,10 @@ export const manifest = defineManifest({
     "operation.ended": meshEvent(operationData, ({ title, state }) =>
       (state === "done" ? good : warning)(`${title}: ${state}`),
     ),
+    "operation.schedule.failed": meshEvent(
+      { ...operationData, problem: z.string().optional() },
+      ({ title, problem }) =>
+        warning(`${title}, started on schedule, has stopped: ${problem ?? "unknown reason"}`),
+    ),
   },
 });

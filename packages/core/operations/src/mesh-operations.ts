@@ -15,13 +15,14 @@ import type { ProgressGossip } from "./progress-gossip.ts";
 import { cancellationsCollection, planSchema } from "./records.ts";
 import { cancellationDigest, LIFETIME_MS, planDigest } from "./signatures.ts";
 import type { StepQueries } from "./step-queries.ts";
-import type { AskingNode, OperationPlan, Operations } from "./use-cases.ts";
+import type { AskingNode, OperationPlan, Operations, ScheduleCheck } from "./use-cases.ts";
 
 export interface MeshOperationsComponents
   extends Pick<OperationsComponents, "documents" | "events" | "nodes" | "action" | "now" | "random"> {
   readonly store: OperationStore;
   readonly progress: ProgressGossip;
   readonly queries: StepQueries;
+  readonly scheduleChecks: Map<string, ScheduleCheck>;
 }
 
 /** Starts, cancels and lists operations for users. Any peer can do that, whichever one coordinates them. */
@@ -58,7 +59,6 @@ export class MeshOperations implements Operations {
   }
 
   async start(plan: OperationPlan, context: CallContext): Promise<OperationView> {
-    const { events, store } = this.#components;
     const { correlationId, requester } = context;
     demand(requester, plan.access);
     const requestKey = requestKeyOf(context);
@@ -67,16 +67,20 @@ export class MeshOperations implements Operations {
     const draft = this.#draftOf(plan);
     this.#requireNoConflict(draft);
     const signature = await context.signIntent(planDigest(draft), LIFETIME_MS);
-    const operation = { ...draft, by: requester.userName, requestKey, signature };
-    await store.add(operation, () => this.#requireNoConflict(draft));
-    const data = {
-      operation: operation.id,
-      ...planEventData(plan),
-      state: "running",
-      by: requester.userName,
-    };
-    events.emit("operation.started", data, correlationId);
-    return this.get(operation.id);
+    return this.#add({ ...draft, by: requester.userName, requestKey, signature }, correlationId);
+  }
+
+  async startScheduled(
+    plan: OperationPlan,
+    origin: Parameters<Operations["startScheduled"]>[1],
+  ): Promise<OperationView> {
+    return this.#add({ ...this.#draftOf(plan), ...origin, requestKey: null, signature: "" });
+  }
+
+  checkScheduled(kind: string, check: ScheduleCheck): Unsubscribe {
+    const { scheduleChecks } = this.#components;
+    scheduleChecks.set(kind, check);
+    return () => void scheduleChecks.delete(kind);
   }
 
   list({ cursor, limit, state, subject }: Parameters<Operations["list"]>[0]): OperationPage {
@@ -120,6 +124,18 @@ export class MeshOperations implements Operations {
     await documents.mesh.collection(cancellationsCollection).put(id, { id, by, at, signature });
     const data = { operation: id, ...planEventData(plan), state: "undoing", by };
     events.emit("operation.cancelled", data, correlationId);
+    return this.get(id);
+  }
+
+  async #add(operation: StoredOperation, correlationId?: string): Promise<OperationView> {
+    const { events, store } = this.#components;
+    const { by, id, plan } = operation;
+    await store.add(operation, () => this.#requireNoConflict(operation));
+    events.emit(
+      "operation.started",
+      { operation: id, ...planEventData(plan), state: "running", by },
+      correlationId,
+    );
     return this.get(id);
   }
 

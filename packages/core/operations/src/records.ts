@@ -51,8 +51,10 @@ const operationRecordSchema = z.object({
   createdAt: timestampSchema,
   /** Detects a retry of the request at another peer; null without an idempotency key. */
   requestKey: z.string().nullable(),
-  /** The user's signature of `planDigest`. No node acts without it. */
+  /** The user's signature of `planDigest`. No node acts without either this or `schedule`. */
   signature: z.string(),
+  /** See `ScheduledOperation`. The signature is then empty, so earlier versions refuse the steps. */
+  schedule: z.string().exactOptional(),
 });
 export type OperationRecord = z.infer<typeof operationRecordSchema>;
 

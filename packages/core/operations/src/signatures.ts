@@ -4,12 +4,16 @@ import { MeshError } from "@pi-controller/schema";
 import type { OperationsComponents } from "./components.ts";
 import type { OperationStore, StoredOperation } from "./operation-store.ts";
 import type { OperationRecord } from "./records.ts";
+import type { ScheduleCheck } from "./use-cases.ts";
 
 /** An operation has to end within this time: the user's signature is not valid for longer. */
 export const LIFETIME_MS = 12 * 3_600_000;
+const CLOCK_SKEW_MS = 5 * 60_000;
 
-export interface SignaturesComponents extends Pick<OperationsComponents, "action" | "evidence"> {
+export interface SignaturesComponents extends Pick<OperationsComponents, "action" | "evidence" | "now"> {
   readonly store: OperationStore;
+  /** By the kind of plan. */
+  readonly scheduleChecks: ReadonlyMap<string, ScheduleCheck>;
 }
 
 /**
@@ -32,7 +36,23 @@ export async function objectionTo(
   });
   if (uncovered !== undefined)
     return `The right to ${access.verb} ${access.resource} does not allow the step ${uncovered.action}`;
+  if (operation.schedule !== undefined)
+    return objectionToScheduled(components, operation, operation.schedule);
   return refusalOf(components, operation, operation.signature, planDigest(operation));
+}
+
+/** A schedule's signature does not expire, so the operation's own age limits it. */
+async function objectionToScheduled(
+  { now, scheduleChecks }: SignaturesComponents,
+  { createdAt, plan }: StoredOperation,
+  schedule: string,
+): Promise<string | undefined> {
+  const check = scheduleChecks.get(plan.kind);
+  if (check === undefined) return `No schedule may start ${plan.kind}`;
+  const ageMs = now() - Date.parse(createdAt);
+  if (ageMs < -CLOCK_SKEW_MS) return "The operation's start is in the future";
+  if (ageMs > LIFETIME_MS) return "The operation has expired";
+  return check({ plan, createdAt, schedule });
 }
 
 /** Whether an authorised user has cancelled the operation. */

@@ -51,6 +51,18 @@ export interface AskingNode {
   readonly steps: readonly PlannedStep[];
 }
 
+/** An operation that a schedule has started, with no user present to sign its plan. Any member may have written it. */
+export interface ScheduledOperation {
+  readonly plan: OperationPlan;
+  /** When it was started, in RFC 3339. */
+  readonly createdAt: string;
+  /** The schedule with its user's signature, in the feature's own format. */
+  readonly schedule: string;
+}
+
+/** @returns why the operation must not run; undefined if its schedule is validly signed, and allows its time and all of its plan */
+export type ScheduleCheck = (operation: ScheduledOperation) => Promise<string | undefined>;
+
 /** Long-running changes to several nodes. Any peer can start one, and any other can finish it. */
 export interface Operations {
   /** A dry run: shows the plan without storing it. */
@@ -62,6 +74,18 @@ export interface Operations {
    *   ABORTED while another operation on the same subject runs
    */
   start(plan: OperationPlan, context: CallContext): Promise<OperationView>;
+  /**
+   * Stores a plan that a signed schedule allows, and starts it. Nodes run its steps only if their `checkScheduled` agrees.
+   *
+   * @param origin.by shown in place of a user's name
+   * @throws MeshError ABORTED while another operation on the same subject runs
+   */
+  startScheduled(
+    plan: OperationPlan,
+    origin: { readonly by: string; readonly schedule: string },
+  ): Promise<OperationView>;
+  /** Lets this node run the steps of scheduled operations of one kind, if they pass the check. */
+  checkScheduled(kind: string, check: ScheduleCheck): Unsubscribe;
   list(query: z.output<typeof listOperations.input>): OperationPage;
   /**
    * The plans of one kind with their states, oldest first. A feature uses them to show pending objects before the first step

@@ -11,6 +11,8 @@ interface MaintenanceComponents extends Pick<ClustersComponents, "host" | "nodes
 
 /** Plans the cluster steps needed before and after another feature takes a node down. */
 export class ClusterMaintenance {
+  /** The actions that the steps of `planRestart` name. */
+  readonly restartActions: readonly string[] = ["clusters.drain", "clusters.await-ready", "clusters.undrain"];
   readonly #components: MaintenanceComponents;
 
   constructor(components: MaintenanceComponents) {

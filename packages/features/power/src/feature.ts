@@ -1,4 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { StepContext } from "@pi-controller/operations";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { protectionsBackupPart } from "./backup-part.ts";
@@ -22,7 +23,7 @@ import type { PowerPorts } from "./ports.ts";
 import { downtimeCollection, powerState } from "./power-state.ts";
 import { createProtections, protectedNodes } from "./protections.ts";
 import { powerActions } from "./root/index.ts";
-import { powerSteps } from "./steps.ts";
+import { powerSteps, restartInStep } from "./steps.ts";
 import { surveyNodes } from "./survey.ts";
 
 export interface PowerFeature extends Feature {
@@ -32,6 +33,10 @@ export interface PowerFeature extends Feature {
   readonly downtimeOf: (node: NodeId) => PowerAction | undefined;
   /** Restarts this node at once, without a plan, and shows it as restarting. */
   readonly restartNow: () => Promise<void>;
+  /** Restarts this node, with safe outputs, from a step of another feature's operation. @throws StepFailure if it stays on */
+  readonly restartInStep: (context: StepContext) => Promise<void>;
+  /** The nodes that users have protected from restarts, each with the reason. */
+  readonly protectedNodes: () => Promise<ReadonlyMap<NodeId, string>>;
 }
 
 /** Restarts and shuts down several nodes in one operation. */
@@ -46,6 +51,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     records: documents.own.collection(downtimeCollection),
   });
   const protections = createProtections(context);
+  const stepComponents = { machine, bootId: root.bootId, nodeName: () => nodes.nameOf(nodes.self) };
 
   const downtime = (node: NodeId) => documents.node(node).collection(downtimeCollection).get(node);
 
@@ -92,7 +98,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implement(unprotectNode, ({ node }) => protections.delete(node)),
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
-    actions: powerSteps({ machine, bootId: root.bootId, nodeName: () => nodes.nameOf(nodes.self) }),
+    actions: powerSteps(stepComponents),
     services: [machine, protections],
     signedRecords: [protections],
     backupParts: [protectionsBackupPart(protections, nodes)],
@@ -102,5 +108,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     },
     downtimeOf: (node) => downtime(node)?.action,
     restartNow: () => machine.goDown("restart"),
+    restartInStep: async (step) => restartInStep(stepComponents, await root.bootId(), step),
+    protectedNodes: () => protectedNodes(protections),
   };
 }

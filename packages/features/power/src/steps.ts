@@ -1,4 +1,4 @@
-import { oneOf, type StepAction, StepFailure, stepAction } from "@pi-controller/operations";
+import { oneOf, type StepAction, type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
@@ -24,22 +24,30 @@ export function powerSteps(components: StepComponents): readonly StepAction[] {
 
 /** The restart interrupts `run`. The coordinator asks again when the node is back, and `isDone` then ends the step. */
 function restartStep(components: StepComponents): StepAction {
-  const { bootId, machine, nodeName } = components;
+  const { bootId } = components;
   return stepAction({
     name: "power.restart",
     isCoveredBy: oneOf({ verb: "create", resource: "power" }),
     input: inputSchema,
     isIrreversible: true,
     isDone: async (planned) => (await bootId()) !== planned.bootId,
-    async run(planned, { clock, report, signal }) {
-      report("Restarting");
-      await goDown(components, "restart");
-      while (machine.isGoingDown) await sleep(clock, 250, signal);
-      if ((await bootId()) !== planned.bootId) return;
-      throw new StepFailure(`${nodeName()} did not restart within ${DOWN_WITHIN_MS / 60_000} minutes`, {
-        advice: "Run `systemctl list-jobs` there to see what blocks it",
-      });
-    },
+    run: (planned, context) => restartInStep(components, planned.bootId, context),
+  });
+}
+
+/** Makes the outputs safe, and ends this boot. Only a simulated machine returns from it. @throws StepFailure if the node stays on */
+export async function restartInStep(
+  components: StepComponents,
+  thisBoot: string | null,
+  { clock, report, signal }: StepContext,
+): Promise<void> {
+  const { bootId, machine, nodeName } = components;
+  report("Restarting");
+  await goDown(components, "restart");
+  while (machine.isGoingDown) await sleep(clock, 250, signal);
+  if ((await bootId()) !== thisBoot) return;
+  throw new StepFailure(`${nodeName()} did not restart within ${DOWN_WITHIN_MS / 60_000} minutes`, {
+    advice: "Run `systemctl list-jobs` there to see what blocks it",
   });
 }
 

@@ -20,7 +20,7 @@ import { upgradeNode } from "./upgrade-node.ts";
 const CHANGES = (["create", "update", "delete"] as const).map(
   (verb) => ({ verb, resource: "clusters" }) as const,
 );
-/** Restarting or shutting down a node drains it too. */
+/** Restarting, shutting down or updating a node drains it too. */
 const DOWNTIME_STEPS = new Set([awaitReady, drainNode, undrainNode]);
 
 export function clusterSteps(components: NodeComponents): readonly StepAction[] {
@@ -50,7 +50,7 @@ export function clusterSteps(components: NodeComponents): readonly StepAction[] 
   ].map((make) => ({
     ...make({ ...components, k3s }),
     isCoveredBy: DOWNTIME_STEPS.has(make)
-      ? oneOf(...CHANGES, { verb: "create", resource: "power" })
+      ? oneOf(...CHANGES, { verb: "create", resource: "power" }, { verb: "create", resource: "upgrades" })
       : oneOf(...CHANGES),
   }));
 }

@@ -27,7 +27,7 @@ import { provisioningFeature } from "@pi-controller/provisioning";
 import { signaturesFeature } from "@pi-controller/signatures";
 import { linksFeature, topologyFeature } from "@pi-controller/topology";
 import { trustIntroduction } from "@pi-controller/trust";
-import { updatesFeature, upgradesFeature } from "@pi-controller/upgrades";
+import { debianUpdatesFeature, updatesFeature, upgradesFeature } from "@pi-controller/upgrades";
 import { type ServiceOffers, serviceOffersFeature, workloadsFeature } from "@pi-controller/workloads";
 import { PeerTrial } from "./backup-trial/peer-trial.ts";
 import { peerSetup } from "./doctor/peer-setup.ts";
@@ -105,6 +105,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     createProvisioning(member, context),
     ...createUpgrades(member, context),
     power,
+    createDebianUpdates(member, context, clusters, power),
     clusterLocks,
     locks,
     jobs,
@@ -208,6 +209,20 @@ function createUpgrades(member: Member, context: Context): readonly MemberFeatur
     openWeb: async () => new (await import("@pi-controller/files/web-client")).WebClient(member.env),
   });
   return [upgrades, updates];
+}
+
+function createDebianUpdates(
+  member: Member,
+  context: Context,
+  { maintenance }: Clusters,
+  power: ReturnType<typeof powerFeature>,
+): MemberFeature {
+  return debianUpdatesFeature(context(manifests.upgrades), {
+    clusters: maintenance,
+    power,
+    watchPackages: watchDpkg,
+    deviceRemarks: lazyDeviceRemarks(member),
+  });
 }
 
 function lazyDeviceRemarks({ procedures }: Member): PowerPorts["deviceRemarks"] {

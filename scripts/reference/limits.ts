@@ -64,6 +64,7 @@ import * as pinChannel from "../../packages/features/pins/src/contract/schemas/c
 import * as ledger from "../../packages/features/pins/src/ledger/decide.ts";
 import * as rules from "../../packages/features/rules/src/contract/index.ts";
 import * as upgrades from "../../packages/features/upgrades/src/contract/index.ts";
+import * as debianPlan from "../../packages/features/upgrades/src/debian/plan-updates.ts";
 import * as upgradePlan from "../../packages/features/upgrades/src/plan-upgrade.ts";
 import * as release from "../../packages/features/upgrades/src/updates/release-description.ts";
 import * as podLogs from "../../packages/features/workloads/src/contract/logs.ts";
@@ -190,6 +191,7 @@ const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, value: 
     ["An uploaded package of Pi-Controller", bytes(upgrades.MAX_PACKAGE_BYTES)],
     ["The signed description of a release", bytes(release.MAX_DESCRIPTION_BYTES)],
     ["Nodes that one upgrade changes", count(upgradePlan.MAX_NODES)],
+    ["Nodes that install Debian's updates in one operation", count(debianPlan.MAX_UPDATED_NODES)],
   ],
   "Clusters and images": [
     ["An uploaded K3s file", bytes(k3s.MAX_RELEASE_FILE_BYTES)],

@@ -4,6 +4,10 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import {
+  UPDATE_FOLDER,
+  UPDATE_SCRIPT,
+} from "../../packages/features/upgrades/src/debian/root/update-script.ts";
 import { SYSTEM_SCRIPT } from "../../packages/features/upgrades/src/root/upgrade-system.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { cardOffsets, makeCardImage } from "../support/card-image.ts";
@@ -108,6 +112,20 @@ describe.skipIf(
     expect(card.start(`${listed}; touch /usr/changed`).output).toMatch(
       /^\/etc\/trial.conf\n\n\/usr\/share\/trial:\nprogram\ntrial\t1\ntouch: .*Read-only file system\n$/,
     );
+  });
+
+  it("installs Debian's updates on the system partition", () => {
+    const made = makeTrialPackage(directory, "1.1");
+    const script = join(directory, "update.sh");
+    writeFileSync(script, UPDATE_SCRIPT);
+    const { output } = card.start(
+      `mkdir -p /srv/packages ${UPDATE_FOLDER}; cp /run/trial.deb /run/Packages /srv/packages/
+        cd ${UPDATE_FOLDER}; cp /run/update.sh .
+        for kind in download install; do echo "$kind $kind" > task; sh update.sh > /dev/null 2>&1; cat result; done`,
+      { "trial.deb": made.package, Packages: made.list, "update.sh": script },
+    );
+    expect(output).toBe("download done\ninstall done\n");
+    expect(card.start("dpkg-query --show trial").output).toBe("trial\t1.1\n");
   });
 
   it("can be made writable again without losing data", () => {

@@ -4,6 +4,7 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { launchBrowser } from "../support/browser.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allConnected, allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { describeDebianUpdates } from "./web-ui/describe-debian-updates.ts";
 import { describeOverview } from "./web-ui/describe-overview.ts";
 import { describeRememberedLogin } from "./web-ui/describe-remembered-login.ts";
 import { describeStopPass } from "./web-ui/describe-stop-pass.ts";
@@ -34,6 +35,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of two nodes", ()
   describeOverview(() => ui);
   describeUpgradesPage(() => ui);
   describeUpdatesPanel(() => ui);
+  describeDebianUpdates(() => ui);
   describeRememberedLogin(() => ui);
   describeStopPass(() => ui);
 });

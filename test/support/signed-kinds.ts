@@ -204,6 +204,11 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     },
     whenLapsed: ends,
   },
+  "debian-update-window": {
+    make: ({ author: { password }, send }) =>
+      send("PUT", "debian-updates/window", { days: [dayAfterTomorrow()], at: "03:00", password }),
+    whenLapsed: ends,
+  },
   image: {
     async make({ send }) {
       const architecture = process.arch === "x64" ? "amd64" : process.arch;
@@ -325,4 +330,9 @@ async function decideBetweenCopies({ author, cleanup, home, send, shed, shedId }
 async function takeShedDown({ home, shed }: Scene): Promise<void> {
   if (shed.running) await shed.kill("SIGTERM");
   await waitFor("the shed is down", async () => (await home.stateOf(shed.name)) !== "alive");
+}
+
+/** A day on which no window opens while a test runs. */
+function dayAfterTomorrow(): string {
+  return new Date(Date.now() + 2 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
 }

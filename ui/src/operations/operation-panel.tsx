@@ -85,7 +85,9 @@ function OperationPanel({ operation, onChange }: Properties) {
           onDone={onChange}
           onClose={() => setCancelling(false)}
         >
-          <p>Running steps are stopped, and finished steps are rolled back. This can take a few minutes.</p>
+          <p>
+            No further step begins, and what can be rolled back is rolled back. This can take a few minutes.
+          </p>
         </FormDialog>
       )}
     </section>

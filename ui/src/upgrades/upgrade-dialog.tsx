@@ -18,6 +18,8 @@ export interface UpgradeCallbacks {
 
 interface Properties extends UpgradeCallbacks {
   readonly title: string;
+  /** The text of the submit button; Upgrade by default. */
+  readonly action?: string;
   /** The plan is reloaded when this changes. */
   readonly chosen: string;
   readonly plan: (client: Client, call: Parameters<Client["call"]>[2]) => Promise<OperationView>;
@@ -28,13 +30,13 @@ interface Properties extends UpgradeCallbacks {
 
 /** Shows what an upgrade will do, and starts it. */
 export function PlannedUpgradeDialog(properties: Properties) {
-  const { children, chosen, onClose, onStarted, start, title } = properties;
+  const { action = "Upgrade", children, chosen, onClose, onStarted, start, title } = properties;
   const client = useClient();
   const plan = useLoaded(properties.plan, [chosen]);
   return (
     <PasswordDialog
       title={title}
-      action="Upgrade"
+      action={action}
       busyText="Starting…"
       wide
       disabled={plan.value === null || plan.error !== null}

@@ -9,6 +9,7 @@ import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { useLoaded, useSession } from "../session/session-context.ts";
+import { DebianUpdatesPanel } from "./debian/updates-panel.tsx";
 import { NodeVersionTable } from "./node-version-table.tsx";
 import { packageVersionsOf } from "./package-versions.ts";
 import { PackageTable, UploadPackageDialog } from "./packages.tsx";
@@ -40,6 +41,7 @@ export function UpgradesPage() {
           )}
         </LoadedContent>
       </Panel>
+      <DebianUpdatesPanel latest={latest.value} onStarted={latest.replace} />
       <SystemsPanel latest={latest.value} onStarted={latest.replace} />
     </>
   );

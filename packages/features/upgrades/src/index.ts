@@ -1,4 +1,5 @@
 export * from "./contract/index.ts";
+export { debianUpdatesFeature } from "./debian/feature.ts";
 export { upgradesFeature } from "./feature.ts";
 export type { ReleaseOrigin } from "./updates/components.ts";
 export { updatesFeature } from "./updates/feature.ts";

@@ -5,6 +5,15 @@ export const manifest = defineManifest({
   name: "upgrades",
   resources: { upgrades: readableByAll },
   events: {
+    "upgrades.debian.installed": meshEvent({ packages: z.int() }, ({ packages }) =>
+      eventText.good(`has installed ${packages === 1 ? "1 update" : `${packages} updates`} of Debian`),
+    ),
+    "upgrades.debian.failed": meshEvent({ problem: z.string() }, ({ problem }) =>
+      eventText.warning(`could not install Debian's updates: ${problem}`),
+    ),
+    "upgrades.debian.restart-needed": meshEvent({ reason: z.string() }, ({ reason }) =>
+      eventText.info(`needs a restart to finish its updates: ${reason}`),
+    ),
     "upgrades.update.available": meshEvent({ version: z.string() }, ({ version }) =>
       eventText.info(`found that Pi-Controller ${version} is available`),
     ),

@@ -157,6 +157,20 @@ it.each([
   expect(mesh.receiver.received).toMatchObject([{ alerts: [{ title, text: "The cause" }] }]);
 });
 
+it.each([
+  [
+    "operation.schedule.failed",
+    { operation: "1", title: "Update b", problem: "The cause" },
+    "Update b: failed",
+  ],
+  ["upgrades.debian.restart-needed", { reason: "The cause" }, "b needs a restart to finish its updates"],
+])("reports %s, with its cause", async (type, data, title) => {
+  const mesh = await meshWithChannel("ab");
+  mesh.emit(mesh.pi("b"), type, data);
+  await mesh.minutes(1);
+  expect(mesh.receiver.received).toMatchObject([{ alerts: [{ title, text: "The cause" }] }]);
+});
+
 it("reports a node that booted from an old copy of its SD card", async () => {
   const mesh = await meshWithChannel("ab");
   mesh.emit(mesh.pi("b"), "storage.card.outdated", {});

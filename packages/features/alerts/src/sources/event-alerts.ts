@@ -111,6 +111,25 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
     }),
   ],
   [
+    "operation.schedule.failed",
+    ({ field }) => ({
+      topic: "nodes",
+      severity: "warning",
+      title: `${field("title")}: failed`,
+      text: field("problem"),
+      subject: [field("operation")],
+    }),
+  ],
+  [
+    "upgrades.debian.restart-needed",
+    ({ field, node }) => ({
+      topic: "nodes",
+      severity: "info",
+      title: `${node} needs a restart to finish its updates`,
+      text: field("reason"),
+    }),
+  ],
+  [
     "storage.card.outdated",
     ({ node }) => ({
       topic: "disks",

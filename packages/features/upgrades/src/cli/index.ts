@@ -2,6 +2,7 @@ import { type BackgroundWork, command, type FeatureCli, table } from "@pi-contro
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { listSystems, listUpgrades, sharePackage, uploadPackage } from "../contract/index.ts";
+import { debianCommands } from "./debian.ts";
 import { updateCommands } from "./updates.ts";
 
 type UpgradeList = z.infer<typeof listUpgrades.output>;
@@ -62,6 +63,7 @@ export const cli: FeatureCli = {
     ...updateCommands,
     command(sharePackage, { waitFor: packing }),
     command(uploadPackage, { example: "pi-controller_0.2.0_arm64.deb" }),
+    ...debianCommands,
   ],
 };
 

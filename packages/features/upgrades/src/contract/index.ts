@@ -7,6 +7,7 @@ import * as z from "zod";
 import { healthyWithinSchema } from "./healthy-within.ts";
 
 export { comparePackageVersions } from "@pi-controller/hosts/contract";
+export * from "./debian.ts";
 export * from "./systems.ts";
 export * from "./updates.ts";
 

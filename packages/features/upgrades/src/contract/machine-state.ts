@@ -93,3 +93,6 @@ export const systemUpgradeSchema = trialSchema.extend({
   release: debianReleaseSchema.nullable(),
 });
 export type SystemUpgrade = z.infer<typeof systemUpgradeSchema>;
+
+/** The unit that looks for Debian's updates, and installs them. */
+export const UPDATE_UNIT = "pi-controller-debian-updates.service";

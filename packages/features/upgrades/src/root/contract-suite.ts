@@ -2,9 +2,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type ContractSuite, refusal, WITHIN_MS, writePeerPackage } from "@pi-controller/hosts/testing";
 import { expect, it } from "vitest";
 import type { InstalledPeer, LastUpgrade } from "../contract/machine-state.ts";
+import { debianContractSuite } from "../debian/root/contract-suite.ts";
 import { upgradeActions } from "./index.ts";
 
 export const contractSuite: ContractSuite = (machine) => {
+  debianContractSuite(machine);
+
   const host = machine.rootClient(upgradeActions);
 
   const peerPackage = () =>

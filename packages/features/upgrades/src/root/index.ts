@@ -6,6 +6,7 @@ import {
   unprivilegedAction,
 } from "@pi-controller/hosts";
 import { peerUpgradeSchema, systemUpgradeSchema } from "../contract/machine-state.ts";
+import { debianActions } from "../debian/root/index.ts";
 import { keepUpgrade, returnUpgrade, tryUpgrade, type UpgradeKind } from "./begun-upgrade.ts";
 import { simulation } from "./simulation.ts";
 import { installedPeer, PEER_UPGRADE, upgradePeer } from "./upgrade-peer.ts";
@@ -64,6 +65,8 @@ export const upgradeActions = defineRootActions(
     keepSystem: onUpgrade(SYSTEM_UPGRADE, keepUpgrade),
     /** Like `returnPeer`. A machine that runs the newer system reboots. */
     returnSystem: onUpgrade(SYSTEM_UPGRADE, returnUpgrade),
+
+    ...debianActions,
   },
   { simulation },
 );

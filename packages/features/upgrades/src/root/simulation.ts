@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import type { ProgramResult } from "@pi-controller/hosts";
 import { type MachineView, type Simulation, succeeded } from "@pi-controller/hosts";
 import { readPackage } from "@pi-controller/hosts/package";
+import { debianPrograms } from "../debian/root/index.ts";
 
 /** One line with the installed version and architecture. */
 const INSTALLED = "var/lib/dpkg/pi-controller";
@@ -41,6 +42,7 @@ esac
 
 export const simulation: Simulation = {
   programs: {
+    ...debianPrograms,
     "dpkg-query": (_args, { root }) => queryPackage(root),
     "dpkg-deb": ([, path = ""], { root }) => packageFields(root, path),
   },

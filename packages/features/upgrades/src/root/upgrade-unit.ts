@@ -18,6 +18,12 @@ RestartSec=30
 WantedBy=multi-user.target
 `;
 
+/** A shell function, `note FILE TEXT`, for files in the current directory. */
+export const NOTE_FUNCTION = String.raw`# Writes a file whole or not at all, also when the power goes.
+note() {
+  printf '%s\n' "$2" >"$1.new" && sync "$1.new" && mv "$1.new" "$1" && sync .
+}`;
+
 /** The steps of an upgrade, as shell functions that `upgradeScript` calls. */
 interface UpgradeFunctions {
   readonly unit: string;
@@ -51,10 +57,7 @@ set -u
 cd "$(dirname "$0")" || exit 1
 peer=pi-controller.service
 
-# Writes a file whole or not at all, also when the power goes.
-note() {
-  printf '%s\n' "$2" >"$1.new" && sync "$1.new" && mv "$1.new" "$1" && sync .
-}
+${NOTE_FUNCTION}
 
 stage() {
   cat state

@@ -12,7 +12,7 @@ const nodeSystemsCollection = defineCollection({
     .extend({ node: nodeIdSchema }),
 });
 
-const NO_SECOND = "Its SD card has no usable second system: upgrade it with apt on the node";
+const NO_SECOND = "Its SD card has no usable second system: install Debian's updates in place instead";
 const NO_HELPER =
   "Its root helper is turned off: upgrade it with apt on the node, or start pi-controller-helper.socket";
 const UNKNOWN = "Its version of Pi-Controller does not support system upgrades: upgrade Pi-Controller first";

@@ -1,0 +1,230 @@
+import { operationViewSchema } from "@pi-controller/operations/contract";
+import { procedure } from "@pi-controller/procedures/contract";
+import { nodeIdSchema, passwordSchema, timestampSchema, timeZoneSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const pendingUpdateSchema = z.object({
+  name: z.string(),
+  /** Null for a new package that an update needs. */
+  from: z.string().nullable(),
+  to: z.string(),
+  /** Whether it comes from a security suite. Raspberry Pi's own archive has none, so its kernel never counts. */
+  isSecurity: z.boolean(),
+});
+export type PendingUpdate = z.infer<typeof pendingUpdateSchema>;
+
+/** A node's packages, compared with the package lists of its last check. */
+export const packageReportSchema = z.object({
+  pending: z.array(pendingUpdateSchema),
+  /** Packages with an update that is not installed: they are on hold, or it would remove another package. */
+  keptBack: z.array(z.string()),
+  /** Packages whose installation has failed or was interrupted. */
+  unfinished: z.array(z.string()),
+  /** Why the node needs a restart; empty if it needs none. */
+  restartReasons: z.array(z.string()),
+});
+export type PackageReport = z.infer<typeof packageReportSchema>;
+
+export const updateTaskKinds = ["check", "download", "install"] as const;
+export type UpdateTaskKind = (typeof updateTaskKinds)[number];
+
+/** What a node tells the others about its updates. The numbers count the packages of its `PackageReport`. */
+export const updateSummarySchema = z.object({
+  /** When it last loaded its package lists; null if it never has. */
+  checkedAt: timestampSchema.nullable(),
+  /** When its last check, download or installation ended, even if it failed. */
+  endedAt: timestampSchema.nullable(),
+  pending: z.int().nonnegative(),
+  security: z.int().nonnegative(),
+  keptBack: z.int().nonnegative(),
+  unfinished: z.int().nonnegative(),
+  /** Null if it needs no restart. */
+  restartReason: z.string().max(500).nullable(),
+  /** What it is doing now. */
+  activity: z.enum(updateTaskKinds).nullable(),
+  /** Why its last check, download or installation failed, and how to repair it. */
+  problem: z.object({ message: z.string().max(1_000), advice: z.string().max(1_000) }).nullable(),
+});
+export type UpdateSummary = z.infer<typeof updateSummarySchema>;
+
+export const nodeUpdatesViewSchema = updateSummarySchema.extend({
+  id: nodeIdSchema,
+  name: z.string(),
+  isAlive: z.boolean(),
+  /** Why the mesh cannot update this node, with advice; null if it can. */
+  obstacle: z.string().nullable(),
+  /** Whether the node's machine is simulated: its updates are examples, and nothing is installed. */
+  simulated: z.boolean(),
+});
+export type NodeUpdatesView = z.infer<typeof nodeUpdatesViewSchema>;
+
+export const windowDays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
+export type WindowDay = (typeof windowDays)[number];
+
+const labelsSchema = z.string().min(1).max(1_024);
+const restartSchema = z.boolean().default(false).describe("Restart each node that needs it after its update");
+
+export const updateWindowSchema = z.object({
+  days: z.array(z.enum(windowDays)).min(1).max(7).describe("The days of the week, such as sun"),
+  at: z
+    .string()
+    .regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, "must be a time of day, such as 03:00")
+    .describe("When the window opens, such as 03:00"),
+  hours: z.int().min(1).max(8).default(4).describe("How long it stays open. No node begins its update later"),
+  timeZone: timeZoneSchema,
+  restart: restartSchema,
+  labels: labelsSchema.optional().describe("Update only nodes with these labels, such as room=garden"),
+});
+export type UpdateWindow = z.infer<typeof updateWindowSchema>;
+
+export const updateWindowViewSchema = updateWindowSchema.extend({
+  /** When it next opens; null while its signature is not valid, and it therefore stays closed. */
+  nextAt: timestampSchema.nullable(),
+});
+export type UpdateWindowView = z.infer<typeof updateWindowViewSchema>;
+
+export const debianUpdateListSchema = z.object({
+  items: z.array(nodeUpdatesViewSchema),
+  window: updateWindowViewSchema.nullable(),
+});
+export type DebianUpdateList = z.infer<typeof debianUpdateListSchema>;
+
+const selectionSchema = z.strictObject({
+  nodes: z.array(nodeIdSchema).max(500).optional().describe("Only these nodes (default: all)"),
+  labels: labelsSchema.optional().describe("Only nodes with these labels, such as room=garden"),
+});
+export type UpdateSelection = z.infer<typeof selectionSchema>;
+
+const path = "/api/v1/debian-updates";
+const mayList = { verb: "list", resource: "upgrades" } as const;
+/** The right to check for updates, to install them, and to set the window. */
+export const MAY_UPDATE = { verb: "create", resource: "upgrades" } as const;
+
+export const listDebianUpdates = procedure({
+  name: "debian-updates.list",
+  summary: "List each node's pending updates of Debian, and whether it needs a restart",
+  input: z.strictObject({}),
+  output: debianUpdateListSchema,
+  right: mayList,
+  http: { method: "GET", path },
+});
+
+export const getDebianUpdates = procedure({
+  name: "debian-updates.get",
+  summary: "List the packages that an update would change on a node",
+  input: z.strictObject({ node: nodeIdSchema.describe("The node to ask") }),
+  output: packageReportSchema,
+  right: mayList,
+  at: ({ node }) => node,
+  http: { method: "GET", path: `${path}/nodes/{node}` },
+});
+
+export const checkDebianUpdates = procedure({
+  name: "debian-updates.check",
+  summary: "Load the package lists on each node, and look for updates",
+  description: "Installs nothing. Returns at once; a node's `endedAt` changes when it has finished.",
+  input: selectionSchema,
+  output: z.object({
+    /** The selected nodes. One that could not begin has a `problem`. */
+    items: z.array(nodeUpdatesViewSchema),
+  }),
+  right: MAY_UPDATE,
+  effect: "write",
+  errors: ["NOT_FOUND"],
+  http: { method: "POST", path: `${path}/check`, status: 202 },
+});
+
+/** Begins a check on one node. The node that received the user's request calls it. */
+export const beginDebianCheck = procedure({
+  name: "debian-updates.begin-check",
+  summary: "Look for updates on this node",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: updateSummarySchema,
+  right: MAY_UPDATE,
+  effect: "write",
+  at: ({ node }) => node,
+});
+
+export const planDebianUpdates = procedure({
+  name: "debian-updates.plan",
+  summary: "Show what installing Debian's updates would do",
+  input: selectionSchema.extend({ restart: restartSchema }),
+  output: operationViewSchema,
+  right: mayList,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: `${path}/plan` },
+});
+
+export const startDebianUpdates = procedure({
+  name: "debian-updates.start",
+  summary: "Install Debian's updates, one node at a time, without a rollback",
+  description:
+    "All nodes download first. Changed configuration files and held packages are kept, and Pi-Controller itself is not " +
+    "upgraded. A node that fails stops the operation.",
+  input: selectionSchema.extend({ restart: restartSchema, password: passwordSchema }),
+  output: operationViewSchema,
+  right: MAY_UPDATE,
+  effect: "write",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  http: { method: "POST", path, status: 202 },
+});
+
+export const scheduleDebianUpdates = procedure({
+  name: "debian-updates.schedule",
+  summary: "Install Debian's updates in a weekly window, without a rollback",
+  description: "Replaces the current window. While there is one, its nodes also look for updates once a day.",
+  input: z.strictObject({
+    ...updateWindowSchema.shape,
+    timeZone: timeZoneSchema.optional().describe("IANA time zone (default: the mesh's)"),
+    password: passwordSchema,
+  }),
+  output: updateWindowViewSchema,
+  right: MAY_UPDATE,
+  effect: "write",
+  http: { method: "PUT", path: `${path}/window` },
+});
+
+export const unscheduleDebianUpdates = procedure({
+  name: "debian-updates.unschedule",
+  summary: "Remove the weekly window for Debian's updates",
+  description: "An operation that it has started goes on until you cancel it.",
+  input: z.strictObject({}),
+  output: z.null(),
+  right: MAY_UPDATE,
+  effect: "write",
+  http: { method: "DELETE", path: `${path}/window` },
+});
+
+const activities = { check: "Checking", download: "Downloading", install: "Installing" } as const;
+
+/** Everything that a list has to say about a node besides its numbers, as sentences. */
+export function updateNotes(node: NodeUpdatesView): readonly string[] {
+  const { activity, isAlive, keptBack, obstacle, problem, simulated, unfinished } = node;
+  if (obstacle !== null) return [`${obstacle}.`];
+  if (activity !== null) return [`${activities[activity]}…`];
+  return [
+    !isAlive && "Down.",
+    simulated && "Simulated: the updates are examples.",
+    problem !== null && `${problem.message.replace(/\.$/, "")}. ${problem.advice}`,
+    unfinished > 0 && `Not fully installed: ${packageCount(unfinished)}.`,
+    keptBack > 0 && `Kept back: ${packageCount(keptBack)}.`,
+  ].filter((note) => note !== false);
+}
+
+/** One of a node's numbers. A check that fails for one source still finds the updates of the others. */
+export function countText({ checkedAt, pending }: UpdateSummary, count: number): string {
+  return checkedAt === null && pending === 0 ? "unknown" : String(count);
+}
+
+function packageCount(count: number): string {
+  return count === 1 ? "1 package" : `${count} packages`;
+}
+
+/** Such as `Sun at 03:00 (Europe/Berlin) for 4 h, on all nodes, with restarts`. */
+export function describeWindow({ at, days, hours, labels, restart, timeZone }: UpdateWindow): string {
+  const names = windowDays
+    .filter((day) => days.includes(day))
+    .map((day) => day.replace(/^./, (first) => first.toUpperCase()));
+  const where = labels === undefined ? "all nodes" : `nodes with ${labels}`;
+  return `${names.join(", ")} at ${at} (${timeZone}) for ${hours} h, on ${where}, ${restart ? "with" : "without"} restarts`;
+}

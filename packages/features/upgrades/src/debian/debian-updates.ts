@@ -1,0 +1,139 @@
+import type { OperationPlan, OperationView } from "@pi-controller/operations";
+import type { CallContext } from "@pi-controller/procedures";
+import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-controller/runtime";
+import { fieldError, MeshError, standardTimeZone, TIME_ZONE_FORM } from "@pi-controller/schema";
+import type * as z from "zod";
+import {
+  beginDebianCheck,
+  type DebianUpdateList,
+  type NodeUpdatesView,
+  type scheduleDebianUpdates,
+  type UpdateSelection,
+  type UpdateWindowView,
+} from "../contract/debian.ts";
+import { withDeviceRemarks } from "../device-remarks.ts";
+import type { DebianComponents } from "./components.ts";
+import { LocalUpdates } from "./local-updates.ts";
+import { nodeUpdates } from "./node-updates.ts";
+import { updatePlan } from "./plan-updates.ts";
+import { type InstallInput, type SignedWindow, UPDATE_ACTIONS } from "./records.ts";
+import { UpdateSteps } from "./update-steps.ts";
+import { WindowKeeper } from "./window/window-keeper.ts";
+import { nextOpeningMs } from "./window/window-times.ts";
+
+type Wanted = UpdateSelection & Pick<InstallInput, "restart">;
+
+/** A node may have to start its root helper first. */
+const BEGIN_WITHIN_MS = 8_000;
+
+/** Everything about Debian's updates that a peer needs only once they are used. */
+export class DebianUpdates implements Service {
+  readonly name = "Debian's updates";
+  readonly local: LocalUpdates;
+  readonly steps: UpdateSteps;
+  readonly #components: DebianComponents;
+  readonly #services: readonly Service[];
+
+  constructor(components: DebianComponents) {
+    this.#components = components;
+    this.local = new LocalUpdates(components);
+    this.steps = new UpdateSteps(components, this.local);
+    const keeper = new WindowKeeper(components, {
+      check: () => this.local.beginCheck(),
+      plan: (...args) => this.plan(...args),
+    });
+    this.#services = [this.local, keeper];
+  }
+
+  async start(signal: AbortSignal): Promise<void> {
+    await startAll(this.#services, signal);
+  }
+
+  stop(): Promise<void> {
+    return stopAll(this.#services);
+  }
+
+  async list(): Promise<DebianUpdateList> {
+    const { ignored, inEffect } = await this.#components.windows.read();
+    const [window] = [...inEffect, ...ignored];
+    return {
+      items: nodeUpdates(this.#components),
+      window: window === undefined ? null : this.#viewOf(window, inEffect.length > 0),
+    };
+  }
+
+  /** Begins a check on the selected nodes. @throws MeshError NOT_FOUND if there are none */
+  async check(selection: UpdateSelection, call: CallContext): Promise<{ items: NodeUpdatesView[] }> {
+    const selected = nodeUpdates(this.#components, selection);
+    if (selected.length === 0) throw new MeshError("NOT_FOUND", "No node has these labels");
+    return { items: await Promise.all(selected.map((node) => this.#checkOn(node, call))) };
+  }
+
+  /** @param nowMs the time by which checks count as recent @throws MeshError as `nodeUpdates` and `updatePlan` */
+  async plan(
+    { restart, ...selection }: Wanted,
+    window: InstallInput["window"] = null,
+    nowMs = this.#components.now(),
+  ): Promise<OperationPlan> {
+    const { clusters, nodes, power } = this.#components;
+    return updatePlan({
+      nodes: nodeUpdates(this.#components, selection),
+      keepsOrder: (selection.nodes ?? []).length > 0,
+      protectedNodes: new Set((await power.protectedNodes()).keys()),
+      self: nodes.self,
+      nowMs,
+      clusters,
+      restart,
+      window,
+    });
+  }
+
+  /** The plan, with what its restarts would do to devices. */
+  async preview(wanted: Wanted, call: CallContext): Promise<OperationView> {
+    const plan = await this.plan(wanted);
+    const steps = plan.steps.filter(({ action }) => action === UPDATE_ACTIONS.restart);
+    const { remarks } = await withDeviceRemarks(this.#components, { ...plan, steps }, call);
+    return this.#components.operations.preview({ ...plan, remarks }, call);
+  }
+
+  /** Signs the window as the caller. @throws MeshError INVALID_ARGUMENT for an unknown time zone or invalid labels */
+  async schedule(
+    { labels, timeZone: typed, ...wanted }: Omit<z.output<typeof scheduleDebianUpdates.input>, "password">,
+    call: CallContext,
+  ): Promise<UpdateWindowView> {
+    const { now, timeZone: meshZone, windows } = this.#components;
+    const timeZone = typed === undefined ? timeZoneOrUtc(meshZone()) : standardTimeZone(typed);
+    if (!isTimeZone(timeZone)) throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
+    if (nodeUpdates(this.#components, { labels }).length === 0)
+      throw fieldError("Invalid window: labels", "labels", "must match at least one node");
+    const window = {
+      ...wanted,
+      ...(labels !== undefined && { labels }),
+      timeZone,
+      setAt: new Date(now()).toISOString(),
+    };
+    await windows.put(window, call);
+    return this.#viewOf(window, true);
+  }
+
+  async #checkOn(node: NodeUpdatesView, call: CallContext): Promise<NodeUpdatesView> {
+    if (node.obstacle !== null || !node.isAlive) return node;
+    try {
+      const options = { ...call, timeoutMs: BEGIN_WITHIN_MS };
+      return {
+        ...node,
+        ...(await this.#components.calls.call(beginDebianCheck, { node: node.id }, options)),
+      };
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      const message = `The check could not begin: ${error.message}`.slice(0, 1_000);
+      return { ...node, activity: null, problem: { message, advice: "Fix the problem, then try again." } };
+    }
+  }
+
+  #viewOf(window: Omit<SignedWindow, "signature">, isInEffect: boolean): UpdateWindowView {
+    const { at, days, hours, labels, restart, timeZone } = window;
+    const nextAt = isInEffect ? new Date(nextOpeningMs(window, this.#components.now())).toISOString() : null;
+    return { days, at, hours, timeZone, restart, ...(labels !== undefined && { labels }), nextAt };
+  }
+}

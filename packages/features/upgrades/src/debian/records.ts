@@ -1,0 +1,86 @@
+import { hash } from "node:crypto";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
+import type { MeshContext } from "@pi-controller/feature";
+import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import {
+  describeWindow,
+  MAY_UPDATE,
+  type UpdateSummary,
+  unscheduleDebianUpdates,
+  updateSummarySchema,
+  updateWindowSchema,
+} from "../contract/debian.ts";
+
+/** The `kind` of the operations that install updates. */
+export const UPDATE_KIND = "debian-updates.start";
+
+/** The actions of their steps. */
+export const UPDATE_ACTIONS = {
+  download: "debian-updates.download",
+  install: "debian-updates.install",
+  restart: "debian-updates.restart",
+} as const;
+
+export const installInputSchema = z.object({
+  /** Whether a step follows that restarts the node. */
+  restart: z.boolean(),
+  /** The limits of the window that has started the operation, if one has. */
+  window: z.object({ closesAt: timestampSchema, labels: z.string().nullable() }).nullable(),
+});
+export type InstallInput = z.infer<typeof installInputSchema>;
+
+export const NEVER_CHECKED: UpdateSummary = {
+  checkedAt: null,
+  endedAt: null,
+  pending: 0,
+  security: 0,
+  keptBack: 0,
+  unfinished: 0,
+  restartReason: null,
+  activity: null,
+  problem: null,
+};
+
+/** Each node's updates, in its own document. Nodes of earlier releases have no record. */
+export const nodeUpdatesCollection = defineCollection({
+  name: "debian-updates",
+  schema: z.object({
+    node: nodeIdSchema,
+    hasRoot: z.boolean(),
+    /** Null until the node is first asked about its updates. */
+    summary: updateSummarySchema.nullable(),
+    /** The latest task whose end has been published. */
+    endedTask: z.string().max(64).nullable(),
+  }),
+});
+
+export const signedWindowSchema = updateWindowSchema.extend({
+  /** A window that is open while it is being set does not count. */
+  setAt: timestampSchema,
+  signature: z.string().max(8_192),
+});
+export type SignedWindow = z.infer<typeof signedWindowSchema>;
+
+export const windowCollection = defineCollection({
+  name: "debian-update-window",
+  schema: signedWindowSchema,
+});
+export const WINDOW_KEY = "mesh";
+
+export type Windows = SignedCollection<SignedWindow>;
+
+export function createWindows(components: SignedCollectionComponents & Pick<MeshContext, "calls">): Windows {
+  return new SignedCollection<SignedWindow>(components, {
+    kind: "debian-update-window",
+    collection: windowCollection,
+    whenLapsed: "ends",
+    digestOf: (window) => hash("sha256", canonicalJson({ kind: "window for Debian's updates", ...window })),
+    parse: (record) => record,
+    keyOf: () => WINDOW_KEY,
+    rightsOf: () => [MAY_UPDATE],
+    describe: (window) => `Window for Debian's updates: ${describeWindow(window)}`,
+    removerOf: () => (call) => components.calls.call(unscheduleDebianUpdates, {}, call),
+  });
+}

@@ -1,0 +1,133 @@
+import type { OperationPlan } from "@pi-controller/operations";
+import {
+  Reconciler,
+  rendezvousOrder,
+  type Service,
+  SingleTimer,
+  Subscriptions,
+} from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { UpdateSelection } from "../../contract/debian.ts";
+import type { DebianComponents } from "../components.ts";
+import { hasLabels, nodeUpdates } from "../node-updates.ts";
+import { UPDATE_SUBJECT } from "../plan-updates.ts";
+import { type InstallInput, type SignedWindow, UPDATE_KIND, WINDOW_KEY } from "../records.ts";
+import { limitsOf } from "./window-check.ts";
+import { HOUR_MS, nextCheckMs, nextOpeningMs, type Opening, openingAt } from "./window-times.ts";
+
+export interface WindowWork {
+  /** Begins a check on this node. */
+  readonly check: () => Promise<unknown>;
+  /** @throws MeshError FAILED_PRECONDITION if there is nothing to do */
+  readonly plan: (
+    wanted: UpdateSelection & Pick<InstallInput, "restart">,
+    window: InstallInput["window"],
+    opensMs: number,
+  ) => Promise<OperationPlan>;
+}
+
+/** Shown where an operation names its user. */
+const STARTED_BY = "the weekly window";
+/** How long each node in line has to start the operation before the next one steps in. */
+const TURN_MS = 2 * 60_000;
+/** A node that has just started does not know yet which others are alive. */
+const SETTLE_MS = 60_000;
+/** The clock may be set at any time. */
+const LOOK_WITHIN_MS = HOUR_MS / 2;
+
+/** Looks for updates daily, and starts one operation each time the window opens. Without a window it has no timer. */
+export class WindowKeeper implements Service {
+  readonly name = "window for Debian's updates";
+  readonly #components: DebianComponents;
+  readonly #work: WindowWork;
+  readonly #subscriptions = new Subscriptions();
+  readonly #reconciler: Reconciler;
+  readonly #timer: SingleTimer;
+  /** Monotonic time from which this node may start an operation. */
+  #settledMs = Number.POSITIVE_INFINITY;
+  /** The daily check is due once its time lies between this and now. */
+  #lookedMs: number | undefined;
+
+  constructor(components: DebianComponents, work: WindowWork) {
+    this.#components = components;
+    this.#work = work;
+    this.#timer = new SingleTimer(components.clock, () => this.#reconciler.trigger());
+    this.#reconciler = new Reconciler(components, {
+      pass: () => this.#look(),
+      failureMessage: "Could not act on the window for Debian's updates",
+      retry: { initialMs: TURN_MS, maximumMs: LOOK_WITHIN_MS, jitterFraction: 0.2 },
+    });
+  }
+
+  async start(): Promise<void> {
+    const { caughtUp, clock, windows } = this.#components;
+    this.#subscriptions.add(windows.observe(() => this.#reconciler.trigger()));
+    // The window may have been removed while this node was off.
+    void caughtUp.then(() => {
+      this.#settledMs = clock.monotonic() + SETTLE_MS;
+      this.#reconciler.trigger();
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#reconciler.stop();
+    await this.#reconciler.settled();
+    this.#timer.cancel();
+  }
+
+  async #look(): Promise<void> {
+    const { clock, hasRoot, nodes, now, windows } = this.#components;
+    const window = await windows.get(WINDOW_KEY);
+    const [lookedMs, nowMs] = [this.#lookedMs, now()];
+    this.#lookedMs = window && nowMs;
+    if (window === undefined) return this.#timer.cancel();
+    const opening = openingAt(window, nowMs);
+    const isWaiting = opening !== undefined && !this.#hasStarted(opening);
+    const nextMs = Math.min(nextCheckMs(window, nowMs), nextOpeningMs(window, nowMs));
+    this.#timer.set(Math.min(nextMs - nowMs, isWaiting ? TURN_MS : LOOK_WITHIN_MS));
+    const isCheckDue = lookedMs !== undefined && nextCheckMs(window, lookedMs) <= nowMs;
+    if (isCheckDue && hasRoot() && hasLabels(this.#components, nodes.self, window.labels))
+      await this.#work.check();
+    if (
+      isWaiting &&
+      clock.monotonic() >= this.#settledMs &&
+      nowMs >= opening.opensMs + this.#placeInLine() * TURN_MS
+    )
+      await this.#startOperation(window, opening);
+  }
+
+  /** One operation for each opening, whatever became of it: a failed or cancelled one must not begin again. */
+  #hasStarted({ opensMs }: Opening): boolean {
+    const { items } = this.#components.operations.list({ subject: UPDATE_SUBJECT.id, limit: 50 });
+    return items.some(({ createdAt, kind }) => kind === UPDATE_KIND && Date.parse(createdAt) >= opensMs);
+  }
+
+  /** Infinite if this node cannot be updated itself. */
+  #placeInLine(): number {
+    const able = nodeUpdates(this.#components).filter(
+      ({ isAlive, obstacle }) => isAlive && obstacle === null,
+    );
+    const place = rendezvousOrder(
+      `${UPDATE_KIND}\0`,
+      able.map(({ id }) => id),
+    ).indexOf(this.#components.nodes.self);
+    return place < 0 ? Number.POSITIVE_INFINITY : place;
+  }
+
+  async #startOperation(window: SignedWindow, opening: Opening): Promise<void> {
+    const { operations } = this.#components;
+    try {
+      const plan = await this.#work.plan(
+        { labels: window.labels, restart: window.restart },
+        limitsOf(window, opening),
+        opening.opensMs,
+      );
+      await operations.startScheduled(plan, { by: STARTED_BY, schedule: JSON.stringify(window) });
+    } catch (error) {
+      // There is nothing to do, or another upgrade is running. Either may change while the window is open.
+      if (!(error instanceof MeshError && ["FAILED_PRECONDITION", "ABORTED"].includes(error.code)))
+        throw error;
+    }
+  }
+}

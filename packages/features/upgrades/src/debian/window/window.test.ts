@@ -1,0 +1,163 @@
+import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import type { OperationPlan } from "@pi-controller/operations";
+import { describe, expect, it } from "vitest";
+import type * as z from "zod";
+import { MAY_UPDATE, scheduleDebianUpdates, unscheduleDebianUpdates } from "../../contract/debian.ts";
+import { UPDATE_SUBJECT } from "../plan-updates.ts";
+import { UPDATE_ACTIONS, UPDATE_KIND, WINDOW_KEY, windowCollection } from "../records.ts";
+import { MINUTE_MS, startUpdateMesh } from "../testing/update-mesh.ts";
+
+type Wanted = Partial<z.input<typeof scheduleDebianUpdates.input>>;
+
+/** The window is open from 70 to 130 minutes after the mesh has started, and its check is after 10 minutes. */
+async function withWindow(names: readonly string[], wanted: Wanted = {}, options = {}) {
+  const world = await startUpdateMesh(names, options);
+  const { mesh } = world;
+  const window = { days: ["thu" as const], at: "01:10", hours: 1, password: TEST_PASSWORD, ...wanted };
+  await mesh.call(scheduleDebianUpdates, window, { user: "bob" });
+  return {
+    ...world,
+    pass: (minutes: number) => mesh.clock.advance(minutes * MINUTE_MS),
+    started: () => world.operations().list({ limit: 10 }).items,
+  };
+}
+
+describe("a weekly window", () => {
+  it("checks beforehand, and then updates the nodes that have updates in one operation", async () => {
+    const { log, machine, pass, started } = await withWindow(
+      ["a", "b"],
+      { restart: true },
+      { inCluster: true },
+    );
+    machine("a").pending = [];
+    await pass(69);
+    expect(log.toSorted()).toEqual(["check a", "check b"]);
+    await pass(70);
+    expect(log.slice(2)).toEqual(["download b", "drain b", "install b", "restart b", "undrain b"]);
+    expect(started()).toMatchObject([{ state: "done", by: "the weekly window" }]);
+  });
+
+  it("starts nothing while there are no updates", async () => {
+    const { machine, pass, started } = await withWindow(["a"], { hours: 4 });
+    machine("a").pending = [];
+    await pass(320);
+    expect(started()).toEqual([]);
+  });
+
+  it("opens again a week later", async () => {
+    const { changes, list, machine, mesh, pass } = await withWindow(["a"]);
+    await pass(140);
+    machine("a").pending = ["tzdata"];
+    mesh.setTime(Date.parse((await list()).window?.nextAt ?? "") - 100 * MINUTE_MS);
+    await pass(110);
+    expect(changes()).toEqual(["install a", "install a"]);
+  });
+
+  it("leaves nodes without its labels alone", async () => {
+    const { log, mesh, pass } = await withWindow(["a", "b"]);
+    await mesh.describe("b", { labels: { room: "shed" } });
+    await mesh.call(scheduleDebianUpdates, {
+      days: ["thu"],
+      at: "01:10",
+      labels: "room=shed",
+      password: TEST_PASSWORD,
+    });
+    await pass(90);
+    expect(log).toEqual(["check b", "download b", "install b"]);
+  });
+
+  it("reports a failure once, and does not try again while it is open", async () => {
+    const { changes, machine, mesh, pass } = await withWindow(["a"]);
+    machine("a").failsIn = "install";
+    await pass(140);
+    expect(changes()).toEqual(["install a"]);
+    expect(mesh.events.filter(({ type }) => type === "operation.schedule.failed")).toMatchObject([
+      { data: { problem: "a: It broke\nRepair it." } },
+    ]);
+  });
+
+  it("lets no node begin after it has closed", async () => {
+    const { changes, machine, pass, started } = await withWindow(["a", "b"]);
+    for (const name of ["a", "b"]) machine(name).installMs = 65 * MINUTE_MS;
+    await pass(140);
+    expect(changes()).toHaveLength(1);
+    expect(started()[0]?.problem?.message).toMatch(/^The window closed before/);
+  });
+
+  it.each([
+    ["is used if the node returns in time", 100, ["install a"]],
+    ["is missed if the node returns too late", 140, []],
+  ])("that opens while its only node is off %s", async (_, offMinutes, expected) => {
+    const { changes, mesh, pass } = await withWindow(["a"]);
+    await mesh.stop("a");
+    await pass(offMinutes);
+    await mesh.start("a");
+    await pass(10);
+    expect(changes()).toEqual(expected);
+  });
+
+  it("does nothing once it is removed", async () => {
+    const { log, mesh, pass } = await withWindow(["a"]);
+    await mesh.call(unscheduleDebianUpdates, {});
+    await pass(140);
+    expect(log).toEqual([]);
+  });
+
+  it("stays closed once its signer is removed, and says so", async () => {
+    const { list, log, mesh, pass } = await withWindow(["a"]);
+    mesh.removeUser("bob");
+    await pass(140);
+    expect(log).toEqual([]);
+    expect((await list()).window).toMatchObject({ at: "01:10", nextAt: null });
+  });
+
+  it.each([
+    [{ timeZone: "Berlin" }, "timeZone"],
+    [{ at: "25:00" }, "must be a time of day"],
+    [{ labels: "room=attic" }, "must match at least one node"],
+  ])("with %o is refused", async (wanted, expected) => {
+    await expect(withWindow(["a"], wanted)).rejects.toThrow(expected);
+  });
+});
+
+describe("a node refuses a scheduled operation", () => {
+  const download = { action: UPDATE_ACTIONS.download, input: {} };
+  it.each([
+    { what: "outside the window", minutes: 20, expected: "was closed" },
+    { what: "whose window was changed", change: { hours: 8 }, expected: "no valid signature" },
+    {
+      what: "with a step of another feature",
+      step: { action: "other", input: {} },
+      expected: "does not allow",
+    },
+    {
+      what: "with a restart that the window does not allow",
+      step: { action: UPDATE_ACTIONS.restart, input: {} },
+      expected: "does not allow",
+    },
+    {
+      what: "that ignores the window's end",
+      step: { action: UPDATE_ACTIONS.install, input: { restart: false, window: null } },
+      expected: "does not allow",
+    },
+    { what: "of another kind", kind: "upgrades.start", expected: "No schedule may start" },
+  ])("$what", async ({ change = {}, expected, kind = UPDATE_KIND, minutes = 80, step = download }) => {
+    const { changes, endOf, machine, mesh, operations, pass } = await withWindow(["a"]);
+    machine("a").pending = [];
+    await pass(minutes);
+    const window = mesh.node("a").documents.mesh.collection(windowCollection).get(WINDOW_KEY);
+    const plan: OperationPlan = {
+      kind,
+      title: "Update",
+      subject: UPDATE_SUBJECT,
+      steps: [{ ...step, id: "step", node: mesh.node("a").id, title: "Step", after: [] }],
+      remarks: [],
+      access: MAY_UPDATE,
+      onFailure: "keep",
+    };
+    const schedule = JSON.stringify({ ...window, ...change });
+    const operation = await mesh.run(operations().startScheduled(plan, { by: "a test", schedule }));
+    expect((await endOf(operation)).problem?.message).toContain(expected);
+    expect(changes()).toEqual([]);
+  });
+});

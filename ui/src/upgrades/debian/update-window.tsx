@@ -1,0 +1,136 @@
+import { readTimeOfDay } from "@pi-controller/schema";
+import {
+  describeWindow,
+  scheduleDebianUpdates,
+  type UpdateWindowView,
+  unscheduleDebianUpdates,
+  type WindowDay,
+  windowDays,
+} from "@pi-controller/upgrades/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../../components/button.tsx";
+import { FromNow } from "../../components/time.tsx";
+import { useClient } from "../../context.ts";
+import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../../forms/fields.tsx";
+import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
+import { useSession } from "../../session/session-context.ts";
+
+interface Properties {
+  readonly window: UpdateWindowView | null;
+  readonly mayChange: boolean;
+  readonly onChange: () => void;
+}
+
+/** The weekly window, with buttons to set and remove it. */
+export function UpdateWindowSection({ window, mayChange, onChange }: Properties) {
+  const client = useClient();
+  const { lost } = useSession();
+  const removal = useSubmission(onChange);
+  const [isOpen, setOpen] = useState(false);
+  const remove = () => void removal.run(() => client.call(unscheduleDebianUpdates, {}));
+  return (
+    <>
+      <h3>Weekly window</h3>
+      {window === null ? (
+        <p class="muted">There is none, so nodes look for updates and install them only when you ask.</p>
+      ) : (
+        <p>
+          {describeWindow(window)}.{" "}
+          {window.nextAt === null ? (
+            <b>It stays closed, because its signature is no longer valid. Set it again.</b>
+          ) : (
+            <>
+              It next opens <FromNow timestamp={window.nextAt} />.
+            </>
+          )}
+        </p>
+      )}
+      <SubmissionError of={removal} />
+      {mayChange && (
+        <div class="toolbar">
+          <Button
+            text={window === null ? "Set a window…" : "Change the window…"}
+            disabled={lost.value}
+            onClick={() => setOpen(true)}
+          />
+          {window !== null && (
+            <Button text="Remove the window" disabled={removal.busy || lost.value} onClick={remove} />
+          )}
+        </div>
+      )}
+      {isOpen && <WindowDialog window={window} onDone={onChange} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+const DAY_NAMES: Readonly<Record<WindowDay, string>> = {
+  mon: "Monday",
+  tue: "Tuesday",
+  wed: "Wednesday",
+  thu: "Thursday",
+  fri: "Friday",
+  sat: "Saturday",
+  sun: "Sunday",
+};
+const LENGTHS = Array.from({ length: 8 }, (_, index) => [String(index + 1), `${index + 1} h`] as const);
+
+function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, "window">) {
+  const client = useClient();
+  const [days, setDays] = useState<readonly string[]>(window?.days ?? ["sun"]);
+  const [draft, field] = useDraft({
+    at: window?.at ?? "03:00",
+    hours: String(window?.hours ?? 4),
+    timeZone: window?.timeZone ?? "",
+    labels: window?.labels ?? "",
+    restart: window?.restart ?? false,
+  });
+  const [labels, timeZone] = [draft.labels.trim(), draft.timeZone.trim()];
+  const wanted = {
+    days: windowDays.filter((day) => days.includes(day)),
+    at: readTimeOfDay(draft.at) ?? draft.at,
+    hours: Number(draft.hours),
+    restart: draft.restart,
+    ...(labels !== "" && { labels }),
+    ...(timeZone !== "" && { timeZone }),
+  };
+  return (
+    <PasswordDialog
+      title="Weekly window for updates"
+      action="Save"
+      busyText="Saving…"
+      disabled={days.length === 0}
+      onSubmit={(password) => client.call(scheduleDebianUpdates, { ...wanted, password }, CONFIRMED)}
+      {...dialog}
+    >
+      <p>
+        Nodes install Debian’s updates one at a time, while nobody is watching. <b>There is no rollback.</b> A
+        node that fails stops the rest, and your alert channels are told.
+      </p>
+      <fieldset>
+        <legend>Days</legend>
+        {windowDays.map((day) => (
+          <Checkbox key={day} value={days.includes(day)} onChange={() => setDays(toggledIn(days, day))}>
+            {DAY_NAMES[day]}
+          </Checkbox>
+        ))}
+      </fieldset>
+      <Field label="Opens at" {...field("at")} />
+      <SelectField
+        label="Stays open for"
+        hint="No node begins its update later."
+        choices={LENGTHS}
+        {...field("hours")}
+      />
+      <Field label="Time zone" hint="Leave it empty to use the mesh’s." {...field("timeZone")} />
+      <Field
+        label="Labels"
+        hint="Such as room=garden. Leave it empty to update all nodes."
+        {...field("labels")}
+      />
+      <Checkbox {...field("restart")}>
+        Restart nodes that need it. Their outputs go to their safe states first
+      </Checkbox>
+    </PasswordDialog>
+  );
+}

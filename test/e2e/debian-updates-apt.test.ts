@@ -144,7 +144,7 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       await sources.install("daemon", daemon("1"));
       await meanwhile(
         "cp /usr/bin/sleep /usr/lib/daemon/daemon; systemd-run --quiet --service-type=exec --unit=daemon /usr/lib/daemon/daemon infinity",
-        "rm -r /usr/lib/daemon",
+        "rm -rf /usr/lib/daemon",
       );
       sources.offer("daemon", "2", {
         files: { ...daemon("2").files, "usr/lib/daemon/daemon": "#!/bin/sh\n" },

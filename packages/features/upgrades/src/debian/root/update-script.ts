@@ -14,6 +14,7 @@ export const UPDATE_UNIT_TEXT = `# Written by Pi-Controller for Debian's updates
 [Unit]
 Description=Look for Debian's updates, or install them
 After=network.target
+StartLimitIntervalSec=0
 
 [Service]
 Type=exec

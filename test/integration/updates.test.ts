@@ -11,6 +11,7 @@ import {
   startUpdate,
 } from "@pi-controller/upgrades";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { saveBackupPart } from "../../packages/features/upgrades/src/testing/backup-part.ts";
 import { releasesCollection } from "../../packages/features/upgrades/src/updates/check-records.ts";
 import { settingCollection } from "../../packages/features/upgrades/src/updates/setting.ts";
 import { NIST_KEY } from "../../packages/features/upgrades/src/updates/testing/samples.ts";
@@ -100,6 +101,15 @@ describe.skipIf(skipWithout(capabilities.repositories))("updates", () => {
       const { mesh, status } = await start();
       await expect(mesh.call(enableUpdates, { password: "not the password" })).rejects.toThrow(MeshError);
       expect((await status()).enabled).toBe(false);
+    });
+
+    it("is restored from a backup with the key that a user chose", async () => {
+      const { enable, mesh, status } = await start();
+      await enable({ releaseKey: otherKey.publicKey });
+      const restore = await saveBackupPart(mesh);
+      await mesh.call(disableUpdates, {});
+      expect(await restore(password)).toEqual(["checks"]);
+      expect(await status()).toMatchObject({ enabled: true, keyFingerprint: otherKey.fingerprint });
     });
 
     it("keeps a new key when a member puts the earlier setting back", async () => {

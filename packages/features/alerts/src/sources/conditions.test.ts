@@ -164,11 +164,19 @@ it.each([
     "Update b: failed",
   ],
   ["upgrades.debian.restart-needed", { reason: "The cause" }, "b needs a restart to finish its updates"],
+  ["upgrades.update.check-failed", { problem: "The cause" }, "The check for updates failed"],
 ])("reports %s, with its cause", async (type, data, title) => {
   const mesh = await meshWithChannel("ab");
   mesh.emit(mesh.pi("b"), type, data);
   await mesh.minutes(1);
   expect(mesh.receiver.received).toMatchObject([{ alerts: [{ title, text: "The cause" }] }]);
+});
+
+it("reports a new release once, although two nodes have found it", async () => {
+  const mesh = await meshWithChannel("ab");
+  for (const name of "ab") mesh.emit(mesh.pi(name), "upgrades.update.available", { version: "0.3.0" });
+  await mesh.minutes(1);
+  expect(mesh.receiver.received).toMatchObject([{ alerts: [{ title: "Pi-Controller 0.3.0 is available" }] }]);
 });
 
 it("reports a node that booted from an old copy of its SD card", async () => {

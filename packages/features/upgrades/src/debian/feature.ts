@@ -1,4 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { oneOf, type StepAction, stepAction } from "@pi-controller/operations";
 import { implement } from "@pi-controller/procedures";
@@ -7,16 +8,20 @@ import * as z from "zod";
 import {
   beginDebianCheck,
   checkDebianUpdates,
+  describeWindow,
   getDebianUpdates,
   listDebianUpdates,
   MAY_UPDATE,
   planDebianUpdates,
   scheduleDebianUpdates,
   startDebianUpdates,
+  type UpdateWindow,
   unscheduleDebianUpdates,
+  updateWindowSchema,
 } from "../contract/debian.ts";
 import type { manifest } from "../manifest.ts";
 import { upgradeActions } from "../root/index.ts";
+import { settingBackupPart } from "../setting-backup-part.ts";
 import type { DebianComponents, DebianUpdatesPorts } from "./components.ts";
 import type { DebianUpdates } from "./debian-updates.ts";
 import {
@@ -26,6 +31,7 @@ import {
   UPDATE_ACTIONS,
   UPDATE_KIND,
   WINDOW_KEY,
+  type Windows,
 } from "./records.ts";
 
 /** Installs Debian's updates in place, now or in a weekly window. Its code is loaded on first use. */
@@ -74,7 +80,21 @@ export function debianUpdatesFeature(
     storageServices: [scheduleCheck, updates],
     services: [starter(components, load), windows],
     signedRecords: [windows],
+    backupParts: [backupPart(windows)],
   };
+}
+
+function backupPart(windows: Windows): BackupPart<UpdateWindow> {
+  return settingBackupPart({
+    name: "debian-updates",
+    description: "The weekly window for Debian's updates",
+    objectName: "window",
+    schema: updateWindowSchema,
+    // Parsing drops the signature.
+    save: async () => updateWindowSchema.optional().parse(await windows.get(WINDOW_KEY)),
+    describe: describeWindow,
+    apply: (window, { calls, context }) => calls.call(scheduleDebianUpdates, window, context),
+  });
 }
 
 function updateActions(load: () => Promise<DebianUpdates>): readonly StepAction[] {

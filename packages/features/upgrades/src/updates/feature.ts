@@ -1,4 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { oneOf, stepAction } from "@pi-controller/operations";
 import { implement } from "@pi-controller/procedures";
@@ -16,9 +17,9 @@ import {
 } from "../contract/updates.ts";
 import type { manifest } from "../manifest.ts";
 import { packageRecordSchema } from "../packages/package-records.ts";
-import { updatesBackupPart } from "./backup-part.ts";
+import { settingBackupPart } from "../setting-backup-part.ts";
 import type { UpdatesPorts } from "./components.ts";
-import { UpdateSetting } from "./setting.ts";
+import { type ChosenSource, chosenSourceSchema, describeSource, UpdateSetting } from "./setting.ts";
 import type { Updates } from "./updates.ts";
 
 /** Checks for new releases, and upgrades the mesh to one. While checks are off, only their setting is loaded. */
@@ -67,9 +68,26 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       }),
     ],
     signedRecords: [setting.records],
-    backupParts: [updatesBackupPart(setting)],
+    backupParts: [backupPart(setting)],
     services: [updates, setting, backgroundService("checks for updates", followSetting)],
   };
+}
+
+function backupPart(setting: UpdateSetting): BackupPart<ChosenSource> {
+  return settingBackupPart({
+    name: "updates",
+    description: "Checks for new releases",
+    objectName: "checks",
+    schema: chosenSourceSchema,
+    save: () => setting.enabled?.source,
+    describe: describeSource,
+    apply: ({ address, password, releaseKey }, { calls, context }) =>
+      calls.call(
+        enableUpdates,
+        { address: address ?? undefined, releaseKey: releaseKey ?? undefined, password },
+        context,
+      ),
+  });
 }
 
 function statusWhileOff(address: string | undefined): UpdateStatus {

@@ -3,6 +3,7 @@ import type { OperationPlan } from "@pi-controller/operations";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { MAY_UPDATE, scheduleDebianUpdates, unscheduleDebianUpdates } from "../../contract/debian.ts";
+import { saveBackupPart } from "../../testing/backup-part.ts";
 import { UPDATE_SUBJECT } from "../plan-updates.ts";
 import { UPDATE_ACTIONS, UPDATE_KIND, WINDOW_KEY, windowCollection } from "../records.ts";
 import { MINUTE_MS, startUpdateMesh } from "../testing/update-mesh.ts";
@@ -109,6 +110,17 @@ describe("a weekly window", () => {
     await pass(140);
     expect(log).toEqual([]);
     expect((await list()).window).toMatchObject({ at: "01:10", nextAt: null });
+  });
+
+  it("is restored from a backup, but only with the user's password", async () => {
+    const { list, mesh } = await withWindow(["a"], { restart: true });
+    const { window } = await list();
+    const restore = await saveBackupPart(mesh);
+    expect(await restore()).toEqual([]);
+    await mesh.call(unscheduleDebianUpdates, {});
+    await expect(restore()).rejects.toThrow("password");
+    expect(await restore(TEST_PASSWORD)).toEqual(["window"]);
+    expect((await list()).window).toEqual(window);
   });
 
   it.each([

@@ -139,6 +139,19 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       });
     });
 
+    it("name a package that a pin would downgrade", async () => {
+      await sources.install("tool");
+      sources.offer("tool", "0.9");
+      await meanwhile(
+        String.raw`printf 'Package: tool\nPin: version 0.9\nPin-Priority: 1001\n' > /etc/apt/preferences.d/tool`,
+        "rm /etc/apt/preferences.d/tool",
+      );
+      expect((await update()).problem?.message).toBe(
+        "A pin asks for an older version of these packages: tool",
+      );
+      expect(await stateOf(pi, "tool")).toBe("installed 1");
+    });
+
     it("need a restart while a program runs replaced code", async () => {
       const daemon = (version: string) => ({ files: { "usr/lib/daemon/version": version } });
       await sources.install("daemon", daemon("1"));
@@ -235,6 +248,16 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
             message: expect.stringMatching(/too full.*\/var\/cache\/apt has 2\d\d MB free, and needs 251 MB/),
           },
         });
+      });
+
+      it("are refused if the boot partition has no room for a new kernel", async () => {
+        await offerUpdate("linux-image-rpi-v8");
+        await meanwhile(
+          "mkdir -p /boot/firmware; mount -t tmpfs -o size=20m boot /boot/firmware",
+          "umount /boot/firmware",
+        );
+        expect((await update()).problem?.message).toMatch(/firmware has 20 MB free, and needs 60 MB/);
+        expect(await stateOf(pi, "linux-image-rpi-v8")).toBe("installed 1");
       });
 
       it("leave the old version in place if it fills up during dpkg", async () => {

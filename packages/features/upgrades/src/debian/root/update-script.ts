@@ -46,6 +46,7 @@ work=${RUNNING_FOLDER}
 boot=${BOOT_FOLDER}
 log=$work/log
 spare_megabytes=200
+boot_megabytes=60
 mkdir -p $work $boot
 
 ${NOTE_FUNCTION}
@@ -115,6 +116,13 @@ plan() {
   upgrade --simulate && note plan "$(cat $log)"
 }
 
+must_plan() {
+  plan && return
+  older=$(sed -n '/will be DOWNGRADED:$/,/^[^ ]/{/^ /p}' $log | xargs)
+  [ -z "$older" ] || finish downgrade "$older"
+  fail plan
+}
+
 # A source that fails must not hide the updates of the others.
 check() {
   apt update && return
@@ -132,6 +140,12 @@ check_writable() {
   done
 }
 
+# Fails unless the file system of a folder has this many megabytes free.
+need_room() {
+  free=$(($(stat --file-system --format '%a * %S / 1000000' "$1")))
+  [ "$free" -ge "$2" ] || finish space "$1 has $free MB free, and needs $2 MB"
+}
+
 # apt checks only that the downloads fit.
 check_room() {
   upgrade --print-uris >/dev/null || fail plan
@@ -139,14 +153,17 @@ check_room() {
     /^\047/ { total += $3 / 1e6 }
     /^After this operation, .* additional/ { total += $4 * ($5 == "GB" ? 1e3 : $5 == "MB" ? 1 : $5 == "kB" ? 1e-3 : 0) }
     END { printf "%.0f", total }' $log)
-  for place in /usr /var/cache/apt; do
-    free=$(($(stat --file-system --format '%a * %S / 1000000' $place)))
-    [ "$free" -ge "$needed" ] || finish space "$place has $free MB free, and needs $needed MB"
+  need_room /usr "$needed"
+  need_room /var/cache/apt "$needed"
+  # Hooks copy kernels and initramfs images to the small boot partition, and a Pi cannot boot from a truncated one.
+  grep -qE '^Inst (linux-image-|raspi-firmware |initramfs-tools)' plan || return 0
+  for place in /boot /boot/firmware; do
+    if [ -d $place ]; then need_room $place $boot_megabytes; fi
   done
 }
 
 download() {
-  plan || fail plan
+  must_plan
   grep -q '^Inst ' plan || return 0
   check_room
   upgrade --download-only || fail download
@@ -194,7 +211,7 @@ write_preferences
 case $kind in
   check)
     check
-    plan || fail plan
+    must_plan
     ;;
   download)
     check_writable

@@ -47,6 +47,10 @@ const FAILURES: Readonly<Record<string, { summary: string; repair: string; fromA
     repair: `Run there: ${REPAIR}`,
     fromApt: true,
   },
+  downgrade: {
+    summary: "A pin asks for an older version of these packages",
+    repair: "Install that version there with sudo apt upgrade, or remove the pin from /etc/apt/preferences.d",
+  },
   download: {
     summary: "The updates could not be downloaded",
     repair: "Remove the cause; sudo apt --download-only upgrade shows whether it is gone",

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
+import { inspect } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { WebClient } from "./web-client.ts";
 
@@ -55,4 +56,19 @@ it("goes through the proxy in its environment, which it asks not to answer from 
   expect(await new WebClient({ HTTP_PROXY: proxy }).text(`${origin}/file`, 100, signal)).toBe(
     `${origin}/file no-cache`,
   );
+});
+
+it("fails if the server switches protocols", async () => {
+  const url = await serve(({ socket }) => {
+    socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: other\r\n\r\n");
+  });
+  await expect(web.text(url, 100, signal)).rejects.toThrow("the connection was closed");
+});
+
+it("reports an invalid proxy address without its password", async () => {
+  const url = await serve((_request, response) => void response.end("direct"));
+  const client = new WebClient({ HTTP_PROXY: "http://me:sec#ret@127.0.0.1:3128" });
+  const error = await client.text(url, 100, signal).catch((thrown: unknown) => thrown);
+  expect(String(error)).toContain("HTTP_PROXY or HTTPS_PROXY is not a valid address");
+  expect(inspect(error)).not.toContain("sec#ret");
 });

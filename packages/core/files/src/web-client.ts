@@ -13,6 +13,11 @@ export interface WebFile {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+interface Agents {
+  readonly http: HttpAgent;
+  readonly https: HttpsAgent;
+}
+
 const SILENCE_MS = 30_000;
 const MAX_REDIRECTS = 5;
 /** The maximum number of times that an interrupted download is resumed. */
@@ -22,7 +27,7 @@ const MAX_RESUMES = 10;
 export class WebClient {
   readonly #env: Environment;
   /** Created on first use, because the second one loads TLS. */
-  #agents: { readonly http: HttpAgent; readonly https: HttpsAgent } | undefined;
+  #agents: Agents | undefined;
 
   /** @param env supplies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` */
   constructor(env: Environment) {
@@ -110,14 +115,25 @@ export class WebClient {
   #ask(url: URL, signal: AbortSignal, headers: Record<string, string>): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const isSecure = url.protocol === "https:";
-      const proxyEnv = { ...this.#env };
-      this.#agents ??= { http: new HttpAgent({ proxyEnv }), https: new HttpsAgent({ proxyEnv }) };
+      this.#agents ??= createAgents(url, this.#env);
       const agent = isSecure ? this.#agents.https : this.#agents.http;
       const options = { agent, headers: { "user-agent": "pi-controller", ...headers }, signal };
       const request = (isSecure ? httpsGet : httpGet)(url, options, resolve);
       request.setTimeout(SILENCE_MS, () => request.destroy(new Error("no data received for 30 s")));
       request.on("error", (error) => reject(failure(url.href, error, signal)));
+      // After "101 Switching Protocols", Node emits neither a response nor an error.
+      request.on("close", () => reject(downloadError(url.href, "the connection was closed")));
     });
+  }
+}
+
+function createAgents(url: URL, env: Environment): Agents {
+  const proxyEnv = { ...env };
+  try {
+    return { http: new HttpAgent({ proxyEnv }), https: new HttpsAgent({ proxyEnv }) };
+  } catch {
+    // Node's error quotes the address, with its password.
+    throw downloadError(url.href, "HTTP_PROXY or HTTPS_PROXY is not a valid address");
   }
 }
 

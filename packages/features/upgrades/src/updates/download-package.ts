@@ -34,12 +34,14 @@ async function storeFile(
 ): Promise<void> {
   const { bytes, sha256, version } = record;
   const timeout = new AbortController();
-  const { close, content } = await web.file(url, AbortSignal.any([step.signal, timeout.signal]));
   const tooSlow = new MeshError("DEADLINE_EXCEEDED", "The download took more than two hours");
   const timer = clock.setTimer(() => timeout.abort(tooSlow), DOWNLOAD_WITHIN_MS);
   const onProgress = (doneBytes: number) => step.report(`Downloading ${version}`, doneBytes / bytes);
   try {
-    await files.add(content, { bytes, maxBytes: bytes, sha256 }, { signal: step.signal, onProgress });
+    const { close, content } = await web.file(url, AbortSignal.any([step.signal, timeout.signal]));
+    await files
+      .add(content, { bytes, maxBytes: bytes, sha256 }, { signal: step.signal, onProgress })
+      .finally(close);
   } catch (error) {
     if (!(error instanceof MeshError) || error.code !== "INVALID_ARGUMENT") throw error;
     const advice =
@@ -50,6 +52,5 @@ async function storeFile(
     );
   } finally {
     timer.cancel();
-    close();
   }
 }

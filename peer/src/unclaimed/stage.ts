@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import type { Move } from "@pi-controller/backups";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
-import { acceptsLoginClaim, localAccess } from "@pi-controller/hosts";
+import { localAccess } from "@pi-controller/hosts";
 import { helperClient } from "@pi-controller/hosts/helper";
 import { createSetupApi } from "@pi-controller/http/setup";
 import {
@@ -33,6 +33,7 @@ import { meshHosts, pageUrls, reachableNames } from "../network/reachable-names.
 import type { Ports, Stage, StageEnd } from "../stage.ts";
 import { setupFiles } from "../status/setup-files.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
+import { acceptsLogin } from "./accepts-login.ts";
 import { createUnclaimedEnrolment, plausibleNow, type UnclaimedIdentity } from "./enrolment.ts";
 import { formerMember } from "./former-member.ts";
 import { setupNotice } from "./setup-notice.ts";
@@ -62,7 +63,10 @@ export async function createUnclaimedStage(
     self,
     privateKey,
     secrets,
-    acceptsLogin: !isSimulated(config) && (await acceptsLoginClaim(localAccess())),
+    acceptsLogin: await acceptsLogin(
+      { isSimulated: isSimulated(config), isMoving: joining !== undefined },
+      localAccess(),
+    ),
     boardModel: board.model,
     joinOrigin: joining?.origin,
   });

@@ -33,6 +33,8 @@ export async function approve(
   const { addresses } = found;
 
   const meet = async (contact: Contact, authority: AuthorityKey) => {
+    // Only a greeting tells whether the node has joined this mesh in an earlier attempt.
+    if (!("code" in approval) && trust.view.members.has(node)) await greet(clock, contact, trust.view.meshId);
     const code = await codeOf(contact);
     const { conversation } = await greet(clock, contact, trust.view.meshId);
     const application = await proveCode(clock, contact, conversation, code);

@@ -21,7 +21,8 @@ export function newCardFile(): CardFile {
 
 /** A file to fill in, for a public image. It has no example of a set-up code, since everybody would know that one. */
 export function publicCardFile(): string {
-  return template(`# Only needed if you gave Raspberry Pi Imager no user and password: make up 20 random digits.
+  return template(`# Only needed if you gave Raspberry Pi Imager no user and password.
+# Use 20 letters and digits from a password generator, without the letter U.
 #setup-code: ...`);
 }
 

@@ -18,6 +18,8 @@ const UNITS = "etc/systemd/system";
 /** The notice shown above the login prompt until the unit has finished. */
 const NOTICE = "pi-controller-install.issue";
 const NOTICES = "etc/issue.d";
+const PRESET = "50-pi-controller.preset";
+const PRESETS = "etc/systemd/system-preset";
 /** A Debian release number, which Raspberry Pi OS uses too. */
 const OLDEST_RELEASE = 12;
 /** Headroom for file system metadata, and for the system to boot. */
@@ -172,6 +174,7 @@ async function allowLoginClaim(files: string): Promise<void> {
 async function addUnits(files: string): Promise<void> {
   for (const [directory, name] of [
     [NOTICES, NOTICE],
+    [PRESETS, PRESET],
     [UNITS, UNIT],
     [UNITS, SKIP_DIALOG_UNIT],
   ] as const) {

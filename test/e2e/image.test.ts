@@ -69,6 +69,8 @@ async function publicCard(): Promise<string> {
   const system = new Ext4Partition(from, cardOffsets.root);
   // With this, systemd makes an id and sshd its keys. Without the file, the test's own tools would.
   await system.write("/etc/machine-id", "uninitialized\n", 0o444);
+  // systemd then also applies its presets, and would wait two minutes for a network that networkd does not manage.
+  await system.write("/usr/lib/systemd/system-preset/10-test.preset", "disable systemd-networkd*\n", 0o644);
   await system.write("/etc/cloud/cloud.cfg.d/99_boot-partition.cfg", CLOUD_INIT_SETTINGS, 0o644);
   const address = "https://example.org/pi-controller";
   await writePublicImage(release, {

@@ -45,6 +45,31 @@ export function downloadPackagesOf(
   apt(directory, [...options, "update"]);
   // Name the release, since a different version may be installed here.
   apt(directory, [...options, "download", ...names.map((name) => `${name}/${release}`)]);
+  return findPackages(directory, names);
+}
+
+/** As `downloadPackagesOf`, but with the release's security fixes, if this machine has a source for those. */
+export function downloadPatchedPackagesOf(
+  release: string,
+  names: readonly string[],
+  directory: string,
+  architecture: string,
+): string[] {
+  const sources = configuredReleases().flatMap((source) => {
+    if (isMain(source)) return [{ ...source, release }];
+    return source.release.endsWith("-security") ? [{ ...source, release: `${release}-security` }] : [];
+  });
+  const options = [
+    ...ownLists(directory, "deb", sources),
+    // apt would prefer a newer version that is installed here.
+    ...["-o", "Dir::State::Status=/dev/null", "-o", `APT::Architecture=${architecture}`],
+  ];
+  apt(directory, [...options, "update"]);
+  apt(directory, [...options, "download", ...names]);
+  return findPackages(directory, names);
+}
+
+function findPackages(directory: string, names: readonly string[]): string[] {
   return names.map((name) => findFile(directory, new RegExp(`^${name.replaceAll("+", "\\+")}_.*\\.deb$`)));
 }
 

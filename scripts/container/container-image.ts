@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { downloadPackagesOf } from "../debian-source.ts";
+import { downloadPatchedPackagesOf } from "../debian-source.ts";
 import type { Architecture } from "../package/architecture.ts";
 import type { Component } from "../package/components.ts";
 import { readPackageFields } from "../package/package-fields.ts";
@@ -52,7 +52,7 @@ export async function makeContainerImage(options: ContainerImageOptions): Promis
     const [base, program] = [join(directory, "base"), join(directory, "program")];
     const downloads = join(directory, "downloads");
     for (const folder of [base, program, downloads]) mkdirSync(folder);
-    const baseFiles = downloadPackagesOf(RELEASE, Object.keys(basePackages), downloads, architecture);
+    const baseFiles = downloadPatchedPackagesOf(RELEASE, Object.keys(basePackages), downloads, architecture);
     for (const file of baseFiles) await unpack(file, base);
     completeBase(base);
     await unpack(packageFile, program);

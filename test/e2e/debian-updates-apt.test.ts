@@ -272,7 +272,8 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       it("are refused if /usr cannot be written", async () => {
         await offerUpdate("tool");
         await shell("mount --bind -o ro /usr /usr");
-        const task = await update().finally(() => shell("umount --lazy /usr"));
+        const task = await update();
+        await shell("umount --lazy /usr");
         expect(task).toMatchObject({
           kind: "download",
           problem: { message: "A file system is read-only: /usr" },

@@ -120,7 +120,7 @@ export async function startUpdateMesh({ architectures = {}, directory, origin }:
     events: () => mesh.events.map(({ type }) => type).filter((type) => type.startsWith("upgrades.update.")),
     /** The packages that the mesh lists. */
     packages: () => new PackageCatalogue(context()).all(),
-    async endOf({ id }: OperationView): Promise<OperationView> {
+    endOf: async ({ id }: OperationView): Promise<OperationView> => {
       const { operations } = context();
       const ending = async () => {
         while (operations.get(id).endedAt === null) await sleep(mesh.clock, 1_000);

@@ -11,17 +11,15 @@ import type { debianActions } from "./root/index.ts";
 /** A step whose place in the plan is not decided yet. */
 export type Step = Omit<PlannedStep, "after">;
 
+export interface ClusterSteps {
+  readonly before: readonly Step[];
+  readonly after: readonly Step[];
+  readonly remarks: readonly string[];
+}
+
 export interface ClustersPort {
   /** The steps that a cluster needs around a node's downtime. @returns undefined for a node that is in no cluster */
-  planRestart(
-    node: NodeId,
-  ):
-    | {
-        readonly before: readonly Step[];
-        readonly after: readonly Step[];
-        readonly remarks: readonly string[];
-      }
-    | undefined;
+  planRestart(node: NodeId): ClusterSteps | undefined;
   /** The actions that those steps name. */
   readonly restartActions: readonly string[];
 }

@@ -130,7 +130,7 @@ export async function startUpdateMesh(names: readonly string[], { inCluster = fa
     list: () => mesh.call(listDebianUpdates, {}),
     start: (wanted: Omit<z.input<typeof startDebianUpdates.input>, "password"> = {}) =>
       mesh.call(startDebianUpdates, { ...wanted, password: TEST_PASSWORD }),
-    async endOf({ id }: Pick<OperationView, "id">): Promise<OperationView> {
+    endOf: async ({ id }: Pick<OperationView, "id">): Promise<OperationView> => {
       await until(() => operations().get(id).endedAt !== null);
       return operations().get(id);
     },

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { type BuildOptions, build, type Plugin } from "esbuild";
 import { builtinsWhenUsed, schemasWhenUsed } from "./bundle-plugins.ts";
+import { checkInitializers } from "./check-bundle.ts";
 import { repositoryRoot } from "./processes.ts";
 
 /** The command exits before a larger heap would matter, and avoids the garbage collections of a small one. */
@@ -46,16 +47,18 @@ export async function buildCli(
     outfile: join(directory, "pictl.mjs"),
     plugins: [builtinsWhenUsed, startFromBundle],
   });
+  const program = join(directory, "cli/program.js");
   const { metafile } = await build({
     ...common,
     entryPoints: [join(SOURCES, "program.ts")],
-    outfile: join(directory, "cli/program.js"),
+    outfile: program,
     plugins: [builtinsWhenUsed, schemasWhenUsed],
     // Node can only save a script's code after it has run, not a module's. esbuild's own script format refuses a top-level await.
     banner: { js: '(async () => { "use strict";' },
     footer: { js: "})();" },
     metafile: true,
   });
+  checkInitializers(program);
   const imported = Object.values(metafile.outputs)
     .flatMap(({ imports }) => imports)
     .find(({ kind }) => kind === "dynamic-import");

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { builtinsWhenUsed, schemasWhenUsed } from "./bundle-plugins.ts";
+import { checkInitializers } from "./check-bundle.ts";
 import { repositoryRoot } from "./processes.ts";
 
 /** Programs that run as root, each bundled into one small file. The helper starts on demand, and card.mjs before the peer. */
@@ -28,9 +29,10 @@ const onlyWhatIsUsed: Plugin = {
 /** Makes helper.mjs, card.mjs and apps.mjs. */
 export async function buildHelper(directory: string): Promise<void> {
   for (const [name, { plugins, source }] of Object.entries(programs)) {
+    const outfile = join(directory, `${name}.mjs`);
     await build({
       entryPoints: [join(repositoryRoot, source)],
-      outfile: join(directory, `${name}.mjs`),
+      outfile,
       bundle: true,
       minifySyntax: true,
       minifyWhitespace: true,
@@ -44,5 +46,6 @@ export async function buildHelper(directory: string): Promise<void> {
       },
       logLevel: "warning",
     });
+    checkInitializers(outfile);
   }
 }

@@ -35,8 +35,8 @@ import { waitFor } from "../support/wait.ts";
 const SETTINGS = "boot/firmware/pi-controller.yaml";
 const CODE = "ABCDE-FGHJK-MNPQR-STVWX";
 const WIFI = "wifi:\r\n  name: Home\r\n  password: wifi-secret\r\n  country: DE\r\n";
+// A process can have only one LAN, so each suite cleans up after itself.
 const cleanup = new Cleanup();
-afterAll(() => cleanup.run());
 
 /** Where Raspberry Pi OS tells cloud-init to look. It must ask no metadata service, and the test owns the network. */
 const CLOUD_INIT_SETTINGS = `datasource_list: [NoCloud, None]
@@ -121,6 +121,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       lan = await MachineLan.start(cleanup, { system });
       pi = await lan.boot("pi-a");
     });
+    afterAll(() => cleanup.run());
 
     it("installs the peer offline at first boot, and cleans up afterwards", async () => {
       await runs(pi);
@@ -226,7 +227,8 @@ describe.skipIf(
     first = await lan.boot("first", onBootPartition(cloudInitFiles("pi-kitchen")));
     second = await lan.boot("second", { "etc/cloud/cloud-init.disabled": "" });
     await Promise.all([runs(first), runs(second)]);
-  }, 600_000);
+  });
+  afterAll(() => cleanup.run());
 
   it("share no set-up code, node identity, machine id or SSH host key", async () => {
     const identityOf = async (machine: Machine) => [

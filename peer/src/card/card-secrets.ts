@@ -2,7 +2,7 @@
 
 import { CARD_ENDINGS, CARD_PLACES } from "@pi-controller/hosts";
 import { decodeTyped, typedValue } from "@pi-controller/runtime";
-import { parseJoinToken, parseSetupCode } from "@pi-controller/trust";
+import { parseJoinToken, parseSetupCode } from "@pi-controller/trust/crypto";
 import type { CardFile, CardFiles, SECRET_FILES } from "./card-files.ts";
 
 export type SecretName = (typeof SECRET_FILES)[number];

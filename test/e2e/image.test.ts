@@ -128,6 +128,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.i
       expect(await statusOf(pi)).toContain(`https://${pi.host.address}:8080`);
       const isGone = () => !existsSync(pi.path("/etc/issue.d/pi-controller-install.issue"));
       await waitFor("the installation has ended", isGone);
+      expect(await pi.run(["systemctl", "is-enabled", "pi-controller.service"])).toBe("enabled");
     });
 
     it("reads the name and set-up code from the card's file, and reports a line that fails", async () => {

@@ -91,6 +91,8 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await page.emulateMedia({ media: null });
     await dialog.getByRole("button", { name: "I have it on paper" }).click();
 
+    const { password } = first.access;
+    await first.send("PUT", "/api/v1/debian-updates/window", { days: ["sun"], at: "03:00", password });
     await page.getByRole("button", { name: "Back up now" }).click();
     await page.getByRole("cell", { name: /^passed/ }).waitFor();
     await expectFits(page, "backups");
@@ -114,6 +116,12 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await expectAccessible(page, "a part of a backup");
     await part.getByRole("button", { name: "Restore", exact: true }).click();
     await part.getByText("done. labels: none").waitFor();
+    await first.request("/api/v1/debian-updates/window", { method: "DELETE" });
+    await part.getByLabel("What to restore").selectOption("debian-updates");
+    await part.getByRole("button", { name: "Show what would change" }).click();
+    await part.getByLabel("Your password", { exact: true }).fill(password);
+    await part.getByRole("button", { name: "Restore", exact: true }).click();
+    await part.getByText("done. Sun at 03:00").waitFor();
     await part.getByRole("button", { name: "Close" }).last().click();
 
     await page.getByRole("button", { name: "Upload a cluster backup" }).click();

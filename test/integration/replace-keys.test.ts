@@ -121,6 +121,9 @@ beforeAll(async () => {
       { type: "job", job: "note" },
     ],
   });
+  // Restoring this takes the admin's password.
+  const window = { days: ["sun"], at: "03:00", password: house.access.password };
+  expect((await house.send("PUT", "/api/v1/debian-updates/window", window)).status).toBe(200);
   bob = await addUser(house, "bob", ["operator"]);
   const eve = await addUser(house, "eve", ["admin"]);
   const { access } = house;

@@ -33,11 +33,12 @@ export function RestorePartDialog({ backup, onClose, parts = [] }: Properties) {
   const planned = (result?.changes ?? []).filter(({ state }) => state === "planned");
   const chosen = [...new Set(planned.map(({ name }) => name))].filter((name) => !excluded.includes(name));
   const isPlan = planned.length > 0;
+  const needsPassword = parts.find(({ name }) => name === part)?.needsPassword === true;
   const ask = async (dryRun: boolean) => {
     const request = {
       ...{ id: backup.id, part, kitKey, dryRun },
       ...(dryRun ? {} : { names: chosen }),
-      ...(part === "users" ? filledIn({ password, newPassword }) : {}),
+      ...(needsPassword ? filledIn({ password, newPassword }) : {}),
     };
     const input = parseInput(restoreBackupPart.input, request, "restore");
     setResult(await client.call(restoreBackupPart, input, { timeoutMs: WITHIN_MS }));
@@ -79,17 +80,15 @@ export function RestorePartDialog({ backup, onClose, parts = [] }: Properties) {
         placeholder="AGE-SECRET-KEY-1…"
         name="kitKey"
       />
+      {needsPassword && isPlan && <ConfirmPassword value={password} onInput={setPassword} />}
       {part === "users" && isPlan && (
-        <>
-          <ConfirmPassword value={password} onInput={setPassword} />
-          <PasswordField
-            label="New password for deleted users"
-            value={newPassword}
-            onInput={setNewPassword}
-            kind="new-password"
-            name="newPassword"
-          />
-        </>
+        <PasswordField
+          label="New password for deleted users"
+          value={newPassword}
+          onInput={setNewPassword}
+          kind="new-password"
+          name="newPassword"
+        />
       )}
       {result !== null && (
         <div role="status">

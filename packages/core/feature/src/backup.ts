@@ -17,6 +17,8 @@ export interface BackupPart<Saved = unknown> {
   readonly name: string;
   /** What the part contains, as a short phrase for users, such as "Node names and labels". */
   readonly description: string;
+  /** Whether restoring it into a running mesh takes `PartRestoreRequest.password`. */
+  readonly needsPassword?: boolean;
   /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
   readonly schema: z.ZodType<Saved>;
   /** @returns JSON data, or undefined if there is nothing to save */

@@ -87,7 +87,11 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
     targets,
     lostNodes: [...lostNodes.all()],
     restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,
-    parts: restorableParts(parts()).map(({ description, name }) => ({ name, description })),
+    parts: restorableParts(parts()).map(({ description, name, needsPassword }) => ({
+      name,
+      description,
+      ...(needsPassword === true && { needsPassword }),
+    })),
   };
 }
 

@@ -20,12 +20,18 @@ export function settingBackupPart<Saved extends object>({
 }: SignedSetting<Saved>): BackupPart<Saved> {
   return {
     ...part,
+    needsPassword: true,
+    summarize: describe,
     async compare(saved, request) {
       if (isDeepStrictEqual(saved, await part.save())) return { names: [name], differences: [] };
       const withPassword = () => {
         const { password } = request;
         if (password === undefined)
-          throw fieldError(`Cannot restore ${part.name}: password`, "password", "enter your own password");
+          throw fieldError(
+            `Cannot restore ${part.name}: password`,
+            "password",
+            "enter your own password. With pictl, add --password",
+          );
         return { ...saved, password };
       };
       const difference = {

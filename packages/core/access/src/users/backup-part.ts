@@ -18,6 +18,7 @@ export function usersBackupPart(trust: Pick<Trust, "envelopes">): BackupPart<rea
   return {
     name: "users",
     description: "Users and roles",
+    needsPassword: true,
     schema: z.array(z.unknown()),
     save: () => savedStatements(trust),
     async compare(statements, request) {

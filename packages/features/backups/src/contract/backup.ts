@@ -105,7 +105,9 @@ export const backupListSchema = z.object({
     })
     .nullable(),
   parts: z
-    .array(z.object({ name: z.string(), description: z.string() }))
+    .array(
+      z.object({ name: z.string(), description: z.string(), needsPassword: z.boolean().exactOptional() }),
+    )
     .exactOptional()
     .describe("The parts that can be restored into the running mesh. Older peers leave this out"),
 });

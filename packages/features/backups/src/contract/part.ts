@@ -17,7 +17,9 @@ export const partRestoreSchema = z.strictObject({
     .optional()
     .describe("Restore only the objects with these names (default: all)"),
   kitKey: z.string().min(1, "enter the key").max(20_000).describe("The key from the emergency kit"),
-  password: passwordSchema.optional().describe("Your own password; required to restore users"),
+  password: passwordSchema
+    .optional()
+    .describe("Your own password; required to restore users, updates and debian-updates"),
   newPassword: newPasswordSchema.optional().describe("Password for users who were deleted since the backup"),
   dryRun: z.boolean().default(false).describe("Only show what would change"),
 });

@@ -113,11 +113,12 @@ export class Rekeying {
           "This node is still setting up the new mesh. Try again in a moment",
         );
       await succession.certify(password, context);
+      const request = { ...this.#request(context), password };
       let current = progress;
       for (;;) {
         const before = current.remaining.length;
         for (const kind of Object.keys(current.parts)) {
-          current = await this.#restorePart(current, kind, context);
+          current = await this.#restorePart(current, kind, request);
           await save(current);
         }
         if (current.remaining.length === 0 || current.remaining.length === before)
@@ -140,14 +141,11 @@ export class Rekeying {
     });
   }
 
-  async #restorePart(progress: Progress, kind: string, context: CallContext): Promise<Progress> {
+  async #restorePart(progress: Progress, kind: string, request: PartRestoreRequest): Promise<Progress> {
     const part = restorableParts(this.#components.parts()).find(({ name }) => name === kind);
     const wanted = progress.remaining.filter((item) => item.kind === kind).map(({ name }) => name);
     if (part === undefined || wanted.length === 0) return progress;
-    const { differences } = await part.compare(
-      part.schema.parse(progress.parts[kind]),
-      this.#request(context),
-    );
+    const { differences } = await part.compare(part.schema.parse(progress.parts[kind]), request);
     const problems = new Map<string, string>();
     for (const difference of differences.filter(({ name }) => wanted.includes(name))) {
       const { name, problem } = await restoreDifference(difference, false);

@@ -73,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.repositories))("updates", () => {
       const { mesh, site, status } = await start();
       await mesh.clock.advance(2 * DAY_MS);
       expect(await status()).toMatchObject({ enabled: false, address: ADDRESS });
-      await expect(mesh.call(checkUpdates, {})).rejects.toThrow("Checks for updates are off");
+      await expect(mesh.call(checkUpdates, {})).rejects.toThrow("Checks for new releases are off");
       expect(site.requests).toEqual([]);
     });
 

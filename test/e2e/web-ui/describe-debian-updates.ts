@@ -40,6 +40,8 @@ export function describeDebianUpdates(ui: () => TwoNodeUi): void {
 
       await page.getByRole("button", { name: "Set a window…" }).click();
       await dialog.getByLabel("Opens at").fill("4:30 am");
+      await dialog.getByLabel("Restart nodes that need it").check();
+      await dialog.getByText("They stay off").waitFor();
       await expectFits(page, "debian-window");
       await expectAccessible(page, "the weekly window");
       await confirm("Save");

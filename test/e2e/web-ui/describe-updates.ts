@@ -55,7 +55,7 @@ export function describeUpdatesPanel(ui: () => TwoNodeUi): void {
       await upgrade.getByRole("status").getByText("Done").waitFor();
 
       await panel.getByRole("button", { name: "Turn off" }).click();
-      await panel.getByText("Checks for updates are off").waitFor();
+      await panel.getByText("Checks for new releases are off").waitFor();
       expect(complaints).toEqual([]);
     });
   });

@@ -26,6 +26,11 @@ export function UpgradesPage() {
     [changeKey, latest.value?.endedAt],
   );
   const isRunning = latest.value !== null && latest.value.endedAt === null;
+  const showStarted: UpgradeCallbacks["onStarted"] = (operation) => {
+    latest.replace(operation);
+    // Its progress is at the top, which is far from most buttons on a phone. The closing dialog first returns the focus there.
+    requestAnimationFrame(() => window.scrollTo({ top: 0 }));
+  };
   return (
     <>
       <div class="title">
@@ -33,16 +38,16 @@ export function UpgradesPage() {
         <PageHelp />
       </div>
       <LatestOperation latest={latest} onChange={loaded.reload} />
-      <UpdatesPanel latest={latest.value} onStarted={latest.replace} />
+      <UpdatesPanel latest={latest.value} onStarted={showStarted} />
       <Panel title="Pi-Controller versions" label="Versions">
         <LoadedContent loaded={loaded}>
           {(list) => (
-            <Versions list={list} isRunning={isRunning} onChange={loaded.reload} onStarted={latest.replace} />
+            <Versions list={list} isRunning={isRunning} onChange={loaded.reload} onStarted={showStarted} />
           )}
         </LoadedContent>
       </Panel>
-      <DebianUpdatesPanel latest={latest.value} onStarted={latest.replace} />
-      <SystemsPanel latest={latest.value} onStarted={latest.replace} />
+      <DebianUpdatesPanel latest={latest.value} onStarted={showStarted} />
+      <SystemsPanel latest={latest.value} onStarted={showStarted} />
     </>
   );
 }

@@ -127,7 +127,7 @@ export function remarksOn({
     ...(away.length === 0
       ? []
       : [
-          `Down: ${namesOf(away)}. Run the upgrade again when they are back; it will only affect those nodes.`,
+          `Down: ${namesOf(away)}. Start again once all nodes are back; those that are up to date are left alone.`,
         ]),
     ...[...obstructed].map(([obstacle, those]) => `Not upgraded: ${namesOf(those)}. ${obstacle}.`),
   ];

@@ -2,6 +2,7 @@ import { readTimeOfDay } from "@pi-controller/schema";
 import {
   describeWindow,
   scheduleDebianUpdates,
+  UNATTENDED_RESTART_WARNING,
   type UpdateWindowView,
   unscheduleDebianUpdates,
   type WindowDay,
@@ -105,7 +106,7 @@ function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, 
     >
       <p>
         Nodes install Debian’s updates one at a time, while nobody is watching. <b>There is no rollback.</b> A
-        node that fails stops the rest, and your alert channels are told.
+        node that fails stops the rest, and your alert channels are told, if you have any.
       </p>
       <fieldset>
         <legend>Days</legend>
@@ -128,9 +129,8 @@ function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, 
         hint="Such as room=garden. Leave it empty to update all nodes."
         {...field("labels")}
       />
-      <Checkbox {...field("restart")}>
-        Restart nodes that need it. Their outputs go to their safe states first
-      </Checkbox>
+      <Checkbox {...field("restart")}>Restart nodes that need it</Checkbox>
+      {draft.restart && <p class="warning">{UNATTENDED_RESTART_WARNING}</p>}
     </PasswordDialog>
   );
 }

@@ -21,7 +21,12 @@ export function EnableDialog({ address, ...dialog }: Properties) {
   };
   const fields = (
     <>
-      <Field label="Release address" placeholder={address ?? ""} {...field("address")} />
+      <Field
+        label="Release address"
+        hint="The web folder that has the release’s install.sh."
+        placeholder={address ?? ""}
+        {...field("address")}
+      />
       <MultilineField
         label="Public key"
         hint="The text of pi-controller.asc. Whoever holds its private key can offer software to your nodes, so get it from a source that you trust."
@@ -31,7 +36,7 @@ export function EnableDialog({ address, ...dialog }: Properties) {
   );
   return (
     <PasswordDialog
-      title="Check for updates every day"
+      title="Check for new releases every day"
       manual="guides/updates"
       action="Turn on"
       busyText="Saving…"

@@ -164,7 +164,7 @@ it.each([
     "Update b: failed",
   ],
   ["upgrades.debian.restart-needed", { reason: "The cause" }, "b needs a restart to finish its updates"],
-  ["upgrades.update.check-failed", { problem: "The cause" }, "The check for updates failed"],
+  ["upgrades.update.check-failed", { problem: "The cause" }, "The check for new releases failed"],
 ])("reports %s, with its cause", async (type, data, title) => {
   const mesh = await meshWithChannel("ab");
   mesh.emit(mesh.pi("b"), type, data);

@@ -105,7 +105,7 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
     ({ field, period }) => ({
       topic: "nodes",
       severity: "warning",
-      title: "The check for updates failed",
+      title: "The check for new releases failed",
       text: field("problem"),
       subject: [period(DAY_MS)],
     }),

@@ -17,7 +17,9 @@ import {
   planDebianUpdates,
   scheduleDebianUpdates,
   startDebianUpdates,
+  UNATTENDED_RESTART_WARNING,
   type UpdateWindowView,
+  unscheduleDebianUpdates,
   updateNotes,
 } from "../contract/debian.ts";
 
@@ -95,9 +97,11 @@ export const debianCommands: readonly CommandEntry[] = [
   }),
   command(scheduleDebianUpdates, {
     example: "--days sun --at 03:00 --restart",
-    plan: async () => "The updates will be installed while nobody is watching, and there is no rollback.\n",
+    plan: async (_client, { restart }) =>
+      `The updates will be installed while nobody is watching, and there is no rollback.\n${restart === true ? `${UNATTENDED_RESTART_WARNING}\n` : ""}`,
     text: async (window) => `${plainText(windowText(window))}\n`,
   }),
+  command(unscheduleDebianUpdates, { emptyText: "There is no weekly window now" }),
 ];
 
 function windowText(window: UpdateWindowView): string {

@@ -18,9 +18,12 @@ export const updateCommands: readonly CommandEntry[] = [
   }),
   command(checkUpdates, {
     timeoutMs: CHECK_TIMEOUT_MS,
-    problems: ({ problem }) => (problem === null ? [] : ["The check failed"]),
+    problems: ({ problem }) =>
+      problem === null
+        ? []
+        : ["The check failed. See that the address is right, and that a node can reach it"],
   }),
-  command(disableUpdates, { emptyText: "Checks for updates are off" }),
+  command(disableUpdates, { emptyText: "Checks for new releases are off" }),
   command(startUpdate, {
     timeoutMs: CHECK_TIMEOUT_MS,
     async plan(client, wanted) {

@@ -195,6 +195,10 @@ export const unscheduleDebianUpdates = procedure({
   http: { method: "DELETE", path: `${path}/window` },
 });
 
+/** Nobody sees the plan of a window's operation, which would name the devices. */
+export const UNATTENDED_RESTART_WARNING =
+  "A restart switches a node's outputs off. They stay off, unless a rule, a thermostat or the device's setting \"After a restart\" switches them on.";
+
 const activities = { check: "Checking", download: "Downloading", install: "Installing" } as const;
 
 /** Everything that a list has to say about a node besides its numbers, as sentences. */

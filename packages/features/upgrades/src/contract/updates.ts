@@ -59,7 +59,7 @@ export type UpdateStatus = z.infer<typeof updateStatusSchema>;
 
 /** One sentence on whether there is an update. */
 export function updateSummary({ enabled, release }: Pick<UpdateStatus, "enabled" | "release">): string {
-  if (!enabled) return "Checks for updates are off.";
+  if (!enabled) return "Checks for new releases are off.";
   if (release === null) return "No check has succeeded yet.";
   if (release.outdatedNodes.length > 0) return `Pi-Controller ${release.version} is available.`;
   return `No node is older than the latest release, ${release.version}.`;

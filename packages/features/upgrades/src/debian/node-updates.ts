@@ -19,15 +19,26 @@ export function nodeUpdates(
   components: Components,
   { labels, nodes: named = [] }: UpdateSelection = {},
 ): NodeUpdatesView[] {
-  const { nodes, roster } = components;
+  const { nodes } = components;
   if (named.length > 0 && labels !== undefined)
     throw fieldError("Invalid selection", "labels", "select nodes by name or by label, not both");
   const members = new Set(nodes.all());
   const unknown = named.find((id) => !members.has(id));
   if (unknown !== undefined) throw new MeshError("NOT_FOUND", `Node ${unknown} is not a member of the mesh`);
   if (named.length > 0) return [...new Set(named)].map((id) => viewOf(components, id));
-  const { items } = roster.list({ label: labels, limit: Number.POSITIVE_INFINITY, sort: "name" });
-  return items.filter(({ id }) => members.has(id)).map(({ id }) => viewOf(components, id));
+  return labelledNodes(components, labels)
+    .filter((id) => members.has(id))
+    .map((id) => viewOf(components, id));
+}
+
+function labelledNodes({ roster }: Components, label: string | undefined): readonly NodeId[] {
+  try {
+    return roster.list({ label, limit: Number.POSITIVE_INFINITY, sort: "name" }).items.map(({ id }) => id);
+  } catch (error) {
+    if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
+    // The roster's field has another name, so forms could not show its error in place.
+    throw fieldError("Invalid selection: labels", "labels", "must be key=value or key, separated by commas");
+  }
 }
 
 /** Whether a node has these labels; true without any. */

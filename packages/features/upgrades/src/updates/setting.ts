@@ -54,7 +54,7 @@ export class UpdateSetting implements Service {
       keyOf: () => KEY,
       rightsOf: () => [{ verb: "create", resource: "upgrades" }],
       isDeletion: ({ source }) => source === null,
-      describe: ({ source }) => (source === null ? "Checks for updates (off)" : describeSource(source)),
+      describe: ({ source }) => (source === null ? "Checks for new releases (off)" : describeSource(source)),
       removerOf: () => (call) => components.calls.call(disableUpdates, {}, call),
     });
   }
@@ -85,5 +85,5 @@ export class UpdateSetting implements Service {
 
 export function describeSource({ address, releaseKey }: ChosenSource): string {
   const key = releaseKey === null ? "" : ", with a key that a user chose";
-  return `Daily checks for updates at ${address ?? "the address of the installed release"}${key}`;
+  return `Daily checks for new releases at ${address ?? "the address of the installed release"}${key}`;
 }

@@ -34,6 +34,10 @@ type Found = { readonly node: NodeId; readonly version: string } | { readonly pr
 /** How many nodes try when a user waits for the result. */
 const MAX_TRIES = 3;
 const OTHER_NODE_WITHIN_MS = ANSWER_WITHIN_MS + 5_000;
+const ADVICE = {
+  address: "Give the address of the release folder (--address)",
+  releaseKey: "Give the text of the release's pi-controller.asc (--release-key)",
+} as const;
 const NO_ORIGIN = "This node was not installed from a release, so it has no address or key to check with";
 
 /** The use cases of updates. It runs a `ReleaseChecker` for the current setting. */
@@ -69,7 +73,7 @@ export class Updates implements Service {
     const field = chosen.address === null && this.#origin === undefined ? "address" : "releaseKey";
     const message =
       chosen[field] === null
-        ? "is required, because this node was not installed from a release"
+        ? `is required, because this node was not installed from a release. ${ADVICE[field]}`
         : "must be a complete Ed25519 key, as gpg --armor --export writes it";
     throw fieldError(`Cannot check for updates: ${field}`, field, message);
   }
@@ -203,7 +207,14 @@ export class Updates implements Service {
 
   #required(): ReleaseChecker {
     const isOff = this.#components.setting.enabled === undefined;
-    return this.#current() ?? fail(isOff ? "Checks for updates are off. Turn them on first" : NO_ORIGIN);
+    return (
+      this.#current() ??
+      fail(
+        isOff
+          ? "Checks for new releases are off. Turn them on first, on the Upgrades page or with pictl updates enable"
+          : NO_ORIGIN,
+      )
+    );
   }
 
   /** Replaces the checker if the setting has changed. @returns undefined if this node does not check */
@@ -224,7 +235,7 @@ export class Updates implements Service {
     const key = readReleaseKey(chosen.releaseKey ?? this.#origin?.publicKey ?? "");
     return address === undefined || key === undefined
       ? undefined
-      : { address: address.replace(/\/+$/, ""), key };
+      : { address: address.replace(/\/+(?:update\.json)?$/, ""), key };
   }
 }
 

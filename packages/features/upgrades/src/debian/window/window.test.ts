@@ -126,6 +126,7 @@ describe("a weekly window", () => {
   it.each([
     [{ timeZone: "Berlin" }, "timeZone"],
     [{ at: "25:00" }, "must be a time of day"],
+    [{ labels: "===" }, "labels: must be key=value"],
     [{ labels: "room=attic" }, "must match at least one node"],
   ])("with %o is refused", async (wanted, expected) => {
     await expect(withWindow(["a"], wanted)).rejects.toThrow(expected);

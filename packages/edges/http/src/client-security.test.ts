@@ -74,6 +74,11 @@ describe("the client's security API", () => {
     const [pending] = await pendingNodes.list();
     await pendingNodes.lookUp({ address: "192.168.1.27" });
     await pendingNodes.approve(pending?.id ?? "", { code: SETUP_CODE, ...confirmation });
+    await pendingNodes.approveWithLogin(pending?.id ?? "", {
+      piUser: "pi",
+      piPassword: PASSWORD,
+      ...confirmation,
+    });
     expect((await joinTokens.create({ expiresInHours: 1, uses: 1, ...confirmation })).token).toMatch(
       /^picjoin_/,
     );

@@ -10,7 +10,6 @@ import {
   verifyEncodedSignature,
 } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
-import { loginRefused } from "../pi-login/login-rules.ts";
 import {
   ADMIT_METHOD,
   type Application,
@@ -23,6 +22,7 @@ import {
   type Hello,
   type HelloAnswer,
   helloAnswerSchema,
+  loginUnavailable,
   PROVE_METHOD,
   proveAnswerSchema,
   SALT_METHOD,
@@ -154,7 +154,7 @@ function ownError({ code, details }: MeshError, method: string): MeshError {
     return new MeshError(code, "The node is not accepting more attempts right now", { retryAfterMs });
   }
   if (code === "ALREADY_EXISTS") return new MeshError(code, "The node is already a member of this mesh");
-  if (code === "UNIMPLEMENTED" && method === SALT_METHOD) return loginRefused("off");
+  if (code === "UNIMPLEMENTED" && method === SALT_METHOD) return loginUnavailable();
   if (code === "FAILED_PRECONDITION") {
     return refused("it is in another mesh, the attempt timed out, or it rejected the request");
   }

@@ -11,8 +11,7 @@ import {
 import { type FoundedMesh, newMesh } from "../../statements/building/mesh.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { LoginGate } from "../pi-login/login-gate.ts";
-import { loginRefused } from "../pi-login/login-rules.ts";
-import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
+import { codeError, loginUnavailable, SETUP_CODE_FORM } from "../protocol/messages.ts";
 import type { RequestOrigin, SetupUseCases } from "../use-cases.ts";
 import type { AttemptLimits } from "./attempt-limits.ts";
 import { alreadyMember, type MeshBinding } from "./mesh-binding.ts";
@@ -24,7 +23,7 @@ export interface SetupComponents {
   readonly limits: AttemptLimits;
   readonly binding: MeshBinding;
   /** Omitted if only the set-up code can claim this node. */
-  readonly gate?: LoginGate | undefined;
+  readonly gate?: Pick<LoginGate, "check"> | undefined;
   readonly hasher: Hasher;
   /** Creates a mesh's X.509 root. */
   readonly createRoot: (
@@ -94,7 +93,7 @@ export function createSetup(components: SetupComponents, options: SetupOptions):
       };
     },
     async revealCode(login, { address }) {
-      if (gate === undefined) throw loginRefused("off");
+      if (gate === undefined) throw loginUnavailable();
       await gate.check(login, address);
       logger.info({ address }, "Gave the set-up code to somebody who knows this Pi's login");
       return { code: setupCode };

@@ -12,8 +12,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { fingerprintOf, type JoinTokenSecret, toBase64Url } from "../../crypto/index.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { TrustView } from "../../statements/view.ts";
-import { LoginGate, type ReadOwnerLogin } from "../pi-login/login-gate.ts";
-import { answerLogins } from "../pi-login/login-responder.ts";
+import type { LoginGate, ReadOwnerLogin } from "../pi-login/login-gate.ts";
 import { AttemptLimits, type LockOutStore, lockOutFile } from "./attempt-limits.ts";
 import { EnrolmentResponder } from "./enrolment-responder.ts";
 import {
@@ -85,7 +84,8 @@ export class UnclaimedNode implements Service {
   readonly #components: UnclaimedNodeComponents;
   readonly #options: UnclaimedNodeOptions;
   readonly #limits: AttemptLimits;
-  readonly #gate: LoginGate | undefined;
+  /** Imported only if a login can claim this node, because members load this file too. */
+  readonly #gate: Promise<LoginGate> | undefined;
   readonly #responder: EnrolmentResponder;
   readonly #subscriptions = new Subscriptions();
   #stopping = new AbortController();
@@ -101,12 +101,17 @@ export class UnclaimedNode implements Service {
     const store = components.lockOuts ?? lockOutFile({ logger }, join(options.dataDirectory, LOCK_OUT_FILE));
     this.#limits = new AttemptLimits({ clock, logger, store });
     const shared = { ...components, binding: new MeshBinding(), limits: this.#limits };
-    this.#gate = readOwnerLogin && new LoginGate({ ...shared, readOwnerLogin });
+    const gate =
+      readOwnerLogin &&
+      import("../pi-login/login-gate.ts").then(
+        ({ LoginGate }) => new LoginGate({ ...shared, readOwnerLogin }),
+      );
+    this.#gate = gate;
     const { setupCode, joinToken } = secrets;
     this.setup = createSetup(
       {
         ...shared,
-        gate: this.#gate,
+        gate: gate && { check: async (...args) => (await gate).check(...args) },
         onCreated: ({ meshId, nodeName }) => this.#onEnrolled({ meshId, nodeName, by: "set-up" }, undefined),
       },
       { ...options, setupCode },
@@ -165,9 +170,9 @@ export class UnclaimedNode implements Service {
       }),
     );
     if (this.#gate !== undefined) {
-      this.#subscriptions.add(
-        answerLogins({ network, limits: this.#limits, gate: this.#gate }, this.setupCode),
-      );
+      const { answerLogins } = await import("../pi-login/login-responder.ts");
+      const gate = await this.#gate;
+      this.#subscriptions.add(answerLogins({ network, limits: this.#limits, gate }, this.setupCode));
     }
     announcer?.announce(network.status().addresses);
     this.#stopping = new AbortController();

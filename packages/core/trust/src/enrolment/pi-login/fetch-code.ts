@@ -1,13 +1,19 @@
 import { randomBytes } from "node:crypto";
 import type { Clock } from "@pi-controller/runtime";
 import type { PiLogin } from "@pi-controller/schema";
-import { unixCrypt } from "../../crypto/unix-crypt.ts";
+import * as z from "zod";
+import { CRYPT_SETTING, unixCrypt } from "../../crypto/unix-crypt.ts";
 import type { Contact } from "../member/contacts.ts";
 import { ask, patiently } from "../member/exchange.ts";
-import { LOGIN_METHOD, loginAnswerSchema, SALT_METHOD, saltAnswerSchema } from "../protocol/messages.ts";
+import { LOGIN_METHOD, loginAnswerSchema, SALT_METHOD } from "../protocol/messages.ts";
 import { NONCE_BYTES } from "../protocol/transcript.ts";
 import { requestCode } from "./login-exchange.ts";
 import { loginRefused, normalUserName, refuseWellKnown, wrongLogin } from "./login-rules.ts";
+
+export const saltAnswerSchema = z.union([
+  z.object({ setting: z.string().regex(CRYPT_SETTING) }),
+  z.object({ refusal: z.enum(["no-password", "too-many-guesses"]) }),
+]);
 
 /** The node starts its root helper, and hashes the well-known passwords once. */
 const STEP_TIMEOUT_MS = 60_000;

@@ -7,7 +7,7 @@ import { newSetupCode } from "../../crypto/index.ts";
 import { TEST_START_MS } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
 import { IMAGER_HASH, IMAGER_YESCRYPT_HASH, PI_LOGIN, RASPBERRY_HASH } from "../../testing/pi-login.ts";
-import { saltAnswerSchema } from "../protocol/messages.ts";
+import { saltAnswerSchema } from "./fetch-code.ts";
 import { requestCode, sealCode } from "./login-exchange.ts";
 import { type HashedLogin, LoginGate } from "./login-gate.ts";
 import { MAX_LOGIN_GUESSES } from "./login-rules.ts";

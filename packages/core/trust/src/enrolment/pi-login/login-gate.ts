@@ -36,7 +36,7 @@ interface Owner extends HashedLogin {
   readonly setting: string;
 }
 
-type Refused = { readonly refusal: Exclude<LoginRefusal, "off"> };
+type Refused = { readonly refusal: LoginRefusal };
 
 const MAX_WAITING = 16;
 

@@ -1,5 +1,6 @@
 // What a member and an unclaimed node both know about claiming a Pi with its own user and password.
 import { fieldError, MeshError, type PiLogin } from "@pi-controller/schema";
+import { loginUnavailable } from "../protocol/messages.ts";
 
 /** How many wrong logins an unclaimed node takes, from all addresses together, until it restarts. */
 export const MAX_LOGIN_GUESSES = 20;
@@ -38,7 +39,6 @@ export function wrongLogin(): MeshError {
 }
 
 const refusals = {
-  off: "This node does not accept the Pi's user and password: use its set-up code",
   "no-password":
     "This Pi has no user with a password. Write the card again with both set in Raspberry Pi Imager, or use the set-up code",
   "too-many-guesses": `This Pi has had ${MAX_LOGIN_GUESSES} wrong passwords. Switch it off and on again, or use its set-up code`,
@@ -48,5 +48,5 @@ const refusals = {
 export type LoginRefusal = keyof typeof refusals;
 
 export function loginRefused(why: LoginRefusal): MeshError {
-  return new MeshError("FAILED_PRECONDITION", refusals[why], { manual: "guides/image" });
+  return loginUnavailable(refusals[why]);
 }

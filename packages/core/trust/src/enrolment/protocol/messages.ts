@@ -9,7 +9,6 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { fromBase64Url, utf8 } from "../../crypto/index.ts";
-import { CRYPT_SETTING } from "../../crypto/unix-crypt.ts";
 import { envelopeSchema, meshIdSchema, tokenIdSchema } from "../../statements/statements.ts";
 import { ENROLMENT_VERSION, NONCE_BYTES, PROOF_BYTES } from "./transcript.ts";
 
@@ -121,11 +120,6 @@ export const admitSchema = z.strictObject({
 
 export const admitAnswerSchema = z.object({ meshId: meshIdSchema });
 
-export const saltAnswerSchema = z.union([
-  z.object({ setting: z.string().regex(CRYPT_SETTING) }),
-  z.object({ refusal: z.enum(["no-password", "too-many-guesses"]) }),
-]);
-
 export const loginSchema = z.strictObject({ nonce: nonceSchema, share: bytes(32) });
 export type LoginMessage = z.infer<typeof loginSchema>;
 
@@ -171,4 +165,11 @@ export const SETUP_CODE_FORM = "must be 20 letters and digits, as in XXXXX-XXXXX
  */
 export function codeError(summary: string, message: string): MeshError {
   return new MeshError("INVALID_ARGUMENT", summary, { fields: [{ field: "code", message }] });
+}
+
+/** @param reason why no login can claim the node, and what to do instead */
+export function loginUnavailable(
+  reason = "This node does not accept the Pi's user and password: use its set-up code",
+): MeshError {
+  return new MeshError("FAILED_PRECONDITION", reason, { manual: "guides/image" });
 }

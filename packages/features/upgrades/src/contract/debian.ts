@@ -40,7 +40,7 @@ export const updateSummarySchema = z.object({
   unfinished: z.int().nonnegative(),
   /** Null if it needs no restart. */
   restartReason: z.string().max(500).nullable(),
-  /** What it is doing now. */
+  /** The task that is running on the node. */
   activity: z.enum(updateTaskKinds).nullable(),
   /** Why its last check, download or installation failed, and how to repair it. */
   problem: z.object({ message: z.string().max(1_000), advice: z.string().max(1_000) }).nullable(),

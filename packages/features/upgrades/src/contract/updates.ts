@@ -34,7 +34,7 @@ export const releaseViewSchema = z.object({
   publishedAt: timestampSchema,
   /** The names of the nodes that have an older version. */
   outdatedNodes: z.array(z.string()),
-  /** What is new since the oldest version in the mesh, newest first. */
+  /** The changelog's sections after the oldest version in the mesh, newest first. */
   changes: z.array(releaseChangesSchema),
 });
 export type ReleaseView = z.infer<typeof releaseViewSchema>;

@@ -23,7 +23,7 @@ export const releasesCollection = defineCollection({
 });
 const OWN = "own";
 
-/** What the nodes have found under one version of the setting. */
+/** The results of all nodes' release checks since the setting last changed. */
 export class CheckRecords {
   readonly #components: Components;
   readonly #setting: number;

@@ -1,6 +1,7 @@
 // Features: upgrades
+import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { directClient, localFiles, type RootAccess } from "@pi-controller/hosts";
 import type { UpdateTaskKind } from "@pi-controller/upgrades/contract";
 import { type UpgradeClient, upgradeActions } from "@pi-controller/upgrades/root";
@@ -14,6 +15,34 @@ import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
+
+interface Signer {
+  /** How many days from now the signature is dated. */
+  readonly daysAhead?: number;
+  /** Whether the public key is an old copy, from before its owner extended it. */
+  readonly isExpired?: boolean;
+  /** The hash in the key's signature of itself. */
+  readonly digest?: string;
+}
+
+/** Signs a text with a key that is a month old. */
+function signWith({ daysAhead = 0, digest = "SHA512", isExpired = false }: Signer, text: string) {
+  const env = { ...process.env, GNUPGHOME: cleanup.temporaryDirectory("gpg-") };
+  const gpg = (days: number, args: readonly string[], input = "") => {
+    const time = `--faked-system-time=${Math.floor(Date.now() / 1_000) + days * 86_400}!`;
+    const common = ["--batch", "--passphrase=", `--cert-digest-algo=${digest}`, time];
+    return execFileSync("gpg", [...common, ...args], { env, input, stdio: "pipe", encoding: "utf8" });
+  };
+  try {
+    gpg(-30, ["--quick-generate-key", "Test", "rsa2048", "sign", isExpired ? "1d" : "never"]);
+    const publicKey = gpg(-29, ["--armor", "--export"]);
+    const [fingerprint = ""] = /[0-9A-F]{40}/.exec(gpg(-29, ["--with-colons", "--list-keys"])) ?? [];
+    gpg(-29, ["--quick-set-expire", fingerprint, "never"]);
+    return { publicKey, signed: gpg(daysAhead, ["--clearsign"], text) };
+  } finally {
+    execFileSync("gpgconf", ["--kill", "gpg-agent"], { env });
+  }
+}
 
 describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWithout))(
   "Debian's updates with real apt",
@@ -137,6 +166,21 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
         );
         expect((await host().packageReport()).pending).toMatchObject([{ name: "tool" }]);
       });
+    });
+
+    it.each([
+      ["a signature from the future", { daysAhead: 30 }, "clock is behind"],
+      ["an expired key", { isExpired: true }, "has expired"],
+      ["a key that is signed with SHA-1", { digest: "SHA1" }, "no longer considered secure"],
+    ])("name the cause if a repository has %s", async (_what, signer, cause) => {
+      await sources.publish();
+      const keyring = pi.path("/etc/apt/keyrings/stable.asc");
+      const ownKey = readFileSync(keyring);
+      onTestFinished(() => writeFileSync(keyring, ownKey));
+      const { publicKey, signed } = signWith(signer, readFileSync(pi.path("/srv/stable/Release"), "utf8"));
+      writeFileSync(keyring, publicKey);
+      writeFileSync(pi.path("/srv/stable/InRelease"), signed);
+      expect((await perform("check")).problem?.message).toContain(cause);
     });
 
     it("name a package that a pin would downgrade", async () => {

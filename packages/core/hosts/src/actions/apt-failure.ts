@@ -8,7 +8,10 @@ interface Cause {
   readonly explanation: string;
 }
 
-/** The first match wins, so a cause comes before the errors that follow from it: a full disk also breaks signature checks. */
+/**
+ * The first match wins, so a cause comes before the errors that follow from it: a full disk also breaks signature checks.
+ * apt 2 checks signatures with gpgv and apt 3 with sqv, so those failures have two wordings.
+ */
 const CAUSES: readonly Cause[] = [
   {
     pattern: /No space left on device|enough free space|Disk quota exceeded/,
@@ -31,7 +34,7 @@ const CAUSES: readonly Cause[] = [
     explanation: "the name of a package source cannot be resolved. Check the network connection and DNS",
   },
   {
-    pattern: /Release file .* is not valid yet|certificate chain uses not yet valid/,
+    pattern: /Release file .* is not valid yet|certificate chain uses not yet valid|Not live until/,
     explanation: "the machine's clock is behind. Set the time",
   },
   {
@@ -43,8 +46,14 @@ const CAUSES: readonly Cause[] = [
     explanation: "the signing key of a package source is not installed",
   },
   {
-    pattern: /EXPKEYSIG|KEYEXPIRED/,
+    pattern: /EXPKEYSIG|KEYEXPIRED|Expired on \d/,
     explanation: "the signing key of a package source has expired. Install its current key",
+  },
+  {
+    // Since February 2026, apt 3 refuses keys that are signed with SHA-1.
+    pattern: /Policy rejected|is not considered secure/,
+    explanation:
+      "the signing key of a package source is no longer considered secure. Install its current key",
   },
   {
     pattern: /Certificate verification failed/,

@@ -39,7 +39,7 @@ const REPAIR = "sudo dpkg --configure -a && sudo apt --fix-broken install";
 const FAILURES: Readonly<Record<string, { summary: string; repair: string; fromApt?: true }>> = {
   lists: {
     summary: "The package lists could not be loaded",
-    repair: "Fix or remove the package source until sudo apt update works there",
+    repair: "Remove the cause; sudo apt update shows whether it is gone",
     fromApt: true,
   },
   plan: {

@@ -263,6 +263,7 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
         "etc/shadow": "root:*:20000::::::\npi:$y$j9T$salt$secret:20000::::::\n",
         "etc/ssh/ssh_host_ed25519_key": "secret",
         "etc/NetworkManager/system-connections/home.nmconnection": "secret",
+        "etc/netplan/50-home.yaml": "network:\n  wifis:\n    password: secret\n",
         "home/pi/.ssh/authorized_keys": "secret",
         "var/lib/pi-controller/setup-code": "secret",
         "var/lib/systemd/random-seed": "secret",

@@ -27,7 +27,9 @@ const SETTINGS_FILE =
   /^(?:userconf|firstrun\.sh|custom\.toml|rpi-preseed\.toml|wpa_supplicant\.conf|setup-code|join-token|pi-controller\.ya?ml)/i;
 /** Raspberry Pi OS comes with these, and has examples of secrets in their comments. */
 const CLOUD_INIT_FILES = ["user-data", "network-config"];
-const CLOUD_INIT_SECRET = /^[^#\n]*(?:passw(?:or)?d|ssh_authorized_keys|ssh_keys)["']?\s*:/m;
+/** Raspberry Pi OS 13 keeps its networks here. */
+const NETPLAN = "/etc/netplan";
+const YAML_SECRET = /^[^#\n]*(?:passw(?:or)?d|ssh_authorized_keys|ssh_keys)["']?\s*:/m;
 
 /** @returns a line for each secret, with its kind and place but not its value */
 export async function findSecrets(system: Ext4Partition, boot: FatPartition): Promise<string[]> {
@@ -38,6 +40,10 @@ async function findInSystem(system: Ext4Partition): Promise<string[]> {
   const found: string[] = [];
   for (const [path, secret, what] of SYSTEM_FILES) {
     if (secret.test((await system.read(path))?.toString() ?? "")) found.push(`${what}: ${path}`);
+  }
+  for (const name of await system.list(NETPLAN)) {
+    const text = (await system.read(`${NETPLAN}/${name}`))?.toString() ?? "";
+    if (YAML_SECRET.test(text)) found.push(`a Wi-Fi password: ${NETPLAN}/${name}`);
   }
   const homes = ["/root", ...(await system.list("/home")).map((name) => `/home/${name}`)];
   const sshFolders = homes.map((home) => [`${home}/.ssh`, SSH_SECRET, "an SSH key"] as const);
@@ -51,7 +57,7 @@ async function findInSystem(system: Ext4Partition): Promise<string[]> {
 async function findOnBootPartition(boot: FatPartition): Promise<string[]> {
   const names = (await boot.list()).filter((name) => SETTINGS_FILE.test(name));
   for (const name of CLOUD_INIT_FILES) {
-    if (CLOUD_INIT_SECRET.test((await boot.read(name))?.toString() ?? "")) names.push(name);
+    if (YAML_SECRET.test((await boot.read(name))?.toString() ?? "")) names.push(name);
   }
   return names.map((name) => `somebody's settings: ${name} on the boot partition`);
 }

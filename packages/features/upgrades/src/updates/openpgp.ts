@@ -32,7 +32,10 @@ export function readReleaseKey(armoured: string): ReleaseKey | undefined {
   };
 }
 
-/** Whether the key has made this armoured signature of the text. False for any malformed signature. */
+/**
+ * Whether the key has made this armoured signature of the text. False for any malformed signature.
+ * The signed subpackets, such as an expiry date, are not interpreted; only the key's holder can add them.
+ */
 export function isSignedBy({ key }: ReleaseKey, text: string, armoured: string): boolean {
   const body = firstPacket(armoured, "SIGNATURE", SIGNATURE_PACKET);
   if (body === undefined || !body.subarray(0, SIGNATURE_HEAD.length).equals(SIGNATURE_HEAD)) return false;

@@ -131,6 +131,16 @@ describe("the exchange of a login for the set-up code", () => {
     for (const secret of [code, ANN.hash.slice(-20)]) expect(sent).not.toContain(secret);
   });
 
+  it.each([
+    ["the neutral element", "00".repeat(32)],
+    ["the specification's invalid point", "2b3c6b8c4f3800e7aef6864025b4ed79bd599117e427c41bd47d93d654b4a51c"],
+  ])("is aborted by either side if the other sends %s", (_what, point) => {
+    const share = Buffer.from(point, "hex").toString("base64url");
+    const { message, open } = requestCode(ANN, parties, randomBytes(32));
+    expect(() => sealCode(code, ANN, parties, { ...message, share })).toThrow("not a valid element");
+    expect(open({ ...sealCode(code, ANN, parties, message), share })).toBeUndefined();
+  });
+
   it("fails if a third node passes the messages on", () => {
     const between = testNode("between").node;
     const { message, open } = requestCode(ANN, { ...parties, pending: between }, randomBytes(32));

@@ -45,6 +45,14 @@ it("relies on the system for a host whose certificate is not from the mesh", asy
   expect(await trustAt(proxy)).toEqual({ rootCertificate: mesh.cert, systemTrustHost: "127.0.0.1" });
 });
 
+it("asks for --fingerprint if it can neither verify the root nor prompt", async () => {
+  vi.mocked(tls.getCACertificates).mockReturnValue([]);
+  const terminal = { isInteractive: false, note: () => {} } as unknown as Terminal;
+  await expect(
+    serverTrustOf(await serve(mesh), { fingerprint: undefined, saved: [], terminal }),
+  ).rejects.toThrow("with --fingerprint");
+});
+
 it("advises another name for a login at one that the certificate does not cover", async () => {
   const { port } = await serve(mesh);
   const directory = await mkdtemp(join(tmpdir(), "pictl-"));

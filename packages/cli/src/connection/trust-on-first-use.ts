@@ -89,6 +89,8 @@ async function confirmedRootOf(url: URL, { fingerprint, saved, terminal }: First
     `This computer does not know the mesh at ${url.host} yet. Its root certificate has the SHA-256 fingerprint\n\n  ${found}\n\n` +
       "Compare it with the one that the web page shows under Security, Certificates.\n",
   );
+  if (!terminal.isInteractive)
+    throw new UsageError("Without a terminal, give the expected fingerprint with --fingerprint");
   if (!(await askYesOrNo(terminal, "Do they match?"))) throw new UsageError("Not logged in");
   return root.toString();
 }

@@ -65,8 +65,7 @@ export const debianCommands: readonly CommandEntry[] = [
     waitFor: checking,
     rows: ({ items }) => items,
     columns,
-    problems: ({ items }) =>
-      items.filter(({ problem }) => problem !== null).map(({ name }) => `The check failed on ${name}`),
+    problems: ({ items }) => items.flatMap(checkProblems),
   }),
   command(getDebianUpdates, {
     rows: ({ pending }) => pending,
@@ -103,6 +102,13 @@ export const debianCommands: readonly CommandEntry[] = [
   }),
   command(unscheduleDebianUpdates, { emptyText: "There is no weekly window now" }),
 ];
+
+/** A node that the mesh can never update, such as a container, is no failure. */
+function checkProblems({ isAlive, name, obstacle, problem }: NodeUpdatesView): readonly string[] {
+  if (obstacle !== null) return [];
+  if (!isAlive) return [`${name} is down, so it was not checked`];
+  return problem === null ? [] : [`The check failed on ${name}`];
+}
 
 function windowText(window: UpdateWindowView): string {
   const next =

@@ -1,9 +1,11 @@
 import { execFile } from "node:child_process";
-import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { copyFile, mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { type Layer, packLayer, writeArchive } from "../../scripts/container/oci-archive.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
+import { buildCache } from "./build-cache.ts";
 import { testImageArchive } from "./kubernetes-tools.ts";
 
 const run = promisify(execFile);
@@ -28,7 +30,12 @@ export interface ProgramImage {
  * @param archive the path to write
  */
 export function writeProgramImage(archive: string, image: ProgramImage): Promise<void> {
-  return writeImage(archive, image, async (scratch) => [await extractTestLayer(scratch)]);
+  return writeImage(archive, image, async (scratch) => [
+    await extractTestLayer(scratch),
+    ...(await Promise.all(
+      Object.entries(image.programs ?? {}).map(([name, path]) => programLayer(name, path)),
+    )),
+  ]);
 }
 
 /** Writes an image archive that is quick to copy: it cannot run, and holds only one file with `text`. */
@@ -44,22 +51,40 @@ async function writeImage(
   const scratch = await mkdtemp(`${archive}-`);
   const root = join(scratch, "root");
   await mkdir(root);
-  for (const [name, program] of Object.entries(image.programs ?? {})) await addProgram(root, name, program);
-  for (const [path, text] of Object.entries(image.files ?? {}))
-    await writeFile(await place(root, path), text);
+  const files = Object.entries(image.files ?? {});
+  for (const [path, text] of files) await writeFile(await place(root, path), text);
   const tagAt = image.reference.lastIndexOf(":");
   await writeArchive(archive, {
     name: image.reference.slice(0, tagAt),
     version: image.reference.slice(tagAt + 1),
     architecture: ownArchitecture(),
-    layers: [...(await baseLayers(scratch)), await packLayer(root, scratch)],
+    layers: [...(await baseLayers(scratch)), ...(files.length > 0 ? [await packLayer(root, scratch)] : [])],
     config: { Env: ["PATH=/usr/local/bin:/usr/bin", "LD_LIBRARY_PATH=/usr/local/lib"], Cmd: image.command },
   });
   await rm(scratch, { recursive: true });
 }
 
+/** A layer with one program and its libraries. It is packed once, and images that share it load faster. */
+async function programLayer(name: string, program: string): Promise<Layer> {
+  const directory = buildCache("program-layer", name, [program, import.meta.filename]);
+  if (!existsSync(directory)) {
+    await mkdir(dirname(directory), { recursive: true });
+    const scratch = await mkdtemp(`${directory}-`);
+    const root = join(scratch, "root");
+    await addProgram(root, name, program);
+    const layer = await packLayer(root, scratch);
+    await writeFile(join(scratch, "layer.json"), JSON.stringify({ ...layer, path: basename(layer.path) }));
+    await rm(root, { recursive: true });
+    // This fails if another test has built it meanwhile.
+    await rename(scratch, directory).catch(() => rm(scratch, { recursive: true }));
+  }
+  const layer = JSON.parse(await readFile(join(directory, "layer.json"), "utf8")) as Layer;
+  return { ...layer, path: join(directory, layer.path) };
+}
+
 async function addProgram(root: string, name: string, program: string): Promise<void> {
-  await copyFile(program, await place(root, `usr/local/bin/${name}`));
+  // Tests upload and unpack each image several times, and symbols are a large part of it.
+  await run("strip", ["-o", await place(root, `usr/local/bin/${name}`), program]);
   // ldd fails for a static program.
   const { stdout } = await run("ldd", [program]).catch(() => ({ stdout: "" }));
   for (const library of stdout.match(/(?<==> )\/\S+/g) ?? []) {

@@ -262,6 +262,9 @@ importers:
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../core/trust
+      '@pi-controller/upgrades':
+        specifier: workspace:*
+        version: link:../features/upgrades
       ws:
         specifier: 8.23.0
         version: 8.23.0

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { expectAccessible } from "../../support/accessibility.ts";
-import { expectFits, openAsAdmin } from "../../support/browser.ts";
+import { expectFits, goToPage, openAsAdmin } from "../../support/browser.ts";
 import { Cleanup } from "../../support/peer-process.ts";
 import type { TwoNodeUi } from "./shared.ts";
 
@@ -49,6 +49,10 @@ export function describeDebianUpdates(ui: () => TwoNodeUi): void {
       await expectFits(page, "debian-updates");
       await page.getByRole("button", { name: "Remove the window" }).click();
       await page.getByRole("button", { name: "Set a window…" }).waitFor();
+
+      await goToPage(page, "Overview");
+      await page.getByText("Updates need a restart on pi-a, pi-b").waitFor();
+      await expectFits(page, "debian-reminder");
       expect(complaints).toEqual([]);
     });
   });

@@ -6,6 +6,10 @@ const UpdatesAttention = lazyPage(
   async () => (await import("./updates/updates-attention.tsx")).UpdatesAttention,
   null,
 );
+const DebianAttention = lazyPage(
+  async () => (await import("./debian/debian-attention.tsx")).DebianAttention,
+  null,
+);
 
 export const feature: UiFeature = {
   page: {
@@ -16,5 +20,8 @@ export const feature: UiFeature = {
     needs: { verb: "list", resource: "upgrades" },
     routes: [{ path: "upgrades", render: () => <UpgradesPage /> }],
   },
-  attention: [{ order: 70, when: ({ may }) => may("create", "upgrades"), component: UpdatesAttention }],
+  attention: [
+    { order: 70, when: ({ may }) => may("create", "upgrades"), component: UpdatesAttention },
+    { order: 71, when: ({ may }) => may("create", "upgrades"), component: DebianAttention },
+  ],
 };

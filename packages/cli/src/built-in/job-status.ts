@@ -1,6 +1,6 @@
 import type { Client } from "@pi-controller/client";
 import type { Job } from "@pi-controller/jobs/contract";
-import { MeshError } from "@pi-controller/schema";
+import { ifAnswered } from "./if-answered.ts";
 
 /** Longer than a node waits for others, or for a cluster. */
 const TIMEOUT_MS = 6_000;
@@ -10,15 +10,9 @@ type JobStatus = Pick<Job, "kind" | "name" | "reason" | "state">;
 /** The schedules and services. @returns null if the node cannot tell, or the user may not list jobs */
 export async function readStandingJobs(client: Pick<Client, "call">): Promise<JobStatus[] | null> {
   const { listJobs } = await import("@pi-controller/jobs/contract");
-  try {
-    const { items } = await client.call(listJobs, { limit: 1 }, { timeoutMs: TIMEOUT_MS });
-    return items
-      .filter(({ kind }) => kind !== "once")
-      .map(({ kind, name, reason, state }) => ({ name, kind, state, reason }));
-  } catch (error) {
-    if (error instanceof MeshError) return null;
-    throw error;
-  }
+  const list = await ifAnswered(client.call(listJobs, { limit: 1 }, { timeoutMs: TIMEOUT_MS }));
+  const standing = list?.items.filter(({ kind }) => kind !== "once");
+  return standing?.map(({ kind, name, reason, state }) => ({ name, kind, state, reason })) ?? null;
 }
 
 /** Counts them, and names those that have a problem. @returns null if there are none */

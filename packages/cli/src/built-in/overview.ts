@@ -22,6 +22,7 @@ import { VERSION } from "../version.ts";
 import { readAlarms } from "./alarm-status.ts";
 import { readStandingJobs, standingJobsText } from "./job-status.ts";
 import { countLapsedSignatures } from "./lapsed-signatures.ts";
+import { readUpdateReminders } from "./update-status.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
 const statusFlags = { ...flags, watch: watchFlag } as const;
@@ -82,16 +83,18 @@ export const versionCommand: CustomCommand = {
 
 /** A part that the user has no right to see is null. */
 async function readStatus(client: Client) {
-  const [session, nodes, clusters, stops, operations, jobs, lapsedSignatures, alarms] = await Promise.all([
-    client.session.status(),
-    ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
-    ifAllowed(client.call(listClusters, {})),
-    ifAllowed(client.call(listStops, {})),
-    ifAllowed(client.call(listOperations, { state: "running" })),
-    readStandingJobs(client),
-    countLapsedSignatures(client),
-    readAlarms(client),
-  ]);
+  const [session, nodes, clusters, stops, operations, jobs, lapsedSignatures, alarms, debianUpdates] =
+    await Promise.all([
+      client.session.status(),
+      ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
+      ifAllowed(client.call(listClusters, {})),
+      ifAllowed(client.call(listStops, {})),
+      ifAllowed(client.call(listOperations, { state: "running" })),
+      readStandingJobs(client),
+      countLapsedSignatures(client),
+      readAlarms(client),
+      readUpdateReminders(client),
+    ]);
   return {
     mesh: session.meshName,
     userName: session.principal?.userName ?? null,
@@ -117,6 +120,7 @@ async function readStatus(client: Client) {
     jobs,
     lapsedSignatures,
     alarms,
+    debianUpdates,
   };
 }
 
@@ -145,6 +149,7 @@ function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
     Jobs: status.jobs && standingJobsText(status.jobs),
     Signatures:
       (lapsedSignatures ?? 0) > 0 ? `${lapsedSignatures} lapsed; see pictl signatures list --lapsed` : null,
+    Debian: status.debianUpdates?.join("; ") || null,
   };
   return Object.entries(lines)
     .flatMap(([label, text]) => (text === null ? [] : [`${`${label}:`.padEnd(18)}${plainText(text)}\n`]))

@@ -215,6 +215,37 @@ export function updateNotes(node: NodeUpdatesView): readonly string[] {
   ].filter((note) => note !== false);
 }
 
+export interface UpdateReminder {
+  readonly severity: "info" | "warning";
+  readonly text: string;
+}
+
+/** Larger meshes get a count of the other nodes. */
+const MAX_NAMED_NODES = 3;
+
+/** What the user has to do about Debian's updates, for an overview. Nodes that are down are left out, as their state may be old. */
+export function updateReminders({ items, window }: DebianUpdateList): readonly UpdateReminder[] {
+  const idle = items.filter(({ activity, isAlive }) => isAlive && activity === null);
+  const reminder = (
+    severity: UpdateReminder["severity"],
+    what: string,
+    applies: (node: NodeUpdatesView) => boolean,
+  ): UpdateReminder[] => {
+    const names = idle.filter(applies).map(({ name }) => name);
+    if (names.length === 0) return [];
+    const more = names.length > MAX_NAMED_NODES ? ` and ${names.length - MAX_NAMED_NODES} more` : "";
+    return [{ severity, text: `${what} on ${names.slice(0, MAX_NAMED_NODES).join(", ")}${more}` }];
+  };
+  const isScheduled = window !== null && window.nextAt !== null;
+  // Without a window the user has seen the problem, and a mesh that is offline could never clear it.
+  const hasFailed = (node: NodeUpdatesView) => node.unfinished > 0 || (node.problem !== null && isScheduled);
+  return [
+    ...reminder("warning", "Updates have failed", hasFailed),
+    ...reminder("info", "Updates need a restart", (node) => node.restartReason !== null),
+    ...reminder("info", "Security updates are pending", (node) => node.security > 0 && !isScheduled),
+  ];
+}
+
 /** One of a node's numbers. A check that fails for one source still finds the updates of the others. */
 export function countText({ checkedAt, pending }: UpdateSummary, count: number): string {
   return checkedAt === null && pending === 0 ? "unknown" : String(count);

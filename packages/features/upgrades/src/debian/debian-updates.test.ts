@@ -1,5 +1,12 @@
+import { TEST_PASSWORD } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
-import { checkDebianUpdates, planDebianUpdates, startDebianUpdates } from "../contract/debian.ts";
+import {
+  checkDebianUpdates,
+  planDebianUpdates,
+  scheduleDebianUpdates,
+  startDebianUpdates,
+  updateReminders,
+} from "../contract/debian.ts";
 import { nodeUpdatesCollection } from "./records.ts";
 import { MINUTE_MS, startUpdateMesh } from "./testing/update-mesh.ts";
 
@@ -23,6 +30,50 @@ describe("a check", () => {
     const { log, mesh } = await startUpdateMesh(["a"]);
     await mesh.clock.advance(2 * 24 * 60 * MINUTE_MS);
     expect(log).toEqual([]);
+  });
+});
+
+describe("the reminders of an overview", () => {
+  async function start(names: readonly string[]) {
+    const started = await startUpdateMesh(names);
+    const { list, mesh } = started;
+    const check = async () => {
+      await mesh.call(checkDebianUpdates, {});
+      await mesh.clock.advance(MINUTE_MS);
+    };
+    const schedule = () =>
+      mesh.call(scheduleDebianUpdates, { days: ["sun"], at: "03:00", password: TEST_PASSWORD });
+    const reminders = async () => updateReminders(await list()).map(({ text }) => text);
+    return { ...started, check, schedule, reminders };
+  }
+
+  it("name the first nodes with security updates, and count the others", async () => {
+    const { check, reminders } = await start(["a", "b", "c", "d"]);
+    expect(await reminders()).toEqual([]);
+    await check();
+    expect(await reminders()).toEqual(["Security updates are pending on a, b, c and 1 more"]);
+  });
+
+  it("leave pending updates to a window", async () => {
+    const { check, reminders, schedule } = await start(["a"]);
+    await check();
+    await schedule();
+    expect(await reminders()).toEqual([]);
+  });
+
+  it("name a node whose check has failed only if a window depends on it", async () => {
+    const { check, machine, reminders, schedule } = await start(["a"]);
+    Object.assign(machine("a"), { failsIn: "check", pending: [] });
+    await check();
+    expect(await reminders()).toEqual([]);
+    await schedule();
+    expect(await reminders()).toEqual(["Updates have failed on a"]);
+  });
+
+  it("name the nodes that need a restart", async () => {
+    const { endOf, reminders, start: install } = await start(["a", "b"]);
+    await endOf(await install());
+    expect(await reminders()).toEqual(["Updates need a restart on a, b"]);
   });
 });
 

@@ -5,7 +5,6 @@ import { fieldError, MeshError, standardTimeZone, TIME_ZONE_FORM } from "@pi-con
 import type * as z from "zod";
 import {
   beginDebianCheck,
-  type DebianUpdateList,
   type NodeUpdatesView,
   type scheduleDebianUpdates,
   type UpdateSelection,
@@ -13,13 +12,13 @@ import {
 } from "../contract/debian.ts";
 import { withDeviceRemarks } from "../device-remarks.ts";
 import type { DebianComponents } from "./components.ts";
+import { windowView } from "./list-updates.ts";
 import { LocalUpdates } from "./local-updates.ts";
 import { nodeUpdates } from "./node-updates.ts";
 import { updatePlan } from "./plan-updates.ts";
-import { type InstallInput, type SignedWindow, UPDATE_ACTIONS } from "./records.ts";
+import { type InstallInput, UPDATE_ACTIONS } from "./records.ts";
 import { UpdateSteps } from "./update-steps.ts";
 import { WindowKeeper } from "./window/window-keeper.ts";
-import { nextOpeningMs } from "./window/window-times.ts";
 
 type Wanted = UpdateSelection & Pick<InstallInput, "restart">;
 
@@ -51,15 +50,6 @@ export class DebianUpdates implements Service {
 
   stop(): Promise<void> {
     return stopAll(this.#services);
-  }
-
-  async list(): Promise<DebianUpdateList> {
-    const { ignored, inEffect } = await this.#components.windows.read();
-    const [window] = [...inEffect, ...ignored];
-    return {
-      items: nodeUpdates(this.#components),
-      window: window === undefined ? null : this.#viewOf(window, inEffect.length > 0),
-    };
   }
 
   /** Begins a check on the selected nodes. @throws MeshError NOT_FOUND if there are none */
@@ -113,7 +103,7 @@ export class DebianUpdates implements Service {
       setAt: new Date(now()).toISOString(),
     };
     await windows.put(window, call);
-    return this.#viewOf(window, true);
+    return windowView(window, true, now());
   }
 
   async #checkOn(node: NodeUpdatesView, call: CallContext): Promise<NodeUpdatesView> {
@@ -129,11 +119,5 @@ export class DebianUpdates implements Service {
       const message = `The check could not begin: ${error.message}`.slice(0, 1_000);
       return { ...node, activity: null, problem: { message, advice: "Fix the problem, then try again." } };
     }
-  }
-
-  #viewOf(window: Omit<SignedWindow, "signature">, isInEffect: boolean): UpdateWindowView {
-    const { at, days, hours, labels, restart, timeZone } = window;
-    const nextAt = isInEffect ? new Date(nextOpeningMs(window, this.#components.now())).toISOString() : null;
-    return { days, at, hours, timeZone, restart, ...(labels !== undefined && { labels }), nextAt };
   }
 }

@@ -60,7 +60,7 @@ export function debianUpdatesFeature(
   });
   return {
     procedures: [
-      implement(listDebianUpdates, async () => (await load()).list()),
+      implement(listDebianUpdates, async () => (await import("./list-updates.ts")).listUpdates(components)),
       implement(getDebianUpdates, () => components.root.packageReport()),
       implement(checkDebianUpdates, async (selection, call) => (await load()).check(selection, call)),
       implement(beginDebianCheck, async () => (await load()).local.beginCheck()),

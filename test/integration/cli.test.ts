@@ -100,6 +100,16 @@ describe("pictl", () => {
     expect(installed("contexts")).toBe("NAME  USER  UNTIL  ADDRESS\n");
   });
 
+  it("uses nothing that Node 20 lacks, apart from its polyfills", () => {
+    const newer = [
+      /\b(?:Object\.groupBy|Promise\.try|Array\.fromAsync|RegExp\.escape|Error\.isError|Iterator\.\w+)/,
+      /\.(?:intersection|difference|isSubsetOf|isSupersetOf|isDisjointFrom|toArray)\(/,
+      /\.(?:keys|values|entries)\(\)\.(?:map|flatMap|filter|find|some|every|reduce|forEach|take|drop)\(/,
+    ];
+    const code = readFileSync(join(dirname(program), "dist/cli/program.js"), "utf8");
+    expect(newer.flatMap((pattern) => pattern.exec(code)?.[0] ?? [])).toEqual([]);
+  });
+
   it("trusts a mesh only by its root fingerprint, and keeps the login private to its user", async () => {
     const url = first().url.replace("http:", "https:");
     const login = (fingerprint: string) =>
@@ -151,6 +161,10 @@ describe("pictl", () => {
     expect((await pictlWith({ PICTL_CONFIG: file }, "get", "nodes", "-o", "name")).stdout).toBe(
       "pi-a\npi-b\n",
     );
+  });
+
+  it("shows the state of the mesh", async () => {
+    expect(await pictl("status")).toMatchObject({ code: 0, stdout: expect.stringContaining("2 of 2 alive") });
   });
 
   it("lists, changes and drives resources by name", async () => {

@@ -44,6 +44,12 @@ describe.skipIf(isSkipped)("a failure of apt-get update", () => {
     await expect(apt("update")).rejects.toThrow(expected);
   });
 
+  it("quotes a cause only once", async () => {
+    root.useSource("http://packages.invalid/debian");
+    const message = await apt("update").then(() => "no error", String);
+    expect(message.match(/'packages.invalid'/g)).toHaveLength(1);
+  });
+
   it("reports an unreachable source without its password", async () => {
     root.useSource("http://ada:hunter2@127.0.0.1/debian");
     const run: RootAccess["run"] = (program, args) =>

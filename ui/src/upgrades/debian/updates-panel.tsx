@@ -101,6 +101,9 @@ function NodeUpdatesTable({ nodes }: { readonly nodes: readonly NodeUpdatesView[
   const [shown, setShown] = useState<NodeUpdatesView | null>(null);
   const hasDetails = ({ isAlive, keptBack, pending, restartReason, unfinished }: NodeUpdatesView) =>
     isAlive && (pending + keptBack + unfinished > 0 || restartReason !== null);
+  const count = (node: NodeUpdatesView, value: number) => (
+    <span class="whole-words">{countText(node, value)}</span>
+  );
   const details = (node: NodeUpdatesView) =>
     hasDetails(node) && <Button text="Details" onClick={() => setShown(node)} />;
   return (
@@ -118,10 +121,10 @@ function NodeUpdatesTable({ nodes }: { readonly nodes: readonly NodeUpdatesView[
               </a>
             ),
           },
-          { label: "Updates", cell: (node) => countText(node, node.pending) },
+          { label: "Updates", cell: (node) => count(node, node.pending) },
           {
             label: "Security",
-            cell: (node) => (node.security > 0 ? <b>{node.security}</b> : countText(node, 0)),
+            cell: (node) => (node.security > 0 ? <b>{node.security}</b> : count(node, 0)),
           },
           { label: "Restart", cell: ({ restartReason }) => restartReason !== null && <b>needed</b> },
           { label: "Checked", cell: ({ checkedAt }) => <Ago timestamp={checkedAt} /> },

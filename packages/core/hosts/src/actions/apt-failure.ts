@@ -109,7 +109,7 @@ const LAST_LINES = 3;
  *
  * @param summary what failed, as the start of a sentence
  * @param output the program's standard output and standard error
- * @returns the summary, the cause if it is a known one, and the program's own error messages without credentials
+ * @returns the summary, the cause if it is a known one, and the program's error message for it, or else all of them, without credentials
  */
 export function explainAptFailure(summary: string, output: string): string {
   // dpkg runs in apt's terminal, which ends lines with CR LF.
@@ -119,12 +119,9 @@ export function explainAptFailure(summary: string, output: string): string {
     .trim();
   const errors = text.match(ERROR) ?? text.split("\n").slice(-LAST_LINES);
   const cause = CAUSES.find(({ pattern }) => errors.some((error) => pattern.test(error)));
-  // With many errors, the one that shows the cause must not be cut off.
-  const first = Math.max(
-    0,
-    errors.findIndex((error) => cause?.pattern.test(error)),
-  );
-  const quote = errors.slice(first).join(" ").replaceAll(/\s+/g, " ");
+  // apt repeats a cause for every source and file.
+  const shown = errors.find((error) => cause?.pattern.test(error)) ?? errors.join(" ");
+  const quote = shown.replaceAll(/\s+/g, " ");
   const shortened = quote.length > MAX_QUOTE_LENGTH ? `${quote.slice(0, MAX_QUOTE_LENGTH)}…` : quote;
   const explained = cause === undefined ? summary : `${summary}: ${cause.explanation}`;
   return quote === "" ? explained : `${explained}. The package manager said: ${shortened}`;

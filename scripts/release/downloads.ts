@@ -30,7 +30,7 @@ export async function addDownloads(directory: string, packages: readonly Release
   writeDeploymentFiles(directory, repositoryManifest().version);
   writeComponents(directory, distinctComponents(components));
   await addManual(directory);
-  console.log("Building pictl and the SDK ...");
+  console.log("Building pictl and the SDK, which takes a minute or more ...");
   await addNpmPackage(directory, "cli", buildCliPackage);
   // Type checking is the job of `npm run check`.
   await addNpmPackage(directory, "client", (folder, manifest) =>

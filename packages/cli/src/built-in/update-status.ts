@@ -1,7 +1,7 @@
 import type { Client } from "@pi-controller/client";
 import { ifAnswered } from "./if-answered.ts";
 
-/** What the user has to do about Debian's updates. @returns null if the node cannot tell */
+/** Reminders about Debian's updates for `pictl status`. @returns null if the request fails, as it does on earlier releases */
 export async function readUpdateReminders(client: Pick<Client, "call">): Promise<string[] | null> {
   const { listDebianUpdates, updateReminders } = await import("@pi-controller/upgrades/contract");
   const list = await ifAnswered(client.call(listDebianUpdates, {}));

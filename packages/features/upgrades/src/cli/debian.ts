@@ -103,7 +103,7 @@ export const debianCommands: readonly CommandEntry[] = [
   command(unscheduleDebianUpdates, { emptyText: "There is no weekly window now" }),
 ];
 
-/** A node that the mesh can never update, such as a container, is no failure. */
+/** Why a node's check failed, if it did. Nodes that the mesh cannot update, such as containers, do not count as failures. */
 function checkProblems({ isAlive, name, obstacle, problem }: NodeUpdatesView): readonly string[] {
   if (obstacle !== null) return [];
   if (!isAlive) return [`${name} is down, so it was not checked`];

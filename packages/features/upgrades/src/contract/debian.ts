@@ -220,10 +220,13 @@ export interface UpdateReminder {
   readonly text: string;
 }
 
-/** Larger meshes get a count of the other nodes. */
+/** A reminder names at most this many nodes, and counts the rest. */
 const MAX_NAMED_NODES = 3;
 
-/** What the user has to do about Debian's updates, for an overview. Nodes that are down are left out, as their state may be old. */
+/**
+ * Messages for the overview page and `pictl status` about failed updates, required restarts and pending security updates.
+ * Skips nodes that are down, because their data may be stale, and those that are still running apt.
+ */
 export function updateReminders({ items, window }: DebianUpdateList): readonly UpdateReminder[] {
   const idle = items.filter(({ activity, isAlive }) => isAlive && activity === null);
   const reminder = (
@@ -237,7 +240,7 @@ export function updateReminders({ items, window }: DebianUpdateList): readonly U
     return [{ severity, text: `${what} on ${names.slice(0, MAX_NAMED_NODES).join(", ")}${more}` }];
   };
   const isScheduled = window !== null && window.nextAt !== null;
-  // Without a window the user has seen the problem, and a mesh that is offline could never clear it.
+  // Only unattended failures need a reminder. After a failed manual check, an offline mesh would show one for ever.
   const hasFailed = (node: NodeUpdatesView) => node.unfinished > 0 || (node.problem !== null && isScheduled);
   return [
     ...reminder("warning", "Updates have failed", hasFailed),

@@ -33,7 +33,7 @@ describe("a check", () => {
   });
 });
 
-describe("the reminders of an overview", () => {
+describe("update reminders", () => {
   async function start(names: readonly string[]) {
     const started = await startUpdateMesh(names);
     const { list, mesh } = started;
@@ -47,21 +47,21 @@ describe("the reminders of an overview", () => {
     return { ...started, check, schedule, reminders };
   }
 
-  it("name the first nodes with security updates, and count the others", async () => {
+  it("name at most three nodes with pending security updates", async () => {
     const { check, reminders } = await start(["a", "b", "c", "d"]);
     expect(await reminders()).toEqual([]);
     await check();
     expect(await reminders()).toEqual(["Security updates are pending on a, b, c and 1 more"]);
   });
 
-  it("leave pending updates to a window", async () => {
+  it("omit pending security updates while a weekly window is set", async () => {
     const { check, reminders, schedule } = await start(["a"]);
     await check();
     await schedule();
     expect(await reminders()).toEqual([]);
   });
 
-  it("name a node whose check has failed only if a window depends on it", async () => {
+  it("report a failed check only while a weekly window is set", async () => {
     const { check, machine, reminders, schedule } = await start(["a"]);
     Object.assign(machine("a"), { failsIn: "check", pending: [] });
     await check();

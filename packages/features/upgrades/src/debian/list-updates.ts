@@ -4,7 +4,10 @@ import { nodeUpdates } from "./node-updates.ts";
 import type { SignedWindow } from "./records.ts";
 import { nextOpeningMs } from "./window/window-times.ts";
 
-/** What all nodes have last published, and the window. Starts nothing, because every overview asks for it. */
+/**
+ * Returns each node's last published update status, and the weekly window.
+ * The overview page polls this, so it must not start the update service.
+ */
 export async function listUpdates(components: DebianComponents): Promise<DebianUpdateList> {
   const { ignored, inEffect } = await components.windows.read();
   const [window] = [...inEffect, ...ignored];
@@ -14,7 +17,7 @@ export async function listUpdates(components: DebianComponents): Promise<DebianU
   };
 }
 
-/** @param isInEffect whether its signature is valid */
+/** The weekly window as the API returns it. @param isInEffect whether the window's signature is valid */
 export function windowView(
   window: Omit<SignedWindow, "signature">,
   isInEffect: boolean,

@@ -24,7 +24,7 @@ async function withWindow(names: readonly string[], wanted: Wanted = {}, options
 }
 
 describe("a weekly window", () => {
-  it("checks before it opens, and then installs all pending updates in one operation", async () => {
+  it("installs the updates found by its preceding check in one operation", async () => {
     const { log, machine, pass, started } = await withWindow(
       ["a", "b"],
       { restart: true },
@@ -67,7 +67,7 @@ describe("a weekly window", () => {
     expect(log).toEqual(["check b", "download b", "install b"]);
   });
 
-  it("reports a failure once, and does not retry in the same window", async () => {
+  it("does not retry a failed installation while it is still open", async () => {
     const { changes, machine, mesh, pass } = await withWindow(["a"]);
     machine("a").failsIn = "install";
     await pass(140);

@@ -1,5 +1,6 @@
 import { displayNameSchema, dnsLabelSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { protectionSchema } from "./protection.ts";
 
 /** Unique in the mesh, and never changed: roles, rules and history refer to a device by it. */
 export const deviceNameSchema = dnsLabelSchema;
@@ -117,6 +118,8 @@ export type Actor = z.infer<typeof actorSchema>;
 export const reasonSources = [
   "stop",
   "old-card",
+  "block",
+  "trip",
   "time-limit",
   "interlock",
   "shortest-time",
@@ -176,6 +179,8 @@ export const deviceStateSchema = z.object({
   until: timestampSchema.optional(),
   /** Only for an output that has values. Nodes of earlier releases give none. */
   reason: reasonSchema.optional(),
+  /** Only for a device that can be blocked or can trip. A thermostat shows that of its output. */
+  protection: protectionSchema.optional(),
   /** The last values of a virtual device whose node is out of reach. Nothing can change them meanwhile, so rules still use them. */
   lastValues: z.record(channelNameSchema, z.number()).optional(),
   thermostat: z

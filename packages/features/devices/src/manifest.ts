@@ -13,6 +13,9 @@ export const manifest = defineManifest({
     "device-controls": { operator: ["*"] },
     // Readings drive rules and thermostats, so neither seeing nor operating a device allows reporting them.
     "device-readings": { operator: ["*"] },
+    // Resetting a trip and lifting a block both go beyond operating. Only admins lift blocks.
+    "device-trips": { operator: ["*"] },
+    "device-blocks": {},
   },
   events: {
     "devices.device.created": meshEvent({ name, by }, (data) =>
@@ -35,6 +38,22 @@ export const manifest = defineManifest({
       bad(`reports that ${data.name} keeps failing: ${data.problem}`),
     ),
     "devices.device.recovered": meshEvent({ name }, (data) => good(`reports that ${data.name} works again`)),
+    /** Only for an output that does not trip at its limit. One that does so all the time reports only some. */
+    "devices.device.timed-out": meshEvent({ name, seconds: z.number() }, (data) =>
+      info(`switched ${data.name} off, because it reached its time limit`),
+    ),
+    "devices.device.tripped": meshEvent({ name, cause: z.string(), text: z.string() }, (data) =>
+      bad(`reports that ${data.name} was ${data.text}`),
+    ),
+    "devices.device.reset": meshEvent({ name, by }, (data) => good(`reset ${data.name} for ${data.by}`)),
+    /** With 0 `seconds`, a lift was ended early. */
+    "devices.block.lifted": meshEvent({ name, rule: z.string(), seconds: z.number(), by }, (data) =>
+      info(
+        data.seconds === 0
+          ? `let the rule ${data.rule} block ${data.name} again (${data.by})`
+          : `lifted the block of ${data.name} by the rule ${data.rule} for ${data.seconds} s (${data.by})`,
+      ),
+    ),
   },
   stateFiles: {
     /** The devices that are wired to this node. */

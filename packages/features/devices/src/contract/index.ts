@@ -6,10 +6,16 @@ import {
   deviceStateSchema,
 } from "@pi-controller/device-model";
 import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/contract";
-import { displayNameSchema, nodeIdSchema } from "@pi-controller/schema";
+import { displayNameSchema, dnsLabelSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { needsNewerClient, RELEASED_KINDS } from "./compatibility.ts";
-import { deviceSettingsSchema, durationSecondsSchema, MAX_CHANNELS, REPORT_RATE } from "./settings.ts";
+import {
+  deviceSettingsSchema,
+  durationSecondsSchema,
+  MAX_CHANNELS,
+  MAX_LIFT_SECONDS,
+  REPORT_RATE,
+} from "./settings.ts";
 
 export { commandsOf } from "@pi-controller/device-model";
 export * from "./cover.ts";
@@ -26,6 +32,8 @@ export const deviceSchema = deviceInfoSchema.extend({
   /** As they were given, without defaults. */
   settings: z.object(deviceSettingsSchema.shape),
   state: deviceStateSchema,
+  /** Whether it trips at its longest time on if it is a heater, pump or valve without `afterMaxOn`. Not so if release 0.2.0 or an earlier one added it. */
+  tripsByDefault: z.boolean().optional(),
   /** Why its wiring can switch it on while its Pi boots, and what to do about that. */
   bootWarning: z.string().optional(),
   /** The raised alarms of the rules whose conditions read it, oldest first. Left out if there are none. */
@@ -185,8 +193,42 @@ export const setDevice = procedure({
   returns: "The device's new state",
   right: { verb: "update", resource: "device-controls", name: "name" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "An emergency stop is active, or two nodes have a device of this name" },
+  meanings: {
+    FAILED_PRECONDITION:
+      "It is blocked or has tripped, an emergency stop is active, or two nodes have a device of this name",
+  },
   http: { method: "POST", path: `${path}/{name}/state`, fromOtherNodes: true },
+});
+
+export const resetDevice = procedure({
+  name: "devices.reset",
+  summary: "Reset a device that has tripped",
+  description: "A standing rule or a thermostat can then switch it on at once. Jobs cannot reset a device.",
+  input: z.strictObject({ name, node: whichNode }),
+  output: deviceStateSchema,
+  returns: "The device's new state",
+  right: { verb: "update", resource: "device-trips", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  meanings: { FAILED_PRECONDITION: "The condition that tripped it still holds" },
+  http: { method: "POST", path: `${path}/{name}/reset` },
+});
+
+export const liftBlocks = procedure({
+  name: "devices.lift",
+  summary: "Lift a device's blocks for a while, for example to prime a pump",
+  description: "Other rules can still block it meanwhile. A restart of its node ends the lift.",
+  input: z.strictObject({
+    name,
+    forSeconds: z.number().min(0).max(MAX_LIFT_SECONDS).describe("How long, at most an hour; 0 ends a lift"),
+    rule: dnsLabelSchema.optional().describe("Only this rule's block; by default all that apply now"),
+    node: whichNode,
+  }),
+  output: deviceStateSchema,
+  returns: "The device's new state",
+  right: { verb: "update", resource: "device-blocks", name: "name" },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  meanings: { FAILED_PRECONDITION: "It is not blocked" },
+  http: { method: "POST", path: `${path}/{name}/lift` },
 });
 
 const reportedValuesSchema = z

@@ -16,6 +16,8 @@ import { thermostatSettingsSchema } from "./thermostat.ts";
 
 /** The longest timed command, and the highest `maxOnSeconds`. */
 export const MAX_DURATION_SECONDS = 7 * 24 * 3_600;
+/** The longest time for which a block can be lifted. */
+export const MAX_LIFT_SECONDS = 3_600;
 export const MAX_DEVICES_PER_NODE = 256;
 export const MAX_CHANNELS = 16;
 /** How often values can be reported to one sensor. */
@@ -98,6 +100,12 @@ export const deviceSettingsSchema = z.strictObject({
 
   afterRestart: z.enum(["off", "on", "last"]).optional().describe("An output's state after a restart"),
   maxOnSeconds: durationSecondsSchema.optional().describe("The longest time that an output stays on"),
+  afterMaxOn: z
+    .enum(["trip", "off"])
+    .optional()
+    .describe(
+      "Whether reaching the longest time on keeps it off until a person resets it, or only switches it off",
+    ),
   unattendedSeconds: z
     .union(
       [z.int().min(0).max(MAX_DURATION_SECONDS), z.enum(["forever"])],
@@ -168,12 +176,22 @@ export const settingsOfKind: Readonly<Record<DeviceKind, readonly SettingName[]>
     "class",
     "activeLow",
     "maxOnSeconds",
+    "afterMaxOn",
     "pulseMs",
     "interlock",
     "deadTimeMs",
     "virtual",
   ],
-  dimmer: [...output, "class", "activeLow", "maxOnSeconds", "frequencyHz", "interlock", "deadTimeMs"],
+  dimmer: [
+    ...output,
+    "class",
+    "activeLow",
+    "maxOnSeconds",
+    "afterMaxOn",
+    "frequencyHz",
+    "interlock",
+    "deadTimeMs",
+  ],
   servo: [...output, "minPulseMicroseconds", "maxPulseMicroseconds", "maxAngle"],
   contact: [...input, ...onExpander, "class"],
   button: [...input, ...onExpander],
@@ -254,6 +272,7 @@ export const settingDefaults = {
     minOffSeconds: 60,
     overrideSeconds: 1_800,
     onStale: "off",
+    minRise: 0.5,
   },
 } as const;
 
@@ -267,6 +286,11 @@ export function wiringOfClass(
   const { activeLow, expander, pull = expander === undefined ? "down" : "none" } = settings;
   const drivesHigh = settings.class === "motion" || settings.class === "occupancy";
   return drivesHigh && activeLow === undefined && pull !== "up" ? { activeLow: false, pull } : undefined;
+}
+
+/** Whether an output of this class can do damage by staying on. */
+export function isHazardousClass(deviceClass: string | undefined): boolean {
+  return deviceClass === "heater" || deviceClass === "pump" || deviceClass === "valve";
 }
 
 /** Whether the kind has an output controller. See also `commandsOf`. */

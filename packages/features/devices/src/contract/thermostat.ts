@@ -30,6 +30,10 @@ export const thermostatSettingsSchema = z
     minOnSeconds: secondsSchema.describe("A thermostat's shortest time on"),
     minOffSeconds: secondsSchema.describe("A thermostat's shortest time off"),
     overrideSeconds: secondsSchema.describe("How long switching its output by hand overrides a thermostat"),
+    riseWithinSeconds: secondsSchema
+      .min(1)
+      .describe("A thermostat trips if it heats for this long without a rise, or cools without a fall"),
+    minRise: z.number().positive().max(1e12).describe("The smallest change that counts as that rise or fall"),
     onStale: z.enum(["off", "on", "keep"]).describe("What a thermostat's output does without readings"),
     staleAfterSeconds: secondsSchema
       .min(1)

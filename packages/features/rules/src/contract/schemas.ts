@@ -69,6 +69,18 @@ export type Value = z.infer<typeof valueSchema>;
 const keepSchema = z.strictObject({ device: deviceNameSchema, value: valueSchema });
 export type Keep = z.infer<typeof keepSchema>;
 
+const blockEntrySchema = z.strictObject({
+  device: deviceNameSchema,
+  value: z
+    .union(
+      [z.enum(["off", "open", "close", "stop"]), z.number()],
+      "must be off or, for a cover, open, close, stop or a position",
+    )
+    .optional()
+    .describe("Where a cover is held: open, close, a position, or stop for where it is"),
+});
+export type BlockEntry = z.infer<typeof blockEntrySchema>;
+
 const alertSchema = z.strictObject({
   title: z.string().trim().min(1).max(120).describe("The alert's title"),
   text: z.string().max(500).optional().describe("The alert's text"),
@@ -111,7 +123,7 @@ export const thermostatSchema = z.strictObject({
 });
 export type ThermostatSpec = z.infer<typeof thermostatSchema>;
 
-/** A rule as users write it. It has either `when` and `actions`, or `while` with `keep` or `alert`, or `thermostat`. */
+/** A rule as users write it. It has either `when` and `actions`, or `while` with `keep`, `block` or `alert`, or `thermostat`. */
 export const ruleSpecSchema = z.strictObject({
   name: ruleNameSchema.describe("The rule's name"),
   displayName: displayNameSchema.optional().describe("A name for people"),
@@ -126,10 +138,38 @@ export const ruleSpecSchema = z.strictObject({
     .max(MAX_ACTIONS)
     .optional()
     .describe("The values that outputs keep while the condition holds"),
+  block: z
+    .array(
+      z.union(
+        [deviceNameSchema, blockEntrySchema],
+        "must be a device's name or, for a cover, its device and value",
+      ),
+    )
+    .min(1)
+    .max(MAX_ACTIONS)
+    .optional()
+    .describe(
+      "Outputs that nobody can switch on, and covers that nobody can move, while the condition holds",
+    ),
+  reset: z
+    .enum(["auto", "manual"])
+    .optional()
+    .describe("With manual, the block trips its outputs: they stay off until a person resets them"),
+  whileUnknown: z
+    .enum(["block", "allow"])
+    .optional()
+    .describe("Whether the block applies while its condition cannot be checked; by default it does"),
   alert: alertSchema.optional().describe("An alarm that is raised while the condition holds"),
+  // Not a part of `alert`, because released clients refuse unknown fields there.
+  remindEverySeconds: z
+    .number()
+    .min(60)
+    .max(WEEK_SECONDS)
+    .optional()
+    .describe("Sends the alarm again this often while it lasts"),
   offDelaySeconds: duration
     .optional()
-    .describe("How long outputs and the alarm stay after the condition has ended"),
+    .describe("How long outputs, blocks and the alarm stay after the condition has ended"),
   thermostat: thermostatSchema.optional().describe("A thermostat, instead of a trigger and actions"),
   onStale: z
     .enum(["off", "on", "keep"])
@@ -187,6 +227,13 @@ export function ruleWithTimeZone(request: RuleRequest, fallback: () => string): 
   };
 }
 
+export const ruleWarningSchema = z.object({
+  /** `never-acts`, `overruled`, or `could-block` for a `keep` that anyone can override. Later releases may add more. */
+  kind: z.string().max(32),
+  text: z.string().max(1_000),
+});
+export type RuleWarning = z.infer<typeof ruleWarningSchema>;
+
 export const ruleSchema = z.object({
   ...ruleSpecSchema.shape,
   /** Its node or, if it has several, the one that runs its jobs, alerts and alarms. */
@@ -206,6 +253,8 @@ export const ruleSchema = z.object({
   lastFiredAt: timestampSchema.nullable(),
   /** Set while its alarm is raised, even if its node is down. */
   alarm: z.object({ since: timestampSchema }).optional(),
+  /** Why it may not do what its author expects, although it is valid. Left out if there are none. */
+  warnings: z.array(ruleWarningSchema).optional(),
   /** The rule as a sentence, in the words of its devices. Nodes of earlier releases give none. */
   text: z.string().optional(),
 });
@@ -229,6 +278,10 @@ export const basicRuleSchema = z.lazy(() => {
       if: true,
       while: true,
       keep: true,
+      block: true,
+      reset: true,
+      whileUnknown: true,
+      remindEverySeconds: true,
       alert: true,
       alarm: true,
       offDelaySeconds: true,

@@ -1,7 +1,7 @@
 // What a rule refers to.
 import { type CommandWord, commandWords } from "@pi-controller/device-model";
 import { type ConditionPart, followsSun, partsOf, thresholdDevicesOf } from "./conditions.ts";
-import type { ActionOf, Rule, RuleSpec, Value } from "./schemas.ts";
+import type { ActionOf, BlockEntry, Rule, RuleSpec, Value } from "./schemas.ts";
 
 /** A rule's `if` or `while`. */
 export function conditionOf(spec: RuleSpec): ConditionPart | undefined {
@@ -20,6 +20,11 @@ export function isOff(value: Value): boolean {
 /** Its `set` actions, or the entries of its `keep`. */
 export function settingsOf({ actions = [], keep = [] }: RuleSpec): Omit<ActionOf<"set">, "type">[] {
   return [...actions.filter((action) => action.type === "set"), ...keep];
+}
+
+/** The entries of its `block`, in their long form. */
+export function blocksOf({ block = [] }: Pick<RuleSpec, "block">): BlockEntry[] {
+  return block.map((entry) => (typeof entry === "string" ? { device: entry } : entry));
 }
 
 /** The number devices that stand for the values that it sets, each once. */
@@ -54,10 +59,10 @@ export function inputsOf(spec: RuleSpec): string[] {
   );
 }
 
-/** The names of the devices that a rule sets, each once. */
+/** The names of the devices that a rule sets or blocks, each once. */
 export function outputsOf(spec: RuleSpec): string[] {
   if (spec.thermostat !== undefined) return [spec.thermostat.output];
-  return [...new Set(settingsOf(spec).map(({ device }) => device))];
+  return [...new Set([...settingsOf(spec), ...blocksOf(spec)].map(({ device }) => device))];
 }
 
 /** The names of all devices that a rule sets or reads, each once. */

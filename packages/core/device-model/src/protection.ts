@@ -1,0 +1,58 @@
+// Blocks and trips keep an output off, or a cover in place, whoever asks for something else.
+import { dnsLabelSchema, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+const textSchema = z.string().max(300);
+
+export const deviceBlockSchema = z.object({
+  rule: dnsLabelSchema,
+  /** Such as "blocked by rule dry-run while tank is below 300 L". */
+  text: textSchema,
+  /** Set if it applies only because its condition cannot be checked. */
+  isUnknown: z.literal(true).optional(),
+  /** The position in which it holds a cover. Without one, the cover stays where it is. */
+  position: z.number().optional(),
+  /** Set while an admin has lifted it. */
+  lifted: z.object({ by: z.string().max(256), until: timestampSchema }).optional(),
+});
+export type DeviceBlock = z.infer<typeof deviceBlockSchema>;
+
+export const deviceTripSchema = z.object({
+  /** `time-limit`, `block`, `no-rise` or `lost-rule`. Later releases may add more. */
+  cause: z.string().max(32),
+  /** Such as "tripped because it reached its time limit". */
+  text: textSchema,
+  since: timestampSchema,
+  /** As in a block. */
+  position: z.number().optional(),
+});
+export type DeviceTrip = z.infer<typeof deviceTripSchema>;
+
+export const protectionSchema = z.object({
+  /** The enabled rules that can block it, whether or not their conditions hold. */
+  rules: z.array(dnsLabelSchema),
+  /** The blocks whose conditions hold or are unknown, including lifted ones. */
+  blocks: z.array(deviceBlockSchema),
+  /** Lasts until a person resets it. */
+  trip: deviceTripSchema.optional(),
+});
+export type Protection = z.infer<typeof protectionSchema>;
+
+/** The blocks that nobody has lifted. */
+export function activeBlocks(protection: Protection | undefined): DeviceBlock[] {
+  return protection?.blocks.filter(({ lifted }) => lifted === undefined) ?? [];
+}
+
+/** A rule's block, as it tells the devices of its node. */
+export interface RuleBlock {
+  /** A thermostat stands for its output. `position` is for a cover. */
+  readonly targets: readonly { readonly device: string; readonly position?: number | undefined }[];
+  /** All but `clear` block. `starting`: the rule still waits for its first readings. */
+  readonly state: "clear" | "starting" | "unknown" | "holds";
+  /** Completes "blocked by" and "tripped by", as in "rule dry-run while tank is below 300 L". */
+  readonly text: string;
+  /** Whether the state `holds` also trips the targets. */
+  readonly latches: boolean;
+  /** Whether the rule saw its condition begin. Only then does a door move. */
+  readonly isLive: boolean;
+}

@@ -1,5 +1,6 @@
 import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { ruleWarningSchema } from "./schemas.ts";
 
 export const MAX_OUTCOMES = 20;
 
@@ -49,5 +50,7 @@ export const explanationSchema = z.object({
   nextWindowChangeAt: timestampSchema.nullable(),
   /** Newest first. */
   outcomes: z.array(outcomeSchema),
+  /** As in a rule. Left out if there are none. */
+  warnings: z.array(ruleWarningSchema).optional(),
 });
 export type Explanation = z.infer<typeof explanationSchema>;

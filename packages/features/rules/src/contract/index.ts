@@ -5,6 +5,7 @@ import { explanationSchema } from "./explanation.ts";
 import { basicRuleSchema, type Rule, ruleRequestSchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
 import { isBasicRule } from "./uses.ts";
 
+export * from "./as-block.ts";
 export * from "./conditions.ts";
 export * from "./explanation.ts";
 export * from "./schemas.ts";

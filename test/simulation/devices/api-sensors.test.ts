@@ -128,6 +128,22 @@ it("drives a thermostat until its value is stale", async () => {
   expect((await home.state("heater")).values).toEqual({ on: 0 });
 });
 
+it.each([
+  ["stops heating when only another channel is reported", { humidity: 50 }, 0],
+  ["goes on heating when only its own channel is reported", { temperature: 15 }, 1],
+])("a thermostat %s", async (_claim, values, on) => {
+  const channels = { temperature: { unit: "°C" }, humidity: { unit: "%" } };
+  const { home, report } = await homeWith({ ...api, channels, staleAfterSeconds: null });
+  await home.add("heater", { kind: "switch", gpio: 17 });
+  await home.add("climate", { kind: "thermostat", sensor: "probe", output: "heater", target: 20 });
+  await report({ temperature: 15, humidity: 50 });
+  for (let round = 0; round < 4; round++) {
+    await home.run(4 * MINUTE_MS);
+    await report(values);
+  }
+  expect((await home.state("heater")).values).toEqual({ on });
+});
+
 it.each(["before", "after"])(
   "stops heating on an old value that was made never stale %s its report",
   async (when) => {

@@ -159,6 +159,8 @@ export const deviceStateSchema = z.object({
   values: z.record(channelNameSchema, z.number()),
   /** When the values were read or set, or the failure was seen. A contact or button has none from a restart until it changes. */
   at: timestampSchema.optional(),
+  /** When each channel that is older than `at` was read, because a report may leave channels out. */
+  channelsAt: z.record(channelNameSchema, timestampSchema).optional(),
   /**
    * What a counter has counted, without its start count. Where the count jumps, because it is set, moved or restored, this
    * starts again at zero. For a sensor with `meter`, the sum of its total's plausible rises. Nodes of earlier releases give none.

@@ -116,7 +116,7 @@ export class Input {
   }
 
   #onState(state: DeviceState): void {
-    const { at, changedBy, cover, isReset, lastValues, status, thermostat, values } = state;
+    const { at, changedBy, channelsAt, cover, isReset, lastValues, status, thermostat, values } = state;
     // The device change that stopped the rule is still delivered to the observers that it had until then.
     if (this.#isStopped) return;
     const { staleAfterSeconds = Infinity } = this.#options;
@@ -125,7 +125,7 @@ export class Input {
     if (value !== undefined) {
       this.#gap = undefined;
       this.mode = thermostat?.mode;
-      this.#accept(value, at, changedBy);
+      this.#accept(value, channelsAt?.[this.#channel?.name ?? ""] ?? at, changedBy);
       return;
     }
     const gapBefore = this.#gap;
@@ -195,8 +195,10 @@ export class Input {
 
   #silence(): string {
     const { device } = this.#options;
+    const hasOwnAge = this.#info?.source === "api" && this.#info.channels.length > 1;
+    const what = (hasOwnAge ? this.#channel?.name : undefined) ?? "reading";
     return this.#hasHadValue
-      ? `${device} has sent no reading for ${describeSeconds(this.#staleAfterSeconds())}`
+      ? `${device} has sent no ${what} for ${describeSeconds(this.#staleAfterSeconds())}`
       : `The state of ${device} is unknown`;
   }
 

@@ -159,7 +159,7 @@ export class ApiSource implements Driver {
       state = {
         status: "ok",
         values: Object.fromEntries(values),
-        at: timestamp(this.#latest()?.wallMs ?? now()),
+        ...timesOf(fresh, this.#latest()?.wallMs ?? now()),
         ...(stale.length > 0 && { warning: `No ${stale.join(" or ").slice(0, 400)} ${silence()}` }),
       };
     } else if (all.length === 0 && nextMs > 0)
@@ -168,4 +168,14 @@ export class ApiSource implements Driver {
     report(state);
     return state;
   }
+}
+
+function timesOf(
+  readings: readonly SavedReading[],
+  latestMs: number,
+): Pick<DeviceState, "at" | "channelsAt"> {
+  const older = readings
+    .filter(({ wallMs }) => wallMs !== latestMs)
+    .map(({ channel, wallMs }) => [channel, timestamp(wallMs)] as const);
+  return { at: timestamp(latestMs), ...(older.length > 0 && { channelsAt: Object.fromEntries(older) }) };
 }

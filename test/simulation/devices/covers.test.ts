@@ -12,46 +12,19 @@ import { nodeIdOf } from "@pi-controller/pins/testing";
 import { deleteRule, type RuleInput } from "@pi-controller/rules/contract";
 import { seededRandom } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
+import {
+  closedShutter,
+  garage,
+  garageThatIs,
+  pulsesIn,
+  relays,
+  setContact,
+  shutter,
+  text,
+} from "./covers.ts";
 import { Home } from "./home.ts";
 
 const node = { id: nodeIdOf(0) };
-const shutter: DeviceSettings = { kind: "cover", openGpio: 5, closeGpio: 6, travelSeconds: 10 };
-const garage: DeviceSettings = { kind: "cover", gpio: 12, contactGpio: 13, travelSeconds: 10 };
-
-const relays = (home: Home) => [5, 6].filter((gpio) => home.pins().level(gpio) === "high");
-const text = (home: Home, name = "shutter") => describeCover(home.directory().stateOf(name));
-
-async function closedShutter(settings: Partial<DeviceSettings> = {}): Promise<Home> {
-  const home = await Home.start();
-  await home.add("shutter", { ...shutter, ...settings });
-  await home.set("shutter", "close");
-  await home.run(12_000);
-  return home;
-}
-
-async function setContact(home: Home, state: "open" | "closed"): Promise<void> {
-  home.pins().set(13, state === "closed" ? "low" : "high");
-  await home.run(100);
-}
-
-async function garageThatIs(state: "open" | "closed"): Promise<Home> {
-  const home = await Home.start();
-  await home.add("garage", garage);
-  await setContact(home, state);
-  return home;
-}
-
-/** Counts the pulses that are on now, or begin within this time. */
-async function pulsesIn(home: Home, durationMs: number): Promise<number> {
-  let pulses = 0;
-  for (let elapsedMs = 0, wasOn = false; elapsedMs <= durationMs; elapsedMs += 250) {
-    const isOn = home.pins().level(12) === "high";
-    if (isOn && !wasOn) pulses++;
-    wasOn = isOn;
-    await home.run(250);
-  }
-  return pulses;
-}
 
 describe("a shutter", () => {
   it("finds an unknown position at the nearer end before it goes to its target", async () => {
@@ -248,7 +221,7 @@ describe("a garage door", () => {
     const home = await garageThatIs("closed");
     await home.set("garage", "open");
     await home.crash();
-    expect(await pulsesIn(home, 2_000)).toBe(0);
+    expect(await pulsesIn(home, 10_000)).toBe(0);
     await home.call(stopPins, node);
     await expect(home.set("garage", "toggle")).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     await home.call(clearStop, node);

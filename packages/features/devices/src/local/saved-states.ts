@@ -58,12 +58,24 @@ const savedReadingSchema = z.object({
 });
 export type SavedReading = z.infer<typeof savedReadingSchema>;
 
+/** A door that is moving or stuck. */
+const savedDoorSchema = z.object({
+  /** The pins that this applies to. */
+  wiring: z.string(),
+  isClosed: z.boolean(),
+  direction: z.enum(["opening", "closing"]),
+  /** When it has to arrive, in ms since 1970. Absent once it is stuck. */
+  dueAtMs: z.number().optional(),
+});
+export type SavedDoor = z.infer<typeof savedDoorSchema>;
+
 const savedStateSchema = z.object({
   output: savedOutputSchema.optional(),
   /** The output stays off until a person operates it, because it comes from an old card. */
   isHeld: z.literal(true).optional(),
   counter: savedCounterSchema.optional(),
   meter: savedMeterSchema.optional(),
+  door: savedDoorSchema.optional(),
   readings: z.array(savedReadingSchema).optional(),
   /** Of a number or a thermostat. */
   runtime: runtimeValuesSchema.optional(),

@@ -25,6 +25,7 @@ import { Interlocks } from "../output/interlocks.ts";
 import type { HeldPin } from "../reservations.ts";
 import { HELD, RuntimeStore, type RuntimeStoreComponents } from "../runtime-store.ts";
 import { Door } from "./door.ts";
+import { DoorStore } from "./door-store.ts";
 import {
   type Cause,
   CLOSED,
@@ -168,13 +169,13 @@ export class CoverController implements Controller {
   }
 
   #createDrive(): Drive {
-    const { name, settings } = this.#record;
-    const { clock, shutdown } = this.#components;
+    const { id, name, settings } = this.#record;
+    const { clock, now, shutdown } = this.#components;
     const components = { clock, name, shutdown, onChange: () => this.#report() };
     const { basis, value } = this.#store.values;
     return isShutter(settings)
       ? new Shutter(components, basis === wiringOf(this.#record) ? value : undefined)
-      : new Door(components);
+      : new Door({ ...components, now, store: new DoorStore(this.#components, id, wiringOf(this.#record)) });
   }
 
   async #obey(order: Order, actor: Actor, cause: Cause): Promise<void> {

@@ -1,6 +1,7 @@
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DeviceSettings } from "../../contract/index.ts";
+import type { DoorStore, Movement } from "./door-store.ts";
 import {
   type Cause,
   CLOSED,
@@ -17,6 +18,8 @@ import {
 interface Components {
   readonly clock: Clock;
   readonly name: string;
+  readonly now: () => number;
+  readonly store: Pick<DoorStore, "read" | "write">;
   /** Aborted when the peer begins to stop. */
   readonly shutdown: AbortSignal;
   readonly onChange: () => void;
@@ -25,8 +28,10 @@ interface Components {
 /** Openers are slower in the cold, and some flash a warning before they close. */
 const CLOSING_ALLOWANCE = 1.5;
 const BY_OTHERS: Cause = { by: undefined, source: "default", text: "moved by its own controls, or by hand" };
-const DID_NOT_OPEN = "It did not open: its contact still reports it as closed";
-const DID_NOT_CLOSE = "It did not close: something may be in its way";
+const WARNINGS: Readonly<Record<Direction, string>> = {
+  opening: "It did not open: its contact still reports it as closed",
+  closing: "It did not close: something may be in its way",
+};
 
 /**
  * An opener with one button, and a contact at the closed end. A pulse starts, stops or reverses it, so it gets one only while it
@@ -40,11 +45,17 @@ export class Door implements Drive {
   /** Undefined while the contact cannot be read. */
   #isClosed: boolean | undefined;
   #direction: Direction | undefined;
-  #warning: string | undefined;
+  /** The end of the current movement, in ms since 1970. */
+  #dueAtMs = 0;
+  /** The movement that did not arrive. */
+  #stuck: Direction | undefined;
+  /** The movement from before the restart, until the contact has been read. */
+  #inherited: Movement | undefined;
   #cause: Cause | undefined;
 
   constructor(components: Components) {
     this.#components = components;
+    this.#inherited = components.store.read();
     this.#travel = new SingleTimer(components.clock, () => this.#onTravelEnd());
   }
 
@@ -54,7 +65,7 @@ export class Door implements Drive {
       position: this.#isClosed === undefined ? undefined : this.#isClosed ? CLOSED : OPEN,
       motion: direction ?? "stopped",
       target: direction && (direction === "opening" ? OPEN : CLOSED),
-      warning: this.#warning,
+      warning: this.#stuck && WARNINGS[this.#stuck],
       cause: this.#cause,
     };
   }
@@ -67,7 +78,7 @@ export class Door implements Drive {
   }
 
   async obey(order: Order, cause: Cause): Promise<void> {
-    const { name, onChange } = this.#components;
+    const { name } = this.#components;
     const { motion, position, target = position } = this.status;
     if (order === target) return;
     if (motion !== "stopped")
@@ -80,7 +91,7 @@ export class Door implements Drive {
       this.#setMotion(undefined);
       throw error;
     } finally {
-      onChange();
+      this.#publish();
     }
   }
 
@@ -92,8 +103,15 @@ export class Door implements Drive {
       if (this.#direction !== (this.#isClosed ? "closing" : "opening")) this.#cause = BY_OTHERS;
       this.#setMotion(this.#isClosed ? undefined : "opening");
     }
-    if (this.#isClosed === true && this.#warning === DID_NOT_CLOSE) this.#warning = undefined;
-    this.#components.onChange();
+    if (this.#isClosed !== undefined && this.#inherited !== undefined) this.#resume(this.#inherited);
+    if (this.#isClosed === true && this.#stuck === "closing") this.#stuck = undefined;
+    this.#publish();
+  }
+
+  forgetPosition(): void {
+    this.#inherited = undefined;
+    this.#stuck = undefined;
+    this.#save();
   }
 
   /** The door moves on regardless, so its motion outlasts an edit. */
@@ -109,20 +127,46 @@ export class Door implements Drive {
     this.#travel.cancel();
   }
 
-  #setMotion(direction: Direction | undefined): void {
+  #resume({ direction, dueAtMs, isClosed }: Movement): void {
+    this.#inherited = undefined;
+    if (this.#isClosed === true && !isClosed) return;
+    const leftMs = (dueAtMs ?? -Infinity) - this.#components.now();
+    if (leftMs > 0) this.#setMotion(direction, leftMs);
+    else this.#checkArrival(direction);
+  }
+
+  /** @param leftMs capped at the travel time, because the clock may be behind after a boot */
+  #setMotion(direction: Direction | undefined, leftMs = Infinity): void {
     this.#direction = direction;
-    this.#warning = undefined;
-    if (direction === undefined) this.#travel.cancel();
-    else
-      this.#travel.set(
-        travelMsOf(this.#settings, direction) * (direction === "closing" ? CLOSING_ALLOWANCE : 1),
-      );
+    this.#stuck = undefined;
+    this.#travel.cancel();
+    if (direction === undefined) return;
+    const allowance = direction === "closing" ? CLOSING_ALLOWANCE : 1;
+    const delayMs = Math.min(leftMs, travelMsOf(this.#settings, direction) * allowance);
+    this.#dueAtMs = this.#components.now() + delayMs;
+    this.#travel.set(delayMs);
   }
 
   #onTravelEnd(): void {
-    if (this.#direction === "opening" && this.#isClosed === true) this.#warning = DID_NOT_OPEN;
-    if (this.#direction === "closing" && this.#isClosed === false) this.#warning = DID_NOT_CLOSE;
+    this.#checkArrival(this.#direction);
     this.#direction = undefined;
+    this.#publish();
+  }
+
+  #checkArrival(direction: Direction | undefined): void {
+    if (this.#isClosed === (direction === "opening")) this.#stuck = direction;
+  }
+
+  #publish(): void {
+    this.#save();
     this.#components.onChange();
+  }
+
+  #save(): void {
+    const isClosed = this.#isClosed;
+    if (isClosed === undefined) return;
+    const direction = this.#direction ?? this.#stuck;
+    const deadline = this.#direction && { dueAtMs: this.#dueAtMs };
+    this.#components.store.write(direction && { direction, isClosed, ...deadline });
   }
 }

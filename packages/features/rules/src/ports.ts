@@ -9,7 +9,18 @@ import type { manifest } from "./manifest.ts";
 
 type Context = MeshContext<typeof manifest>;
 
-type Message = RuleAlert & { readonly text: string };
+type Message = RuleAlert & {
+  readonly text: string;
+  /** The page of the web UI that it links to. */
+  readonly page?: string;
+};
+
+interface LastingMessage extends Message {
+  readonly key: string;
+  readonly remindEverySeconds?: number | undefined;
+  /** Set if it says that this rule cannot be checked, and what the rule blocks on this node meanwhile. */
+  readonly uncheckedRule?: string | undefined;
+}
 
 export interface RulesContext
   extends Pick<
@@ -43,10 +54,10 @@ export interface RulesPorts {
   readonly devices: DeviceDirectory;
   readonly alerts: {
     send(alert: Message): Promise<void>;
-    /** Sends an alarm, unless its key is already raised on this node, even from before a restart. */
-    raise(alarm: Message & { readonly key: string }): Promise<void>;
+    /** Sends an alarm, unless its key is already raised on this node, even from before a restart. Then it only updates the reminders. */
+    raise(alarm: LastingMessage): Promise<void>;
     /** Sends an all-clear or, with a reason, says that the alarm has ended. Does nothing unless the key is raised. */
-    clear(key: string, reason?: string): Promise<void>;
+    clear(key: string, reason?: string, detail?: string): Promise<void>;
     raisedKeys(): Promise<readonly string[]>;
   };
   readonly jobs: {

@@ -70,6 +70,7 @@ const alarmRecordSchema = deviceAlarmSchema.extend({
   devices: z.array(deviceNameSchema).max(128),
   /** A digest of the condition that raised it. */
   condition: z.string().max(64),
+  remindEverySeconds: z.number().optional(),
 });
 export type AlarmRecord = z.infer<typeof alarmRecordSchema>;
 

@@ -1,7 +1,7 @@
 import { describeSeconds } from "@pi-controller/device-model";
 import { SingleTimer } from "@pi-controller/runtime";
-import { conditionDevicesOf, type RuleAlert, type RuleSpec } from "../contract/index.ts";
-import { describeCondition } from "../describe-condition.ts";
+import { blocksOf, conditionDevicesOf, type RuleAlert, type RuleSpec } from "../contract/index.ts";
+import { describeCondition, labelOf } from "../describe-condition.ts";
 import type { RuleAlarms } from "../node/alarms.ts";
 import { ALARM_GAP_MS, type ConditionTracker } from "./condition-tracker.ts";
 import type { RuleComponents } from "./running-rule.ts";
@@ -100,12 +100,15 @@ export class Alarm {
   #end(): void {
     const { alarms, onOutcome } = this.#components;
     const reason = this.#condition.reason();
+    const readings = this.#condition.readings();
     if (this.#condition.isResolved) {
-      alarms.end(this.#spec.name, "alarm");
+      // With several devices, one is enough to end the alarm while the others are as they were.
+      const cause = readings.length > 1 ? [`It ended because ${reason}.`] : [];
+      alarms.end(this.#spec.name, "alarm", undefined, [...cause, ...readings].join("\n"));
       onOutcome("all-clear", reason);
       return;
     }
-    const text = [`The rule no longer applies: ${reason}.`, ...this.#condition.readings()].join("\n");
+    const text = [`The rule no longer applies: ${reason}.`, ...readings].join("\n");
     alarms.end(this.#spec.name, "alarm", text);
     onOutcome("alarm-ended", reason);
   }
@@ -117,9 +120,18 @@ export class Alarm {
     alarms.raise(this.#spec, "unknown", {
       severity: this.#alert.severity,
       title: `Cannot check the alarm “${this.#alert.title}”`,
-      text: `Rule ${label()}: ${reason}. ${effect} until that is fixed.`,
+      text: `Rule ${label()}: ${reason}. ${effect} until that is fixed.${this.#blockNote()}`,
     });
     onOutcome("failed", `Cannot check the alarm: ${reason}`);
+  }
+
+  /** Alerting sends no warning of its own about an unknown block whose rule has said this. */
+  #blockNote(): string {
+    const names = { device: (name: string) => this.#components.devices.get(name) };
+    const outputs = blocksOf(this.#spec).map(({ device }) => labelOf(device, names));
+    if (outputs.length === 0) return "";
+    const effect = this.#spec.whileUnknown === "allow" ? "does not protect" : "blocks";
+    return ` Meanwhile it ${effect} ${outputs.join(", ")}.`;
   }
 
   #flappingWaitMs(): number {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { type Collection, canonicalJson } from "@pi-controller/document";
 import { Reconciler, SerialQueue, SingleTimer, unlessLate } from "@pi-controller/runtime";
+import { alertPage } from "../alert-page.ts";
 import { conditionDevicesOf, type RuleAlert, type RuleSpec } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type AlarmRecord, alarmKey, alarmsCollection } from "../published.ts";
@@ -78,6 +79,7 @@ export class RuleAlarms {
       since: new Date(now()).toISOString(),
       devices: conditionDevicesOf(spec),
       condition: conditionDigestOf(spec),
+      ...(kind === "alarm" && reminderOf(spec)),
     };
     this.#raised.set(alarmKey(record), record);
     this.#saving.trigger();
@@ -86,14 +88,19 @@ export class RuleAlarms {
       events.emit("rules.alarm.raised", { node: nodes.self, data: { name: spec.name, title, severity } });
   }
 
-  /** Does nothing unless it is raised. @param reason why it ends, if that is not an all-clear */
-  end(rule: string, kind: Kind, reason?: string): void {
+  /**
+   * Does nothing unless it is raised.
+   *
+   * @param reason why it ends, if that is not an all-clear
+   * @param detail the readings and the like, for the message
+   */
+  end(rule: string, kind: Kind, reason?: string, detail?: string): void {
     const { alerts, events, nodes } = this.#components;
     const record = this.get(rule, kind);
     if (record === undefined) return;
     this.#raised.delete(alarmKey(record));
     this.#saving.trigger();
-    this.#send(() => alerts.clear(alarmKey(record), reason));
+    this.#send(() => alerts.clear(alarmKey(record), reason, detail));
     if (kind !== "alarm") return;
     // The rest of the reason quotes readings, which not every reader of events may see.
     const [summary] = reason?.split(/[:\n]/) ?? [];
@@ -109,7 +116,7 @@ export class RuleAlarms {
   }
 
   /**
-   * Carries an alarm over to the rule's current version, with its new title and severity.
+   * Carries an alarm over to the rule's current version, with its new title, severity and reminders.
    *
    * @returns why that version cannot keep what the rule has raised
    */
@@ -120,27 +127,40 @@ export class RuleAlarms {
     if (record === undefined) return undefined;
     if (!enabled) return "The rule was disabled.";
     if (alert === undefined || record.condition !== conditionDigestOf(spec)) return "The rule was changed.";
-    if (alarm !== undefined && (alarm.title !== alert.title || alarm.severity !== alert.severity)) {
-      this.#raised.set(alarmKey(alarm), { ...alarm, title: alert.title, severity: alert.severity });
+    if (alarm === undefined) return undefined;
+    const { remindEverySeconds: _, ...unchanged } = alarm;
+    const edited = { ...unchanged, title: alert.title, severity: alert.severity, ...reminderOf(spec) };
+    if (canonicalJson(edited) !== canonicalJson(alarm)) {
+      this.#raised.set(alarmKey(alarm), edited);
       this.#saving.trigger();
+      this.#offer([edited]);
     }
     return undefined;
   }
 
   #offer(records: readonly AlarmRecord[] = [...this.#raised.values()]): void {
     for (const record of records) {
-      const { severity, text, title } = record;
-      this.#send(() => this.#components.alerts.raise({ key: alarmKey(record), severity, title, text }));
+      const { devices, kind, remindEverySeconds, rule, severity, text, title } = record;
+      const alarm = { key: alarmKey(record), severity, title, text, remindEverySeconds };
+      const about = { page: alertPage(rule, devices), uncheckedRule: kind === "unknown" ? rule : undefined };
+      this.#send(() => this.#components.alerts.raise({ ...alarm, ...about }));
       this.#offerTimer.ensure(OFFER_EVERY_MS);
     }
   }
 
+  /** Calls the port in order. It writes to the card too, so both waits count from now and do not add up along the queue. */
   #send(work: () => Promise<void>): void {
     const { clock, logger } = this.#components;
-    const saved = unlessLate(clock, SAVE_WITHIN_MS, this.#saving.settled(), () => Promise.resolve());
-    this.#sending
-      .always(() => saved.then(work))
-      .catch((error: unknown) => logger.warn({ error }, "Could not send an alarm"));
+    const bounded = (wait: Promise<void>) => unlessLate(clock, SAVE_WITHIN_MS, wait, () => Promise.resolve());
+    const result = Promise.withResolvers<void>();
+    const saved = bounded(this.#saving.settled());
+    const sent = bounded(
+      result.promise.catch((error: unknown) => logger.warn({ error }, "Could not send an alarm")),
+    );
+    void this.#sending.always(() => {
+      result.resolve(saved.then(work));
+      return sent;
+    });
   }
 
   async #save(): Promise<void> {
@@ -149,6 +169,10 @@ export class RuleAlarms {
       await (record === undefined ? this.#records.delete(key) : this.#records.put(key, record));
     }
   }
+}
+
+function reminderOf({ remindEverySeconds }: RuleSpec): Pick<AlarmRecord, "remindEverySeconds"> {
+  return remindEverySeconds === undefined ? {} : { remindEverySeconds };
 }
 
 function conditionDigestOf(spec: RuleSpec): string {

@@ -61,6 +61,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   readonly alerts: { title: string; text: string; at: string }[] = [];
   /** By output, whichever rule has made them. */
   readonly demands = new Map<string, Demand | undefined>();
+  /** Sees each call that raises or clears an alarm, and can hold it up. */
+  onAlarmCall: (call: { readonly key: string; readonly detail?: string | undefined }) => unknown = () => {};
   /** The messages about alarms that a channel would get. */
   readonly alarms: string[] = [];
   readonly jobRuns: string[] = [];
@@ -234,12 +236,15 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       alerts: {
         send: async (alert) =>
           void this.alerts.push({ ...alert, at: new Date(this.clock.now()).toISOString() }),
-        raise: async ({ key, text, title }) => {
+        raise: async (alarm) => {
+          const { key, text, title } = alarm;
+          await this.onAlarmCall(alarm);
           if (this.#raised.has(key)) return;
           this.#raised.add(key);
           this.alarms.push(`${title}: ${text}`);
         },
-        clear: async (key, reason) => {
+        clear: async (key, reason, detail) => {
+          await this.onAlarmCall({ key, detail });
           if (this.#raised.delete(key))
             this.alarms.push(reason === undefined ? "All clear" : `Ended: ${reason}`);
         },

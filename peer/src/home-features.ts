@@ -20,6 +20,7 @@ import type { Member, openShared } from "./member/feature-context.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { mqttPorts } from "./member/mqtt-ports.ts";
 import { rulesPorts } from "./member/rules-ports.ts";
+import { pageAddressOf } from "./network/page-address.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
 
@@ -69,6 +70,7 @@ export function createHomeFeatures(
     devices: devices.directory,
     appProblems,
     downtimeOf,
+    pageAddress: () => pageAddressOf(member),
     ownCertificates: member.ownCertificates,
     observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
   });

@@ -20,6 +20,8 @@ import { logLevelSetting } from "./log-levels.ts";
 
 const port = integerSetting("must be a port from 1 to 65535, or 0 for any free port", 0, 65_535);
 
+const PUBLIC_URL = "must be a URL such as https://pi.example.org, without a password or a query";
+
 const boards = ["pi-5", "pi-4", "pi-3", "pi-zero-2w"] as const;
 
 /** @param stateDirectory the state directories that systemd created for the service, separated by colons */
@@ -83,6 +85,19 @@ const coreSettings = [
     help: "additional DNS name of this peer, such as that of a reverse proxy",
     schema: z.array(z.hostname("must be host names such as pi.example.org").max(253)),
     defaultValue: [],
+  },
+  {
+    key: "public-url",
+    placeholder: "URL",
+    help: "address at which people open this node's web UI, for the links in alerts",
+    schema: z
+      .string(PUBLIC_URL)
+      .max(200, "must have at most 200 characters")
+      .refine(
+        (url) => url === "" || (/^https?:\/\/[\w.:/~%[\]-]+$/.test(url) && URL.canParse(url)),
+        PUBLIC_URL,
+      ),
+    defaultValue: "",
   },
   {
     key: "tls-cert",

@@ -1,4 +1,4 @@
-import { Reconciler, repeat, type Service, Subscriptions } from "@pi-controller/runtime";
+import { Reconciler, repeat, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import { ChannelEditor } from "./channels/channel-editor.ts";
 import { type ChannelEntry, channelFile } from "./channels/channel-file.ts";
@@ -10,6 +10,7 @@ import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts"
 import { AlertSender } from "./queue/alert-sender.ts";
 import { AlertState, type SavedState } from "./queue/alert-state.ts";
 import { emptyJournal, enqueue, merge } from "./queue/journal.ts";
+import { publishAddress, withLinks } from "./queue/links.ts";
 import type { Transport } from "./queue/transport.ts";
 import { channelsCollection, type Method } from "./records.ts";
 import { answer, asker, type Handlers } from "./requests.ts";
@@ -21,6 +22,8 @@ import { LastingAlarms } from "./sources/lasting-alarms.ts";
 import { alertId, newAlert } from "./sources/new-alert.ts";
 import { OccurrenceTracker } from "./sources/occurrences.ts";
 import { Outages } from "./sources/outages.ts";
+import { Protections } from "./sources/protections.ts";
+import { Reminders } from "./sources/reminders.ts";
 import { SensorWarnings } from "./sources/sensor-warnings.ts";
 import { AlertViews } from "./views.ts";
 
@@ -53,8 +56,11 @@ export class Alerting implements Service {
   readonly #parts;
   readonly #occurrences: OccurrenceTracker;
   readonly #lasting: LastingAlarms;
+  readonly #reminders: Reminders;
+  readonly #protections: Protections;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
+  readonly #tripCheck: SingleTimer;
   readonly #upkeep: Reconciler;
   /** By channel id. */
   readonly #workers = new Map<string, Worker>();
@@ -62,7 +68,11 @@ export class Alerting implements Service {
 
   constructor(components: AlertingComponents) {
     const { signal } = this.#stopped;
-    const base = { ...components, ask: asker(components, signal), transport: components.delivery(signal) };
+    const base = {
+      ...components,
+      ask: asker(components, signal),
+      transport: withLinks(components, components.delivery(signal)),
+    };
     const store = new ChannelStore({ ...base, file: channelFile(components.channelsFile) });
     const state = new AlertState({ ...base, file: components.stateFile });
     const holders = channelHolders({ ...base, store });
@@ -77,6 +87,9 @@ export class Alerting implements Service {
     };
     this.#occurrences = new OccurrenceTracker(components.newId);
     this.#lasting = new LastingAlarms(this.#parts);
+    this.#reminders = new Reminders(this.#parts);
+    this.#protections = new Protections({ ...components, lasting: this.#lasting });
+    this.#tripCheck = new SingleTimer(components.clock, () => this.#watchConditions());
     this.#upkeep = new Reconciler(components, {
       pass: () => this.#keepUp(),
       failureMessage: "Could not update the alert channels",
@@ -94,6 +107,9 @@ export class Alerting implements Service {
     await Promise.all([store.settings.load(), state.load()]);
     this.#subscriptions.add(
       observeEvents((event) => this.#onEvent(event)),
+      // Deferred, so that an alert never delays an output.
+      this.#protections.observeTrips(() => this.#tripCheck.ensure(0)),
+      this.#tripCheck,
       documents.mesh.collection(channelsCollection).observe(() => this.#upkeep.trigger()),
       repeat(clock, TICK_MS, () => this.#tick(), onError),
       repeat(clock, UPKEEP_MS, () => this.#upkeep.trigger(), onError),
@@ -110,7 +126,7 @@ export class Alerting implements Service {
     this.#stopped.abort();
     await Promise.all([
       this.#upkeep.settled(),
-      ...[...this.#workers.values()].map(({ alertSender }) => alertSender.settled()),
+      ...[...this.#workers.values()].map(({ alertSender }) => alertSender.stop()),
     ]);
     await this.#parts.state.close();
   }
@@ -141,8 +157,8 @@ export class Alerting implements Service {
     await this.#parts.state.saved();
   }
 
-  async clear(key: string, reason?: string): Promise<void> {
-    this.#lasting.clear(key, reason);
+  async clear(key: string, reason?: string, detail?: string): Promise<void> {
+    this.#lasting.clear(key, reason, detail);
     this.#watchConditions();
     await this.#parts.state.saved();
   }
@@ -208,6 +224,7 @@ export class Alerting implements Service {
         ? journal
         : { ...emptyJournal, waiting: journal.waiting, dropped: journal.dropped };
       state.updateJournal(id, (own) => merge(own, offered, nodes.all()));
+      this.#expedite();
       return { journal: state.journal(id), ...this.#workerOf(channel).alertSender.status };
     },
     "alerts.report": ({ channel, withAlerts }) => this.views.ownReport(this.#held(channel), withAlerts),
@@ -222,9 +239,12 @@ export class Alerting implements Service {
 
   /** Gossip may lose an event, so its source queues the alert as well. Holders cover for sources of earlier releases. */
   #onEvent(event: MeshEvent): void {
-    const { departures, nodes, store } = this.#parts;
+    const { departures, devices, nodes, store } = this.#parts;
     if (this.#workers.size > 0) departures.onEvent(event);
-    const alert = alertOfEvent(event, (node) => nodes.nameOf(node));
+    const alert = alertOfEvent(event, {
+      node: (id) => nodes.nameOf(id),
+      device: (name) => devices.get(name),
+    });
     if (alert === undefined) return;
     const channels = store.all().filter(({ secret }) => secret !== undefined || event.source === nodes.self);
     this.#raise(alert, channels);
@@ -237,7 +257,13 @@ export class Alerting implements Service {
       ({ paused, topics }) => !paused && topics.some((each) => each === alert.topic),
     );
     for (const { id } of wanting) this.#parts.state.updateJournal(id, (journal) => enqueue(journal, [alert]));
+    this.#expedite();
     return wanting.map(({ name }) => name);
+  }
+
+  #expedite(): void {
+    if (!this.#isCaughtUp) return;
+    for (const channel of this.store.all()) this.#workerOf(channel).alertSender.expedite(channel);
   }
 
   #tick(): void {
@@ -246,6 +272,7 @@ export class Alerting implements Service {
     if (channels.length === 0) return;
     departures.tick();
     this.#watchConditions();
+    this.#reminders.tick(channels.map(({ record }) => record));
     for (const channel of channels) {
       const worker = this.#workerOf(channel);
       if (worker.secretDigest !== channel.record.secretDigest) worker.alertSender.retryNow();
@@ -258,12 +285,13 @@ export class Alerting implements Service {
 
   #watchConditions(): void {
     const conditions = [
-      ...this.#occurrences.identify(ownConditions(this.#parts)),
+      ...this.#occurrences.identify([...ownConditions(this.#parts), ...this.#protections.conditions()]),
       ...this.#lasting.occurrences(),
     ];
     for (const channel of this.store.all())
       this.#workerOf(channel).conditions.tick(channel.record, conditions);
     this.#lasting.prune();
+    this.#expedite();
   }
 
   #workerOf({ record }: StoredChannel): Worker {
@@ -285,9 +313,13 @@ export class Alerting implements Service {
     const isComplete = records.unverified().length === 0;
     const channels = store.all();
     const isGone = (id: string) => !channels.some(({ record }) => record.id === id);
-    for (const id of [...this.#workers.keys()].filter(isGone)) this.#workers.delete(id);
+    for (const id of [...this.#workers.keys()].filter(isGone)) {
+      void this.#workers.get(id)?.alertSender.stop();
+      this.#workers.delete(id);
+    }
     // A channel that could not be verified yet may be the one that a queue belongs to.
     if (isComplete) for (const id of state.channels().filter(isGone)) state.forgetChannel(id);
     await holders.rebalance();
+    await publishAddress(this.#parts);
   }
 }

@@ -77,7 +77,7 @@ export function alertsFeature(context: AlertsContext & AlertStorage, ports: Aler
       await (await alerting.loadIfUsed())?.send(alert);
     },
     raise: async (alarm) => (await alerting.loadIfUsed())?.raise(alarm),
-    clear: async (key, reason) => (await alerting.loadIfUsed())?.clear(key, reason),
+    clear: async (key, reason, detail) => (await alerting.loadIfUsed())?.clear(key, reason, detail),
     raisedKeys: async () => (await alerting.loadIfUsed())?.raisedKeys() ?? [],
   };
 }

@@ -1,2 +1,2 @@
 export { type AlertsFeature, alertsFeature } from "./feature.ts";
-export type { AlertSender, AlertsPorts } from "./ports.ts";
+export type { AlertSender, AlertsPorts, PageAddress } from "./ports.ts";

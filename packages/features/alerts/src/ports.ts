@@ -11,15 +11,16 @@ export interface AlertSender {
   readonly send: (alert: CustomAlert) => Promise<void>;
   /**
    * Reports an alarm at once to every channel with the topic `rules`, unless its key is already raised on this node, even from
-   * before a restart. Does nothing in a mesh without channels.
+   * before a restart; then it only updates the reminders. Does nothing in a mesh without channels.
    */
   readonly raise: (alarm: LastingAlarm) => Promise<void>;
   /**
    * Sends an all-clear to the channels that got the alarm. Does nothing unless the key is raised.
    *
    * @param reason why it ended, if the problem itself may not have, such as "The rule was deleted."
+   * @param detail for an all-clear, such as the readings
    */
-  readonly clear: (key: string, reason?: string) => Promise<void>;
+  readonly clear: (key: string, reason?: string, detail?: string) => Promise<void>;
   /** The keys that are raised on this node, so that a caller can clear those whose cause is gone. */
   readonly raisedKeys: () => Promise<readonly string[]>;
 }
@@ -33,12 +34,21 @@ export interface AppProblems {
   readonly certificate?: string | null | undefined;
 }
 
+export interface PageAddress {
+  /** Without a trailing slash. */
+  readonly url: string;
+  /** Whether it follows from the owner's settings. Other nodes then prefer it to their own IP addresses. */
+  readonly isConfigured: boolean;
+}
+
 export interface AlertsPorts {
   /** One for each app. It is called every few seconds. */
   readonly appProblems: () => readonly AppProblems[];
   /** The certificates that this node loads from files. It is called every few seconds. */
   readonly ownCertificates: () => readonly OwnCertificateView[];
-  readonly devices: Pick<DeviceDirectory, "list" | "stateOf">;
+  readonly devices: Pick<DeviceDirectory, "get" | "list" | "stateOf" | "watchLocal">;
+  /** Where people open this node's web UI. Undefined while that is not known. */
+  readonly pageAddress: () => PageAddress | undefined;
   /** Calls back with the events of all features and nodes. */
   readonly observeEvents: (listener: (event: MeshEvent) => void) => Unsubscribe;
   /** The restart or shutdown that a node has announced, and not come back from. */

@@ -3,6 +3,7 @@ import * as z from "zod";
 
 export const MAX_TITLE_CHARACTERS = 200;
 export const MAX_TEXT_CHARACTERS = 1_000;
+export const MAX_PAGE_CHARACTERS = 100;
 
 export const severitySchema = z.enum(["info", "warning", "critical"], "must be info, warning or critical");
 export type Severity = z.infer<typeof severitySchema>;
@@ -33,6 +34,14 @@ export const alertSchema = z.object({
   /** The node that it is about. */
   node: nodeIdSchema,
   at: timestampSchema,
+  /** Its page in the web UI, such as `devices/pump`, if that does not follow from its topic and node. */
+  page: z
+    .string()
+    .max(MAX_PAGE_CHARACTERS)
+    .regex(/^[a-z][\w/?=-]*$/)
+    .optional(),
+  /** On one node, the same for a problem, its reminders, its end and its return. */
+  thread: z.string().max(32).optional(),
 });
 export type Alert = z.infer<typeof alertSchema>;
 
@@ -55,10 +64,15 @@ export interface CustomAlert {
   readonly title: string;
   /** Cut to 1000 characters. */
   readonly text: string;
+  /** See `Alert.page`. */
+  readonly page?: string | undefined;
 }
 
 /** A problem that lasts until it is cleared. */
 export interface LastingAlarm extends Omit<CustomAlert, "id"> {
   /** Identifies it on this node, such as `rule garage-open`. */
   readonly key: string;
+  readonly remindEverySeconds?: number | undefined;
+  /** Set if it says that this rule cannot be checked, and what the rule blocks on this node meanwhile. */
+  readonly uncheckedRule?: string | undefined;
 }

@@ -1,5 +1,4 @@
-import { type BackoffOptions, backoffMs, errorMessage, jitter } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { type BackoffOptions, backoffMs, errorMessage, jitter, SingleTimer } from "@pi-controller/runtime";
 import type { StoredChannel } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { AlertsContext } from "../ports.ts";
@@ -7,7 +6,15 @@ import type { ChannelRecord } from "../records.ts";
 import { SERVICES } from "../transports/services.ts";
 import { type Batch, BatchPlan } from "./batch-plan.ts";
 import { Deferrals, withReceipt } from "./deferrals.ts";
-import { type Journal, plainAlert, withDelivery, withFailure, withRefusal } from "./journal.ts";
+import { ExpressList } from "./express-list.ts";
+import {
+  type Journal,
+  plainAlert,
+  type QueuedAlert,
+  withDelivery,
+  withFailure,
+  withRefusal,
+} from "./journal.ts";
 import { JournalExchange, type JournalExchangeComponents } from "./journal-exchange.ts";
 import {
   composeMessage,
@@ -18,9 +25,12 @@ import {
   testMessage,
 } from "./message.ts";
 import { OutageReview } from "./outage-review.ts";
+import { isCritical, threadOf } from "./threads.ts";
 import { DENIED_RETRY, DeliveryError, type Transport } from "./transport.ts";
+import { Turns } from "./turns.ts";
 
 const RETRY: BackoffOptions = { initialMs: 5_000, maximumMs: 300_000, jitterFraction: 0.2 };
+const CRITICAL_RETRY: BackoffOptions = { ...RETRY, maximumMs: 30_000 };
 /** Alerts that arrive within this time of the first share its message. */
 const GATHER_MS = 5_000;
 /** The least time between two messages, unless the channel's delay is shorter. */
@@ -29,8 +39,12 @@ const SPACING_MS = 30_000;
 const STAND_BY_MS = 10_000;
 /** After this many failures in a row the next holder tries too, since the fault may be this node's own. */
 const FAILURES_BEFORE_HELP = 3;
-/** How long a holder that seems to be alive may stay silent before the next one takes over. */
-const SILENCE_MS = 60_000;
+/** Lets the critical alerts of one cause, such as an alarm and its trip, share a message. */
+const EXPRESS_GATHER_MS = 100;
+/** How often a node checks on a critical alert that another one should send. */
+const EXPRESS_AGAIN_MS = 1_500;
+/** A receiver that asks for a pause, or rejects the credentials, is still offered one critical alert. More could earn a ban. */
+const MAX_REBUFFS = 2;
 
 export interface AlertSenderComponents
   extends JournalExchangeComponents,
@@ -38,19 +52,27 @@ export interface AlertSenderComponents
   readonly transport: Transport;
 }
 
-/** Delivers one channel's alerts when it is this node's turn. */
+/** Delivers one channel's alerts when it is this node's turn: in regular messages, and critical ones in express messages. */
 export class AlertSender {
   readonly #components: AlertSenderComponents;
   readonly #exchange: JournalExchange;
   readonly #review: OutageReview;
   readonly #deferrals: Deferrals;
   readonly #plan = new BatchPlan();
-  readonly #silentSinceMs = new Map<NodeId, number>();
-  #work: Promise<void> | undefined;
+  readonly #turns: Turns;
+  readonly #express: ExpressList;
+  readonly #expressTimer: SingleTimer;
+  readonly #work = new Set<Promise<void>>();
+  #isRegularUnderWay = false;
+  #channel: StoredChannel | undefined;
+  #expressUnderWay = 0;
   #nextAttemptMs = 0;
   #wasEmpty = true;
   #failures = 0;
-  #isSending = false;
+  /** How often the receiver has asked for a pause or rejected the credentials, since the last regular attempt began. */
+  #rebuffs = 0;
+  #needsHelp = false;
+  #isStopped = false;
   /** Whether the receiver has asked for a pause. The other holders must not step in then. */
   #isThrottled = false;
   /** Why the receiver last refused a message. */
@@ -61,32 +83,46 @@ export class AlertSender {
     this.#exchange = new JournalExchange(components);
     this.#review = new OutageReview(components);
     this.#deferrals = new Deferrals(components);
+    this.#turns = new Turns({ ...components, exchange: this.#exchange });
+    this.#express = new ExpressList(components.clock);
+    this.#expressTimer = new SingleTimer(components.clock, () => void this.#track(this.#runExpress()));
   }
 
   /** What other holders need to know before they send. */
   get status(): { readonly isSending: boolean; readonly isFailing: boolean } {
     return {
-      isSending: this.#isSending,
-      isFailing: this.#failures >= FAILURES_BEFORE_HELP && !this.#isThrottled,
+      isSending: this.#turns.isClaimed,
+      isFailing: this.#failures > 0 && this.#needsHelp,
     };
   }
 
-  /** Starts whatever is due, unless earlier work is still running. */
+  /** Starts whatever is due. A regular message waits for the one before it. */
   tick(channel: StoredChannel): void {
-    this.#work ??= this.#run(channel)
-      .catch((error: unknown) => this.#components.logger.warn({ error }, "Could not process the alert queue"))
-      .finally(() => {
-        this.#work = undefined;
-      });
+    this.expedite(channel);
+    if (this.#isRegularUnderWay) return;
+    this.#isRegularUnderWay = true;
+    void this.#track(this.#run(channel)).finally(() => {
+      this.#isRegularUnderWay = false;
+    });
   }
 
-  async settled(): Promise<void> {
-    await this.#work;
+  /** Sends new critical alerts, without waiting for a tick or for any other message. */
+  expedite(channel: StoredChannel): void {
+    this.#channel = channel;
+    if (this.#owed(channel.record).length > 0) this.#expressTimer.ensure(EXPRESS_GATHER_MS);
+  }
+
+  /** Resolves once nothing is under way. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#expressTimer.cancel();
+    await Promise.all(this.#work);
   }
 
   /** Forgets past failures, because the channel was changed or has passed a test. */
   retryNow(): void {
     this.#failures = 0;
+    this.#rebuffs = 0;
     this.#nextAttemptMs = 0;
     if (this.#plan.isSplit) this.#plan.reset();
   }
@@ -113,7 +149,7 @@ export class AlertSender {
     const { clock, state } = this.#components;
     const { record, secret } = channel;
     const isEmpty = state.journal(record.id).waiting.every(({ deferred }) => deferred !== undefined);
-    if (isEmpty) this.#failures = 0;
+    if (isEmpty) [this.#failures, this.#rebuffs] = [0, 0];
     else if (this.#wasEmpty) this.#waitAtLeast(GATHER_MS);
     this.#wasEmpty = isEmpty;
     const recipient = this.#deferrals.due(record.id);
@@ -126,48 +162,75 @@ export class AlertSender {
     await Promise.all(this.#exchange.due(channel).map((node) => this.#exchange.sync(channel, node)));
   }
 
-  /** Calls `send` if it is this node's turn. */
+  #track(work: Promise<void>): Promise<void> {
+    const tracked: Promise<void> = work
+      .catch((error: unknown) => this.#components.logger.warn({ error }, "Could not process the alert queue"))
+      .finally(() => this.#work.delete(tracked));
+    this.#work.add(tracked);
+    return tracked;
+  }
+
   async #inTurn(channel: StoredChannel, send: () => Promise<void>): Promise<void> {
-    const { holders, nodes } = this.#components;
-    const first = holders.of(channel).find((node) => nodes.isAlive(node));
-    // A holder that is only standing by must not hold up the first one with its claim.
-    if (first !== nodes.self && !(await this.#isOwnTurn(channel))) return this.#standBy();
-    // Each holder makes its claim before it asks the others, so two that can reach each other never both send.
-    this.#isSending = true;
-    try {
-      if (await this.#isOwnTurn(channel)) await send();
-      else this.#standBy();
-    } finally {
-      this.#isSending = false;
+    if (!(await this.#turns.take(channel, "regular", send))) this.#standBy();
+  }
+
+  async #runExpress(): Promise<void> {
+    const channel = this.#channel;
+    if (channel === undefined || this.#owed(channel.record).length === 0) return;
+    const { record, secret } = channel;
+    // In case another node should send, but does not. The jitter keeps two holders' claims from colliding again.
+    this.#expressTimer.set(jitter(this.#components.random, EXPRESS_AGAIN_MS, 0.5));
+    if (secret === undefined) await this.#turns.tellHolders(channel);
+    else await this.#turns.take(channel, "express", () => this.#sendExpress(record, secret.destination));
+    if (this.#owed(record).length === 0) this.#expressTimer.cancel();
+  }
+
+  /** The critical alerts to send at once. */
+  #owed({ id, paused }: ChannelRecord): QueuedAlert[] {
+    if (paused || this.#isStopped || this.#rebuffs >= MAX_REBUFFS) return [];
+    const { waiting } = this.#components.state.journal(id);
+    const owed = this.#express.update(waiting);
+    if (owed.length === 0) return [];
+    // An outage that may be false goes through the review of the regular messages, which starts now.
+    const doubted = new Set(waiting.filter(({ unconfirmed }) => unconfirmed).map(threadOf));
+    const toReview = owed.filter((alert) => doubted.has(threadOf(alert)));
+    if (toReview.length > 0 && this.#rebuffs === 0) this.#nextAttemptMs = 0;
+    this.#express.remove(toReview);
+    return owed.filter((alert) => !toReview.includes(alert));
+  }
+
+  /** Makes one attempt, beside any message that is under way. If it fails, the regular messages take over. */
+  async #sendExpress(record: ChannelRecord, destination: Destination): Promise<void> {
+    const { state, timeZone } = this.#components;
+    const owed = this.#owed(record);
+    if (owed.length === 0) return;
+    const threads = new Set(owed.map(threadOf));
+    const related = state
+      .journal(record.id)
+      .waiting.filter((alert) => !alert.deferred && threads.has(threadOf(alert)));
+    const alerts = nextBatch(related.map(plainAlert), limitOf(destination), timeZone());
+    this.#expressUnderWay++;
+    const failure = await this.#attempt(record, destination, { alerts, form: "full" });
+    this.#expressUnderWay--;
+    if (failure === undefined) {
+      if (this.#failures > 0 && !this.#isThrottled) this.retryNow();
+      return;
     }
-  }
-
-  /** Also learns what the other holders have delivered. */
-  async #isOwnTurn(channel: StoredChannel): Promise<boolean> {
-    const { holders, nodes } = this.#components;
-    const all = holders.of(channel);
-    const objections = all.map(async (node, rank) => {
-      if (node === nodes.self) return false;
-      const isAhead = rank < all.indexOf(nodes.self);
-      const answer = await this.#exchange.sync(channel, node);
-      if (answer === undefined) return isAhead && this.#mayStillAnswer(node);
-      this.#silentSinceMs.delete(node);
-      return answer.isSending || (isAhead && !answer.isFailing);
-    });
-    return !(await Promise.all(objections)).includes(true);
-  }
-
-  #mayStillAnswer(node: NodeId): boolean {
-    const { clock, membership } = this.#components;
-    if (["dead", "left"].includes(membership.stateOf(node))) return false;
-    const sinceMs = this.#silentSinceMs.get(node) ?? clock.monotonic();
-    this.#silentSinceMs.set(node, sinceMs);
-    return clock.monotonic() - sinceMs < SILENCE_MS;
+    this.#plan.reset();
+    if (this.#rebuffs > 0) {
+      // It does not count as a failure, which would bring the other holders in.
+      this.#rebuffs++;
+      return this.#waitAtLeast(failure.retryAfterMs ?? 0);
+    }
+    this.#nextAttemptMs = 0;
+    if (failure.kind !== "refused") this.#backOff(record, failure);
   }
 
   async #send(record: ChannelRecord, destination: Destination): Promise<void> {
     const { state } = this.#components;
     const { doubtful, problem } = await this.#review.run(record, destination);
+    // Its alerts must not be sent twice, or after their all-clears.
+    if (this.#expressUnderWay > 0) return;
     const ready = state
       .journal(record.id)
       .waiting.filter(
@@ -182,11 +245,9 @@ export class AlertSender {
         ? this.#standBy()
         : this.#backOff(record, new DeliveryError("temporary", problem));
     }
-    try {
-      await this.#deliver(record, destination, batch);
-    } catch (error) {
-      const failure =
-        error instanceof DeliveryError ? error : new DeliveryError("temporary", errorMessage(error));
+    this.#rebuffs = 0;
+    const failure = await this.#attempt(record, destination, batch);
+    if (failure !== undefined) {
       if (this.#plan.failed(failure.kind)) this.#refusal = failure.message;
       else this.#backOff(record, failure);
       return;
@@ -194,6 +255,21 @@ export class AlertSender {
     this.#plan.delivered();
     this.#failures = 0;
     if (!this.#plan.isSplit) this.#waitAtLeast(Math.min(SPACING_MS, record.delaySeconds * 1_000));
+  }
+
+  /** @returns undefined if the batch was delivered */
+  async #attempt(
+    record: ChannelRecord,
+    destination: Destination,
+    batch: Batch,
+  ): Promise<DeliveryError | undefined> {
+    this.#express.remove(batch.alerts);
+    try {
+      await this.#deliver(record, destination, batch);
+      return undefined;
+    } catch (error) {
+      return error instanceof DeliveryError ? error : new DeliveryError("temporary", errorMessage(error));
+    }
   }
 
   /** Sends a batch, and records its delivery. @throws DeliveryError */
@@ -226,7 +302,12 @@ export class AlertSender {
     if (++this.#failures === 1) logger.warn({ channel: name, problem }, "Could not deliver an alert");
     state.updateJournal(id, (journal) => withFailure(journal, problem, now()));
     this.#isThrottled = retryAfterMs !== undefined;
-    this.#waitAtLeast(backoffMs(this.#failures, kind === "denied" ? DENIED_RETRY : RETRY, random));
+    if (this.#isThrottled || kind === "denied") this.#rebuffs++;
+    const isUrgent =
+      kind === "temporary" && state.journal(id).waiting.some((alert) => isCritical(alert) && !alert.deferred);
+    this.#needsHelp = !this.#isThrottled && (isUrgent || this.#failures >= FAILURES_BEFORE_HELP);
+    const usual = kind === "denied" ? DENIED_RETRY : RETRY;
+    this.#waitAtLeast(backoffMs(this.#failures, isUrgent ? CRITICAL_RETRY : usual, random));
     this.#waitAtLeast(retryAfterMs ?? 0);
   }
 

@@ -14,7 +14,13 @@ const savedAlarmSchema = z.object({
   title: z.string(),
   text: z.string(),
   raisedMs: z.number(),
-  cleared: z.object({ atMs: z.number(), reason: z.string().optional() }).optional(),
+  page: z.string().optional(),
+  uncheckedRule: z.string().optional(),
+  remindEverySeconds: z.number().optional(),
+  remindedMs: z.number().optional(),
+  cleared: z
+    .object({ atMs: z.number(), reason: z.string().optional(), detail: z.string().optional() })
+    .optional(),
 });
 export type SavedAlarm = z.infer<typeof savedAlarmSchema>;
 

@@ -73,6 +73,5 @@ function smallerThan({ alerts, form }: Batch): Batch[] {
     return [alerts.slice(0, half), alerts.slice(half)].map((part) => ({ alerts: part, form }));
   }
   if (form === "notice") return [];
-  const hasText = form === "full" && alerts.some(({ text }) => text !== "");
-  return [{ alerts, form: hasText ? "title" : "notice" }];
+  return [{ alerts, form: form === "full" ? "title" : "notice" }];
 }

@@ -2,6 +2,7 @@ import { zonedTimeText } from "@pi-controller/runtime";
 import { type Alert, MAX_TITLE_CHARACTERS, type Severity } from "../contract/index.ts";
 import { alertId, allClearId, oneLine } from "../sources/new-alert.ts";
 import { idsOf, urgency } from "./journal.ts";
+import { criticalFirst } from "./threads.ts";
 
 /** The message that a receiver gets. */
 export interface Message {
@@ -15,9 +16,13 @@ export interface Message {
   /** The name of the sending node. */
   readonly sender: string;
   readonly isTest: boolean;
+  /** The page of the alert in its title; see `Alert.page`. */
+  readonly page?: string | undefined;
+  /** That page's URL, which `withLinks` adds. */
+  readonly link?: string | undefined;
 }
 
-/** `title`: the alert without its text. `notice`: a fixed text that says that an alert was set aside. */
+/** `title`: the alert without its text and link. `notice`: a fixed text that says that an alert was set aside. */
 export type Form = "full" | "title" | "notice";
 
 /** The longest text that a receiver accepts, and how it measures one. */
@@ -31,6 +36,13 @@ export const DEFAULT_LIMIT: TextLimit = { max: 3_700, sizeOf: (text) => Buffer.b
 /** Kept free for the note about dropped alerts. */
 const NOTE_SIZE = 80;
 
+const PAGES_BY_TOPIC: ReadonlyMap<string, string> = new Map([
+  ["backups", "backups"],
+  ["jobs", "jobs"],
+  ["sensors", "devices"],
+  ["rules", "alerts"],
+]);
+
 /** The alerts for the next message: as many as fit, and the most urgent ones if not all do. */
 export function nextBatch<T extends Alert>(
   waiting: readonly T[],
@@ -43,7 +55,11 @@ export function nextBatch<T extends Alert>(
   const firsts = [...Map.groupBy(waiting, ({ node, topic }) => node + topic).values()].flatMap((each) =>
     each.slice(0, 1),
   );
-  for (const alert of new Set([...firsts.toSorted((a, b) => urgency(b) - urgency(a)), ...waiting])) {
+  for (const alert of new Set([
+    ...criticalFirst(waiting),
+    ...firsts.toSorted((a, b) => urgency(b) - urgency(a)),
+    ...waiting,
+  ])) {
     size += limit.sizeOf(paragraphOf(alert, timeZone)) + 2;
     if (chosen.size > 0 && size > limit.max) break;
     chosen.add(alert);
@@ -63,7 +79,10 @@ export function composeMessage(
 ): Message {
   const ids = idsOf(alerts);
   // The title must not announce an alarm that the same message ends.
-  const lead = mostUrgent(alerts.filter(({ id }) => !ids.includes(allClearId(id))));
+  const isLatest = ({ node, thread }: Alert, index: number, all: readonly Alert[]) =>
+    thread === undefined ||
+    all.findLastIndex((each) => each.node === node && each.thread === thread) === index;
+  const lead = mostUrgent(alerts.filter(({ id }) => !ids.includes(allClearId(id))).filter(isLatest));
   const more = alerts.length === 1 ? "" : ` (and ${alerts.length - 1} more)`;
   const loss = dropped === 0 ? [] : [`The queue was full, so at least ${dropped} other alerts were dropped.`];
   return {
@@ -74,7 +93,12 @@ export function composeMessage(
     alerts,
     sender,
     isTest: false,
+    page: pageOf(lead),
   };
+}
+
+function pageOf({ node, page, topic }: Alert): string {
+  return page ?? PAGES_BY_TOPIC.get(topic) ?? `nodes/${node}`;
 }
 
 function mostUrgent(alerts: readonly Alert[]): Alert {
@@ -84,13 +108,14 @@ function mostUrgent(alerts: readonly Alert[]): Alert {
 /** Shortens a message to a form, and to the receiver's limit. */
 export function reduceMessage(message: Message, form: Form, limit: TextLimit): Message {
   if (form === "full") return { ...message, text: cutToFit(message.text, limit) };
-  const id = alertId(message.id, form);
+  // A spam filter or a firewall may object to the link.
+  const reduced = { ...message, id: alertId(message.id, form), page: undefined };
   if (form === "title") {
     const alerts = message.alerts.map((alert) => ({ ...alert, text: "" }));
-    return { ...message, id, alerts, text: `${message.title}\nSee the Alerts page for details.` };
+    return { ...reduced, alerts, text: `${message.title}\nSee the Alerts page for details.` };
   }
   const title = "An alert could not be delivered";
-  return { ...message, id, alerts: [], title, text: `${title}. See the Alerts page.` };
+  return { ...reduced, alerts: [], title, text: `${title}. See the Alerts page.` };
 }
 
 /** Cuts before escaping and between code points, so that neither an escape sequence nor a character is split. */
@@ -116,7 +141,12 @@ export function testMessage(id: string, channel: string, sender: string): Messag
     alerts: [],
     sender,
     isTest: true,
+    page: "alerts",
   };
+}
+
+export function textWithLink(text: string, link: string | undefined): string {
+  return link === undefined ? text : `${text}\n\n${link}`;
 }
 
 /** Mail programs and ntfy decode a title that looks like an encoded word (RFC 2047). A zero-width space keeps it as text. */

@@ -15,6 +15,8 @@ export interface Condition {
   readonly isBad: boolean | undefined;
   readonly title: string;
   readonly text: string;
+  /** See `Alert.page`. */
+  readonly page?: string | undefined;
   readonly recoveryTitle: string;
   readonly recoveryText?: string;
   /** When it began or ended, if its source has already confirmed that. The channel's delay then does not apply. */
@@ -91,7 +93,7 @@ function deviceConditions({ devices, nodes, sensorWarnings }: ConditionSources):
     const { displayName, kind, name } = device;
     const state = devices.stateOf(name);
     const { changedAt, cover, problem, status, warning } = state;
-    const common = { topic: "sensors", severity: "warning" } as const;
+    const common = { topic: "sensors", severity: "warning", page: `devices/${name}` } as const;
     const where = `${displayName} on ${nodes.nameOf(nodes.self)}`;
     const failed = {
       ...common,
@@ -130,9 +132,11 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
   return appProblems().flatMap(({ backup, certificate, cluster, health, name }): Condition[] => {
     const app = `app ${name} ${cluster === undefined ? `on ${nodes.nameOf(nodes.self)}` : `in cluster ${cluster}`}`;
     const id = cluster === undefined ? name : `${cluster}/${name}`;
+    const page = cluster === undefined ? `apps/compose/${name}` : "apps";
     return [
       {
         key: `app ${id}`,
+        page,
         topic: "jobs",
         severity: "warning",
         isBad: isBad(health),
@@ -142,6 +146,7 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
       },
       {
         key: `app backup ${id}`,
+        page,
         topic: "backups",
         severity: "warning",
         isBad: isBad(backup),
@@ -151,6 +156,7 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
       },
       {
         key: `app certificate ${id}`,
+        page,
         topic: "jobs",
         severity: "warning",
         isBad: isBad(certificate),

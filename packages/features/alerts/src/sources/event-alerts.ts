@@ -1,3 +1,4 @@
+import { type DeviceInfo, describeSeconds } from "@pi-controller/device-model";
 import type { MeshEvent } from "@pi-controller/schema";
 import type { Alert, Severity, Topic } from "../contract/index.ts";
 import { alertId, newAlert } from "./new-alert.ts";
@@ -10,11 +11,21 @@ interface Description {
   readonly severity: Severity;
   readonly title: string;
   readonly text: string;
+  /** See `Alert.page`. */
+  readonly page?: string | undefined;
   /** Events of one type with the same subject are reported once. Without one, each event is. */
   readonly subject?: readonly (string | number)[] | undefined;
 }
 
-interface Facts {
+export interface Names {
+  readonly node: (id: string) => string;
+  readonly device: (name: string) => DeviceInfo | undefined;
+}
+
+/** @returns undefined if this event needs no alert */
+type Describe = (facts: Facts) => Description | undefined;
+
+interface Facts extends Pick<Names, "device"> {
   /** The name of the node that the event is about. */
   readonly node: string;
   /** A field of the event's data, or "". */
@@ -29,6 +40,7 @@ function endedRun(what: string): (facts: Facts) => Description {
     severity: "warning",
     title: `The job ${field("name")} ${what} on ${node}`,
     text: field("reason"),
+    page: `jobs/${field("job")}`,
     // A job that runs every minute may fail every minute.
     subject: [field("name"), node, period(HOUR_MS)],
   });
@@ -40,6 +52,7 @@ function stopped(kind: "job" | "rule", what: string): (facts: Facts) => Descript
     severity: "warning",
     title: `The ${kind} ${field("displayName") || field("name")} ${what}`,
     text: field("reason"),
+    page: kind === "job" ? `jobs/${field("job")}` : `rules?rule=${field("name")}`,
     subject: [field("name"), period(HOUR_MS)],
   });
 }
@@ -70,7 +83,23 @@ function emergencyStop({ field, node, period }: Facts): Description {
   };
 }
 
-const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map([
+function timedOut({ device, field, node, period }: Facts): Description | undefined {
+  const name = field("name");
+  const info = device(name);
+  // A light's limit is commonly its timer.
+  if (info === undefined || info.class === "light") return undefined;
+  return {
+    topic: "stops",
+    severity: "warning",
+    title: `${info.displayName} on ${node} reached its time limit`,
+    text: `It was switched off after ${describeSeconds(Number(field("seconds")))}, and can come on again. This is reported once a day.`,
+    page: `devices/${name}`,
+    subject: [name, period(DAY_MS)],
+  };
+}
+
+const DESCRIPTIONS: ReadonlyMap<string, Describe> = new Map<string, Describe>([
+  ["devices.device.timed-out", timedOut],
   ["gpio.stop.set", emergencyStop],
   [
     "gpio.guard.tripped",
@@ -101,6 +130,7 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
   ["backup.creation.failed", failedBackup((node) => `${node} could not make the scheduled backup`)],
   ["backup.copy.failed", failedBackup((node) => `${node} could not copy backups to a target`)],
   ["rules.rule.suspended", stopped("rule", "was suspended")],
+  ["rules.rule.interrupted", stopped("rule", "was interrupted")],
   ["rules.rule.failed", stopped("rule", "has stopped working")],
   [
     "apps.app.rolled-back",
@@ -108,6 +138,7 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
       topic: "jobs",
       severity: "warning",
       title: `The app ${field("app")} on ${node} was rolled back`,
+      page: `apps/compose/${field("app")}`,
       text: field("reason"),
     }),
   ],
@@ -118,6 +149,7 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
       severity: "info",
       title: `Pi-Controller ${field("version")} is available`,
       text: "The Upgrades page shows what is new.",
+      page: "upgrades",
       subject: [field("version")],
     }),
   ],
@@ -127,6 +159,7 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
       topic: "nodes",
       severity: "warning",
       title: "The check for new releases failed",
+      page: "upgrades",
       text: field("problem"),
       subject: [period(DAY_MS)],
     }),
@@ -148,6 +181,17 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
       severity: "info",
       title: `${node} needs a restart to finish its updates`,
       text: field("reason"),
+    }),
+  ],
+  [
+    "security.token.expiring",
+    ({ field }) => ({
+      topic: "nodes",
+      severity: "warning",
+      title: `The API token ${field("name")} of ${field("userName")} expires within ${field("within")}`,
+      text: "It is still in use. Give its program a new token, or run pictl login again. What it has set up keeps working.",
+      page: "security",
+      subject: [field("token"), field("within")],
     }),
   ],
   [
@@ -182,19 +226,22 @@ const DESCRIPTIONS: ReadonlyMap<string, (facts: Facts) => Description> = new Map
 ]);
 
 /** @returns undefined for an event that is no reason for an alert. Every node derives the same id from an event */
-export function alertOfEvent(event: MeshEvent, nameOf: (node: string) => string): Alert | undefined {
+export function alertOfEvent(event: MeshEvent, names: Names): Alert | undefined {
   const describe = DESCRIPTIONS.get(event.type);
   if (describe === undefined) return undefined;
   // The suspension has had its own alert.
   if (event.type === "jobs.run.failed" && event.data["suspended"] === true) return undefined;
   const atMs = Date.parse(event.timestamp);
-  const { subject = [event.id], ...description } = describe({
-    node: nameOf(event.node),
+  const description = describe({
+    node: names.node(event.node),
+    device: names.device,
     field(name) {
       const value = event.data[name];
-      return typeof value === "string" ? value : "";
+      return typeof value === "string" || typeof value === "number" ? String(value) : "";
     },
     period: (lengthMs) => Math.floor(atMs / lengthMs),
   });
+  if (description === undefined) return undefined;
+  const { subject = [event.id] } = description;
   return newAlert({ ...description, id: alertId(event.type, ...subject), node: event.node }, atMs);
 }

@@ -22,25 +22,43 @@ export class LastingAlarms {
     return this.#components.state.alarms.filter(({ cleared }) => cleared === undefined).map(({ key }) => key);
   }
 
-  raise({ key, severity, text, title }: LastingAlarm): void {
-    const { newId, state } = this.#components;
-    if (this.raisedKeys().includes(key)) return;
-    const texts = {
-      title: oneLine(title, MAX_TITLE_CHARACTERS),
-      text: text.slice(0, 2 * MAX_TEXT_CHARACTERS),
-    };
-    state.setAlarms([
-      ...state.alarms,
-      { key, id: alertId("alarm", newId()), severity, ...texts, raisedMs: this.#nextMs() },
-    ]);
+  /** Whether a raised alarm says that this rule cannot be checked. */
+  isReportedUnchecked(rule: string): boolean {
+    return this.#components.state.alarms.some(
+      ({ cleared, uncheckedRule }) => !cleared && uncheckedRule === rule,
+    );
   }
 
-  clear(key: string, reason: string | undefined): void {
+  /** An alarm that is already raised takes the new fields, for its reminders and its all-clear. */
+  raise({ text, title, ...others }: LastingAlarm): void {
+    const { newId, state } = this.#components;
+    const fields = {
+      ...others,
+      title: oneLine(title, MAX_TITLE_CHARACTERS),
+      text: text.slice(0, 2 * MAX_TEXT_CHARACTERS),
+      remindEverySeconds: others.remindEverySeconds,
+    };
+    const raised = state.alarms.find(({ cleared, key }) => key === fields.key && cleared === undefined);
+    state.setAlarms(
+      raised === undefined
+        ? [...state.alarms, { ...fields, id: alertId("alarm", newId()), raisedMs: this.#nextMs() }]
+        : state.alarms.map((alarm) => (alarm === raised ? { ...alarm, ...fields } : alarm)),
+    );
+  }
+
+  clear(key: string, reason: string | undefined, detail: string | undefined): void {
     const { state } = this.#components;
     state.setAlarms(
       state.alarms.map((alarm) =>
         alarm.key === key && alarm.cleared === undefined
-          ? { ...alarm, cleared: { atMs: this.#nextMs(alarm.raisedMs), reason } }
+          ? {
+              ...alarm,
+              cleared: {
+                atMs: this.#nextMs(Math.max(alarm.raisedMs, alarm.remindedMs ?? 0)),
+                reason,
+                detail,
+              },
+            }
           : alarm,
       ),
     );
@@ -65,11 +83,11 @@ export class LastingAlarms {
   }
 }
 
-function occurrenceOf({ cleared, id, raisedMs, severity, text, title }: SavedAlarm): Occurrence {
-  const alarm = { key: id, topic: "rules", severity, title, text } as const;
+function occurrenceOf({ cleared, id, key, page, raisedMs, severity, text, title }: SavedAlarm): Occurrence {
+  const alarm = { key: id, topic: "rules", severity, title, text, page, thread: alertId(key) } as const;
   const recoveryTitle = `${cleared?.reason === undefined ? "All clear" : "Alarm ended"}: ${title}`;
   if (cleared === undefined) return { ...alarm, recoveryTitle, id, isBad: true, confirmedMs: raisedMs };
-  const recoveryText = `It lasted ${lastedText((cleared.atMs - raisedMs) / 1_000)}. ${cleared.reason ?? ""}`;
+  const recoveryText = `It lasted ${lastedText((cleared.atMs - raisedMs) / 1_000)}. ${cleared.reason ?? cleared.detail ?? ""}`;
   return {
     ...alarm,
     recoveryTitle,

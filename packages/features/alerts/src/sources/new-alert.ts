@@ -1,5 +1,11 @@
 import { hash } from "node:crypto";
-import { type Alert, MAX_TEXT_CHARACTERS, MAX_TITLE_CHARACTERS, type Topic } from "../contract/index.ts";
+import {
+  type Alert,
+  alertSchema,
+  MAX_TEXT_CHARACTERS,
+  MAX_TITLE_CHARACTERS,
+  type Topic,
+} from "../contract/index.ts";
 
 /** Control characters, line breaks and bidirectional overrides. */
 const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]+/gu;
@@ -20,7 +26,9 @@ export function oneLine(text: string, maxCharacters: number): string {
 
 /** Creates an alert from text of any length and origin. */
 export function newAlert(fields: Omit<Alert, "at"> & { readonly topic: Topic }, atMs: number): Alert {
-  const { id, node, severity, text, title, topic } = fields;
+  const { id, node, severity, text, thread, title, topic } = fields;
+  // An invalid page would make other nodes refuse the whole journal.
+  const page = alertSchema.shape.page.safeParse(fields.page).data;
   const lines = text.split(/\r?\n/).map((line) => line.replace(UNPRINTABLE, " "));
   return {
     id,
@@ -30,6 +38,8 @@ export function newAlert(fields: Omit<Alert, "at"> & { readonly topic: Topic }, 
     text: shorten(lines.join("\n").trim(), MAX_TEXT_CHARACTERS),
     node,
     at: new Date(atMs).toISOString(),
+    ...(page !== undefined && { page }),
+    ...(thread !== undefined && { thread }),
   };
 }
 

@@ -1,5 +1,5 @@
 // Runs alerting on the test mesh, with a receiver, sensors and files that tests control.
-import type { DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import type { DeviceInfo, DeviceState, StateListener } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { ulidFactory } from "@pi-controller/runtime";
@@ -10,7 +10,7 @@ import { type ChannelEntry, channelEntrySchema } from "../channels/channel-file.
 import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import type { Alarms, AppProblems, SealedFile } from "../ports.ts";
+import type { Alarms, AppProblems, PageAddress, SealedFile } from "../ports.ts";
 import { type SavedState, savedStateSchema } from "../queue/alert-state.ts";
 import type { Message } from "../queue/message.ts";
 import { DeliveryError, type Receipt } from "../queue/transport.ts";
@@ -48,6 +48,10 @@ export class Pi {
   readonly stateFile = new MemoryFile<SavedState>(savedStateSchema);
   readonly alarms: Alarms = { isHot: false, isVoltageLow: false, voltageDipsMs: [] };
   readonly devices = new Map<string, DeviceState>();
+  /** What distinguishes a device from a sensor. */
+  readonly infos = new Map<string, Partial<DeviceInfo>>();
+  readonly watchers = new Set<StateListener>();
+  address: PageAddress | undefined;
   readonly listeners = new Set<(event: MeshEvent) => void>();
   /** The latest that was started. */
   alerting!: Alerting;
@@ -63,6 +67,11 @@ export class Pi {
     this.name = name;
   }
 
+  report(name: string, state: DeviceState): void {
+    this.devices.set(name, state);
+    for (const watcher of this.watchers) watcher(name, state);
+  }
+
   get hasSecret(): boolean {
     return JSON.stringify(this.channelsFile.all()).includes(SECRET_URL);
   }
@@ -73,7 +82,7 @@ class Receiver {
   readonly attempts: Message[] = [];
   isUp = true;
   /** Throws to refuse a message. */
-  answer: (message: Message, destination: Destination) => Receipt = () => [];
+  answer: (message: Message, destination: Destination) => Receipt | Promise<Receipt> = () => [];
 
   /** The titles of all alerts received, message by message. */
   get titles(): string[][] {
@@ -92,15 +101,24 @@ function alertsOn(
   };
   pi.downtime = undefined;
   pi.listeners.clear();
+  pi.watchers.clear();
+  const list = () =>
+    [...pi.devices].map(([name, state]) => ({ ...deviceOf(name, pi.id, state), ...pi.infos.get(name) }));
   pi.alerting = new Alerting({
     ...context,
     alarms: pi.alarms,
     channelsFile: pi.channelsFile,
     stateFile: pi.stateFile,
     devices: {
-      list: () => [...pi.devices].map(([name, state]) => deviceOf(name, pi.id, state)),
+      list,
+      get: (name) => list().find((each) => each.name === name),
+      watchLocal(listener) {
+        pi.watchers.add(listener);
+        return () => void pi.watchers.delete(listener);
+      },
       stateOf: (name) => pi.devices.get(name) ?? { status: "unknown", values: {} },
     },
+    pageAddress: () => pi.address ?? { url: `https://${pi.name}.invalid`, isConfigured: false },
     appProblems: () => pi.apps,
     ownCertificates: () => pi.certificates,
     downtimeOf: (id) => pis.get(id)?.downtime,
@@ -113,7 +131,7 @@ function alertsOn(
       async deliver(destination, message) {
         receiver.attempts.push(message);
         await connect();
-        const receipt = receiver.answer(message, destination);
+        const receipt = await receiver.answer(message, destination);
         receiver.received.push(message);
         return receipt;
       },

@@ -7,7 +7,7 @@ import { abortable, type Clock, trustedAuthorities, unlessLate } from "@pi-contr
 import MailComposer from "nodemailer/lib/mail-composer";
 import SMTPConnection, { type SentMessageInfo, type SMTPError } from "nodemailer/lib/smtp-connection";
 import type { DestinationOf } from "../channels/destination.ts";
-import { type Message, withoutEncodedWords } from "../queue/message.ts";
+import { type Message, textWithLink, withoutEncodedWords } from "../queue/message.ts";
 import { DeliveryError, type FailureKind, type Receipt } from "../queue/transport.ts";
 
 const MAX_RESPONSE_BYTES = 64 * 1024;
@@ -103,12 +103,12 @@ async function quit(connection: SMTPConnection, clock: Clock): Promise<void> {
   await unlessLate(clock, QUIT_TIMEOUT_MS, ended, async () => undefined);
 }
 
-function mailOf({ from, to }: DestinationOf<"email">, { id, sender, text, title }: Message) {
+function mailOf({ from, to }: DestinationOf<"email">, { id, link, sender, text, title }: Message) {
   return {
     from: { name: "Pi-Controller", address: from },
     to: to.map((address) => ({ name: "", address })),
     subject: withoutEncodedWords(title),
-    text: `${text}\n\n-- \nSent by Pi-Controller on ${sender}\n`,
+    text: `${textWithLink(text, link)}\n\n-- \nSent by Pi-Controller on ${sender}\n`,
     messageId: `<${id}@pi-controller.invalid>`,
     // Keeps out-of-office replies away (RFC 3834).
     headers: { "Auto-Submitted": "auto-generated" },

@@ -15,7 +15,7 @@ export function ntfyPost({ accessToken, url: topicUrl }: DestinationOf<"ntfy">, 
   const topicAt = url.pathname.lastIndexOf("/") + 1;
   const topic = url.pathname.slice(topicAt);
   url.pathname = url.pathname.slice(0, topicAt);
-  const { id, severity, text, title } = message;
+  const { id, link, severity, text, title } = message;
   return {
     url,
     // A notification replaces an earlier one with the same sequence id, so a duplicate is shown once.
@@ -23,6 +23,7 @@ export function ntfyPost({ accessToken, url: topicUrl }: DestinationOf<"ntfy">, 
       topic,
       title: withoutEncodedWords(title),
       message: text,
+      click: link,
       sequence_id: id,
       ...LOOKS[severity],
     }),

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type DestinationOf, type ServiceFormat, toDestination } from "../channels/destination.ts";
 import type { DestinationFields, Severity } from "../contract/index.ts";
+import { MAX_LINK_CHARACTERS } from "../queue/links.ts";
 import { composeMessage, nextBatch, reduceMessage } from "../queue/message.ts";
 import { newAlert } from "../sources/new-alert.ts";
 import { withoutSecrets } from "./deliver.ts";
@@ -18,6 +19,8 @@ const FIELDS: Readonly<Record<ServiceFormat, DestinationFields>> = {
 const destinationOf = (format: ServiceFormat) =>
   toDestination("webhook", { format, ...FIELDS[format] }) as DestinationOf<"webhook">;
 
+const link = "https://192.0.2.7:8080/".padEnd(MAX_LINK_CHARACTERS, "x");
+
 /** The first request for alerts with these texts. */
 function post(format: ServiceFormat, texts: readonly string[], severity: Severity = "critical") {
   const alerts = texts.map((text, index) =>
@@ -25,7 +28,7 @@ function post(format: ServiceFormat, texts: readonly string[], severity: Severit
   );
   const { limit } = SERVICES[format];
   const message = reduceMessage(composeMessage(nextBatch(alerts, limit), "kitchen", 5), "full", limit);
-  const { body, headers, url } = webhookPost(destinationOf(format), message, 0);
+  const { body, headers, url } = webhookPost(destinationOf(format), { ...message, link }, 0);
   return { url: url.href, headers, body: JSON.parse(body) as Record<string, unknown> };
 }
 
@@ -59,8 +62,8 @@ it("escapes Slack's mentions, and turns markup off", () => {
 });
 
 it("never cuts a text inside an escape sequence", () => {
-  expect(post("slack", ["&".repeat(1_000)]).body["text"]).toMatch(/&amp;…$/);
-  expect(post("discord", ["*".repeat(1_000)]).body["content"]).toMatch(/\\\*…$/);
+  expect(post("slack", ["&".repeat(1_000)]).body["text"]).toMatch(/&amp;…\n\nhttps\S+$/);
+  expect(post("discord", ["*".repeat(1_000)]).body["content"]).toMatch(/\\\*…\n\nhttps\S+$/);
 });
 
 it("sends Telegram plain text, with mentions as code", () => {
@@ -138,4 +141,14 @@ it.each([
   ["soon", undefined],
 ])("reads Retry-After: %s", (retryAfter, expected) => {
   expect(failureOf({ status: 503, body: "", retryAfter }, 0)?.retryAfterMs).toBe(expected);
+});
+
+it.each<[ServiceFormat, object]>([
+  ["discord", { content: expect.stringContaining(`\n\n${link}`) }],
+  ["slack", { text: expect.stringContaining(`\n\n${link}`) }],
+  ["telegram", { text: expect.stringContaining(`\n\n${link}`) }],
+  ["gotify", { extras: { "client::notification": { click: { url: link } } } }],
+  ["pushover", { url: link }],
+])("gives %s the link even if the text is cut", (format, body) => {
+  expect(post(format, ["*&".repeat(500)]).body).toMatchObject(body);
 });

@@ -2,7 +2,8 @@
 // anything, and a service refuses markup that is unbalanced.
 import type { ServiceFormat } from "../channels/destination.ts";
 import type { Severity } from "../contract/index.ts";
-import { DEFAULT_LIMIT, type Message, type TextLimit } from "../queue/message.ts";
+import { MAX_LINK_CHARACTERS } from "../queue/links.ts";
+import { DEFAULT_LIMIT, type Message, type TextLimit, textWithLink } from "../queue/message.ts";
 
 export interface Service {
   readonly limit: TextLimit;
@@ -11,6 +12,9 @@ export interface Service {
   /** Matches the reasons for a 400 or 404 that are about the credentials or the destination, not about the message. */
   readonly denial?: RegExp;
 }
+
+/** Chats get the link in the text. Discord and Telegram refuse a whole message if they dislike the host in a button or an embed. */
+const LINK_SIZE = MAX_LINK_CHARACTERS + 2;
 
 const codePoints = (text: string) => Array.from(text).length;
 
@@ -34,12 +38,18 @@ function escapeDiscord(text: string): string {
 }
 
 const discord: Service = {
-  limit: { max: 2_000, sizeOf: (text) => codePoints(escapeDiscord(text)) },
+  limit: { max: 2_000 - LINK_SIZE, sizeOf: (text) => codePoints(escapeDiscord(text)) },
   request(url, message) {
     // Otherwise Discord reports success even for a message that it has not saved.
     url.searchParams.set("wait", "true");
     const flags = SUPPRESS_EMBEDS | (loudnessOf(message) === "info" ? SUPPRESS_NOTIFICATIONS : 0);
-    return { body: { content: escapeDiscord(message.text), allowed_mentions: { parse: [] }, flags } };
+    return {
+      body: {
+        content: textWithLink(escapeDiscord(message.text), message.link),
+        allowed_mentions: { parse: [] },
+        flags,
+      },
+    };
   },
   // Discord restricts addresses that keep calling a deleted webhook. A forum's webhook needs a thread.
   denial: /Unknown (Webhook|Channel)|thread_id/,
@@ -51,9 +61,14 @@ function escapeSlack(text: string): string {
 }
 
 const slack: Service = {
-  limit: { max: 4_000, sizeOf: (text) => escapeSlack(text).length },
-  request: (_url, { text }) => ({
-    body: { text: escapeSlack(text), mrkdwn: false, unfurl_links: false, unfurl_media: false },
+  limit: { max: 4_000 - LINK_SIZE, sizeOf: (text) => escapeSlack(text).length },
+  request: (_url, { link, text }) => ({
+    body: {
+      text: textWithLink(escapeSlack(text), link),
+      mrkdwn: false,
+      unfurl_links: false,
+      unfurl_media: false,
+    },
   }),
 };
 
@@ -62,9 +77,9 @@ const TELEGRAM_MENTION = /(?<!\w)@\w+/g;
 const MAX_TELEGRAM_ENTITIES = 100;
 
 const telegram: Service = {
-  limit: { max: 4_096, sizeOf: (text) => text.length },
+  limit: { max: 4_096 - LINK_SIZE, sizeOf: (text) => text.length },
   request(url, message) {
-    const { text } = message;
+    const text = textWithLink(message.text, message.link);
     const thread = take(url, "message_thread_id");
     const mentions = [...text.matchAll(TELEGRAM_MENTION)].slice(0, MAX_TELEGRAM_ENTITIES);
     const body = {
@@ -94,7 +109,10 @@ const gotify: Service = {
       title: message.title,
       message: message.text,
       priority: GOTIFY_PRIORITIES[loudnessOf(message)],
-      extras: { "client::display": { contentType: "text/plain" } },
+      extras: {
+        "client::display": { contentType: "text/plain" },
+        "client::notification": message.link && { click: { url: message.link } },
+      },
     },
   }),
   // Newer servers accept a client's token in place of an application's, and then ask for this field.
@@ -111,6 +129,7 @@ const pushover: Service = {
       ...Object.fromEntries(["token", "user", "device", "sound"].map((name) => [name, take(url, name)])),
       title: message.title,
       message: message.text,
+      ...(message.link !== undefined && { url: message.link, url_title: "Open in Pi-Controller" }),
       priority: PUSHOVER_PRIORITIES[loudnessOf(message)],
     };
     url.search = "";

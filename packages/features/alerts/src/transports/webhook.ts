@@ -24,6 +24,19 @@ export function webhookPost(
 }
 
 /** The timestamp is in the body, so that receivers which can only verify a body's HMAC, as for GitHub, cover it too. */
-function ownBody({ alerts, id, isTest, sender, severity, text, title }: Message, nowMs: number): object {
-  return { id, timestamp: Math.floor(nowMs / 1_000), test: isTest, sender, severity, title, text, alerts };
+function ownBody(
+  { alerts, id, isTest, link, sender, severity, text, title }: Message,
+  nowMs: number,
+): object {
+  return {
+    id,
+    timestamp: Math.floor(nowMs / 1_000),
+    test: isTest,
+    sender,
+    severity,
+    title,
+    text,
+    url: link,
+    alerts,
+  };
 }

@@ -143,8 +143,8 @@ export class OutputController implements Controller {
 
   /** The device could not get its pin, or has lost it. That counts as off, unless the pin had already failed to go off. */
   fail(error: unknown): void {
-    if (this.#pin.block?.status !== "failed") this.#pin.noteOff();
-    this.#pin.setBlocked(error);
+    if (this.#pin.outage?.status !== "failed") this.#pin.noteOff();
+    this.#pin.setOutage(error);
     this.#interrupt();
     this.#wakeInterlock();
   }
@@ -168,7 +168,7 @@ export class OutputController implements Controller {
       if (targetOf(this.#record, request, this.#pin.position) === 0) return this.#state;
       throw new MeshError("FAILED_PRECONDITION", `${this.#record.name} stays off: ${this.#hold()?.text}`);
     }
-    if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.block !== undefined)) {
+    if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.outage !== undefined)) {
       targetOf(this.#record, request, this.#pin.position);
       // A stop may have been cleared since the last attempt.
       await this.#passes.run();
@@ -178,7 +178,7 @@ export class OutputController implements Controller {
     const command = this.#give(request, actor);
     await this.#passes.run();
     while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
-    if (this.#pin.block !== undefined) throw this.#pin.block.error;
+    if (this.#pin.outage !== undefined) throw this.#pin.outage.error;
     if (actor.type !== "rule" && !command.isApplied) this.#demandWritable();
     const stuck = this.#facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
@@ -253,7 +253,7 @@ export class OutputController implements Controller {
     });
     // Callers such as Home Assistant expect a report even if nothing changes.
     this.#last.reported = "";
-    if (this.#pin.block === undefined) return command;
+    if (this.#pin.outage === undefined) return command;
     if (this.#pin.held === undefined) this.#interrupt();
     // The stop may be the pause before a planned restart, which must not undo this.
     else if (!isOn(command) && this.#afterRestart === "last") this.#saver.saveOff({ ...position, value: 0 });
@@ -261,17 +261,17 @@ export class OutputController implements Controller {
   }
 
   #demandWritable(): void {
-    const { block, held } = this.#pin;
+    const { outage, held } = this.#pin;
     if (held === undefined) {
-      const problem = block?.error.message ?? "it is starting";
+      const problem = outage?.error.message ?? "it is starting";
       throw new MeshError("UNAVAILABLE", `${this.#record.name} is not ready: ${problem}`);
     }
-    if (block !== undefined) throw block.error;
+    if (outage !== undefined) throw outage.error;
   }
 
   #isAboutToApply(command: Command): boolean {
-    const { block, held } = this.#pin;
-    if (command.isApplied || held === undefined || block !== undefined) return false;
+    const { outage, held } = this.#pin;
+    if (command.isApplied || held === undefined || outage !== undefined) return false;
     if (this.#intent.commands.current !== command) return false;
     const facts = this.#facts();
     return (facts.interlock?.deadUntilMs ?? 0) - facts.nowMs <= MAX_ANSWER_DELAY_MS;
@@ -295,7 +295,7 @@ export class OutputController implements Controller {
   }
 
   #resume(position: Position): void {
-    if (this.#pin.block !== undefined || isOn(this.#pin.position)) return;
+    if (this.#pin.outage !== undefined || isOn(this.#pin.position)) return;
     this.#intent.restore(position);
     this.#passes.request();
   }
@@ -304,11 +304,11 @@ export class OutputController implements Controller {
     if (cause !== "safe") return;
     if (fault === undefined) {
       // The next write finds out the real reason.
-      this.#pin.setBlocked(new MeshError("FAILED_PRECONDITION", "The output is stopped"));
+      this.#pin.setOutage(new MeshError("FAILED_PRECONDITION", "The output is stopped"));
       this.#pin.noteOff();
     } else {
       // An expander that is cut off from its bus keeps its relays on, so the interlock still holds.
-      this.#pin.setBlocked(new MeshError("UNAVAILABLE", fault));
+      this.#pin.setOutage(new MeshError("UNAVAILABLE", fault));
     }
     this.#interrupt();
     this.#passes.request();
@@ -324,7 +324,7 @@ export class OutputController implements Controller {
   #interrupt(): void {
     this.#restorer.cancel();
     const by = { type: "stop" } as const;
-    const isFault = this.#pin.block?.status === "failed";
+    const isFault = this.#pin.outage?.status === "failed";
     if (!isFault) this.#saver.reset();
     const text = isFault
       ? "it had a fault"
@@ -353,7 +353,7 @@ export class OutputController implements Controller {
     const isDue = !this.#pin.isInSync || value !== this.#pin.position.value;
     if (isDue) this.#guard.beforeWrite(held, facts, decision);
     const result = isDue ? await this.#pin.write(held, decision) : "written";
-    if (result === "blocked") this.#interrupt();
+    if (result === "refused") this.#interrupt();
     else if (isDue) this.#hasStalled = false;
     if (result === "written" && command !== undefined) commands.markApplied(command, clock.monotonic());
     this.#finish(decision, result === "busy");
@@ -361,13 +361,13 @@ export class OutputController implements Controller {
 
   /** Reports and saves the result of a pass, and arranges the next one. */
   #finish(applied: Decision, isBusy: boolean): void {
-    const { block, position } = this.#pin;
+    const { outage, position } = this.#pin;
     const facts = this.#facts();
     const next = decide(facts);
     const isSettled = next.value === position.value && next.endsCommands !== true;
     const deadlineMs = deadlineOf(facts);
     const nextMs =
-      block === undefined && !isBusy
+      outage === undefined && !isBusy
         ? Math.min(next.untilMs ?? Infinity, deadlineMs)
         : facts.nowMs + RETRY_MS;
     if (nextMs === Infinity) this.#timer.cancel();
@@ -377,13 +377,14 @@ export class OutputController implements Controller {
     this.#guard.afterPass(facts);
     this.#wakeInterlock();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
-    if (this.#afterRestart !== "off" && block?.status !== "stopped")
+    if (this.#afterRestart !== "off" && outage?.status !== "stopped")
       this.#saver.update(this.#positionToRestore());
     const isAlone = facts.interlock?.isAlone === true;
     const warning = isAlone
       ? `No other output is in its interlock, ${this.#record.settings.interlock}`
       : undefined;
-    if (!isBusy) this.#report({ block, deadlineMs, decision: isSettled ? next : applied, position, warning });
+    if (!isBusy)
+      this.#report({ outage, deadlineMs, decision: isSettled ? next : applied, position, warning });
   }
 
   #report(outcome: Outcome): void {
@@ -414,7 +415,7 @@ export class OutputController implements Controller {
   }
 
   #facts(): Facts {
-    const { block, position, switchedMs } = this.#pin;
+    const { outage, position, switchedMs } = this.#pin;
     const { commands, standing, thermostat } = this.#intent;
     return {
       nowMs: this.#components.clock.monotonic(),
@@ -423,7 +424,7 @@ export class OutputController implements Controller {
       maxOnMs: maxOnMsOf(this.#record.settings),
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
-      safety: this.#hold() ?? (block && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
+      safety: this.#hold() ?? (outage && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
       interlock: this.#interlock?.group.factsFor(this.#interlock.member),
       command: commands.current,
       standing,
@@ -459,10 +460,10 @@ export class OutputController implements Controller {
   }
 
   #interlockStatus(): InterlockStatus {
-    const { block, isEnergized, offSinceMs } = this.#pin;
+    const { outage, isEnergized, offSinceMs } = this.#pin;
     const command = this.#intent.commands.current;
     const commandedBy = command !== undefined && isOn(command) ? command.by : undefined;
-    return { commandedBy, isEnergized, isFailed: block?.status === "failed", offSinceMs };
+    return { commandedBy, isEnergized, isFailed: outage?.status === "failed", offSinceMs };
   }
 
   #wakeInterlock(): void {

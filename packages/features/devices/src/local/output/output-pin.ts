@@ -12,19 +12,19 @@ interface Components extends Pick<DevicesContext, "clock" | "now"> {
 }
 
 /** Why an output's pin cannot be written. */
-export interface Block {
+export interface Outage {
   readonly status: "stopped" | "failed";
   readonly error: MeshError;
 }
 
-/** An output's pin, and what is known about it. While it is blocked it counts as off, so that it never jumps back on by itself. */
+/** An output's pin, and what is known about it. During an outage it counts as off, so that it never jumps back on by itself. */
 export class OutputPin {
   /** Undefined while the device starts, is being changed, or has no reservation. */
   held: HeldPin | undefined;
   position: Position;
   /** When it last went on or off, by the monotonic clock. */
   switchedMs = Number.NEGATIVE_INFINITY;
-  block: Block | undefined;
+  outage: Outage | undefined;
   /** Whether the pin is known to have the value of `position`. */
   isInSync = false;
   /** Whether the pin may be on. A killed peer can have left it that way. */
@@ -39,8 +39,8 @@ export class OutputPin {
     this.position = { value: restingValue(components.record().settings), onSinceMs: 0 };
   }
 
-  /** Never rejects: a failure sets `block`, and a success clears it. `busy` means that the hardware's queue is full, and nothing has changed. */
-  async write(held: HeldPin, decision: Decision): Promise<"written" | "blocked" | "busy"> {
+  /** Never rejects: a failure sets `outage`, and a success clears it. `busy` means that the hardware's queue is full, and nothing has changed. */
+  async write(held: HeldPin, decision: Decision): Promise<"written" | "refused" | "busy"> {
     const resets = this.#resets;
     this.isEnergized ||= isOn(decision);
     try {
@@ -48,23 +48,23 @@ export class OutputPin {
     } catch (error) {
       this.isInSync = false;
       if (error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED") return "busy";
-      this.setBlocked(error);
-      return "blocked";
+      this.setOutage(error);
+      return "refused";
     }
-    if (resets !== this.#resets) return "blocked";
+    if (resets !== this.#resets) return "refused";
     this.#move(decision);
     const { isApplied, restores } = decision.command ?? {};
     if (restores !== undefined && isApplied === false)
       this.position = { ...restores, value: decision.value, timedUntilMs: undefined };
-    this.block = undefined;
+    this.outage = undefined;
     this.isInSync = true;
     if (!isOn(decision)) this.noteOff();
     return "written";
   }
 
-  setBlocked(error: unknown): void {
+  setOutage(error: unknown): void {
     const known = error instanceof MeshError ? error : new MeshError("UNAVAILABLE", problemOf(error));
-    this.block = { status: known.code === "FAILED_PRECONDITION" ? "stopped" : "failed", error: known };
+    this.outage = { status: known.code === "FAILED_PRECONDITION" ? "stopped" : "failed", error: known };
     this.reset({ type: "stop" });
   }
 

@@ -2,14 +2,14 @@ import type { DeviceState, Reason } from "@pi-controller/device-model";
 import type { DeviceRecord } from "../../records.ts";
 import { failedState, problemOf, timestamp } from "../driver.ts";
 import type { Decision } from "./decision.ts";
-import type { Block } from "./output-pin.ts";
+import type { Outage } from "./output-pin.ts";
 import type { Position } from "./position.ts";
 
 const MAX_TEXT_LENGTH = 300;
 
 export interface Outcome {
   readonly position: Position;
-  readonly block: Block | undefined;
+  readonly outage: Outage | undefined;
   readonly decision: Decision;
   /** When it turns itself off, by the monotonic clock. Infinite if never. */
   readonly deadlineMs: number;
@@ -19,18 +19,18 @@ export interface Outcome {
 /** An output's state as users see it. @param now one instant on the monotonic clock and in ms since 1970 */
 export function stateOf(
   { channels }: DeviceRecord,
-  { block, deadlineMs, decision, position, warning }: Outcome,
+  { outage, deadlineMs, decision, position, warning }: Outcome,
   now: { readonly monotonicMs: number; readonly wallMs: number },
 ): DeviceState {
-  if (block?.status === "failed") return failedState(block.error, now.wallMs);
+  if (outage?.status === "failed") return failedState(outage.error, now.wallMs);
   const until = (endMs: number): { until?: string } =>
     endMs === Infinity ? {} : { until: timestamp(now.wallMs + Math.max(0, endMs - now.monotonicMs)) };
   const { changedAt, changedBy, value } = position;
   return {
-    status: block?.status ?? "ok",
+    status: outage?.status ?? "ok",
     values: value === null ? {} : { [channels[0]?.name ?? ""]: value },
     at: timestamp(now.wallMs),
-    ...(block !== undefined && { problem: problemOf(block.error) }),
+    ...(outage !== undefined && { problem: problemOf(outage.error) }),
     ...(warning !== undefined && { warning }),
     ...(changedBy !== undefined && { changedBy, changedAt }),
     ...until(deadlineMs),
@@ -39,9 +39,9 @@ export function stateOf(
 }
 
 /** Equal for outcomes that users cannot tell apart. */
-export function fingerprintOf({ block, deadlineMs, decision, position, warning }: Outcome): string {
+export function fingerprintOf({ outage, deadlineMs, decision, position, warning }: Outcome): string {
   return JSON.stringify([
-    block?.error.message,
+    outage?.error.message,
     deadlineMs,
     reasonOf(decision),
     decision.untilMs,

@@ -1,5 +1,6 @@
 import type { Demand } from "./demand.ts";
 import type { Actor, DeviceCommand, DeviceInfo, DeviceState } from "./device.ts";
+import type { RuleBlocks } from "./protection.ts";
 import type { Regulation, ThermostatRule } from "./thermostat.ts";
 
 // Not the runtime package's type, which would bring Node's types into the SDK.
@@ -30,6 +31,7 @@ export interface RuleHandOver {
 
 /** The mesh's devices, for other features. It checks no rights: callers do. It costs nothing until a device exists. */
 export interface DeviceDirectory {
+  readonly blocks: RuleBlocks;
   readonly handOver: RuleHandOver;
 
   /** All devices of the mesh, including those of nodes that are down, in order of name. */
@@ -48,8 +50,8 @@ export interface DeviceDirectory {
   /**
    * Sets an output of this node. Commands in one turn of the event loop count in their order, and only the last value reaches the pin.
    *
-   * @throws MeshError NOT_FOUND; INVALID_ARGUMENT for an input or a value out of range; FAILED_PRECONDITION during an emergency stop;
-   *   UNAVAILABLE while the device is starting or has failed
+   * @throws MeshError NOT_FOUND; INVALID_ARGUMENT for an input or a value out of range; FAILED_PRECONDITION during an emergency stop,
+   *   a block or a trip; UNAVAILABLE while the device is starting or has failed
    */
   operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState>;
   /**

@@ -31,7 +31,7 @@ export type DeviceTrip = z.infer<typeof deviceTripSchema>;
 export const protectionSchema = z.object({
   /** The enabled rules that can block it, whether or not their conditions hold. */
   rules: z.array(dnsLabelSchema),
-  /** The blocks whose conditions hold or are unknown, including lifted ones. */
+  /** The blocks whose conditions hold or are unknown, and those that are lifted. */
   blocks: z.array(deviceBlockSchema),
   /** Lasts until a person resets it. */
   trip: deviceTripSchema.optional(),
@@ -55,4 +55,12 @@ export interface RuleBlock {
   readonly latches: boolean;
   /** Whether the rule saw its condition begin. Only then does a door move. */
   readonly isLive: boolean;
+}
+
+/** Where this node's rules declare their blocks. */
+export interface RuleBlocks {
+  /** Every stored rule calls this before the rules count as started. One that blocks nothing, or is deleted, passes undefined. */
+  set(rule: string, block: RuleBlock | undefined): void;
+  /** Resolves once the devices have stored which rules can block them. Never rejects: a failed write is retried. */
+  saved(): Promise<void>;
 }

@@ -38,6 +38,8 @@ export interface Arrival {
 export interface CallContext extends CallOrigin {
   /** Undefined if another node forwarded the call. */
   readonly arrival?: Arrival | undefined;
+  /** Whether the caller is a running job. Undefined if another node forwarded the call. */
+  readonly isJob?: boolean;
   /** Deadline for the whole call, however many peers take part. */
   readonly timeoutMs: number;
   /** Set in the context that a handler receives, so that its own calls get their own idempotency keys. */

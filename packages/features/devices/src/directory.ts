@@ -6,6 +6,7 @@ import type {
   DeviceInfo,
   DeviceState,
   Regulation,
+  RuleBlocks,
   RuleHandOver,
   StateListener,
   ThermostatRule,
@@ -22,6 +23,7 @@ import type { RuleThermostats } from "./rule-thermostats.ts";
 import { deviceNotFound, UNKNOWN } from "./states.ts";
 
 export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "network"> {
+  readonly blocks: RuleBlocks;
   readonly catalog: DeviceCatalog;
   readonly demands: Pick<Demands, "set">;
   readonly handOver: RuleHandOver;
@@ -39,6 +41,7 @@ interface Update {
 
 /** Joins the catalog with the states of this node's devices and those of other nodes. */
 export class MeshDirectory implements DeviceDirectory {
+  readonly blocks: RuleBlocks;
   readonly handOver: RuleHandOver;
   readonly #components: DirectoryComponents;
   readonly #updates: Emitter<Update>;
@@ -46,6 +49,7 @@ export class MeshDirectory implements DeviceDirectory {
 
   constructor(components: DirectoryComponents) {
     this.#components = components;
+    this.blocks = components.blocks;
     this.handOver = components.handOver;
     this.#updates = new Emitter((error) => components.logger.error({ error }, "A device watcher failed"));
   }

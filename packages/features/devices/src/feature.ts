@@ -6,6 +6,7 @@ import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
+import { BlockTable } from "./block-table.ts";
 import { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
 import { createDeletions } from "./deletions.ts";
@@ -17,7 +18,9 @@ import type { LocalDevices } from "./local/local-devices.ts";
 import {
   createAtOwner,
   deleteAtOwner,
+  liftAtOwner,
   reportAtOwner,
+  resetAtOwner,
   setAtOwner,
   updateAtOwner,
 } from "./owner-procedures.ts";
@@ -42,6 +45,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   // Unlike `local.loaded`, it is already set during the start, when deletions are verified and thermostats look up their sensors.
   let ownDevices: LocalDevices | undefined;
   const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
+  const blocks = new BlockTable();
   const demands = new Demands();
   const handOver = new HandOver({ ...context, ...ports, demands });
   const ruleThermostats = new RuleThermostats();
@@ -52,6 +56,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     ownDevices = new LocalDevices({
       ...context,
       ...ports,
+      blocks,
       catalog,
       deletions,
       demands,
@@ -69,6 +74,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
   const directory: MeshDirectory = new MeshDirectory({
     ...context,
+    blocks,
     catalog,
     demands,
     handOver,
@@ -137,6 +143,8 @@ function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {
     implement(contract.updateDevice, async (input, call) => (await api.load()).update(input, call)),
     implement(contract.deleteDevice, async (input, call) => (await api.load()).delete(input, call)),
     implement(contract.setDevice, async (input, call) => (await api.load()).set(input, call)),
+    implement(contract.resetDevice, async (input, call) => (await api.load()).reset(input, call)),
+    implement(contract.liftBlocks, async (input, call) => (await api.load()).lift(input, call)),
     implement(contract.reportValues, async (input, call) => (await api.load()).report(input, call)),
     implement(contract.watchDevices, async (input, call) => (await api.load()).watch(input, call)),
   ];
@@ -156,19 +164,29 @@ function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
           movedFrom,
           values: mayOperate ? values : undefined,
         };
-        return (await local.load()).create(name, settings, creation);
+        return (await local.load()).editor.create(name, settings, creation);
       },
     ),
     implement(updateAtOwner, async (update, { beginChange, requester }) =>
-      (await local.load()).update(update, { by: requester.userName, beginChange, requester }),
+      (await local.load()).editor.update(update, { by: requester.userName, beginChange, requester }),
     ),
     implement(deleteAtOwner, async ({ name }, { beginChange, requester }) =>
-      (await local.load()).delete(name, { by: requester.userName, beginChange, requester }),
+      (await local.load()).editor.delete(name, { by: requester.userName, beginChange, requester }),
     ),
     implement(reportAtOwner, async ({ name, values }, { beginChange }) => {
       const devices = await local.load();
       beginChange?.();
       return devices.acceptReport(name, values);
+    }),
+    implement(resetAtOwner, async ({ name }, { beginChange, requester }) => {
+      const devices = await local.load();
+      beginChange?.();
+      return devices.changeProtection(name, (protection) => protection.reset(requester.userName));
+    }),
+    implement(liftAtOwner, async ({ name, ...lift }, { beginChange, requester }) => {
+      const devices = await local.load();
+      beginChange?.();
+      return devices.changeProtection(name, (protection) => protection.lift(lift, requester.userName));
     }),
     implement(setAtOwner, async ({ name, value, forSeconds }, { beginChange, requester }) => {
       const devices = await local.load();

@@ -1,4 +1,4 @@
-import { defineManifest, eventText, meshEvent, writableByOperators } from "@pi-controller/schema";
+import { adminOnly, defineManifest, eventText, meshEvent, writableByOperators } from "@pi-controller/schema";
 import * as z from "zod";
 
 const { bad, good, info } = eventText;
@@ -15,7 +15,7 @@ export const manifest = defineManifest({
     "device-readings": { operator: ["*"] },
     // Resetting a trip and lifting a block both go beyond operating. Only admins lift blocks.
     "device-trips": { operator: ["*"] },
-    "device-blocks": {},
+    "device-blocks": adminOnly,
   },
   events: {
     "devices.device.created": meshEvent({ name, by }, (data) =>
@@ -66,7 +66,7 @@ export const manifest = defineManifest({
     states: {
       name: "device-states.json",
       kind: "json",
-      ifLost: "counters are reset, and outputs lose their last state",
+      ifLost: "counters and trips are reset, and outputs lose their last state",
     },
   },
 });

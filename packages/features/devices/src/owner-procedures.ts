@@ -3,7 +3,15 @@ import { deviceStateSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { createDevice, deleteDevice, reportValues, setDevice, updateDevice } from "./contract/index.ts";
+import {
+  createDevice,
+  deleteDevice,
+  liftBlocks,
+  reportValues,
+  resetDevice,
+  setDevice,
+  updateDevice,
+} from "./contract/index.ts";
 import { deviceRecordSchema, runtimeValuesSchema } from "./records.ts";
 
 const node = nodeIdSchema;
@@ -46,6 +54,24 @@ export const setAtOwner = procedure({
   input: setDevice.input.extend({ node }),
   output: deviceStateSchema,
   right: setDevice.right,
+  at,
+});
+
+export const resetAtOwner = procedure({
+  name: "device-owner.reset",
+  summary: "Reset a tripped device of this node",
+  input: resetDevice.input.extend({ node }),
+  output: deviceStateSchema,
+  right: resetDevice.right,
+  at,
+});
+
+export const liftAtOwner = procedure({
+  name: "device-owner.lift",
+  summary: "Lift the blocks of a device of this node",
+  input: liftBlocks.input.extend({ node }),
+  output: deviceStateSchema,
+  right: liftBlocks.right,
   at,
 });
 

@@ -16,6 +16,8 @@ export const deviceRecordSchema = z.object({
   intervalSeconds: z.number().optional(),
   /** The hardware that the device occupies, such as `GPIO17`, `i2c-1:0x76` or `1-wire:28-0316a279b1ff`. Empty if there is none. */
   resource: z.string().max(64),
+  /** See `Device.tripsByDefault`. It is not a setting, so that applying a home file does not change it. */
+  tripsByDefault: z.literal(true).optional(),
   /** It does not run: its node has started from an old card, and only lists it until a user restores it. */
   isMissing: z.literal(true).optional(),
   /** It stands for this thermostat rule, and is not in its node's file of devices. */
@@ -86,7 +88,7 @@ export const runtimeValuesSchema = z.object({
       /** In ms since 1970. */
       sinceMs: z.number().min(0).max(1e14),
       untilMs: z.number().min(0).max(1e14),
-      /** The rules whose demands it overrules. Any other demand ends it. */
+      /** The rules whose demands it overrules. Any other rule's target ends it. */
       overrules: z.array(z.string()),
     })
     .optional(),

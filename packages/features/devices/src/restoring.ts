@@ -69,7 +69,7 @@ export async function adoptLost(
     try {
       const devices = await local.load();
       if (catalog.find(name) === undefined)
-        await devices.create(name, fromSharedSettings(settings), { by: "a restore", values });
+        await devices.editor.create(name, fromSharedSettings(settings), { by: "a restore", values });
       await lost.delete(name);
     } catch (error) {
       if (!(error instanceof MeshError) || error.code === "UNAVAILABLE") throw error;

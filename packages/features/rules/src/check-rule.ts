@@ -1,7 +1,9 @@
 // The checks of a rule that its schema cannot make.
+
 import { commandsOf, type DeviceInfo } from "@pi-controller/device-model";
 import { didYouMean, isTimeZone } from "@pi-controller/runtime";
 import { MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { blockDeviceProblems, blockFormProblems } from "./check-block.ts";
 import {
   channelProblems,
   conditionDeviceProblems,
@@ -79,11 +81,12 @@ function* formProblems(components: Components, spec: RuleSpec): Problems {
   const given = (fields: readonly (keyof RuleSpec)[]) => fields.filter((field) => spec[field] !== undefined);
   const [triggered, standing] = [
     given(["when", "if", "actions"]),
-    given(["while", "keep", "alert", "offDelaySeconds"]),
+    given(["while", "keep", "block", "alert", "offDelaySeconds"]),
   ];
   if (node !== undefined && !components.nodes.all().includes(node))
     yield { field: "node", message: "must be a member of the mesh" };
   yield* conditionFormProblems(conditionOf(spec));
+  yield* blockFormProblems(spec);
   if (spec.thermostat !== undefined) {
     if (triggered.length + standing.length > 0)
       yield {
@@ -91,7 +94,7 @@ function* formProblems(components: Components, spec: RuleSpec): Problems {
         message: `cannot be combined with ${describeChoices([...triggered, ...standing])}`,
       };
   } else if (standing[0] !== undefined && triggered.length > 0) {
-    const advice = "a rule has either when, if and actions, or while with keep or alert";
+    const advice = "a rule has either when, if and actions, or while with keep, block or alert";
     yield { field: standing[0], message: `cannot be combined with ${describeChoices(triggered)}: ${advice}` };
   } else if (standing.length > 0) {
     yield* standingProblems(spec);
@@ -106,10 +109,10 @@ function* formProblems(components: Components, spec: RuleSpec): Problems {
   }
 }
 
-function* standingProblems({ alert, keep, while: condition }: RuleSpec): Problems {
+function* standingProblems({ alert, block, keep, while: condition }: RuleSpec): Problems {
   if (condition === undefined) yield { field: "while", message: "is required for a standing rule" };
-  if (keep === undefined && alert === undefined)
-    yield { field: "keep", message: "is required for a standing rule, unless it has an alert" };
+  if (keep === undefined && block === undefined && alert === undefined)
+    yield { field: "keep", message: "is required for a standing rule, unless it has a block or an alert" };
   for (const [index, { device }] of (keep ?? []).entries()) {
     if (keep?.findIndex((each) => each.device === device) !== index)
       yield { field: `keep[${index}].device`, message: `${device} appears twice` };
@@ -147,6 +150,7 @@ export function* deviceProblems({ devices }: Pick<Components, "devices">, spec: 
     yield* channelProblems(devices.get(when.device), when.channel, "when.channel");
   }
   yield* conditionDeviceProblems(devices, conditionOf(spec));
+  yield* blockDeviceProblems(devices, spec);
   yield* stalenessProblems(devices, spec);
   for (const [index, action] of actions.entries()) {
     if (action.type === "set") yield* settingProblems(devices, action, `actions[${index}]`, "set");

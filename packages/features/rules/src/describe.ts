@@ -17,7 +17,7 @@ import {
   type Trigger,
   type Value,
 } from "./contract/schemas.ts";
-import { inputOf, inputsOf, isOff, outputsOf } from "./contract/uses.ts";
+import { blocksOf, inputOf, inputsOf, isOff, outputsOf } from "./contract/uses.ts";
 import {
   describeCondition,
   describeDays,
@@ -49,6 +49,7 @@ export function describeRule(spec: RuleSpec, names: Names = {}): string {
     const delay =
       offDelaySeconds === undefined ? "" : `, and for ${describeSeconds(offDelaySeconds)} afterwards`;
     const effects = [
+      ...describeBlocks(spec, names),
       ...(keep.length === 0 ? [] : [`keep ${list(keep.map((each) => describeKeep(each, names)))}`]),
       ...(spec.alert === undefined ? [] : [`raise the alarm “${spec.alert.title}”`]),
     ];
@@ -73,19 +74,28 @@ export function describeFallback(spec: RuleSpec, names: Names = {}): string | un
 }
 
 function describeStandingFallback(spec: RuleSpec, names: Names): string | undefined {
-  const { keep = [], onStale } = spec;
-  if (inputsOf(spec).length === 0 || keep.length === 0) return undefined;
-  const kept = keep
-    .filter(({ device }) => !isCover(device, names))
+  const { block, keep = [], onStale, whileUnknown } = spec;
+  if (inputsOf(spec).length === 0 || outputsOf(spec).length === 0) return undefined;
+  const switched = onStale === "keep" ? [] : keep.filter(({ device }) => !isCover(device, names));
+  const kept = switched
     .filter(({ value }) => isOff(value) === (onStale === "off"))
     .map((each) => describeKeep(each, names));
-  const outcome =
-    onStale === "keep" || (keep.length > 0 && keep.every(({ device }) => isCover(device, names)))
-      ? "change nothing"
-      : kept.length === 0
-        ? "the rule does not apply"
-        : `keep ${list(kept)}`;
-  return `If the condition is unknown, ${outcome}.`;
+  const outcomes = [
+    ...(block === undefined ? [] : [`the block ${whileUnknown === "allow" ? "does not apply" : "applies"}`]),
+    ...(kept.length === 0 ? [] : [`keep ${list(kept)}`]),
+  ];
+  const otherwise = switched.length === 0 ? "change nothing" : "the rule does not apply";
+  return `If the condition is unknown, ${outcomes.join("; ") || otherwise}.`;
+}
+
+/** Such as "block Pump and lock Awning closed". Empty for a rule without a block. */
+function describeBlocks(spec: RuleSpec, names: Names): string[] {
+  const parts = blocksOf(spec).map(({ device, value = "off" }) => {
+    if (isOff(value) && !isCover(device, names)) return `block ${labelOf(device, names)}`;
+    return `lock ${value === "stop" ? `${labelOf(device, names)} where it is` : describeKeep({ device, value }, names)}`;
+  });
+  const latch = spec.reset === "manual" ? ` until someone resets ${parts.length > 1 ? "them" : "it"}` : "";
+  return parts.length === 0 ? [] : [list(parts) + latch];
 }
 
 /** `onStale` does not apply to covers. */

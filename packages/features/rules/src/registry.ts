@@ -19,7 +19,7 @@ import {
 import { describeRule } from "./describe.ts";
 import { mergeOutcomes, mergeViews } from "./merge.ts";
 import * as messages from "./messages.ts";
-import { awaitDocument, briefly, hasCode, tooOld } from "./node-calls.ts";
+import { awaitDocument, briefly, hasCode, tooOld, unknownFieldError } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
 import {
   type Copies,
@@ -111,7 +111,7 @@ export class Registry {
       throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${spec.name}`);
     const submissions = await this.#checkAndSign(spec, this.#components.nodes.self, call);
     if (submissions.length > 1) return this.#shared.save(submissions, [], call);
-    return this.#synced(await this.#components.calls.call(messages.addAtNode, submissions[0], call));
+    return this.#synced(await this.#submit(messages.addAtNode, submissions[0], call));
   }
 
   /** A rule whose outputs are now on other nodes moves there. */
@@ -124,7 +124,7 @@ export class Registry {
     const submissions = await this.#checkAndSign(spec, from, call);
     if (submissions.length > 1 || isShared(copies)) return this.#shared.save(submissions, copies, call);
     const [{ node }] = submissions;
-    const saved = await calls.call(messages.replaceAtNode, submissions[0], call);
+    const saved = await this.#submit(messages.replaceAtNode, submissions[0], call);
     if (node === from) return this.#synced(saved);
     try {
       await calls.call(messages.releaseAtNode, { node: from, name }, call);
@@ -210,6 +210,17 @@ export class Registry {
     await awaitDocument(this.#components, target, undefined);
   }
 
+  #submit(
+    message: typeof messages.addAtNode | typeof messages.replaceAtNode,
+    submission: messages.Submission,
+    call: CallContext,
+  ): Promise<messages.Saved> {
+    const { calls, nodes } = this.#components;
+    return calls.call(message, submission, call).catch((error: unknown) => {
+      throw unknownFieldError(error, nodes.nameOf(submission.node)) ?? error;
+    });
+  }
+
   #all(): Copies[] {
     return groupCopies(publishedRules(this.#components));
   }
@@ -252,7 +263,10 @@ export class Registry {
       // An older node would only complain about unknown fields. Any other error shows when the rule is sent.
       await calls.call(messages.listAtNode, { node }, briefly(call)).catch((error: unknown) => {
         if (hasCode(error, "UNIMPLEMENTED"))
-          throw tooOld(nodes.nameOf(node), "run conditions, waits or sun times");
+          throw tooOld(
+            nodes.nameOf(node),
+            spec.block === undefined ? "run conditions, waits or sun times" : "enforce a block",
+          );
       });
     }
     return this.#sign(spec, node, call);

@@ -4,7 +4,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { outputsOf, type Rule } from "./contract/index.ts";
 import { mergeViews, type ShareView } from "./merge.ts";
 import * as messages from "./messages.ts";
-import { awaitDocument, hasCode, tooOld } from "./node-calls.ts";
+import { awaitDocument, hasCode, tooOld, unknownFieldError } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
 import {
   type PlacedRule,
@@ -51,7 +51,7 @@ export class SharedRules {
         .call(isNew ? messages.addAtNode : messages.replaceAtNode, submission, call)
         .catch(async (error: unknown) => {
           await Promise.all(arrivals);
-          if (saved.length === 0) throw error;
+          if (saved.length === 0) throw unknownFieldError(error, nodes.nameOf(submission.node)) ?? error;
           const names = saved.map(({ node }) => nodes.nameOf(node));
           const what = `The rule was saved on ${names.join(" and ")}, but not on ${nodes.nameOf(submission.node)}`;
           throw explained(error, `${what}. Update it to finish, or delete it`);
@@ -117,7 +117,10 @@ export class SharedRules {
       .call(isNew ? messages.checkAddAtNode : messages.checkReplaceAtNode, submission, call)
       .catch((error: unknown) => {
         if (hasCode(error, "UNIMPLEMENTED")) throw tooOld(name, "share a rule with other nodes");
-        throw explained(error, `${name} did not accept the rule, so nothing was changed`);
+        throw (
+          unknownFieldError(error, name) ??
+          explained(error, `${name} did not accept the rule, so nothing was changed`)
+        );
       });
     return isNew ? submission : { ...submission, replaces: revision };
   }

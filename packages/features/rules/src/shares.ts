@@ -1,7 +1,7 @@
 // How a rule is divided among the nodes of its outputs.
 import type { NodeId } from "@pi-controller/schema";
 import type { Devices } from "./check-condition.ts";
-import { inputsOf, outputsOf, type RuleSpec } from "./contract/index.ts";
+import { blocksOf, inputsOf, outputsOf, type RuleSpec } from "./contract/index.ts";
 import { type PlacedSpec, type Share, withoutPlacement } from "./published.ts";
 
 /**
@@ -42,6 +42,7 @@ export function shareOf(spec: PlacedSpec, node: NodeId): RuleSpec {
       action.type === "set" ? outputs.includes(action.device) : isLead || action.type === "wait",
     ),
     alert: isLead ? alert : undefined,
+    block: spec.block && blocksOf(spec).filter(({ device }) => outputs.includes(device)),
     keep: keep?.filter(({ device }) => outputs.includes(device)),
   };
 }

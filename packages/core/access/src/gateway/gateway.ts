@@ -240,6 +240,7 @@ export class Gateway implements Service {
       idempotencyKey,
       timeoutMs: Math.min(BUDGET_MS - elapsedMs, timeoutMs),
       evidence: (node) => evidence.of(acting, credentials, node),
+      isJob: acting.principal.via === "job",
       signIntent: (digest, validForMs) => intents.sign(acting, credentials, digest, validForMs),
     };
   }

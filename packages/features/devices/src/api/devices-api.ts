@@ -12,8 +12,10 @@ import { infoOf } from "../device-info.ts";
 import {
   createAtOwner,
   deleteAtOwner,
+  liftAtOwner,
   type OwnedDevice,
   reportAtOwner,
+  resetAtOwner,
   setAtOwner,
   updateAtOwner,
 } from "../owner-procedures.ts";
@@ -72,6 +74,18 @@ export class DevicesApi implements Service {
     return this.#components.calls.call(setAtOwner, { ...command, node }, call);
   }
 
+  reset(request: z.infer<typeof contract.resetDevice.input>, call: CallContext): Promise<DeviceState> {
+    demandPerson(call, "reset a device that has tripped");
+    const { node } = this.#resolve(request.name, request.node);
+    return this.#components.calls.call(resetAtOwner, { ...request, node }, call);
+  }
+
+  lift(request: z.infer<typeof contract.liftBlocks.input>, call: CallContext): Promise<DeviceState> {
+    demandPerson(call, "lift a block");
+    const { node } = this.#resolve(request.name, request.node);
+    return this.#components.calls.call(liftAtOwner, { ...request, node }, call);
+  }
+
   report(report: z.infer<typeof contract.reportValues.input>, call: CallContext): Promise<DeviceState> {
     const { node, record } = this.#resolve(report.name, report.node);
     if (record.settings.source !== "api") throw deviceTakesNoReports(report.name);
@@ -117,6 +131,7 @@ export class DevicesApi implements Service {
     // Checked first, so that a move never ends halfway for lack of a right.
     demand(call.requester, { verb: "delete", resource: "devices", name });
     checkRemoval(current, call);
+    checkMove(name, (await this.#statesOf(current.node))(name));
     const values = catalog.valuesOf(current);
     const moved = await this.#createAt(
       { ...settings, name, node, movedFrom: current.node, ...(values && { values }) },
@@ -265,4 +280,19 @@ function unknownSettingError(error: unknown, nodeName: string): MeshError | unde
 function checkRemoval({ record }: CatalogEntry, { requester }: CallContext): void {
   if (record.definedByRule !== undefined) throw deviceIsDefinedByRule(record.name, record.definedByRule);
   for (const access of rightsToDelete(record.settings)) demand(requester, access);
+}
+
+/** Blocks and trips are kept on a device's node, so a move would leave them behind. */
+function checkMove(name: string, state: DeviceState | undefined): void {
+  const { rules = [], trip } = state?.protection ?? {};
+  if (rules.length === 0 && trip === undefined) return;
+  const message =
+    trip === undefined
+      ? `Moving ${name} would leave it unprotected. Disable its blocks first (${rules.join(", ")}), and save those rules again afterwards`
+      : `${name} has tripped. Reset it before you move it`;
+  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
+}
+
+function demandPerson({ isJob }: CallContext, action: string): void {
+  if (isJob === true) throw new MeshError("PERMISSION_DENIED", `A job cannot ${action}: that takes a person`);
 }

@@ -31,6 +31,7 @@ export function viewOf(
     ...(board?.simulated === true && { simulated: true }),
     settings: record.settings,
     state,
+    ...(record.tripsByDefault === true && { tripsByDefault: true }),
     ...(bootWarning !== undefined && { bootWarning }),
     ...(record.isMissing === true && { missing: true }),
     ...(duplicates.length > 0 && { duplicates: duplicates.map((each) => each.node) }),

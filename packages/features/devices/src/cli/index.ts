@@ -11,10 +11,12 @@ import {
   describeState,
   describeToday,
   getDevice,
+  liftBlocks,
   listDevices,
   pendingOn,
   pinSettings,
   reportValues,
+  resetDevice,
   setDevice,
   updateDevice,
   watchDevices,
@@ -50,7 +52,7 @@ const columns: readonly Column<Device>[] = [
   { title: "Problem", of: problemOf, isOptional: true },
   {
     title: "Reason",
-    of: ({ state }, timeZone) => state.reason && describeReason(state.reason, clockIn(timeZone)),
+    of: ({ state }, timeZone) => reasonsOf(state, timeZone),
     isOptional: true,
   },
   { title: "Mode", of: ({ state }) => state.thermostat?.mode, isOptional: true },
@@ -82,8 +84,10 @@ export const cli: FeatureCli = {
     command(createDevice, { example: "pump kitchen switch --gpio 17 --room Garden --max-on 10m" }),
     command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds" }),
     command(deleteDevice, { example: "pump" }),
-    command(setDevice, {
-      example: "pump on --for 5m",
+    command(setDevice, { example: "pump on --for 5m" }),
+    command(resetDevice, { example: "heater" }),
+    command(liftBlocks, { example: "pump --for 5m" }),
+    command([setDevice, resetDevice, liftBlocks], {
       text: async (state) => `${stateText(state)}\n`,
       hasTimes,
       note: (state, timeZone) => reasonNote(state.thermostat?.activity ?? valueText(state), state, timeZone),
@@ -129,7 +133,7 @@ function bootNote({ bootWarning, nodeName }: Device): string | null {
 
 function problemOf({ duplicates, state }: Device): string | undefined {
   return duplicates === undefined
-    ? (state.problem ?? state.warning)
+    ? (state.problem ?? (state.protection?.trip && "Tripped: it needs a reset") ?? state.warning)
     : `The name is also used on ${duplicates.join(", ")}`;
 }
 
@@ -153,13 +157,28 @@ function valueText(state: DeviceState): string {
 }
 
 /** Such as `Off: set by ann until 14:30:00; thermostat frost-guard wants it on`. */
-function reasonNote(value: string, { reason }: DeviceState, timeZone: string | undefined): string | null {
-  if (reason === undefined) return null;
-  return `${value.charAt(0).toUpperCase()}${value.slice(1)}: ${describeReason(reason, clockIn(timeZone))}`;
+function reasonNote(value: string, state: DeviceState, timeZone: string | undefined): string | null {
+  const reasons = reasonsOf(state, timeZone);
+  return reasons === undefined ? null : `${value.charAt(0).toUpperCase()}${value.slice(1)}: ${reasons}`;
 }
 
-function hasTimes({ reason }: DeviceState): boolean {
-  return reason?.until !== undefined;
+/** The reason for its value, and the blocks that are lifted. */
+function reasonsOf({ protection, reason }: DeviceState, timeZone: string | undefined): string | undefined {
+  const formatTime = clockIn(timeZone);
+  const lifts = (protection?.blocks ?? []).flatMap(({ lifted, rule }) =>
+    lifted === undefined
+      ? []
+      : `${lifted.by} has lifted the block of rule ${rule} until ${formatTime(lifted.until)}`,
+  );
+  return (
+    [...(reason === undefined ? [] : [describeReason(reason, formatTime)]), ...lifts].join("; ") || undefined
+  );
+}
+
+function hasTimes({ protection, reason }: DeviceState): boolean {
+  return (
+    reason?.until !== undefined || protection?.blocks.some(({ lifted }) => lifted !== undefined) === true
+  );
 }
 
 /** Formats times in the mesh's zone, or else in this computer's. */

@@ -24,7 +24,7 @@ export const switchKind: Kind = {
       throw invalid("afterRestart", "must be off for a momentary switch");
     if (pulseMs !== undefined && maxOnSeconds !== undefined)
       throw invalid("maxOnSeconds", "does not apply to a momentary switch");
-    checkDeadTime(settings);
+    checkLimits(settings);
     const stray = virtual ? PIN_SETTINGS.find((name) => settings[name] !== undefined) : undefined;
     if (stray !== undefined) throw invalid(stray, "does not apply to a virtual switch");
     const resource = virtual ? NO_RESOURCE : headerOrExpanderPinOf(settings);
@@ -40,7 +40,7 @@ export const switchKind: Kind = {
 
 export const dimmerKind: Kind = {
   plan(settings) {
-    checkDeadTime(settings);
+    checkLimits(settings);
     return {
       settings,
       channels: [{ name: "level", ...RANGED, unit: "%", max: 100 }],
@@ -76,7 +76,9 @@ export const servoKind: Kind = {
   terms: (plan) => pinTerms(plan, { ...PWM, frequencyHz: SERVO_HZ, dutyCycle: 0 }, "low"),
 };
 
-function checkDeadTime({ deadTimeMs, interlock }: DeviceSettings): void {
+function checkLimits({ afterMaxOn, deadTimeMs, interlock, maxOnSeconds }: DeviceSettings): void {
+  if (afterMaxOn === "trip" && maxOnSeconds === undefined)
+    throw invalid("afterMaxOn", "needs maxOnSeconds, the longest time on");
   if (deadTimeMs !== undefined && interlock === undefined)
     throw invalid("deadTimeMs", "applies only to an output with an interlock");
 }

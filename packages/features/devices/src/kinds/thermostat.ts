@@ -21,6 +21,8 @@ const LIMIT_MARGIN = 10;
 export const thermostatKind: Kind = {
   plan(settings, surroundings) {
     if (targetsOf(settings).length === 0) throw invalid("target", "is required, unless there is a schedule");
+    if (settings.minRise !== undefined && settings.riseWithinSeconds === undefined)
+      throw invalid("minRise", "applies only together with riseWithinSeconds");
     checkSchedule(settings.schedule ?? []);
     const measured = checkSensor(settings, surroundings);
     checkOutput(settings, surroundings);

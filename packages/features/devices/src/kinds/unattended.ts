@@ -1,16 +1,14 @@
 // How long an output may stay on while no peer controls it.
-import type { DeviceClass } from "@pi-controller/device-model";
-import type { DeviceSettings } from "../contract/index.ts";
+import { type DeviceSettings, isHazardousClass } from "../contract/index.ts";
 
 /** Long enough for a crashed peer to restart, so that a light does not go out. */
 const HARMLESS_OUTPUT_MS = 90_000;
-const HAZARDOUS_CLASSES: readonly DeviceClass[] = ["heater", "pump", "valve"];
 
 /**
  * An output's `unattendedSeconds`, or its default.
  *
  * @param definition a device's record or plan, or one relay of a cover
- * @param options `isRegulated` says whether a thermostat switches the output
+ * @param options `isRegulated` says whether a thermostat switches the output, or a rule can block it
  * @returns milliseconds, or Infinity for ever. With 0, the output is made safe as soon as the peer is found dead or hung.
  */
 export function unattendedMsOf(
@@ -28,5 +26,5 @@ function isHazardous(settings: DeviceSettings): boolean {
   const { interlock, kind, maxOnSeconds, pulseMs } = settings;
   const hasMotor = kind === "servo" || kind === "cover";
   const hasLimit = (maxOnSeconds ?? pulseMs ?? interlock) !== undefined;
-  return hasMotor || hasLimit || HAZARDOUS_CLASSES.some((each) => each === settings.class);
+  return hasMotor || hasLimit || isHazardousClass(settings.class);
 }

@@ -5,6 +5,7 @@ import { needsNewerNode } from "../contract/compatibility.ts";
 import { deviceSettingsSchema, wiringOfClass } from "../contract/index.ts";
 import { counterChannels } from "../kinds/counter.ts";
 import { NO_RESOURCE } from "../kinds/kind.ts";
+import { tripsAtLimit } from "../kinds/trips.ts";
 import type { TextFile } from "../ports.ts";
 import { type DeviceRecord, deviceRecordSchema } from "../records.ts";
 
@@ -17,7 +18,9 @@ const fileSchema = z.object({ devices: z.array(z.unknown()) });
 const guardedSchema = z
   .object({
     guarded: deviceRecordSchema.extend({ settings: deviceSettingsSchema }),
-    ignorable: z.object({ unattendedSeconds: deviceSettingsSchema.shape.unattendedSeconds }).optional(),
+    ignorable: deviceRecordSchema.shape.settings
+      .pick({ afterMaxOn: true, unattendedSeconds: true })
+      .optional(),
   })
   .transform(
     ({ guarded, ignorable }): DeviceRecord => ({
@@ -27,6 +30,15 @@ const guardedSchema = z
   );
 /** The earlier key of that form, from when only interlocked outputs needed it. */
 const interlockedSchema = z.object({ interlocked: deviceRecordSchema });
+
+/** The form of a device that can be blocked or can trip. Release 0.2.0 enforces neither, so it must not run the device. */
+const protectedSchema = z.object({
+  protected: deviceRecordSchema.extend({ settings: deviceSettingsSchema }),
+  rules: z.array(z.string()),
+});
+
+/** The names of the rules that can block a device, by its id. */
+export type BlockingRules = ReadonlyMap<string, readonly string[]>;
 
 /** Likewise, earlier releases would run a device that is only listed. */
 const missingSchema = z.object({ missing: deviceRecordSchema });
@@ -43,19 +55,21 @@ function withCurrentChannels(record: DeviceRecord): DeviceRecord {
   return settings.kind === "counter" ? { ...record, channels: counterChannels(settings) } : record;
 }
 
-function entryOf(record: DeviceRecord): object {
+function entryOf(record: DeviceRecord, rules: readonly string[] = []): object {
   if (record.isMissing === true) return { missing: record };
   const { settings } = record;
+  if (rules.length > 0 || tripsAtLimit(record) || settings.riseWithinSeconds !== undefined)
+    return { protected: record, rules };
   if (needsNewerNode(settings)) return guardedEntryOf(record);
   const wiring = wiringOfClass(settings);
   return wiring === undefined ? record : { ...record, settings: { ...settings, ...wiring }, given: settings };
 }
 
 function guardedEntryOf(record: DeviceRecord): z.input<typeof guardedSchema> {
-  const { unattendedSeconds, ...settings } = record.settings;
+  const { afterMaxOn, unattendedSeconds, ...settings } = record.settings;
   return {
     guarded: { ...record, settings },
-    ...(unattendedSeconds !== undefined && { ignorable: { unattendedSeconds } }),
+    ...((afterMaxOn ?? unattendedSeconds) !== undefined && { ignorable: { afterMaxOn, unattendedSeconds } }),
   };
 }
 
@@ -67,6 +81,7 @@ export class Definitions {
   #missing: readonly DeviceRecord[] = [];
   /** Devices that a newer release wrote and this one cannot run. They are kept for when that release returns. */
   #unreadable: readonly unknown[] = [];
+  #blockingRules: BlockingRules = new Map();
   #exists = false;
 
   constructor(file: TextFile, onSaved: () => void) {
@@ -83,6 +98,10 @@ export class Definitions {
     return this.#missing;
   }
 
+  get blockingRules(): BlockingRules {
+    return this.#blockingRules;
+  }
+
   /** @throws MeshError DATA_LOSS if the file is damaged; file system errors */
   async load(): Promise<void> {
     const text = await this.#file.read();
@@ -92,7 +111,10 @@ export class Definitions {
     const entries = stored.devices.map((device) => ({
       device,
       plain: plainSchema.safeParse(device).data,
-      guarded: guardedSchema.safeParse(device).data ?? interlockedSchema.safeParse(device).data?.interlocked,
+      guarded:
+        protectedSchema.safeParse(device).data?.protected ??
+        guardedSchema.safeParse(device).data ??
+        interlockedSchema.safeParse(device).data?.interlocked,
       missing: missingSchema.safeParse(device).data?.missing,
     }));
     // A user who missed a guarded device under an earlier release may have added it again.
@@ -110,6 +132,7 @@ export class Definitions {
     this.#unreadable = entries
       .filter(({ guarded, missing, plain }) => !guarded && !missing && !plain)
       .map(({ device }) => device);
+    this.#blockingRules = blockingRulesIn(stored.devices);
     this.#exists = true;
   }
 
@@ -123,10 +146,21 @@ export class Definitions {
     return this.save(this.#records);
   }
 
+  /** @throws as `save` */
+  saveBlockingRules(blockingRules: BlockingRules): Promise<void> {
+    return this.save(this.#records, this.#missing, blockingRules);
+  }
+
   /** @throws MeshError RESOURCE_EXHAUSTED if the disk is full, otherwise UNAVAILABLE; nothing has changed then */
-  async save(records: readonly DeviceRecord[], missing = this.#missing): Promise<void> {
+  async save(
+    records: readonly DeviceRecord[],
+    missing = this.#missing,
+    blockingRules = this.#blockingRules,
+  ): Promise<void> {
     const stillMissing = withoutNamesakes(missing, records);
-    const entries = [...records, ...stillMissing].map(entryOf);
+    const entries = [...records, ...stillMissing].map((record) =>
+      entryOf(record, blockingRules.get(record.id)),
+    );
     try {
       await this.#file.write(JSON.stringify({ devices: [...entries, ...this.#unreadable] }));
     } catch (error) {
@@ -139,9 +173,17 @@ export class Definitions {
     }
     this.#records = records;
     this.#missing = stillMissing;
+    this.#blockingRules = blockingRules;
     this.#exists = true;
     this.#onSaved();
   }
+}
+
+function blockingRulesIn(entries: readonly unknown[]): BlockingRules {
+  const found = entries.flatMap((entry) => protectedSchema.safeParse(entry).data ?? []);
+  return new Map(
+    found.filter(({ rules }) => rules.length > 0).map((each) => [each.protected.id, each.rules]),
+  );
 }
 
 function withoutNamesakes(

@@ -1,5 +1,6 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import { RateLimiter, SingleTimer } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import { describeActor, describeCover, formatValue } from "../contract/text.ts";
 import type { DevicesContext } from "../ports.ts";
@@ -10,15 +11,17 @@ const OPERATED = { burst: 20, perSecond: 1 / 60, maxSenders: MAX_DEVICES_PER_NOD
 const FAILED = { burst: 5, perSecond: 1 / 600, maxSenders: MAX_DEVICES_PER_NODE };
 
 type Components = Pick<DevicesContext, "clock" | "events" | "network">;
+type Emit = (events: Components["events"], node: NodeId) => void;
 
 /** Turns changes of this node's devices into events. */
 export class DeviceEvents {
   readonly #components: Components;
   readonly #operated = new RateLimiter(OPERATED);
   readonly #failed = new RateLimiter(FAILED);
+  readonly #timedOut = new RateLimiter(FAILED);
   /** The ids of the devices whose failure was announced, and whose recovery has to be. */
   readonly #failing = new Set<string>();
-  readonly #pending: (() => void)[] = [];
+  readonly #pending: Emit[] = [];
   readonly #timer: SingleTimer;
 
   constructor(components: Components) {
@@ -38,18 +41,21 @@ export class DeviceEvents {
     state: DeviceState,
     before: DeviceState,
   ): void {
-    const { clock, events, network } = this.#components;
+    const { clock } = this.#components;
     const { changedBy, problem = "", status, warning } = state;
-    const node = network.self;
     if (status === "failed" && !this.#failing.has(id) && this.#failed.take(id, clock.monotonic()) === 0) {
       this.#failing.add(id);
-      this.#later(() => events.emit("devices.device.failed", { node, data: { name, problem } }));
+      this.emitSoon((events, node) =>
+        events.emit("devices.device.failed", { node, data: { name, problem } }),
+      );
     }
     if (status === "failed" && warning !== undefined && before.warning === undefined) {
-      this.#later(() => events.emit("devices.device.unreliable", { node, data: { name, problem } }));
+      this.emitSoon((events, node) =>
+        events.emit("devices.device.unreliable", { node, data: { name, problem } }),
+      );
     }
     if (status === "ok" && this.#failing.delete(id)) {
-      this.#later(() => events.emit("devices.device.recovered", { node, data: { name } }));
+      this.emitSoon((events, node) => events.emit("devices.device.recovered", { node, data: { name } }));
     }
     if (status !== "ok" || before.status === "unknown" || changedBy === undefined || channel === undefined)
       return;
@@ -69,17 +75,25 @@ export class DeviceEvents {
     if (to === undefined || isSame) return;
     if (this.#operated.take(id, clock.monotonic()) > 0) return;
     const data = { name, to, by: describeActor(changedBy) };
-    this.#later(() => events.emit("devices.device.operated", { node, data }));
+    this.emitSoon((events, node) => events.emit("devices.device.operated", { node, data }));
+  }
+
+  /** An output has reached its longest time on, and does not trip. */
+  timedOut({ id, name, settings }: DeviceRecord): void {
+    if (this.#timedOut.take(id, this.#components.clock.monotonic()) > 0) return;
+    const data = { name, seconds: settings.maxOnSeconds ?? 0 };
+    this.emitSoon((events, node) => events.emit("devices.device.timed-out", { node, data }));
   }
 
   /** Emits the events that are still waiting. */
   flush(): void {
+    const { events, network } = this.#components;
     this.#timer.cancel();
-    for (const emit of this.#pending.splice(0)) emit();
+    for (const emit of this.#pending.splice(0)) emit(events, network.self);
   }
 
   /** Storing and signing an event takes time, which must not delay the rules that react to the same change. */
-  #later(emit: () => void): void {
+  emitSoon(emit: Emit): void {
     this.#pending.push(emit);
     this.#timer.ensure(0);
   }

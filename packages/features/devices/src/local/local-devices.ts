@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import type {
   Actor,
   DeviceCommand,
@@ -9,39 +8,28 @@ import type {
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { IncomingRequest } from "@pi-controller/mesh";
-import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
-import { abortable, SerialQueue, type Service, sleepUntilWoken } from "@pi-controller/runtime";
-import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
+import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import type { BlockTable } from "../block-table.ts";
 import type { DeviceCatalog } from "../catalog.ts";
-import {
-  type DeviceSettings,
-  type DeviceUpdate,
-  MAX_DEVICES_PER_NODE,
-  type ReportedValues,
-  rightsToDelete,
-  rightsToSave,
-} from "../contract/index.ts";
+import { MAX_DEVICES_PER_NODE, type ReportedValues } from "../contract/index.ts";
 import type { Deletions } from "../deletions.ts";
-import type { DevicePlan } from "../kinds/kind.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import { type DeviceRecord, type RuntimeValues } from "../records.ts";
+import type { DeviceRecord, RuntimeValues } from "../records.ts";
 import { unitsOf } from "../remote/protocol.ts";
 import type { RuleThermostats } from "../rule-thermostats.ts";
-import { updatedSettings } from "../settings-update.ts";
 import { deviceIsDefinedByRule, deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
 import { BootLevels } from "./boot-levels.ts";
-import { checkInterlock } from "./check-interlock.ts";
-import { checkNewDevice } from "./check-new-device.ts";
 import { Definitions } from "./definitions.ts";
+import { DeviceEditor } from "./device-editor.ts";
 import { DeviceEvents } from "./device-events.ts";
-import { editOf, setsCount, withStoredUnits } from "./edit.ts";
 import { deviceMetrics } from "./metrics.ts";
 import { devicesIn, isOutdated, missingDevices } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
-import { checkWiring, planDevice } from "./plan.ts";
+import type { DeviceProtection } from "./protection/device-protection.ts";
+import { Protections } from "./protection/protections.ts";
 import { Publisher } from "./publisher.ts";
-import { reconfigure } from "./reconfigure.ts";
 import { Reservations } from "./reservations.ts";
 import { RunningDevice, type RunningDeviceComponents } from "./running-device.ts";
 import { hasOutdatedValues, hasRuntimeValues, runtimeValuesOf } from "./runtime-values.ts";
@@ -51,6 +39,7 @@ import { isRuleDeviceId, RuleDevices } from "./thermostat/rule-devices.ts";
 import { ValuePublisher } from "./value-publisher.ts";
 
 export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
+  readonly blocks: BlockTable;
   readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe" | "refresh">;
   readonly devices: DeviceDirectory;
   readonly ruleThermostats: RuleThermostats;
@@ -62,27 +51,11 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
 }
 
-/** How long a new thermostat waits for a sensor that has only just been added on another node. */
-const SENSOR_VISIBLE_WITHIN_MS = 2_000;
-
-interface Change {
-  readonly beginChange?: CallOrigin["beginChange"];
-  readonly by: string;
-  /** Must have the rights to the other devices that this one uses. Left out if the change was authorized before. */
-  readonly requester?: Requester;
-}
-
-interface Creation extends Change {
-  /** From a backup, or from the node that it is moved from. */
-  readonly values?: RuntimeValues | undefined;
-  /** The node whose device of this name is about to be deleted. */
-  readonly movedFrom?: NodeId | undefined;
-}
-
-/** The devices that are wired to this node. Their definitions change one at a time, and commands never wait for that. */
+/** Runs the devices that are wired to this node. */
 export class LocalDevices implements Service {
   readonly name = "devices";
   readonly bootLevels: BootLevels;
+  readonly editor: DeviceEditor;
   readonly #components: LocalDevicesComponents;
   readonly #running = new Map<string, RunningDevice>();
   readonly #changes = new SerialQueue({
@@ -95,6 +68,7 @@ export class LocalDevices implements Service {
   readonly #saved: SavedStates;
   readonly #reservations: Reservations;
   readonly #events: DeviceEvents;
+  readonly #protections: Protections;
   readonly #log: StateLog;
   readonly #publisher: Publisher;
   readonly #values: ValuePublisher;
@@ -106,7 +80,10 @@ export class LocalDevices implements Service {
     // The pins may take seconds to start, and a stop must not wait for that.
     const owner = () => abortable(components.pins.owner(), this.#stopping.signal);
     this.#components = components;
-    this.#definitions = new Definitions(components.definitionsFile, () => components.catalog.refresh());
+    this.#definitions = new Definitions(components.definitionsFile, () => {
+      this.#protections.update();
+      components.catalog.refresh();
+    });
     this.bootLevels = new BootLevels({
       ...components,
       definitions: this.#definitions,
@@ -116,6 +93,14 @@ export class LocalDevices implements Service {
     this.#saved = new SavedStates(components);
     this.#reservations = new Reservations({ ...components, pins: { ...components.pins, owner } });
     this.#events = new DeviceEvents(components);
+    this.#protections = new Protections({
+      ...components,
+      changes: this.#changes,
+      definitions: this.#definitions,
+      deviceEvents: this.#events,
+      records: () => this.#active(),
+      saved: this.#saved,
+    });
     this.#log = new StateLog({
       ...components,
       currentStates: () =>
@@ -128,13 +113,14 @@ export class LocalDevices implements Service {
       ...components,
       records: () => this.listed(),
       areRulesStarted: () => this.#areRulesStarted,
-      remove: ({ name }) => this.delete(name, { by: "a user, while the node was down" }),
+      remove: ({ name }) => this.editor.delete(name, { by: "a user, while the node was down" }),
     });
     this.#values = new ValuePublisher({ ...components, values: () => this.#runtimeValues() });
     this.#ruleDevices = new RuleDevices({
       ...components,
       apply: (...change) => this.#applyRuleDevice(...change),
     });
+    this.editor = this.#createEditor();
   }
 
   /** Returns once the devices are known. They show as `unknown` until the pins are ready. */
@@ -143,11 +129,12 @@ export class LocalDevices implements Service {
     await this.#saved.load((id) => isRuleDeviceId(id) || this.records().some((record) => record.id === id));
     this.#components.catalog.refresh();
     this.#recordsAtStart = this.records();
+    this.#protections.start();
     for (const record of this.records()) void this.#add(record).start("restart");
     this.#ruleDevices.start();
     const copied = this.#components.copiedCard();
     if (copied !== undefined) this.#distrustOutputs(copied.newerCopy);
-    void this.#changes.always(() => this.#releaseUnused());
+    void this.#changes.always(() => this.editor.releaseUnused());
     void this.bootLevels.update();
     this.#publisher.start();
     void this.#components.rulesStarted().then(() => {
@@ -161,6 +148,7 @@ export class LocalDevices implements Service {
   async stop(): Promise<void> {
     this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is shutting down"));
     this.bootLevels.stop();
+    this.#protections.stop();
     this.#publisher.stop();
     this.#values.stop();
     this.#ruleDevices.stop();
@@ -208,6 +196,23 @@ export class LocalDevices implements Service {
     return this.#deviceOf(name).operate(command, actor);
   }
 
+  /** @returns the device's state afterwards @throws MeshError NOT_FOUND, INVALID_ARGUMENT; as `change` */
+  async changeProtection(
+    name: string,
+    change: (protection: DeviceProtection) => Promise<void>,
+  ): Promise<DeviceState> {
+    const device = this.#deviceOf(name);
+    const protection = this.#protections.find(name);
+    if (protection === undefined)
+      throw fieldError(
+        `${name} has no blocks or trips`,
+        "name",
+        "must be an output, a thermostat or a cover",
+      );
+    await change(protection);
+    return device.state;
+  }
+
   async acceptReport(name: string, values: ReportedValues): Promise<DeviceState> {
     return this.#deviceOf(name).acceptReport(values);
   }
@@ -215,98 +220,6 @@ export class LocalDevices implements Service {
   /** See `DeviceDirectory.catchUpOnOff`. */
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
     this.#running.get(name)?.catchUpOnOff(dueAtMs, actor);
-  }
-
-  /** A new output is off, whatever it does after a restart. @throws MeshError as `devices.create` */
-  create(
-    name: string,
-    settings: DeviceSettings,
-    { beginChange, by, movedFrom, requester, values }: Creation,
-  ): Promise<OwnedDevice> {
-    return this.#change(async () => {
-      beginChange?.();
-      demandAll(requester, rightsToSave(settings));
-      checkNewDevice(this.#components, name, { others: this.records(), movedFrom });
-      const record = {
-        id: this.#components.newId(),
-        name,
-        revision: 1,
-        ...(await this.#plan(name, settings)),
-      };
-      await this.#checkWiring(record, movedFrom);
-      await this.#definitions.ensureFile();
-      try {
-        await this.#reservations.holdAll(name, record);
-        await this.#definitions.save([...this.records(), record]);
-      } catch (error) {
-        await this.#releaseUnused();
-        throw error;
-      }
-      await this.#startNew(record, values);
-      await this.#announce("created", record, by);
-      return this.#owned(record);
-    });
-  }
-
-  /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
-  update(update: DeviceUpdate, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
-    return this.#change(async () => {
-      beginChange?.();
-      const [before, device] = this.#require(update.name);
-      const settings = withStoredUnits(before.settings, updatedSettings(before.settings, update), update);
-      demandAll(requester, [...rightsToDelete(before.settings), ...rightsToSave(settings)]);
-      // Saving a failed thermostat again accepts a change of its sensor.
-      const isRetry = settings.kind === "thermostat" && device.state.status === "failed";
-      if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
-        return this.#owned(before);
-      const plan = await this.#plan(before.name, settings);
-      const record = { id: before.id, name: before.name, revision: before.revision + 1, ...plan };
-      const edit = editOf(before, record, update);
-      if (edit.changesOnlyLabels && !isRetry) await this.#replace(record);
-      else {
-        await this.#checkWiring(record);
-        await this.#definitions.checkWritable();
-        await this.bootLevels.withdraw(before, record);
-        const steps = {
-          replace: (next: DeviceRecord) => this.#replace(next),
-          releaseUnused: () => this.#releaseUnused(),
-        };
-        await reconfigure({ ...this.#deviceComponents(), ...steps }, { device, before, record, edit });
-      }
-      await this.#announce("updated", record, by);
-      return this.#owned(record);
-    });
-  }
-
-  /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
-  delete(name: string, { beginChange, by, requester }: Change): Promise<void> {
-    return this.#change(async () => {
-      beginChange?.();
-      const missing = this.#findMissing(name);
-      if (missing !== undefined) {
-        await this.#listAsMissing(this.#definitions.missing.filter((other) => other !== missing));
-        this.#events.configured("deleted", missing, by);
-        return;
-      }
-      const [record, device] = this.#require(name);
-      demandAll(requester, rightsToDelete(record.settings));
-      await this.bootLevels.withdraw(record);
-      const isInterlocked = record.settings.interlock !== undefined;
-      if (isInterlocked) await this.#definitions.checkWritable();
-      try {
-        if (isInterlocked) await device.stop().then(() => device.releaseInterlock());
-        await this.#definitions.save(this.records().filter((other) => other !== record));
-      } catch (error) {
-        if (isInterlocked) await device.start("off");
-        throw error;
-      }
-      await device.stop();
-      this.#running.delete(name);
-      await this.#releaseUnused();
-      this.#saved.delete(record.id);
-      this.#retire(name, device);
-      await this.#announce("deleted", record, by);
-    });
   }
 
   /**
@@ -322,12 +235,34 @@ export class LocalDevices implements Service {
     const isTaken = (name: string) =>
       this.#recordsAtStart.some((record) => record.name === name) ||
       (this.#components.catalog.all().get(name) ?? []).some(({ record }) => record.isMissing !== true);
-    await this.#change(() => this.#listAsMissing(missingDevices(devicesIn(newerCopy), isTaken)));
+    await this.editor.setMissing(() => missingDevices(devicesIn(newerCopy), isTaken));
   }
 
   /** Stops listing the devices that an old card lacks. @throws as `Definitions.save` */
   forgetMissing(): Promise<void> {
-    return this.#change(() => this.#listAsMissing([]));
+    return this.editor.setMissing(() => []);
+  }
+
+  #createEditor(): DeviceEditor {
+    const components = {
+      ...this.#components,
+      bootLevels: this.bootLevels,
+      changes: this.#changes,
+      definitions: this.#definitions,
+      deviceEvents: this.#events,
+      log: this.#log,
+      publisher: this.#publisher,
+      reservations: this.#reservations,
+      saved: this.#saved,
+      shutdown: this.#stopping.signal,
+    };
+    return new DeviceEditor(components, {
+      add: (record) => this.#add(record),
+      require: (name) => this.#require(name),
+      owned: (record) => this.#owned(record),
+      remove: (name) => void this.#running.delete(name),
+      retire: (name, device) => this.#retire(name, device),
+    });
   }
 
   #distrustOutputs(newerCopy: NewerCopy | undefined, records = this.#active()): void {
@@ -360,32 +295,8 @@ export class LocalDevices implements Service {
     );
   }
 
-  async #plan(name: string, settings: DeviceSettings): Promise<DevicePlan> {
-    const { catalog, clock, devices, network, sensors } = this.#components;
-    const isKnown = () => settings.sensor === undefined || catalog.find(settings.sensor) !== undefined;
-    if (!isKnown()) {
-      const observe = (wake: () => void) => catalog.observe(() => void (isKnown() && wake()));
-      await sleepUntilWoken(clock, SENSOR_VISIBLE_WITHIN_MS, observe, this.#stopping.signal);
-    }
-    return planDevice(settings, {
-      sensors,
-      self: { name, node: network.self },
-      devices: () => devices.list(),
-    });
-  }
-
-  async #startNew(record: DeviceRecord, values: RuntimeValues | undefined): Promise<void> {
-    const isSwitch = record.settings.virtual === true;
-    const isKept = values !== undefined && !isSwitch && hasRuntimeValues(record);
-    if (isKept) this.#saved.set(record.id, { runtime: values });
-    const device = this.#add(record);
-    await device.start("off");
-    if (isKept) await this.#saved.saveNow();
-    if (isSwitch && values?.value === 1 && values.until === undefined)
-      await device.operate({ value: "on" }, { type: "restart" });
-  }
-
   #applyRuleDevice(before: DeviceRecord | undefined, after: DeviceRecord | undefined): void {
+    this.#protections.update();
     let device = before && this.#running.get(before.name);
     if (before !== undefined && device !== undefined && before.name !== after?.name) {
       this.#running.delete(before.name);
@@ -407,13 +318,6 @@ export class LocalDevices implements Service {
     this.#components.onState(name, UNKNOWN);
   }
 
-  async #listAsMissing(missing: readonly DeviceRecord[]): Promise<void> {
-    if (isDeepStrictEqual(missing, this.#definitions.missing)) return;
-    await this.#definitions.save(this.records(), missing);
-    this.#log.reset();
-    await this.#publisher.publish();
-  }
-
   #findMissing(name: string): DeviceRecord | undefined {
     return this.#definitions.missing.find((record) => record.name === name);
   }
@@ -428,13 +332,6 @@ export class LocalDevices implements Service {
     return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
   }
 
-  #change<T>(work: () => Promise<T>): Promise<T> {
-    return this.#changes.run(() => {
-      this.#stopping.signal.throwIfAborted();
-      return work().finally(() => void this.bootLevels.update());
-    });
-  }
-
   #add(record: DeviceRecord): RunningDevice {
     const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
       this.#components.onState(current.name, state);
@@ -447,19 +344,16 @@ export class LocalDevices implements Service {
     return device;
   }
 
-  #deviceComponents(): Omit<RunningDeviceComponents, "report"> & { readonly saved: SavedStates } {
+  #deviceComponents(): Omit<RunningDeviceComponents, "report"> {
     const shutdown = this.#stopping.signal;
     return {
       ...this.#components,
       interlocks: this.#interlocks,
+      protections: this.#protections,
       reservations: this.#reservations,
       saved: this.#saved,
       shutdown,
     };
-  }
-
-  #replace(record: DeviceRecord): Promise<void> {
-    return this.#definitions.save(this.records().map((other) => (other.id === record.id ? record : other)));
   }
 
   #require(name: string): readonly [DeviceRecord, RunningDevice] {
@@ -470,31 +364,7 @@ export class LocalDevices implements Service {
     return [record, device];
   }
 
-  async #checkWiring(record: DeviceRecord, movedFrom?: NodeId): Promise<void> {
-    const others = this.records().filter(({ id }) => id !== record.id);
-    checkWiring(record, others);
-    checkInterlock(this.#components, record, { others, movedFrom });
-    await this.#reservations.checkDataPin(record.name, record);
-  }
-
-  /** Never rejects: what is left over is released by the next change or start. */
-  async #releaseUnused(): Promise<void> {
-    await this.#reservations.releaseOthers(this.records()).catch((error: unknown) => {
-      if (!this.#stopping.signal.aborted)
-        this.#components.logger.warn({ error }, "Could not release a device's pin");
-    });
-  }
-
-  async #announce(what: "created" | "updated" | "deleted", record: DeviceRecord, by: string): Promise<void> {
-    this.#events.configured(what, record, by);
-    await this.#publisher.publish();
-  }
-
   #owned(record: DeviceRecord): OwnedDevice {
     return { record, state: this.stateOf(record.name) ?? UNKNOWN };
   }
-}
-
-function demandAll(requester: Requester | undefined, rights: readonly Access[]): void {
-  if (requester !== undefined) for (const access of rights) demand(requester, access);
 }

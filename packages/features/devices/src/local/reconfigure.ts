@@ -94,7 +94,7 @@ async function rewire(
   // Setting a meter does not undo what it has counted today.
   const isSameMeter = record.settings.meter !== undefined && record.settings.kind === before.settings.kind;
   const meter = isSameMeter && before.settings.meter !== undefined ? others.meter : undefined;
-  saved.set(record.id, { ...(!edit.dropsSavedState && others), meter });
+  saved.set(record.id, { ...(!edit.dropsSavedState && others), meter, trip: others.trip });
   await device.start(edit.keepsOutput ? "keep" : "off", record);
   // A counter's new total must not be undone by a power cut.
   await saved.saveNow();

@@ -194,7 +194,8 @@ export class RunningDevice {
     await this.#closeDriver();
     if (this.#running.signal.aborted) return;
     this.#controller?.fail?.(error);
-    this.#show(failedState(error, this.#components.now()));
+    const protection = this.#components.protections.of(this.#record).view;
+    this.#show({ ...failedState(error, this.#components.now()), ...(protection && { protection }) });
     this.#retry.set(RETRY_MS);
   }
 

@@ -1,4 +1,4 @@
-import { actorSchema } from "@pi-controller/device-model";
+import { actorSchema, deviceTripSchema } from "@pi-controller/device-model";
 import { RateLimiter, Reconciler, SingleTimer, sleep } from "@pi-controller/runtime";
 import { MeshError, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -73,6 +73,7 @@ const savedStateSchema = z.object({
   output: savedOutputSchema.optional(),
   /** The output stays off until a person operates it, because it comes from an old card. */
   isHeld: z.literal(true).optional(),
+  trip: deviceTripSchema.optional(),
   counter: savedCounterSchema.optional(),
   meter: savedMeterSchema.optional(),
   door: savedDoorSchema.optional(),

@@ -1,4 +1,4 @@
-import type { Onset } from "@pi-controller/device-model";
+import { activeBlocks, type Onset } from "@pi-controller/device-model";
 import type { OutcomeType } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
 import type { ConditionTracker } from "./condition-tracker.ts";
@@ -45,8 +45,18 @@ export function outputProblem(
   { devices }: Pick<RulesComponents, "devices">,
   output: string,
 ): string | undefined {
-  const { problem = "no reason given", reason, status } = devices.stateOf(output);
+  const { problem = "no reason given", protection, reason, status } = devices.stateOf(output);
   if (status === "stopped") return `${output} is blocked by an emergency stop`;
   if (reason?.source === "old-card") return `${output} is held off: ${reason.text}`;
+  if (protection?.trip !== undefined) return `${output} needs a reset: it was ${protection.trip.text}`;
   return status === "failed" ? `${output} has failed: ${problem}` : undefined;
+}
+
+/** Like `outputProblem`, but includes a block, which is no fault of the rule or the output. */
+export function refusalReason(
+  components: Pick<RulesComponents, "devices">,
+  output: string,
+): string | undefined {
+  const [block] = activeBlocks(components.devices.stateOf(output).protection);
+  return outputProblem(components, output) ?? (block && `${output} is ${block.text}`);
 }

@@ -3,6 +3,7 @@ import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
 import { Alarm, type AlarmComponents } from "./alarm.ts";
+import { Blocker, type BlockerComponents } from "./blocker.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
 import { CoverDemands } from "./cover-demands.ts";
 import { LoopGuard } from "./loop-guard.ts";
@@ -12,12 +13,13 @@ import { outputProblem, type RuleComponents, type RunningRule } from "./running-
 /** `delayed`: the condition has ended, but its off delay has not. `stale`: the condition is unknown, and `onStale` applies. */
 type Phase = "idle" | "holding" | "delayed" | "stale";
 
-/** Keeps outputs at their values, and an alarm raised, while a condition holds. It only states demands, which the outputs' controllers weigh. */
+/** Keeps outputs at their values or blocked, and an alarm raised, while a condition holds. It only states demands, which the outputs' controllers weigh. */
 export class StandingRule implements RunningRule {
   readonly condition: ConditionTracker;
   readonly #components: RuleComponents;
   readonly #spec: RuleSpec;
   readonly #alarm: Alarm | undefined;
+  readonly #blocker: Blocker | undefined;
   readonly #guard: LoopGuard;
   readonly #covers: CoverDemands;
   readonly #offDelay: SingleTimer;
@@ -30,7 +32,7 @@ export class StandingRule implements RunningRule {
   /** Whether earlier peers have used up its time for first readings. Otherwise a crash loop would renew that forever. */
   #isOverdue = false;
 
-  constructor(components: AlarmComponents, spec: RuleSpec) {
+  constructor(components: AlarmComponents & BlockerComponents, spec: RuleSpec) {
     this.#components = components;
     this.#spec = spec;
     this.#guard = new LoopGuard(spec, components.findCycle);
@@ -40,6 +42,7 @@ export class StandingRule implements RunningRule {
       components.onProgress();
     });
     this.condition = new ConditionTracker(components, spec, () => this.#update());
+    this.#blocker = spec.block?.length ? new Blocker(components, spec, this.condition) : undefined;
     this.#alarm = spec.alert && new Alarm(components, spec, spec.alert, this.condition);
   }
 
@@ -48,7 +51,7 @@ export class StandingRule implements RunningRule {
     this.#waitingSinceMs = standing?.waitingSinceMs ?? nowMs;
     this.#isOverdue = nowMs - this.#waitingSinceMs >= FIRST_VALUE_WITHIN_MS;
     this.#subscriptions.add(this.#offDelay, this.#guard.watch(this.#components.devices));
-    this.condition.start(this.#alarm?.isRaised, parts);
+    this.condition.start(this.#blocker?.isBlocking === true || this.#alarm?.isRaised, parts);
     if (standing !== undefined) this.#resume(standing);
     this.#update();
   }
@@ -68,6 +71,7 @@ export class StandingRule implements RunningRule {
   stop(): void {
     this.#subscriptions.end();
     this.condition.stop();
+    this.#blocker?.stop();
     this.#alarm?.stop();
     this.#covers.observe(undefined);
     this.#phase = "idle";
@@ -80,17 +84,20 @@ export class StandingRule implements RunningRule {
   }
 
   activity(): string | undefined {
-    return this.#outputActivity() ?? this.#alarm?.activity();
+    return this.#blocker?.activity() ?? this.#outputActivity() ?? this.#alarm?.activity();
   }
 
   #outputActivity(): string | undefined {
     if (this.#phase === "delayed") return "The condition has ended; waiting for the off delay";
     if (this.condition.truth === undefined)
       return this.condition.isStarting ? "Waiting for the first reading" : undefined;
-    if (this.#phase !== "holding") return undefined;
+    if (this.#phase !== "holding" && this.#blocker?.isBlocking !== true) return undefined;
     for (const device of this.#demanded.keys()) {
       const { reason } = this.#components.devices.stateOf(device);
-      if (reason?.source === "time-limit" || reason?.overruled !== undefined)
+      if (
+        reason !== undefined &&
+        (["block", "trip", "time-limit"].includes(reason.source) || reason.overruled !== undefined)
+      )
         return `The condition holds, but ${device} does not follow: ${reason.text}`.slice(0, 300);
     }
     return "The condition holds";
@@ -116,7 +123,8 @@ export class StandingRule implements RunningRule {
   }
 
   #update(): void {
-    // The alarm comes first, because setting the outputs can suspend the rule.
+    // The block and the alarm come first, because setting the outputs can suspend the rule.
+    this.#blocker?.update();
     this.#alarm?.update();
     if (this.#spec.keep !== undefined) this.#updateOutputs();
     this.#components.onProgress();

@@ -25,7 +25,7 @@ import { ConditionTracker } from "./condition-tracker.ts";
 import { DeviceTrigger } from "./device-trigger.ts";
 import { LoopGuard } from "./loop-guard.ts";
 import type { RuleMemo } from "./memo.ts";
-import { outputProblem, type RuleComponents, type RunningRule } from "./running-rule.ts";
+import { outputProblem, type RuleComponents, type RunningRule, refusalReason } from "./running-rule.ts";
 import { Sequence, type Step, stateActionsOf } from "./sequence.ts";
 
 interface Components extends RuleComponents {
@@ -394,9 +394,9 @@ export class TriggeredRule implements RunningRule {
     if (cover?.canStop === false) return;
     const command: DeviceCommand = { value: cover === undefined ? resolved : "stop", forSeconds };
     const done = this.#components.devices.operate(device, command, this.#actor);
-    // The output's state already shows an emergency stop or a fault for as long as that lasts.
+    // The output's state already shows an emergency stop, a fault or a block for as long as that lasts.
     const unlessShown = (error: unknown): void => {
-      const problem = outputProblem(this.#components, device);
+      const problem = refusalReason(this.#components, device);
       if (problem === undefined) throw error;
       if (!isOff(resolved)) this.#components.onOutcome("failed", problem);
     };

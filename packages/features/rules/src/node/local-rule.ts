@@ -2,14 +2,17 @@ import type { Demand, Onset } from "@pi-controller/device-model";
 import { SingleTimer } from "@pi-controller/runtime";
 import { deviceProblems, movedOutput } from "../check-rule.ts";
 import {
+  conditionOf,
   type Explanation,
   inputOf,
   isOff,
   type OutcomeType,
   outputsOf,
+  partsOf,
   type Rule,
   type RuleSpec,
 } from "../contract/index.ts";
+import { uncheckedBlock } from "../engine/blocker.ts";
 import { type RuleMemo, readMemo } from "../engine/memo.ts";
 import type { EngineComponents, RuleComponents, RunningRule } from "../engine/running-rule.ts";
 import { StandingRule } from "../engine/standing-rule.ts";
@@ -66,6 +69,11 @@ export class LocalRule {
     return this.#running !== undefined;
   }
 
+  /** Puts its block in force until it can check its condition. Call it before `start`. */
+  declareBlock(): void {
+    this.#blockUnchecked("starting", "which is starting");
+  }
+
   /** Lets it run. It carries on from the previous peer if one of its outputs does. */
   start(): void {
     const { handOver } = this.#components.devices;
@@ -116,6 +124,7 @@ export class LocalRule {
     this.stop();
     this.#suspension = suspension;
     if (suspension !== undefined) {
+      this.#blockUnchecked("unknown", "which is suspended");
       this.#demand(suspension.demand);
       this.#withdrawAlarm("The rule was suspended.");
       return;
@@ -223,9 +232,28 @@ export class LocalRule {
     return changedDevice(meanings, current) ?? outOfRange;
   }
 
+  #blockUnchecked(state: "starting" | "unknown", why: string): void {
+    const { name, displayName = name } = this.record.spec;
+    this.#components.devices.blocks.set(
+      name,
+      uncheckedBlock(this.#share, state, `rule ${displayName}, ${why}`),
+    );
+  }
+
+  #noteBlocking(isBlocking: boolean): void {
+    const { spec } = this.record;
+    this.record.isBlocking = isBlocking;
+    // Only these depend on the past, and they also keep the block from changing often.
+    const hasMemory = partsOf(conditionOf(spec)).some(
+      ({ condition }) => (condition.forSeconds ?? condition.hysteresis ?? 0) > 0,
+    );
+    this.#components.save(hasMemory || spec.offDelaySeconds !== undefined);
+  }
+
   #demand(demand: Demand | undefined): void {
     const spec = this.#share;
-    for (const output of outputsOf(spec)) this.#components.devices.demand(output, spec.name, demand);
+    for (const output of outputsOf({ ...spec, block: undefined }))
+      this.#components.devices.demand(output, spec.name, demand);
   }
 
   #mismatch(): string | undefined {
@@ -283,7 +311,16 @@ export class LocalRule {
     };
     if (record.spec.while !== undefined) {
       const label = () => record.spec.displayName ?? record.spec.name;
-      return new StandingRule({ ...components, alarms: this.#components.alarms, label }, this.#share);
+      return new StandingRule(
+        {
+          ...components,
+          alarms: this.#components.alarms,
+          label,
+          wasBlocking: record.isBlocking === true,
+          onBlocking: (isBlocking) => this.#noteBlocking(isBlocking),
+        },
+        this.#share,
+      );
     }
     return new TriggeredRule(
       {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { type Collection, canonicalJson } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { type CallContext, demand } from "@pi-controller/procedures";
@@ -276,6 +277,8 @@ export class LocalRules implements Service {
     rule.stop();
     this.#alarms.withdraw(name, "The rule was deleted, or moved to another node.");
     this.#defineThermostats(this.#recordsExcept(name));
+    this.#components.devices.blocks.set(name, undefined);
+    await this.#components.devices.blocks.saved();
   }
 
   /** Leaves any other version of the rule alone. */
@@ -334,6 +337,9 @@ export class LocalRules implements Service {
       ...signed,
       meanings: meaningsOf(this.#components.devices, share),
       lastFiredAtMs: earlier?.lastFiredAtMs,
+      ...(earlier?.isBlocking === true &&
+        earlier.spec.enabled &&
+        isDeepStrictEqual(earlier.spec.while, spec.while) && { isBlocking: true }),
       ...this.#stamp(),
     };
   }
@@ -375,6 +381,7 @@ export class LocalRules implements Service {
       this.#saveTimer.ensure(SAVE_FIRINGS_AFTER_MS);
     }
     const rule = this.#activate(record);
+    await this.#components.devices.blocks.saved();
     await this.#publishOrRetry(record);
     return { rule: rule.view(), revision: record.revision };
   }
@@ -396,6 +403,7 @@ export class LocalRules implements Service {
       record,
     );
     this.#rules.set(record.spec.name, rule);
+    rule.declareBlock();
     if (this.#phase === "running") rule.startSaved();
     return rule;
   }

@@ -20,6 +20,8 @@ const storedRuleSchema = ruleRecordSchema.extend({
   isOutdated: z.literal(true).optional(),
   /** The faults that have been reported and still last, so that a restart does not report them again. */
   reportedFaults: z.array(z.string()).optional(),
+  /** Whether its block holds, so that its hysteresis, durations and off delay still apply after a restart. */
+  isBlocking: z.boolean().optional(),
   lastFiredAtMs: timeMsSchema.optional(),
   /** When its time was last due while its `if` did not hold. */
   lastSkippedAtMs: timeMsSchema.optional(),

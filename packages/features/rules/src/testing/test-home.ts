@@ -104,6 +104,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     },
     catchUpOnOff: () => {},
     defineThermostats: () => {},
+    blocks: { set: () => {}, saved: async () => {} },
     attachRegulator: () => {},
     demand: (name, _rule, demand) => void this.demands.set(name, demand),
   };

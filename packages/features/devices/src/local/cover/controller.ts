@@ -22,6 +22,9 @@ import {
   timestamp,
 } from "../driver.ts";
 import { Interlocks } from "../output/interlocks.ts";
+import type { DeviceProtection } from "../protection/device-protection.ts";
+import { refusalOf } from "../protection/lockout.ts";
+import type { Protections } from "../protection/protections.ts";
 import type { HeldPin } from "../reservations.ts";
 import { HELD, RuntimeStore, type RuntimeStoreComponents } from "../runtime-store.ts";
 import { Door } from "./door.ts";
@@ -37,8 +40,9 @@ import {
   type RunningPart,
 } from "./drive.ts";
 import { waitForInheritedPulse } from "./inherited-pulse.ts";
+import { allowedOrder, CoverLock } from "./lock.ts";
 import { Shutter } from "./shutter.ts";
-import { KeptPositions } from "./standing.ts";
+import { type KeptPosition, KeptPositions } from "./standing.ts";
 
 /** What a part does not share with the node's other devices. */
 interface PartComponents {
@@ -52,6 +56,7 @@ export interface CoverComponents
     Pick<DriverComponents, "clock" | "logger" | "now" | "report" | "shutdown"> {
   readonly demands: Pick<Demands, "follow">;
   readonly handOver: HandOver;
+  readonly protections: Pick<Protections, "of">;
   readonly createPart: (record: DeviceRecord, components: PartComponents) => RunningPart;
 }
 
@@ -65,12 +70,14 @@ export class CoverController implements Controller {
   readonly #components: CoverComponents;
   readonly #store: RuntimeStore;
   readonly #kept = new KeptPositions();
+  readonly #lock = new CoverLock();
+  readonly #protection: DeviceProtection;
   #record: DeviceRecord;
   #drive: Drive;
   #parts: Parts | undefined;
   /** False while the parts start or stop. */
   #isReady = false;
-  /** Tells the orders that wait for the parts whether to go ahead. */
+  /** Tells the orders that wait for the parts, or for the first readings of a block, whether to go ahead. */
   #nextStart: PromiseWithResolvers<boolean> | undefined;
   #wasMoved = false;
   #unfollow: Unsubscribe | undefined;
@@ -82,6 +89,7 @@ export class CoverController implements Controller {
   constructor(components: CoverComponents, record: DeviceRecord) {
     this.#components = components;
     this.#record = record;
+    this.#protection = components.protections.of(record);
     this.#store = new RuntimeStore(components, record);
     this.#drive = this.#createDrive();
   }
@@ -97,6 +105,7 @@ export class CoverController implements Controller {
       this.#drive.close();
       this.#drive = this.#createDrive();
     }
+    this.#protection.follow(() => this.#enforceLockout());
     this.#unfollow ??= this.#components.demands.follow(record.name, (rule, demand) =>
       this.#onDemand(rule, demand),
     );
@@ -104,7 +113,11 @@ export class CoverController implements Controller {
 
   /** New relays count as on until they have been written, so each start waits out a dead time. */
   driverFor(_held: HeldPin, start: OutputStart, signal: AbortSignal): Driver {
-    const own = { demands: NO_DEMANDS, interlocks: new Interlocks(), report: () => this.#drive.update() };
+    const report = () => {
+      this.#drive.update();
+      if (this.#protection.lockout !== undefined) void this.#enforceLockout();
+    };
+    const own = { demands: NO_DEMANDS, interlocks: new Interlocks(), report };
     const { id, name, revision, settings } = this.#record;
     const recordOf = (part: CoverPart): DeviceRecord => ({
       ...part,
@@ -125,10 +138,11 @@ export class CoverController implements Controller {
         this.#isReady = true;
         this.#last.reported = "";
         this.#report();
-        this.#endWait(true);
+        await this.#enforceLockout();
       },
       stop: async () => {
         this.#isReady = false;
+        void this.#enforceLockout();
         await this.#drive.detach();
         await Promise.all(parts.map((part) => part.stop()));
         this.#savePosition();
@@ -139,8 +153,8 @@ export class CoverController implements Controller {
   /**
    * Resolves once the relays have been switched, and not when the cover has arrived.
    *
-   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, while a door moves the other way, or to a
-   *   rule after an old card; UNAVAILABLE while it starts or has failed
+   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, a block or a trip, while a door moves
+   *   the other way, or to a rule after an old card; UNAVAILABLE while it starts or has failed
    */
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const cause = { by: actor, source: "command", text: `set by ${describeActor(actor)}` } as const;
@@ -180,6 +194,7 @@ export class CoverController implements Controller {
 
   async #obey(order: Order, actor: Actor, cause: Cause): Promise<void> {
     if (order === "stop") {
+      if (!this.#isBlockStarting) this.#demandUnlocked(order);
       this.#endWait(false);
       await this.#drive.obey(order, cause);
       // A relay that has failed may still be on.
@@ -187,15 +202,52 @@ export class CoverController implements Controller {
       return;
     }
     // Rules start before the pins do, and a sunset may fall into that time.
-    if (!this.#isReady && actor.type === "rule" && isShutter(this.#record.settings)) {
+    if (
+      (!this.#isReady || this.#isBlockStarting) &&
+      actor.type === "rule" &&
+      isShutter(this.#record.settings)
+    ) {
       this.#nextStart ??= Promise.withResolvers();
       if (!(await this.#nextStart.promise)) return;
     }
     if (this.#health().status === "stopped") await this.#probeRelays();
     this.#demandReady();
+    this.#demandUnlocked(order);
     this.#store.accept(this.#store.values, actor);
     this.#wasMoved = true;
     await this.#drive.obey(order, cause);
+  }
+
+  get #isBlockStarting(): boolean {
+    return this.#protection.lockout?.state === "starting";
+  }
+
+  #demandUnlocked(order: Order): void {
+    const { lockout } = this.#protection;
+    if (lockout !== undefined && order !== allowedOrder(lockout)) throw refusalOf(this.#record.name, lockout);
+  }
+
+  /** Moves the cover to where a block holds it, or to a standing rule's position once the block has ended. */
+  async #enforceLockout(): Promise<void> {
+    // Changes in one turn of the event loop count as one, as when a rule is replaced.
+    await Promise.resolve();
+    const { name, settings } = this.#record;
+    const { lockout } = this.#protection;
+    const canMove = this.#isReady && this.#health().status === "ok" && !this.#store.isHeld;
+    const order = this.#lock.next(lockout, settings, canMove);
+    if (order === "released") {
+      if (isShutter(settings) && this.#kept.current !== undefined) this.#moveTo(this.#kept.current);
+    } else if (order !== undefined && lockout !== undefined) {
+      const { by } = lockout;
+      this.#wasMoved = true;
+      this.#drive
+        .obey(order, { by, source: "standing", text: `set by ${describeActor(by)}` })
+        .catch((error: unknown) =>
+          this.#components.logger.warn({ error, device: name }, "A block could not move a cover"),
+        );
+    }
+    if (this.#isReady && !this.#isBlockStarting) this.#endWait(true);
+    this.#report();
   }
 
   #endWait(goesAhead: boolean): void {
@@ -216,11 +268,16 @@ export class CoverController implements Controller {
   }
 
   #onDemand(rule: string, demand: Demand | undefined): void {
-    const { name, settings } = this.#record;
     const kept = this.#kept.set(rule, demand);
-    if (kept === undefined || !mayMove(coverAbilities(settings), kept.onset)) return;
-    const by = { type: "rule", name: kept.rule } as const;
-    const target = isShutter(settings) || kept.position === CLOSED ? kept.position : OPEN;
+    const isLocked = this.#protection.lockout !== undefined && !this.#isBlockStarting;
+    if (kept !== undefined && !isLocked && mayMove(coverAbilities(this.#record.settings), kept.onset))
+      this.#moveTo(kept);
+  }
+
+  #moveTo({ position, rule }: KeptPosition): void {
+    const { name, settings } = this.#record;
+    const by = { type: "rule", name: rule } as const;
+    const target = isShutter(settings) || position === CLOSED ? position : OPEN;
     this.#obey(target, by, { by, source: "standing", text: `set by ${describeActor(by)}` }).catch(
       (error: unknown) =>
         this.#components.logger.warn({ error, device: name, rule }, "A rule could not move a cover"),
@@ -263,12 +320,11 @@ export class CoverController implements Controller {
 
   #currentState(): DeviceState {
     const { problem, status } = this.#health();
-    const health = { status, ...(problem !== undefined && { problem }) };
+    const { lockout, view: protection } = this.#protection;
+    const health = { status, ...(problem !== undefined && { problem }), ...(protection && { protection }) };
     if (status === "failed" || status === "unknown") return { ...health, values: {} };
     const { cause, motion, position, target, warning } = this.#drive.status;
-    const reason = this.#store.isHeld
-      ? { source: "old-card", text: HELD }
-      : cause && { source: cause.source, text: cause.text };
+    const reason = this.#store.isHeld ? { source: "old-card", text: HELD } : (lockout ?? cause);
     return {
       ...health,
       values: position === undefined ? {} : { position },
@@ -276,7 +332,7 @@ export class CoverController implements Controller {
       ...(warning !== undefined && { warning }),
       ...(cause !== undefined && { changedAt: this.#changedAt }),
       ...(cause?.by !== undefined && { changedBy: cause.by }),
-      ...(reason !== undefined && { reason }),
+      ...(reason !== undefined && { reason: { source: reason.source, text: reason.text } }),
     };
   }
 }

@@ -44,8 +44,14 @@ export class Commands {
     this.#latest = command;
     this.#fallbacks = [];
     if (!isOn(command)) this.#resumable = [];
-    if (command.canResume)
-      this.#resumable = [...this.#resumable.filter(({ by }) => by.name !== command.by.name), { ...command }];
+    if (command.canResume) this.#keepResumable(command);
+  }
+
+  /** Keeps a refused command, so that it applies later if its rule's condition still holds then. */
+  defer(command: Command): void {
+    if (!command.canResume) return;
+    if (this.#latest !== undefined && !isOn(this.#latest)) this.#latest = undefined;
+    this.#keepResumable(command);
   }
 
   /** @param rest where the output stays after a fallback to off */
@@ -89,5 +95,9 @@ export class Commands {
   endOverrides(isOver: (command: Command) => boolean): void {
     if (this.#latest !== undefined && isOver(this.#latest)) this.#resumable = [];
     this.end(this.rest, isOver);
+  }
+
+  #keepResumable(command: Command): void {
+    this.#resumable = [...this.#resumable.filter(({ by }) => by.name !== command.by.name), { ...command }];
   }
 }

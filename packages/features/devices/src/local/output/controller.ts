@@ -3,19 +3,15 @@ import type { TripCause } from "@pi-controller/hardware";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { abortable, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { settingDefaults } from "../../contract/index.ts";
 import type { Demands } from "../../demands.ts";
 import type { HandOver } from "../../hand-over.ts";
 import type { DevicesContext, DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
-import {
-  type Controller,
-  type Driver,
-  type DriverComponents,
-  type OutputStart,
-  timestamp,
-} from "../driver.ts";
+import type { Controller, Driver, DriverComponents, OutputStart } from "../driver.ts";
+import type { DeviceProtection } from "../protection/device-protection.ts";
+import { refusalOf } from "../protection/lockout.ts";
+import type { Protections } from "../protection/protections.ts";
 import type { HeldPin } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
 import {
@@ -25,15 +21,17 @@ import {
   decide,
   describeCommand,
   type Facts,
+  isCutOff,
   overrideEndOf,
 } from "./decision.ts";
 import { GuardedOutput } from "./guarded-output.ts";
 import { Intent } from "./intent.ts";
-import type { Interlock, InterlockMember, InterlockStatus, Interlocks } from "./interlocks.ts";
+import { InterlockedOutput } from "./interlocked-output.ts";
+import type { Interlocks } from "./interlocks.ts";
 import { OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
-import { fullValue, maxOnMsOf, moved, onValueOf, type Position, targetOf } from "./position.ts";
-import { afterRestartOf, PositionRestorer, PositionSaver } from "./restart.ts";
+import { fullValue, isRepeatable, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
+import { afterRestartOf, PositionRestorer, PositionSaver, positionToRestore } from "./restart.ts";
 import { fingerprintOf, type Outcome, stateOf } from "./state.ts";
 
 export interface ControllerComponents
@@ -43,6 +41,7 @@ export interface ControllerComponents
   readonly demands: Pick<Demands, "follow">;
   readonly handOver: HandOver;
   readonly interlocks: Interlocks;
+  readonly protections: Pick<Protections, "of">;
 }
 
 /** How often a stopped or failed output tries to write its resting value, which tells it when it works again. */
@@ -58,35 +57,42 @@ export class OutputController implements Controller {
   readonly #components: ControllerComponents;
   readonly #intent: Intent;
   readonly #pin: OutputPin;
+  readonly #protection: DeviceProtection;
   readonly #guard: GuardedOutput;
   readonly #saver: PositionSaver;
   readonly #restorer: PositionRestorer;
   readonly #passes: Passes;
   readonly #timer: SingleTimer;
   #record: DeviceRecord;
-  #interlock: { readonly group: Interlock; readonly member: InterlockMember } | undefined;
+  #interlock: InterlockedOutput | undefined;
   #unfollow: Unsubscribe | undefined;
   #state: DeviceState = UNKNOWN;
   /** Whether a person has operated it in this run. */
   #wasOperated = false;
   /** Whether it is stopped because the peer has stalled. */
   #hasStalled = false;
-  /** Fingerprints of what was last reported, and of what the interlock was last told. */
-  readonly #last = { reported: "", interlock: "" };
+  /** A fingerprint of the last report. */
+  #reported = "";
 
   constructor(components: ControllerComponents, record: DeviceRecord) {
     const parts = { ...components, record: () => this.#record };
     this.#components = components;
     this.#record = record;
     this.#pin = new OutputPin(parts);
+    this.#protection = components.protections.of(record);
     this.#intent = new Intent({
       ...parts,
       onValue: () => onValueOf(this.#record, this.#pin.position),
       claim: (by) => {
-        if (!this.#isHeld) this.#interlock?.group.claim(this.#interlock.member, by);
+        if (!this.#isHeld) this.#interlock?.claim(by);
       },
     });
-    this.#guard = new GuardedOutput({ ...parts, intent: this.#intent, pin: this.#pin });
+    this.#guard = new GuardedOutput({
+      ...parts,
+      intent: this.#intent,
+      pin: this.#pin,
+      protection: this.#protection,
+    });
     this.#saver = new PositionSaver(components, record);
     this.#restorer = new PositionRestorer(components, (position) => this.#resume(position));
     this.#passes = new Passes(components, () => this.#pass());
@@ -106,6 +112,7 @@ export class OutputController implements Controller {
       this.#intent.commands.interrupt(this.#resting({ type: "user" }, "default", "its wiring was changed"));
     }
     this.#joinInterlock();
+    this.#protection.follow(() => this.#passes.run());
     this.#unfollow ??= demands.follow(record.name, (rule, demand) => {
       this.#intent.setDemand(rule, demand);
       this.#passes.request();
@@ -117,10 +124,12 @@ export class OutputController implements Controller {
     return {
       start: async () => {
         await abortable(this.#components.handOver.settled(), signal);
-        if (start === "restart") await this.#restore(held, signal);
+        // Only the rules can tell whether it is blocked, a thermostat controls it, or a time to switch it off was missed.
+        await abortable(this.#components.rulesStarted(), signal);
+        if (start === "restart") await this.#restore(held);
         this.#pin.held = held;
         this.#pin.isInSync = false;
-        this.#last.reported = "";
+        this.#reported = "";
         this.#saver.reset();
         await this.#passes.run();
         await this.#saver.saved;
@@ -146,7 +155,7 @@ export class OutputController implements Controller {
     if (this.#pin.outage?.status !== "failed") this.#pin.noteOff();
     this.#pin.setOutage(error);
     this.#interrupt();
-    this.#wakeInterlock();
+    this.#interlock?.announce();
   }
 
   /** For a device that is deleted, or is no longer this kind of output. Call it after its pin was released. */
@@ -160,8 +169,9 @@ export class OutputController implements Controller {
    * Resolves once the command has reached the pin and, if a restart needs it, the disk. While the output has no pin or is
    * stopped, a person's command is refused, because a late one would be a surprise. A rule's still counts; see `Commands`.
    *
-   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, if an interlocked output does not go off,
-   *   or to a rule that would switch on an output that is held after an old card; UNAVAILABLE; the hardware's errors
+   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION during an emergency stop, a block or a trip, if an interlocked
+   *   output does not go off, or to a rule that would switch on an output that is held after an old card; UNAVAILABLE;
+   *   the hardware's errors
    */
   async operate(request: DeviceCommand, actor: Actor): Promise<DeviceState> {
     if (actor.type === "rule" && this.#isHeld) {
@@ -174,12 +184,15 @@ export class OutputController implements Controller {
       await this.#passes.run();
       this.#demandWritable();
     }
+    this.#demandUnlocked(request, actor);
     const released = actor.type === "rule" ? undefined : this.#noteOperation(request);
     const command = this.#give(request, actor);
     await this.#passes.run();
     while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
     if (this.#pin.outage !== undefined) throw this.#pin.outage.error;
     if (actor.type !== "rule" && !command.isApplied) this.#demandWritable();
+    // A block may have begun during an interlock's dead time.
+    if (!command.isApplied) this.#demandUnlocked({ value: command.value }, actor, false);
     const stuck = this.#facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
       const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
@@ -242,17 +255,41 @@ export class OutputController implements Controller {
     return { ...this.#resting({ type: "restart" }, "old-card", text), endsCommands: true };
   }
 
-  #give(request: DeviceCommand, actor: Actor): Command {
+  /** Whether a lockout applies, other than the short one while its rule waits for its first readings. */
+  get #isLockedOut(): boolean {
+    const { lockout } = this.#protection;
+    return lockout !== undefined && lockout.state !== "starting";
+  }
+
+  /** Rules catch up on missed commands at a start, so theirs wait for a block's first readings instead of being refused. */
+  #demandUnlocked(request: DeviceCommand, actor: Actor, mayDefer = isRepeatable(request)): void {
+    const { isTripped, lockout } = this.#protection;
+    if (lockout === undefined || (actor.type === "rule" && !this.#isLockedOut)) return;
+    const value = this.#targetOf(request);
+    if (value === 0) return;
+    if (actor.type === "rule" && mayDefer && !isTripped) {
+      this.#intent.defer(value, actor);
+      this.#passes.request();
+    }
+    throw refusalOf(this.#record.name, lockout);
+  }
+
+  #targetOf(request: DeviceCommand): number {
     const { position } = this.#pin;
     const waiting = this.#intent.commands.current;
     // Two toggles in a row cancel out, even if the first has not reached the pin.
     const from = waiting?.isApplied === false ? { ...position, value: waiting.value } : position;
-    const command = this.#intent.give(targetOf(this.#record, request, from), actor, {
+    return targetOf(this.#record, request, from);
+  }
+
+  #give(request: DeviceCommand, actor: Actor): Command {
+    const { position } = this.#pin;
+    const command = this.#intent.give(this.#targetOf(request), actor, {
       forMs: (request.forSeconds ?? Infinity) * 1_000,
-      isRepeatable: request.value !== "toggle" && request.forSeconds === undefined,
+      isRepeatable: isRepeatable(request),
     });
     // Callers such as Home Assistant expect a report even if nothing changes.
-    this.#last.reported = "";
+    this.#reported = "";
     if (this.#pin.outage === undefined) return command;
     if (this.#pin.held === undefined) this.#interrupt();
     // The stop may be the pause before a planned restart, which must not undo this.
@@ -272,23 +309,28 @@ export class OutputController implements Controller {
   #isAboutToApply(command: Command): boolean {
     const { outage, held } = this.#pin;
     if (command.isApplied || held === undefined || outage !== undefined) return false;
-    if (this.#intent.commands.current !== command) return false;
+    if (this.#intent.commands.current !== command || this.#protection.lockout !== undefined) return false;
     const facts = this.#facts();
     return (facts.interlock?.deadUntilMs ?? 0) - facts.nowMs <= MAX_ANSWER_DELAY_MS;
   }
 
-  async #restore(held: HeldPin, signal: AbortSignal): Promise<void> {
-    const { reservations, rulesStarted } = this.#components;
-    // Only the rules can tell whether a thermostat controls the output, or a time to switch it off was missed.
-    if (this.#afterRestart !== "off" || this.#guard.isAdopted) await abortable(rulesStarted(), signal);
-    if (this.#guard.isAdopted) {
-      // A stop or the guard's deadline may have come while the rules started.
-      if (held.isInherited() || this.#record.settings.virtual === true) return;
+  /** Carries on from the previous peer. */
+  #takeOver(held: HeldPin): void {
+    const facts = { ...this.#facts(), lockout: undefined };
+    // A stop or the guard's deadline may have come while the rules started.
+    if (!held.isInherited() && this.#record.settings.virtual !== true) {
+      this.#checkTimeLimit(facts);
       this.#pin.reset({ type: "stop" });
       this.#interrupt();
-      return;
+    } else if (this.#protection.lockout?.state === "starting") {
+      // A block whose condition reads this output would otherwise switch it off to learn its state.
+      this.#report(facts, decide(facts));
     }
-    const position = this.#restorer.begin(this.#record, await reservations.lastStopMs());
+  }
+
+  async #restore(held: HeldPin): Promise<void> {
+    if (this.#guard.isAdopted) return this.#takeOver(held);
+    const position = this.#restorer.begin(this.#record, await this.#components.reservations.lastStopMs());
     const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};
     this.#pin.position = { ...position, ...cause, value: this.#pin.position.value, timedUntilMs: undefined };
     this.#intent.restore(position);
@@ -338,11 +380,16 @@ export class OutputController implements Controller {
     const { held } = this.#pin;
     if (held === undefined) return;
     const { clock } = this.#components;
+    // One instant for the whole pass, so that the limit cannot end a run without having been checked for a trip.
+    const nowMs = clock.monotonic();
     this.#intent.dropInherited();
     const { commands, thermostat } = this.#intent;
-    commands.endOverrides((command) => overrideEndOf(command, thermostat) <= clock.monotonic());
-    this.#intent.handOverToStanding(clock.monotonic());
-    const facts = this.#facts();
+    commands.endOverrides((command) => overrideEndOf(command, thermostat) <= nowMs);
+    this.#intent.handOverToStanding(nowMs);
+    if (isOn(this.#pin.position)) this.#checkTimeLimit(this.#facts(nowMs));
+    else this.#intent.endExpired(nowMs);
+    this.#intent.applyProtection(this.#protection);
+    const facts = this.#facts(nowMs);
     const decision = decide(facts);
     const { by, command, source, text, value } = decision;
     if (decision.endsCommands === true)
@@ -357,6 +404,10 @@ export class OutputController implements Controller {
     else if (isDue) this.#hasStalled = false;
     if (result === "written" && command !== undefined) commands.markApplied(command, clock.monotonic());
     this.#finish(decision, result === "busy");
+  }
+
+  #checkTimeLimit(facts: Facts): void {
+    if (this.#record.settings.maxOnSeconds !== undefined && isCutOff(facts)) this.#protection.onTimeLimit();
   }
 
   /** Reports and saves the result of a pass, and arranges the next one. */
@@ -375,57 +426,50 @@ export class OutputController implements Controller {
     const isPending = next.value !== position.value || next.command?.isApplied === false;
     if (isPending && !isBusy) this.#passes.request();
     this.#guard.afterPass(facts);
-    this.#wakeInterlock();
+    this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     if (this.#afterRestart !== "off" && outage?.status !== "stopped")
-      this.#saver.update(this.#positionToRestore());
-    const isAlone = facts.interlock?.isAlone === true;
-    const warning = isAlone
-      ? `No other output is in its interlock, ${this.#record.settings.interlock}`
-      : undefined;
-    if (!isBusy)
-      this.#report({ outage, deadlineMs, decision: isSettled ? next : applied, position, warning });
+      this.#saver.update(positionToRestore(this.#intent, position));
+    if (!isBusy) this.#report(facts, isSettled ? next : applied);
   }
 
-  #report(outcome: Outcome): void {
+  #report(facts: Facts, decision: Decision): void {
     const { clock, now, report } = this.#components;
+    const isAlone = facts.interlock?.isAlone === true;
+    const outcome: Outcome = {
+      position: facts.position,
+      outage: this.#pin.outage,
+      decision,
+      deadlineMs: deadlineOf(facts),
+      protection: this.#protection.view,
+      warning: isAlone
+        ? `No other output is in its interlock, ${this.#record.settings.interlock}`
+        : undefined,
+    };
     const fingerprint = fingerprintOf(outcome);
-    if (fingerprint === this.#last.reported) return;
-    this.#last.reported = fingerprint;
+    if (fingerprint === this.#reported) return;
+    this.#reported = fingerprint;
     this.#state = stateOf(this.#record, outcome, { monotonicMs: clock.monotonic(), wallMs: now() });
     report(this.#state);
-  }
-
-  /** Only a command is restored. A thermostat may be gone after the restart, so its output is saved as off. */
-  #positionToRestore(): Position {
-    const { commands, thermostat } = this.#intent;
-    const { latest, rest } = commands;
-    const { position } = this.#pin;
-    if (thermostat !== undefined || latest === undefined) return { ...position, value: rest.value };
-    const endMs = latest.sinceMs + latest.forMs;
-    // The command may still be waiting for a dead time.
-    const moment = { nowMs: latest.sinceMs, at: timestamp(latest.givenAtMs) };
-    const commanded = moved(position, latest.value, latest.by, moment);
-    const { onSinceMs } = latest.restores ?? commanded;
-    return { ...commanded, onSinceMs, timedUntilMs: endMs === Infinity ? undefined : endMs };
   }
 
   get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {
     return afterRestartOf(this.#record.settings);
   }
 
-  #facts(): Facts {
+  #facts(nowMs = this.#components.clock.monotonic()): Facts {
     const { outage, position, switchedMs } = this.#pin;
     const { commands, standing, thermostat } = this.#intent;
     return {
-      nowMs: this.#components.clock.monotonic(),
+      nowMs,
       position,
       switchedMs,
       maxOnMs: maxOnMsOf(this.#record.settings),
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
       safety: this.#hold() ?? (outage && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
-      interlock: this.#interlock?.group.factsFor(this.#interlock.member),
+      lockout: this.#protection.lockout,
+      interlock: this.#interlock?.facts(),
       command: commands.current,
       standing,
       thermostat,
@@ -438,39 +482,17 @@ export class OutputController implements Controller {
   }
 
   #joinInterlock(): void {
-    const { name, settings } = this.#record;
-    if (settings.interlock === undefined) return;
-    const member: InterlockMember = {
-      name,
-      deadTimeMs: settings.deadTimeMs ?? settingDefaults.deadTimeMs,
-      status: () => this.#interlockStatus(),
-      yieldTo: (other, by) => {
-        this.#intent.yieldTo(other, by);
-        this.#passes.request();
-      },
-      wake: () => this.#passes.request(),
-    };
-    this.#interlock = { group: this.#components.interlocks.get(settings.interlock), member };
-    this.#interlock.group.join(member);
+    const { clock, interlocks } = this.#components;
+    const { interlock } = this.#record.settings;
+    if (interlock === undefined) return;
+    const parts = { clock, intent: this.#intent, pin: this.#pin };
+    const hooks = { isLockedOut: () => this.#isLockedOut, requestPass: () => this.#passes.request() };
+    this.#interlock = new InterlockedOutput({ ...parts, ...hooks }, this.#record, interlocks.get(interlock));
+    this.#interlock.join();
   }
 
   #leaveInterlock(): void {
-    this.#interlock?.group.leave(this.#interlock.member, this.#components.clock.monotonic());
+    this.#interlock?.leave();
     this.#interlock = undefined;
-  }
-
-  #interlockStatus(): InterlockStatus {
-    const { outage, isEnergized, offSinceMs } = this.#pin;
-    const command = this.#intent.commands.current;
-    const commandedBy = command !== undefined && isOn(command) ? command.by : undefined;
-    return { commandedBy, isEnergized, isFailed: outage?.status === "failed", offSinceMs };
-  }
-
-  #wakeInterlock(): void {
-    if (this.#interlock === undefined) return;
-    const fingerprint = JSON.stringify(this.#interlockStatus());
-    if (fingerprint === this.#last.interlock) return;
-    this.#last.interlock = fingerprint;
-    this.#interlock.group.wakeOthers(this.#interlock.member);
   }
 }

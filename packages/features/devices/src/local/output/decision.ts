@@ -1,8 +1,13 @@
 // The value of an output, as a pure function of the current conditions. Times are on the process's monotonic clock.
+
 import type { Actor, ReasonSource, ThermostatDemand } from "@pi-controller/device-model";
 import { describeActor } from "../../contract/index.ts";
+import type { Lockout } from "../protection/lockout.ts";
 import { isOn, type OutputValue } from "../signals.ts";
 import type { Position } from "./position.ts";
+
+/** A timed command that ends this soon after the longest time on was meant to last just that long. */
+const LIMIT_TOLERANCE_MS = 100;
 
 /** A value with its reason. */
 export interface Decision {
@@ -72,6 +77,7 @@ export interface Facts {
   readonly maxValue: number;
   /** The safe state, while something such as an emergency stop requires it. */
   readonly safety: Decision | undefined;
+  readonly lockout: Lockout | undefined;
   readonly interlock: InterlockFacts | undefined;
   readonly command: Command | undefined;
   readonly standing: Standing | undefined;
@@ -80,10 +86,23 @@ export interface Facts {
   readonly rest: Decision;
 }
 
-/** The first source that applies wins: safety, the device's limits, a command, a standing rule, a thermostat, the resting value. */
+/**
+ * The first source that applies wins: safety, a block or trip, the device's limits, a command, a standing rule, a thermostat,
+ * the resting value.
+ */
 export function decide(facts: Facts): Decision {
-  const wish = byCommand(facts) ?? byStanding(facts) ?? byThermostat(facts) ?? facts.rest;
-  return bySafety(facts, wish) ?? byTimeLimit(facts) ?? byInterlock(facts, wish) ?? wish;
+  const wish = byWishes(facts);
+  const locked = byLockout(facts, wish);
+  return bySafety(facts, locked ?? wish) ?? locked ?? byTimeLimit(facts) ?? byInterlock(facts, wish) ?? wish;
+}
+
+/** Whether only its longest time on, or the end of its pulse, switches the output off now. */
+export function isCutOff(facts: Facts): boolean {
+  const { command, maxOnMs, nowMs, position } = facts;
+  const limitMs = position.onSinceMs + maxOnMs;
+  if (!isOn(position) || limitMs > nowMs) return false;
+  const endsAnyway = timedEndOf(command) <= limitMs + LIMIT_TOLERANCE_MS;
+  return isOn(byWishes(endsAnyway ? { ...facts, command: undefined, thermostat: undefined } : facts));
 }
 
 /**
@@ -102,6 +121,19 @@ export function timedEndOf(command: Command | undefined): number {
 /** When a thermostat takes over from a command. A command always reaches the pin first. */
 export function overrideEndOf({ isApplied, sinceMs }: Command, thermostat: Thermostat | undefined): number {
   return isApplied && thermostat !== undefined ? sinceMs + thermostat.overrideSeconds * 1_000 : Infinity;
+}
+
+function byWishes(facts: Facts): Decision {
+  return byCommand(facts) ?? byStanding(facts) ?? byThermostat(facts) ?? facts.rest;
+}
+
+function byLockout({ lockout, position }: Facts, wish: Decision): Decision | undefined {
+  if (lockout === undefined) return undefined;
+  const { by, source, state, text } = lockout;
+  // A servo goes to 0°, but not merely because its node has restarted.
+  const value = state === "starting" && position.value === null ? null : 0;
+  if (isOn(wish)) return { value, by, source, text, overruled: asOverruled(wish) };
+  return { value, by, source, text, ...(wish.command && { command: wish.command }) };
 }
 
 function bySafety({ safety }: Facts, wish: Decision): Decision | undefined {

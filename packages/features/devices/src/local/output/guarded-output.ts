@@ -2,6 +2,7 @@ import type { OutputTerms } from "@pi-controller/hardware";
 import type { HandOver } from "../../hand-over.ts";
 import { unattendedMsOf } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
+import type { DeviceProtection } from "../protection/device-protection.ts";
 import type { HeldPin } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
 import { type Decision, deadlineOf, type Facts } from "./decision.ts";
@@ -14,6 +15,7 @@ interface Components {
   readonly record: () => DeviceRecord;
   readonly intent: Intent;
   readonly pin: OutputPin;
+  readonly protection: Pick<DeviceProtection, "canBeBlocked">;
 }
 
 /** A controller's dealings with the output guard: its deadlines, and the state that it passes on to the next peer. */
@@ -86,7 +88,9 @@ export class GuardedOutput {
     return {
       isOn: position.value !== restingValue(record.settings),
       untilMs: deadlineOf({ ...facts, command }) + this.#components.handOver.clockOffsetMs,
-      unattendedMs: unattendedMsOf(record, { isRegulated: thermostat !== undefined }),
+      unattendedMs: unattendedMsOf(record, {
+        isRegulated: thermostat !== undefined || this.#components.protection.canBeBlocked,
+      }),
     };
   }
 }

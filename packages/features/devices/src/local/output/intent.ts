@@ -8,6 +8,7 @@ import type {
 import { describeActor } from "../../contract/index.ts";
 import type { DevicesContext } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
+import type { DeviceProtection } from "../protection/device-protection.ts";
 import { isOn, restingValue } from "../signals.ts";
 import { Commands } from "./commands.ts";
 import {
@@ -88,6 +89,37 @@ export class Intent {
     if (isOn(command)) this.#components.claim(by);
     this.commands.give(command);
     return command;
+  }
+
+  /** See `Commands.defer`. */
+  defer(value: number, by: Actor): void {
+    this.commands.defer(this.#command(value, by, { forMs: Infinity, canResume: true }));
+  }
+
+  /**
+   * A trip ends all commands, and a block interrupts them like an emergency stop. A block that cannot be checked only pauses
+   * them, so that a restart or a lost reading does not leave a pump off for good.
+   */
+  applyProtection({ isTripped, lockout }: Pick<DeviceProtection, "isTripped" | "lockout">): void {
+    if (lockout === undefined) return;
+    const { clock, record } = this.#components;
+    const { commands } = this;
+    const { by, state } = lockout;
+    const text = isTripped ? "it had tripped" : `it was blocked by ${describeActor(by)}`;
+    const rest = { value: 0, by, source: "default", text } as const;
+    if (isTripped) commands.end(rest, isOn);
+    if (state === "holds") this.#supersededAtMs = Infinity;
+    if (state === "holds" || record().settings.pulseMs !== undefined) commands.interrupt(rest);
+    // A timed command keeps counting, or it could begin hours late.
+    const { current } = commands;
+    if (current !== undefined && current.forMs !== Infinity) commands.markApplied(current, clock.monotonic());
+  }
+
+  /** Ends a timed command that has run out while the output was held off. */
+  endExpired(nowMs: number): void {
+    if (timedEndOf(this.commands.current) > nowMs) return;
+    const by = { type: "timer" } as const;
+    this.commands.end({ value: 0, by, ...describeCommand(by) }, (each) => timedEndOf(each) <= nowMs);
   }
 
   /** Ends the commands that an "off" due at this time would have ended. @param dueAtMs in ms since 1970 */

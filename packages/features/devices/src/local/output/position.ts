@@ -78,3 +78,8 @@ export function targetOf(
     throw invalidCommand("forSeconds", "must be left out when turning a device off");
   return target;
 }
+
+/** Whether giving a command a second time would change nothing. */
+export function isRepeatable({ forSeconds, value }: DeviceCommand): boolean {
+  return value !== "toggle" && forSeconds === undefined;
+}

@@ -1,5 +1,6 @@
 // Output state that survives a restart. Times that end in `Ms` are on the process's monotonic clock, unless they say
 // otherwise.
+
 import type { Actor } from "@pi-controller/device-model";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { type DeviceSettings, MAX_DURATION_SECONDS, settingDefaults } from "../../contract/index.ts";
@@ -8,7 +9,8 @@ import type { DeviceRecord } from "../../records.ts";
 import { type DriverComponents, timestamp } from "../driver.ts";
 import type { SavedOutput } from "../saved-states.ts";
 import { isOn, type OutputValue, restingValue } from "../signals.ts";
-import { fullValue, maxOnMsOf, type Position } from "./position.ts";
+import type { Intent } from "./intent.ts";
+import { fullValue, maxOnMsOf, moved, type Position } from "./position.ts";
 
 type Components = Pick<DriverComponents, "clock" | "machineTime" | "now" | "reservations" | "saved">;
 
@@ -172,4 +174,16 @@ function clocksOf({ machineTime, now }: Components): SavedOutput["at"] {
 function elapsedSince(then: SavedOutput["at"], now: SavedOutput["at"]): number {
   const elapsedMs = then.bootId === now.bootId ? now.uptimeMs - then.uptimeMs : now.wallMs - then.wallMs;
   return elapsedMs >= 0 ? elapsedMs : MAX_DURATION_SECONDS * 1_000;
+}
+
+/** Only a command is restored. A thermostat may be gone after the restart, so its output is saved as off. */
+export function positionToRestore({ commands, thermostat }: Intent, position: Position): Position {
+  const { latest, rest } = commands;
+  if (thermostat !== undefined || latest === undefined) return { ...position, value: rest.value };
+  const endMs = latest.sinceMs + latest.forMs;
+  // The command may still be waiting for a dead time.
+  const moment = { nowMs: latest.sinceMs, at: timestamp(latest.givenAtMs) };
+  const commanded = moved(position, latest.value, latest.by, moment);
+  const { onSinceMs } = latest.restores ?? commanded;
+  return { ...commanded, onSinceMs, timedUntilMs: endMs === Infinity ? undefined : endMs };
 }

@@ -1,4 +1,4 @@
-import type { DeviceState, Reason } from "@pi-controller/device-model";
+import type { DeviceState, Protection, Reason } from "@pi-controller/device-model";
 import type { DeviceRecord } from "../../records.ts";
 import { failedState, problemOf, timestamp } from "../driver.ts";
 import type { Decision } from "./decision.ts";
@@ -13,16 +13,18 @@ export interface Outcome {
   readonly decision: Decision;
   /** When it turns itself off, by the monotonic clock. Infinite if never. */
   readonly deadlineMs: number;
+  readonly protection: Protection | undefined;
   readonly warning: string | undefined;
 }
 
 /** An output's state as users see it. @param now one instant on the monotonic clock and in ms since 1970 */
 export function stateOf(
   { channels }: DeviceRecord,
-  { outage, deadlineMs, decision, position, warning }: Outcome,
+  { outage, deadlineMs, decision, position, protection, warning }: Outcome,
   now: { readonly monotonicMs: number; readonly wallMs: number },
 ): DeviceState {
-  if (outage?.status === "failed") return failedState(outage.error, now.wallMs);
+  if (outage?.status === "failed")
+    return { ...failedState(outage.error, now.wallMs), ...(protection && { protection }) };
   const until = (endMs: number): { until?: string } =>
     endMs === Infinity ? {} : { until: timestamp(now.wallMs + Math.max(0, endMs - now.monotonicMs)) };
   const { changedAt, changedBy, value } = position;
@@ -33,19 +35,28 @@ export function stateOf(
     ...(outage !== undefined && { problem: problemOf(outage.error) }),
     ...(warning !== undefined && { warning }),
     ...(changedBy !== undefined && { changedBy, changedAt }),
+    ...(protection && { protection }),
     ...until(deadlineMs),
     reason: { ...reasonOf(decision), ...until(Math.min(decision.untilMs ?? Infinity, deadlineMs)) },
   };
 }
 
 /** Equal for outcomes that users cannot tell apart. */
-export function fingerprintOf({ outage, deadlineMs, decision, position, warning }: Outcome): string {
+export function fingerprintOf({
+  outage,
+  deadlineMs,
+  decision,
+  position,
+  protection,
+  warning,
+}: Outcome): string {
   return JSON.stringify([
     outage?.error.message,
     deadlineMs,
     reasonOf(decision),
     decision.untilMs,
     position.value,
+    protection,
     warning,
   ]);
 }

@@ -6,6 +6,7 @@ import {
   type DeviceCommand,
   type DeviceDirectory,
   type DeviceState,
+  describeSeconds,
   type Regulation,
 } from "@pi-controller/device-model";
 import { Regulator } from "@pi-controller/device-model/regulator";
@@ -18,11 +19,13 @@ import type { DeviceRecord, RuntimeValues } from "../../records.ts";
 import type { RuleThermostats } from "../../rule-thermostats.ts";
 import { UNKNOWN } from "../../states.ts";
 import { type Controller, type DriverComponents, problemOf, timestamp } from "../driver.ts";
+import type { Protections } from "../protection/protections.ts";
 import { HELD, RuntimeStore, type RuntimeStoreComponents } from "../runtime-store.ts";
 import { type Fault, faultOf, rivalRuleOf } from "./faults.ts";
+import { RiseCheck } from "./rise-check.ts";
 import { PeriodCache } from "./schedule.ts";
 import { stateOf } from "./state.ts";
-import { afterCommand, decideTarget, type Facts, hasOverrideEnded } from "./target.ts";
+import { afterCommand, afterDemand, decideTarget, type Facts, hasOverrideEnded } from "./target.ts";
 
 export interface ThermostatComponents
   extends RuntimeStoreComponents,
@@ -30,6 +33,7 @@ export interface ThermostatComponents
     Pick<DevicesContext, "clock" | "network" | "now" | "timeZone" | "trust"> {
   readonly demands: Pick<Demands, "follow">;
   readonly devices: Pick<DeviceDirectory, "demand" | "get" | "list" | "observe" | "stateOf" | "watch">;
+  readonly protections: Pick<Protections, "find">;
   readonly ruleThermostats: Pick<RuleThermostats, "followRegulator">;
 }
 
@@ -41,6 +45,7 @@ export class ThermostatController implements Controller {
   readonly #components: ThermostatComponents;
   readonly #store: RuntimeStore;
   readonly #timer: SingleTimer;
+  readonly #riseCheck: RiseCheck;
   readonly #subscriptions = new Subscriptions();
   readonly #periods = new PeriodCache();
   readonly #standing = new Map<string, number | "off">();
@@ -58,6 +63,7 @@ export class ThermostatController implements Controller {
     this.#components = components;
     this.#record = record;
     this.#store = new RuntimeStore(components, record);
+    this.#riseCheck = new RiseCheck(components.clock, () => this.#trip());
     this.#timer = new SingleTimer(components.clock, () => this.#update());
   }
 
@@ -113,6 +119,7 @@ export class ThermostatController implements Controller {
   }
 
   #use(regulation: Regulation | undefined): void {
+    this.#riseCheck.reset();
     this.#regulation?.listen(undefined);
     this.#ownRegulator?.stop();
     this.#ownRegulator = undefined;
@@ -145,9 +152,10 @@ export class ThermostatController implements Controller {
   #onDemand(rule: string, demand: Demand | undefined): void {
     const value = demand?.type === "standing" ? demand.value : undefined;
     if (typeof value === "number" || value === "off") {
-      const { override, ...others } = this.#store.values;
+      const { override } = this.#store.values;
       const isOverruled = override?.overrules.includes(rule) === true && !this.#withdrawn.has(rule);
-      if (override !== undefined && !this.#standing.has(rule) && !isOverruled) this.#store.values = others;
+      if (override !== undefined && !this.#standing.has(rule) && !isOverruled)
+        this.#store.values = afterDemand(this.#store.values, rule, value);
       this.#standing.set(rule, value);
       this.#withdrawn.delete(rule);
     } else if (this.#standing.delete(rule)) this.#withdrawn.add(rule);
@@ -177,7 +185,7 @@ export class ThermostatController implements Controller {
 
   #update(): void {
     if (this.#isClosed) return;
-    const { devices, report } = this.#components;
+    const { devices } = this.#components;
     const facts = this.#facts();
     if (hasOverrideEnded(facts)) {
       const { override: _override, ...others } = facts.runtime;
@@ -194,17 +202,38 @@ export class ThermostatController implements Controller {
 
     const problem = fault?.problem ?? (this.#store.isHeld ? `It is suspended: ${HELD}` : undefined);
     const output = devices.stateOf(facts.settings.output ?? "");
+    const { protection } = output;
+    const isRegulating = !isSuspended && !target.isOff && protection?.trip === undefined;
+    const { isActive = false, reading } = regulation ?? {};
+    this.#riseCheck.observe({
+      settings: facts.settings,
+      target: isRegulating ? target.value : undefined,
+      reading,
+      isActive,
+    });
     const state: DeviceState =
       problem !== undefined
         ? { status: "failed", values: {}, problem: problemOf(problem) }
         : regulation === undefined
           ? { ...UNKNOWN, problem: this.#idleProblem }
           : stateOf(this.#record, { facts, target, regulation, output, timeProblem: this.#timeProblem() });
+    this.#report({ ...state, ...(protection && { protection }) }, facts.nowMs);
+  }
+
+  #report(state: DeviceState, nowMs: number): void {
     const fingerprint = JSON.stringify(state);
     if (fingerprint === this.#fingerprint) return;
     this.#fingerprint = fingerprint;
-    this.#state = { ...state, at: timestamp(facts.nowMs) };
-    report(this.#state);
+    this.#state = { ...state, at: timestamp(nowMs) };
+    this.#components.report(this.#state);
+  }
+
+  #trip(): void {
+    const { name, settings } = this.#record;
+    const { mode, riseWithinSeconds = 0, sensor } = settings;
+    const [change, work] = mode === "cool" ? ["fall", "cooling"] : ["rise", "heating"];
+    const text = `tripped because ${sensor} did not ${change} in ${describeSeconds(riseWithinSeconds)} of ${work}`;
+    this.#components.protections.find(name)?.trip({ cause: "no-rise", text });
   }
 
   /** After a power cut, the clock cannot tell which target was in force. */

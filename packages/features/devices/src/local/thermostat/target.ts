@@ -47,11 +47,14 @@ export function modeOf({
   return settings.schedule === undefined || runtime.isManual === true ? "manual" : "auto";
 }
 
-/** The first source that applies wins: the mode `off`, an override, a standing rule, the schedule or the manual target. */
+/**
+ * The first source that applies wins: the mode `off`, a rule that keeps it off, an override, a rule's target, the schedule or
+ * the manual target.
+ */
 export function decideTarget(facts: Facts): Target {
   const usual = usualTarget(facts);
   const { changedBy, isOff } = facts.runtime;
-  if (isOff !== true) return byOverride(facts, usual) ?? byStanding(facts, usual) ?? usual;
+  if (isOff !== true) return unlessKeptOff(facts, byOverride(facts, usual) ?? byStanding(facts) ?? usual);
   const text = changedBy === undefined ? "switched off" : `switched off by ${describeActor(changedBy)}`;
   return { value: usual.value, isOff, source: "command", text, by: changedBy };
 }
@@ -117,19 +120,45 @@ function byOverride(facts: Facts, usual: Target): Target | undefined {
     : { ...common, value: withinLimits(facts, target), isOff: false, text: `set by ${describeActor(by)}` };
 }
 
-/** Off wins, and otherwise the target that needs the output most. A rule may pass the limits only to save energy. */
-function byStanding({ limits, settings, standing }: Facts, usual: Target): Target | undefined {
+/** The target that needs the output most wins. A rule may pass the limits only to save energy. */
+function byStanding({ limits, settings, standing }: Facts): Target | undefined {
   const isCooling = settings.mode === "cool";
-  const rankOf = (target: number | "off") =>
-    target === "off" ? Number.MAX_VALUE : isCooling ? -target : target;
-  const [winner] = [...standing].sort(([, one], [, other]) => rankOf(other) - rankOf(one));
+  const [winner] = [...standing]
+    .filter((entry): entry is [string, number] => entry[1] !== "off")
+    .sort(([, one], [, other]) => (isCooling ? one - other : other - one));
   if (winner === undefined) return undefined;
   const [name, target] = winner;
-  const common = { source: "standing", by: { type: "rule", name } } as const;
-  if (target === "off")
-    return { ...common, value: usual.value, isOff: true, text: `kept off by rule ${name}` };
   const value = isCooling ? Math.max(target, limits.min) : Math.min(target, limits.max);
-  return { ...common, value, isOff: false, text: `set by rule ${name}` };
+  return { value, isOff: false, source: "standing", text: `set by rule ${name}`, by: { type: "rule", name } };
+}
+
+/** A rule's `off` pauses the thermostat, and leaves its target alone. */
+function unlessKeptOff(facts: Facts, target: Target): Target {
+  const [name] = pausingRules(facts);
+  if (name === undefined || target.isOff) return target;
+  const by = { type: "rule", name } as const;
+  return { value: target.value, isOff: true, source: "standing", text: `kept off by rule ${name}`, by };
+}
+
+/** The rules that keep it off, apart from those that someone has overruled by switching it on. */
+function pausingRules(facts: Facts): string[] {
+  const overruled = hasOverrideEnded(facts) ? [] : (facts.runtime.override?.overrules ?? []);
+  return [...facts.standing]
+    .filter(([rule, value]) => value === "off" && !overruled.includes(rule))
+    .map(([rule]) => rule);
+}
+
+/** The run-time values once a rule's demand begins. A target ends an override, whereas `off` only pauses it. */
+export function afterDemand(
+  { override, ...others }: RuntimeValues,
+  rule: string,
+  value: number | "off",
+): RuntimeValues {
+  if (override === undefined || value !== "off") return others;
+  return {
+    ...others,
+    override: { ...override, overrules: override.overrules.filter((each) => each !== rule) },
+  };
 }
 
 /** An edit may have narrowed the limits since a target was set. */
@@ -149,14 +178,16 @@ export function afterCommand(facts: Facts, command: DeviceCommand, by: Actor): R
   const { override, ...lasting } = runtime;
   const value = command.value === "toggle" ? (decideTarget(facts).isOff ? "on" : "off") : command.value;
   const followsSchedule = settings.schedule !== undefined && runtime.isManual !== true;
+  const pausing = value === "on" ? [] : pausingRules(facts);
+  const overrules = [...standing.keys()].filter((rule) => !pausing.includes(rule));
   const overriding = (target: number | "off"): RuntimeValues => {
     const defaultEndMs = (followsSchedule ? period?.untilMs : undefined) ?? nowMs + DEFAULT_OVERRIDE_MS;
     const untilMs = forSeconds === undefined ? defaultEndMs : nowMs + forSeconds * 1_000;
-    return { ...lasting, override: { target, by, sinceMs: nowMs, untilMs, overrules: [...standing.keys()] } };
+    return { ...lasting, override: { target, by, sinceMs: nowMs, untilMs, overrules } };
   };
   const changed = { ...lasting, changedBy: by };
   if (typeof value === "number") {
-    const isOverride = forSeconds !== undefined || followsSchedule || standing.size > 0;
+    const isOverride = forSeconds !== undefined || followsSchedule || overrules.length > 0;
     return isOverride ? overriding(value) : { ...changed, value };
   }
   if (value === "off") return forSeconds === undefined ? { ...changed, isOff: true } : overriding("off");
@@ -169,7 +200,7 @@ export function afterCommand(facts: Facts, command: DeviceCommand, by: Actor): R
   if (runtime.isOff !== true && !decideTarget(facts).isOff) return runtime;
   // Home Assistant and people expect "on" to have an effect, even while a rule keeps it off.
   const isKeptOff = [...standing.values()].includes("off");
-  return { ...(isKeptOff ? overriding(usualTarget(facts).value) : changed), isOff: false };
+  return { ...(isKeptOff ? overriding(decideTarget(facts).value) : changed), isOff: false };
 }
 
 function checkCommand({ limits, runtime, settings }: Facts, { forSeconds, value }: DeviceCommand): void {

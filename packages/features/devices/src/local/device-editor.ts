@@ -1,0 +1,266 @@
+import { isDeepStrictEqual } from "node:util";
+import type { DeviceDirectory } from "@pi-controller/device-model";
+import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
+import { type SerialQueue, sleepUntilWoken } from "@pi-controller/runtime";
+import type { Access, NodeId } from "@pi-controller/schema";
+import type { DeviceCatalog } from "../catalog.ts";
+import {
+  type DeviceSettings,
+  type DeviceUpdate,
+  isOutput,
+  rightsToDelete,
+  rightsToSave,
+} from "../contract/index.ts";
+import type { DevicePlan } from "../kinds/kind.ts";
+import type { OwnedDevice } from "../owner-procedures.ts";
+import type { DevicesContext, DevicesPorts } from "../ports.ts";
+import type { DeviceRecord, RuntimeValues } from "../records.ts";
+import { updatedSettings } from "../settings-update.ts";
+import type { BootLevels } from "./boot-levels.ts";
+import { checkInterlock } from "./check-interlock.ts";
+import { checkNewDevice } from "./check-new-device.ts";
+import type { Definitions } from "./definitions.ts";
+import type { DeviceEvents } from "./device-events.ts";
+import { editOf, setsCount, withStoredUnits } from "./edit.ts";
+import { checkWiring, planDevice } from "./plan.ts";
+import type { Publisher } from "./publisher.ts";
+import { reconfigure } from "./reconfigure.ts";
+import type { Reservations } from "./reservations.ts";
+import type { RunningDevice } from "./running-device.ts";
+import { hasRuntimeValues } from "./runtime-values.ts";
+import type { SavedStates } from "./saved-states.ts";
+import type { StateLog } from "./state-log.ts";
+
+/** The devices that run on this node. */
+interface RunningDevices {
+  add(record: DeviceRecord): RunningDevice;
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a device that a rule defines */
+  require(name: string): readonly [DeviceRecord, RunningDevice];
+  owned(record: DeviceRecord): OwnedDevice;
+  /** From now on, commands do not find it. */
+  remove(name: string): void;
+  /** Closes a removed device, and tells its watchers. */
+  retire(name: string, device: RunningDevice): void;
+}
+
+interface Components extends DevicesContext, Pick<DevicesPorts, "sensors"> {
+  readonly bootLevels: Pick<BootLevels, "update" | "withdraw">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe">;
+  readonly changes: Pick<SerialQueue, "run">;
+  readonly definitions: Definitions;
+  readonly deviceEvents: Pick<DeviceEvents, "configured">;
+  readonly devices: Pick<DeviceDirectory, "list">;
+  readonly log: Pick<StateLog, "reset">;
+  readonly publisher: Pick<Publisher, "publish">;
+  readonly reservations: Reservations;
+  readonly saved: SavedStates;
+  /** Aborted when the peer begins to stop. */
+  readonly shutdown: AbortSignal;
+}
+
+/** How long a new thermostat waits for a sensor that has only just been added on another node. */
+const SENSOR_VISIBLE_WITHIN_MS = 2_000;
+
+interface Change {
+  readonly beginChange?: CallOrigin["beginChange"];
+  readonly by: string;
+  /** Must have the rights to the other devices that this one uses. Left out if the change was authorized before. */
+  readonly requester?: Requester;
+}
+
+interface Creation extends Change {
+  /** From a backup, or from the node that it is moved from. */
+  readonly values?: RuntimeValues | undefined;
+  /** The node whose device of this name is about to be deleted. */
+  readonly movedFrom?: NodeId | undefined;
+}
+
+/** Adds, changes and deletes this node's devices, one at a time. Commands never wait for that. */
+export class DeviceEditor {
+  readonly #components: Components;
+  readonly #definitions: Definitions;
+  readonly #running: RunningDevices;
+
+  constructor(components: Components, running: RunningDevices) {
+    this.#components = components;
+    this.#definitions = components.definitions;
+    this.#running = running;
+  }
+
+  /** A new output is off, whatever it does after a restart. @throws MeshError as `devices.create` */
+  create(
+    name: string,
+    settings: DeviceSettings,
+    { beginChange, by, movedFrom, requester, values }: Creation,
+  ): Promise<OwnedDevice> {
+    return this.#change(async () => {
+      beginChange?.();
+      demandAll(requester, rightsToSave(settings));
+      checkNewDevice(this.#components, name, { others: this.#definitions.records, movedFrom });
+      const record: DeviceRecord = {
+        id: this.#components.newId(),
+        name,
+        revision: 1,
+        ...(isOutput(settings.kind) && this.#tripsByDefault(name, movedFrom) && { tripsByDefault: true }),
+        ...(await this.#plan(name, settings)),
+      };
+      await this.#checkWiring(record, movedFrom);
+      await this.#definitions.ensureFile();
+      try {
+        await this.#components.reservations.holdAll(name, record);
+        await this.#definitions.save([...this.#definitions.records, record]);
+      } catch (error) {
+        await this.releaseUnused();
+        throw error;
+      }
+      await this.#startNew(record, values);
+      await this.#announce("created", record, by);
+      return this.#running.owned(record);
+    });
+  }
+
+  /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
+  update(update: DeviceUpdate, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
+    return this.#change(async () => {
+      beginChange?.();
+      const [before, device] = this.#running.require(update.name);
+      const settings = withStoredUnits(before.settings, updatedSettings(before.settings, update), update);
+      demandAll(requester, [...rightsToDelete(before.settings), ...rightsToSave(settings)]);
+      // Saving a failed thermostat again accepts a change of its sensor.
+      const isRetry = settings.kind === "thermostat" && device.state.status === "failed";
+      if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
+        return this.#running.owned(before);
+      const plan = await this.#plan(before.name, settings);
+      const { id, name, revision, tripsByDefault } = before;
+      const record = { id, name, revision: revision + 1, ...(tripsByDefault && { tripsByDefault }), ...plan };
+      const edit = editOf(before, record, update);
+      if (edit.changesOnlyLabels && !isRetry) await this.#replace(record);
+      else {
+        await this.#checkWiring(record);
+        await this.#definitions.checkWritable();
+        await this.#components.bootLevels.withdraw(before, record);
+        const steps = {
+          replace: (next: DeviceRecord) => this.#replace(next),
+          releaseUnused: () => this.releaseUnused(),
+        };
+        await reconfigure({ ...this.#components, ...steps }, { device, before, record, edit });
+      }
+      await this.#announce("updated", record, by);
+      return this.#running.owned(record);
+    });
+  }
+
+  /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
+  delete(name: string, { beginChange, by, requester }: Change): Promise<void> {
+    return this.#change(async () => {
+      beginChange?.();
+      const missing = this.#definitions.missing.find((record) => record.name === name);
+      if (missing !== undefined) {
+        await this.#listAsMissing(this.#definitions.missing.filter((other) => other !== missing));
+        this.#components.deviceEvents.configured("deleted", missing, by);
+        return;
+      }
+      const [record, device] = this.#running.require(name);
+      demandAll(requester, rightsToDelete(record.settings));
+      await this.#components.bootLevels.withdraw(record);
+      const isInterlocked = record.settings.interlock !== undefined;
+      if (isInterlocked) await this.#definitions.checkWritable();
+      try {
+        if (isInterlocked) await device.stop().then(() => device.releaseInterlock());
+        await this.#definitions.save(this.#definitions.records.filter((other) => other !== record));
+      } catch (error) {
+        if (isInterlocked) await device.start("off");
+        throw error;
+      }
+      await device.stop();
+      this.#running.remove(name);
+      await this.releaseUnused();
+      this.#components.saved.delete(record.id);
+      this.#running.retire(name, device);
+      await this.#announce("deleted", record, by);
+    });
+  }
+
+  /** Replaces the devices that an old card lacks. @param list called once earlier changes are done @throws as `Definitions.save` */
+  setMissing(list: () => readonly DeviceRecord[]): Promise<void> {
+    return this.#change(() => this.#listAsMissing(list()));
+  }
+
+  /** Never rejects: what is left over is released by the next change or start. */
+  async releaseUnused(): Promise<void> {
+    await this.#components.reservations.releaseOthers(this.#definitions.records).catch((error: unknown) => {
+      if (!this.#components.shutdown.aborted)
+        this.#components.logger.warn({ error }, "Could not release a device's pin");
+    });
+  }
+
+  #change<T>(work: () => Promise<T>): Promise<T> {
+    return this.#components.changes.run(() => {
+      this.#components.shutdown.throwIfAborted();
+      return work().finally(() => void this.#components.bootLevels.update());
+    });
+  }
+
+  /** A device that is moved keeps its meaning. */
+  #tripsByDefault(name: string, movedFrom: NodeId | undefined): boolean {
+    const original = this.#components.catalog
+      .all()
+      .get(name)
+      ?.find(({ node }) => node === movedFrom);
+    return original === undefined || original.record.tripsByDefault === true;
+  }
+
+  async #plan(name: string, settings: DeviceSettings): Promise<DevicePlan> {
+    const { catalog, clock, devices, network, sensors } = this.#components;
+    const isKnown = () => settings.sensor === undefined || catalog.find(settings.sensor) !== undefined;
+    if (!isKnown()) {
+      const observe = (wake: () => void) => catalog.observe(() => void (isKnown() && wake()));
+      await sleepUntilWoken(clock, SENSOR_VISIBLE_WITHIN_MS, observe, this.#components.shutdown);
+    }
+    return planDevice(settings, {
+      sensors,
+      self: { name, node: network.self },
+      devices: () => devices.list(),
+    });
+  }
+
+  async #startNew(record: DeviceRecord, values: RuntimeValues | undefined): Promise<void> {
+    const isSwitch = record.settings.virtual === true;
+    const isKept = values !== undefined && !isSwitch && hasRuntimeValues(record);
+    if (isKept) this.#components.saved.set(record.id, { runtime: values });
+    const device = this.#running.add(record);
+    await device.start("off");
+    if (isKept) await this.#components.saved.saveNow();
+    if (isSwitch && values?.value === 1 && values.until === undefined)
+      await device.operate({ value: "on" }, { type: "restart" });
+  }
+
+  async #listAsMissing(missing: readonly DeviceRecord[]): Promise<void> {
+    if (isDeepStrictEqual(missing, this.#definitions.missing)) return;
+    await this.#definitions.save(this.#definitions.records, missing);
+    this.#components.log.reset();
+    await this.#components.publisher.publish();
+  }
+
+  #replace(record: DeviceRecord): Promise<void> {
+    return this.#definitions.save(
+      this.#definitions.records.map((other) => (other.id === record.id ? record : other)),
+    );
+  }
+
+  async #checkWiring(record: DeviceRecord, movedFrom?: NodeId): Promise<void> {
+    const others = this.#definitions.records.filter(({ id }) => id !== record.id);
+    checkWiring(record, others);
+    checkInterlock(this.#components, record, { others, movedFrom });
+    await this.#components.reservations.checkDataPin(record.name, record);
+  }
+
+  async #announce(what: "created" | "updated" | "deleted", record: DeviceRecord, by: string): Promise<void> {
+    this.#components.deviceEvents.configured(what, record, by);
+    await this.#components.publisher.publish();
+  }
+}
+
+function demandAll(requester: Requester | undefined, rights: readonly Access[]): void {
+  if (requester !== undefined) for (const access of rights) demand(requester, access);
+}

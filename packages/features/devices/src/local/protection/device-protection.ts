@@ -1,0 +1,219 @@
+import { isDeepStrictEqual } from "node:util";
+import type { DeviceBlock, DeviceTrip, Protection } from "@pi-controller/device-model";
+import { SingleTimer } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { tripsAtLimit } from "../../kinds/trips.ts";
+import type { DevicesContext } from "../../ports.ts";
+import type { DeviceRecord } from "../../records.ts";
+import type { DeviceEvents } from "../device-events.ts";
+import { timestamp } from "../driver.ts";
+import type { SavedStates } from "../saved-states.ts";
+import { type Block, describeBlock, type Lockout, lockoutOf } from "./lockout.ts";
+
+export interface ProtectionComponents extends Pick<DevicesContext, "clock" | "now"> {
+  readonly deviceEvents: Pick<DeviceEvents, "emitSoon" | "timedOut">;
+  readonly saved: Pick<SavedStates, "flush" | "get" | "saveNow" | "set">;
+}
+
+export interface ProtectionSetup {
+  readonly record: DeviceRecord;
+  /** Includes those whose conditions do not hold. */
+  readonly blocks: readonly Block[];
+  /** Whether a thermostat can trip it. */
+  readonly hasRiseCheck: boolean;
+}
+
+export interface LiftRequest {
+  /** With 0, a lift ends. */
+  readonly forSeconds: number;
+  readonly rule?: string | undefined;
+}
+
+interface Lift {
+  readonly by: string;
+  readonly until: string;
+  /** By the monotonic clock, so that setting the time cannot extend it. */
+  readonly untilMs: number;
+}
+
+/** The blocks, lifts and trip of one output or cover. Its controller enforces the resulting lockout. */
+export class DeviceProtection {
+  readonly #components: ProtectionComponents;
+  /** By rule. */
+  readonly #lifts = new Map<string, Lift>();
+  readonly #liftTimer: SingleTimer;
+  #setup: ProtectionSetup;
+  #lockout: Lockout | undefined;
+  #view: Protection | undefined;
+  #enforce: (() => Promise<void>) | undefined;
+  #enforced: Promise<void> | undefined;
+
+  constructor(components: ProtectionComponents, record: DeviceRecord) {
+    this.#components = components;
+    this.#setup = { record, blocks: [], hasRiseCheck: false };
+    this.#liftTimer = new SingleTimer(components.clock, () => this.#update());
+  }
+
+  get lockout(): Lockout | undefined {
+    return this.#lockout;
+  }
+
+  /** Undefined if nothing can block or trip the device. */
+  get view(): Protection | undefined {
+    return this.#view;
+  }
+
+  get canBeBlocked(): boolean {
+    return this.#setup.blocks.length > 0;
+  }
+
+  get isTripped(): boolean {
+    return this.#trip !== undefined;
+  }
+
+  configure(setup: ProtectionSetup): void {
+    this.#setup = setup;
+    this.#update();
+  }
+
+  /** @param enforce called after each change; it resolves once the device's state shows the change, and never rejects */
+  follow(enforce: () => Promise<void>): void {
+    this.#enforce = enforce;
+  }
+
+  close(): void {
+    this.#liftTimer.cancel();
+  }
+
+  /** Does nothing if it has already tripped, because the first cause is the one to look into. */
+  trip(trip: Omit<DeviceTrip, "since">): void {
+    this.#latch(trip);
+    this.#update();
+  }
+
+  /** The output has reached its longest time on while something still wanted it on. */
+  onTimeLimit(): void {
+    const { record } = this.#setup;
+    if (tripsAtLimit(record))
+      this.trip({ cause: "time-limit", text: "tripped because it reached its time limit" });
+    else this.#components.deviceEvents.timedOut(record);
+  }
+
+  /**
+   * Does nothing unless it has tripped.
+   *
+   * @throws MeshError FAILED_PRECONDITION if it would trip again at once; UNAVAILABLE if the reset has taken effect, but is not saved yet
+   */
+  async reset(by: string): Promise<void> {
+    const { deviceEvents, saved } = this.#components;
+    const { id, name } = this.#setup.record;
+    const { trip, ...others } = saved.get(id);
+    if (trip === undefined) return;
+    const latching = this.#latchingBlock();
+    if (latching !== undefined) {
+      const message = `${name} cannot be reset, because it is still ${describeBlock("blocked", latching)}`;
+      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections#trips" });
+    }
+    saved.set(id, others);
+    deviceEvents.emitSoon((events, node) =>
+      events.emit("devices.device.reset", { node, data: { name, by } }),
+    );
+    this.#update();
+    await Promise.all([this.#enforced, saved.flush()]);
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION if there is no such block to lift */
+  async lift({ forSeconds, rule: only }: LiftRequest, by: string): Promise<void> {
+    const { clock, deviceEvents, now } = this.#components;
+    const { blocks, record } = this.#setup;
+    const affected = blocks
+      .filter(({ rule }) => only === undefined || rule === only)
+      .filter(({ rule, state }) => this.#lifts.has(rule) || (forSeconds > 0 && state !== "clear"));
+    if (affected.length === 0 && forSeconds > 0) throw this.#notBlocked(only);
+    const forMs = forSeconds * 1_000;
+    for (const { rule } of affected) {
+      this.#lifts.set(rule, { by, until: timestamp(now() + forMs), untilMs: clock.monotonic() + forMs });
+      const data = { name: record.name, rule, seconds: forSeconds, by };
+      deviceEvents.emitSoon((events, node) => events.emit("devices.block.lifted", { node, data }));
+    }
+    this.#update();
+    await this.#enforced;
+  }
+
+  #notBlocked(rule: string | undefined): MeshError {
+    const problem = `${this.#setup.record.name} is not blocked${rule === undefined ? "" : ` by the rule ${rule}`}`;
+    const advice = this.isTripped ? ". It has tripped, so reset it instead" : "";
+    return new MeshError("FAILED_PRECONDITION", problem + advice, {
+      manual: "guides/protections#lift-a-block",
+    });
+  }
+
+  get #trip(): DeviceTrip | undefined {
+    return this.#components.saved.get(this.#setup.record.id).trip;
+  }
+
+  #latch(trip: Omit<DeviceTrip, "since">): void {
+    if (this.isTripped) return;
+    const { deviceEvents, now, saved } = this.#components;
+    const { id, name } = this.#setup.record;
+    saved.set(id, { ...saved.get(id), trip: { ...trip, since: timestamp(now()) } });
+    void saved.saveNow();
+    const data = { name, cause: trip.cause, text: trip.text };
+    deviceEvents.emitSoon((events, node) => events.emit("devices.device.tripped", { node, data }));
+  }
+
+  #unliftedBlocks(): Block[] {
+    return this.#setup.blocks.filter(({ rule }) => !this.#lifts.has(rule));
+  }
+
+  #latchingBlock(): Block | undefined {
+    return this.#unliftedBlocks().find(({ latches, state }) => latches && state === "holds");
+  }
+
+  #update(): void {
+    this.#expireLifts();
+    const latching = this.#latchingBlock();
+    if (latching !== undefined)
+      this.#latch({ cause: "block", text: describeBlock("tripped", latching), position: latching.position });
+    const before = [this.#lockout, this.#view];
+    this.#lockout = lockoutOf(this.#unliftedBlocks(), this.#trip);
+    this.#view = this.#currentView();
+    if (!isDeepStrictEqual(before, [this.#lockout, this.#view])) this.#enforced = this.#enforce?.();
+  }
+
+  #expireLifts(): void {
+    const nowMs = this.#components.clock.monotonic();
+    for (const [rule, { untilMs }] of this.#lifts) {
+      if (untilMs <= nowMs || !this.#setup.blocks.some((block) => block.rule === rule))
+        this.#lifts.delete(rule);
+    }
+    const nextMs = Math.min(...Array.from(this.#lifts.values(), ({ untilMs }) => untilMs));
+    if (nextMs === Infinity) this.#liftTimer.cancel();
+    else this.#liftTimer.set(Math.ceil(nextMs - nowMs));
+  }
+
+  #currentView(): Protection | undefined {
+    const { blocks, hasRiseCheck, record } = this.#setup;
+    const trip = this.#trip;
+    if (blocks.length === 0 && trip === undefined && !hasRiseCheck && !tripsAtLimit(record)) return undefined;
+    return {
+      rules: blocks.map(({ rule }) => rule),
+      // A lift stays visible while the condition is false, because the device has no protection until it ends.
+      blocks: blocks
+        .filter(({ rule, state }) => state !== "clear" || this.#lifts.has(rule))
+        .map((block) => viewOf(block, this.#lifts.get(block.rule))),
+      ...(trip && { trip }),
+    };
+  }
+}
+
+function viewOf(block: Block, lift: Lift | undefined): DeviceBlock {
+  const { position, rule, state } = block;
+  return {
+    rule,
+    text: describeBlock("blocked", block),
+    ...((state === "starting" || state === "unknown") && { isUnknown: true }),
+    ...(position !== undefined && { position }),
+    ...(lift && { lifted: { by: lift.by, until: lift.until } }),
+  };
+}

@@ -1,0 +1,153 @@
+import { isDeepStrictEqual } from "node:util";
+import { Reconciler, type ReconcilerComponents, type SerialQueue } from "@pi-controller/runtime";
+import type { BlockTable } from "../../block-table.ts";
+import { isOutput } from "../../contract/index.ts";
+import type { DevicesPorts } from "../../ports.ts";
+import type { DeviceRecord } from "../../records.ts";
+import type { BlockingRules, Definitions } from "../definitions.ts";
+import { DeviceProtection, type ProtectionComponents } from "./device-protection.ts";
+import type { Block } from "./lockout.ts";
+
+type Components = ProtectionComponents &
+  ReconcilerComponents &
+  Pick<DevicesPorts, "rulesStarted"> & {
+    readonly blocks: BlockTable;
+    readonly changes: Pick<SerialQueue, "always">;
+    readonly definitions: Pick<Definitions, "blockingRules" | "saveBlockingRules">;
+    /** The devices that run, including those of thermostat rules. */
+    readonly records: () => readonly DeviceRecord[];
+  };
+
+/**
+ * Gives each output and cover of this node its blocks. The names of the blocking rules are also stored with the devices, so
+ * that neither a downgrade nor a lost file of rules lets a device run unprotected.
+ */
+export class Protections {
+  readonly #components: Components;
+  readonly #byId = new Map<string, DeviceProtection>();
+  readonly #saver: Reconciler;
+  #phase: "waiting" | "running" | "stopped" = "waiting";
+
+  constructor(components: Components) {
+    this.#components = components;
+    this.#saver = new Reconciler(components, {
+      pass: () => components.changes.always(() => this.#save()),
+      failureMessage: "Could not save which devices have blocks",
+    });
+  }
+
+  /** Call it before the devices start. They also wait for the rules, and must not go on before lost ones are noticed. */
+  start(): void {
+    this.#components.blocks.follower = this;
+    this.update();
+    void this.#components.rulesStarted().then(() => {
+      if (this.#phase === "stopped") return;
+      this.#phase = "running";
+      this.#tripForLostRules();
+      this.update();
+    });
+  }
+
+  stop(): void {
+    this.#phase = "stopped";
+    this.#saver.stop();
+    for (const protection of this.#byId.values()) protection.close();
+  }
+
+  /** A cover's relay gets one that never applies. */
+  of(record: DeviceRecord): DeviceProtection {
+    return this.#byId.get(record.id) ?? new DeviceProtection(this.#components, record);
+  }
+
+  /** For a thermostat, that of its output. Undefined for a device that is neither an output nor a cover. */
+  find(name: string): DeviceProtection | undefined {
+    return this.#byId.get(targetOf(this.#recordsByName(), name)?.id ?? "");
+  }
+
+  /** Call it after a change of the devices or the blocks. */
+  update(): void {
+    if (this.#phase === "stopped") return;
+    const all = this.#components.records();
+    const records = all.filter(({ settings: { kind } }) => isOutput(kind) || kind === "cover");
+    const withRiseCheck = all.flatMap(({ settings }) =>
+      settings.riseWithinSeconds === undefined ? [] : settings.output,
+    );
+    const blocks = this.#blocksById();
+    this.#forgetOthers(new Set(records.map(({ id }) => id)));
+    for (const record of records) {
+      const protection = this.of(record);
+      this.#byId.set(record.id, protection);
+      const hasRiseCheck = withRiseCheck.includes(record.name);
+      protection.configure({ record, blocks: blocks.get(record.id) ?? [], hasRiseCheck });
+    }
+    if (this.#needsSaving()) this.#saver.trigger();
+  }
+
+  /** See `RuleBlocks.saved`. */
+  saved(): Promise<void> {
+    return this.#saver.settled();
+  }
+
+  #forgetOthers(ids: ReadonlySet<string>): void {
+    for (const [id, protection] of this.#byId) {
+      if (ids.has(id)) continue;
+      protection.close();
+      this.#byId.delete(id);
+    }
+  }
+
+  #recordsByName(): Map<string, DeviceRecord> {
+    return new Map(this.#components.records().map((record) => [record.name, record]));
+  }
+
+  #blocksById(): Map<string, Block[]> {
+    const records = this.#recordsByName();
+    const byId = new Map<string, Block[]>();
+    for (const [rule, block] of this.#components.blocks.byRule) {
+      if (block === undefined) continue;
+      const { targets, ...common } = block;
+      // A rule may name both a thermostat and its output.
+      const positions = new Map(
+        targets.map(({ device, position }) => [targetOf(records, device)?.id, position]),
+      );
+      for (const [id, position] of positions) {
+        if (id !== undefined) byId.set(id, [...(byId.get(id) ?? []), { ...common, rule, position }]);
+      }
+    }
+    return byId;
+  }
+
+  #tripForLostRules(): void {
+    const { blocks, definitions } = this.#components;
+    for (const [id, rules] of definitions.blockingRules) {
+      const lost = rules.find((rule) => !blocks.byRule.has(rule));
+      if (lost === undefined) continue;
+      const text = `tripped because its node has lost the rule ${lost}, which protected it`;
+      this.#byId.get(id)?.trip({ cause: "lost-rule", text });
+    }
+  }
+
+  #blockingRules(): BlockingRules {
+    const blockable = [...this.#byId].filter(([, { canBeBlocked }]) => canBeBlocked);
+    return new Map(blockable.map(([id, { view }]) => [id, view?.rules.toSorted() ?? []]));
+  }
+
+  #needsSaving(): boolean {
+    return (
+      this.#phase === "running" &&
+      !isDeepStrictEqual(this.#blockingRules(), this.#components.definitions.blockingRules)
+    );
+  }
+
+  async #save(): Promise<void> {
+    if (!this.#needsSaving()) return;
+    // The trip for a lost rule has to be on the disk before that rule is forgotten.
+    await this.#components.saved.flush();
+    await this.#components.definitions.saveBlockingRules(this.#blockingRules());
+  }
+}
+
+/** A thermostat stands for its output. */
+function targetOf(records: ReadonlyMap<string, DeviceRecord>, name: string): DeviceRecord | undefined {
+  return records.get(records.get(name)?.settings.output ?? name);
+}

@@ -1,0 +1,63 @@
+import { type Clock, SingleTimer } from "@pi-controller/runtime";
+import { type DeviceSettings, settingDefaults } from "../../contract/index.ts";
+import { regulatorSettingsOf } from "../../kinds/thermostat.ts";
+import { tidy } from "../driver.ts";
+
+export interface Observation {
+  readonly settings: DeviceSettings;
+  /** Undefined while the thermostat is off, or its output has tripped. */
+  readonly target: number | undefined;
+  readonly reading: number | undefined;
+  /** Whether the output is on. */
+  readonly isActive: boolean;
+}
+
+/**
+ * Notices that heating has no effect on the reading, as when the probe has fallen out. It adds up the time that the output is
+ * on, so pauses after a time limit do not hide the fault. Cooling works the same way with the signs reversed.
+ */
+export class RiseCheck {
+  readonly #clock: Clock;
+  readonly #timer: SingleTimer;
+  /** The lowest reading since the last rise. A tank may first get colder, because fresh water flows in. */
+  #lowest = Infinity;
+  #heatedMs = 0;
+  #onSinceMs: number | undefined;
+
+  constructor(clock: Clock, onFailure: () => void) {
+    this.#clock = clock;
+    this.#timer = new SingleTimer(clock, onFailure);
+  }
+
+  observe({ isActive, reading, settings, target }: Observation): void {
+    const { minRise = settingDefaults.thermostat.minRise, riseWithinSeconds } = settings;
+    this.#pause();
+    if (riseWithinSeconds === undefined || target === undefined) {
+      this.reset();
+      return;
+    }
+    // Without a reading, `onStale` decides.
+    if (reading === undefined) return;
+    const { hysteresis, mode } = regulatorSettingsOf(settings);
+    const sign = mode === "heat" ? 1 : -1;
+    // A heater that just holds the target on a cold day has not failed.
+    const isAtTarget = sign * (target - reading) < hysteresis / 2;
+    if (isAtTarget || tidy(sign * reading - minRise) >= this.#lowest) this.reset();
+    this.#lowest = Math.min(this.#lowest, sign * reading);
+    if (!isActive || isAtTarget) return;
+    this.#onSinceMs = this.#clock.monotonic();
+    this.#timer.set(Math.max(0, Math.ceil(riseWithinSeconds * 1_000 - this.#heatedMs)));
+  }
+
+  reset(): void {
+    this.#pause();
+    this.#lowest = Infinity;
+    this.#heatedMs = 0;
+  }
+
+  #pause(): void {
+    if (this.#onSinceMs !== undefined) this.#heatedMs += this.#clock.monotonic() - this.#onSinceMs;
+    this.#onSinceMs = undefined;
+    this.#timer.cancel();
+  }
+}

@@ -1,0 +1,164 @@
+import type { RuleBlock } from "@pi-controller/device-model";
+import { RateLimiter, SingleTimer } from "@pi-controller/runtime";
+import { type BlockEntry, blocksOf, conditionDevicesOf, type RuleSpec } from "../contract/index.ts";
+import { describeCondition } from "../describe-condition.ts";
+import type { ConditionTracker } from "./condition-tracker.ts";
+import type { RuleComponents } from "./running-rule.ts";
+
+/** Bounds a loop through a block. Unlike the loop guard, it never takes the protection away. */
+const RELEASES = { burst: 50, perSecond: 1, maxSenders: 1 };
+const POSITIONS = { open: 100, close: 0, stop: undefined, off: undefined } as const;
+
+export interface BlockerComponents extends RuleComponents {
+  /** The rule's display name, which can change while it runs. */
+  readonly label: () => string;
+  /** Whether the block held when the rule last ran. */
+  readonly wasBlocking: boolean;
+  readonly onBlocking: (isBlocking: boolean) => void;
+}
+
+/**
+ * The block of a rule that cannot check its condition.
+ *
+ * @param text see `RuleBlock.text`
+ * @returns undefined if the rule blocks nothing
+ */
+export function uncheckedBlock(
+  spec: RuleSpec,
+  state: "starting" | "unknown",
+  text: string,
+): RuleBlock | undefined {
+  const targets = blocksOf(spec).map(targetOf);
+  if (!spec.enabled || targets.length === 0) return undefined;
+  return {
+    targets,
+    state: spec.whileUnknown === "allow" ? "clear" : state,
+    text,
+    latches: false,
+    isLive: false,
+  };
+}
+
+function targetOf({ device, value = "off" }: BlockEntry): RuleBlock["targets"][number] {
+  return { device, position: typeof value === "number" ? Math.round(value) : POSITIONS[value] };
+}
+
+/** Decides when a standing rule's block applies. Stopping it leaves the block as it is, so that there is never a gap. */
+export class Blocker {
+  readonly #components: BlockerComponents;
+  readonly #spec: RuleSpec;
+  readonly #condition: ConditionTracker;
+  readonly #releases = new RateLimiter(RELEASES);
+  readonly #ending: SingleTimer;
+  #state: RuleBlock["state"] = "starting";
+  /** Whether the condition has held, and is not known to have ended. */
+  #isBlocking: boolean;
+  #isLive = false;
+
+  constructor(components: BlockerComponents, spec: RuleSpec, condition: ConditionTracker) {
+    this.#components = components;
+    this.#spec = spec;
+    this.#condition = condition;
+    this.#isBlocking = components.wasBlocking;
+    this.#ending = new SingleTimer(components.clock, () => this.#enter("clear"));
+  }
+
+  get isBlocking(): boolean {
+    return this.#isBlocking;
+  }
+
+  stop(): void {
+    this.#ending.cancel();
+  }
+
+  activity(): string | undefined {
+    if (this.#state === "clear") return undefined;
+    const { name, whileUnknown } = this.#spec;
+    for (const { device } of blocksOf(this.#spec)) {
+      const { protection } = this.#components.devices.stateOf(device);
+      const lifted = protection?.blocks.find(({ rule }) => rule === name)?.lifted;
+      if (lifted !== undefined) return `The block of ${device} is lifted by ${lifted.by}`.slice(0, 300);
+    }
+    if (this.#ending.isSet) return "The condition has ended; the block ends after a delay";
+    if (this.#state === "holds") return undefined;
+    return `${whileUnknown === "allow" ? "Not blocking" : "Blocking"} while the condition is unknown`;
+  }
+
+  /** Called whenever the condition may have changed. */
+  update(): void {
+    const state = this.#stateOfCondition();
+    if (state !== "clear") {
+      this.#ending.cancel();
+      this.#enter(state);
+    } else if (this.#state !== "clear" && !this.#ending.isSet) {
+      this.#release();
+    }
+  }
+
+  #stateOfCondition(): RuleBlock["state"] {
+    const { hasEnded, isCatchingUp, isStarting, problem, truth } = this.#condition;
+    if (truth === true) return "holds";
+    const lacksInput = isStarting || problem !== undefined;
+    // "The pump is on and there is no flow" turns false as the block takes effect, even if the flow is still unknown.
+    const staysUnknown =
+      lacksInput && (this.#state === "unknown" || this.#state === "starting") && this.#readsItsOutputs();
+    if (truth === undefined || staysUnknown)
+      return isStarting && problem === undefined ? "starting" : "unknown";
+    // A restart or a gap makes durations count again, which must not open a window for the output.
+    return this.#isBlocking && isCatchingUp && !hasEnded ? "holds" : "clear";
+  }
+
+  #readsItsOutputs(): boolean {
+    const outputOf = (name: string) => this.#components.devices.get(name)?.thermostat?.output ?? name;
+    const inputs = conditionDevicesOf(this.#spec).map(outputOf);
+    return blocksOf(this.#spec).some(({ device }) => inputs.includes(outputOf(device)));
+  }
+
+  #release(): void {
+    const offDelayMs = this.#isBlocking ? (this.#spec.offDelaySeconds ?? 0) * 1_000 : 0;
+    const waitMs = Math.max(offDelayMs, this.#releases.take("", this.#components.clock.monotonic()));
+    if (waitMs === 0) {
+      this.#enter("clear");
+      return;
+    }
+    this.#ending.set(Math.ceil(waitMs));
+    if (this.#isBlocking) this.#enter("holds");
+  }
+
+  #enter(state: RuleBlock["state"]): void {
+    const before = this.#state;
+    this.#state = state;
+    if (state !== before) this.#isLive = before === "clear";
+    this.#components.devices.blocks.set(this.#spec.name, this.#block());
+    if (state === "holds" || state === "clear") this.#noteBlocking(state === "holds");
+  }
+
+  #noteBlocking(isBlocking: boolean): void {
+    if (isBlocking === this.#isBlocking) return;
+    const { onBlocking, onFired, onOutcome } = this.#components;
+    this.#isBlocking = isBlocking;
+    onBlocking(isBlocking);
+    // A rule that also keeps outputs records these itself.
+    if (this.#spec.keep !== undefined) return;
+    if (isBlocking) onFired();
+    onOutcome(isBlocking ? "began" : "ended", this.#condition.reason());
+  }
+
+  /** Its text has no readings, because whoever sees the output may not be allowed to see them. */
+  #block(): RuleBlock | undefined {
+    const { devices, label } = this.#components;
+    const [spec, state] = [this.#spec, this.#state];
+    const condition = describeCondition(spec.while ?? {}, { device: (name) => devices.get(name) });
+    if (state === "starting" || state === "unknown")
+      return uncheckedBlock(spec, state, `rule ${label()}, which cannot check whether ${condition}`);
+    return {
+      targets: blocksOf(spec).map(targetOf),
+      state,
+      text: this.#ending.isSet
+        ? `rule ${label()} until its off delay ends`
+        : `rule ${label()} while ${condition}`,
+      latches: spec.reset === "manual" && this.#condition.hasBegun,
+      isLive: this.#isLive,
+    };
+  }
+}

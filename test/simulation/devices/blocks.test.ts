@@ -88,6 +88,17 @@ describe("a blocked output", () => {
     expect(await home.rule("water")).toMatchObject({ status: "active", lastFiredAt: expect.any(String) });
   });
 
+  it("follows a rule that the end of the block's condition triggers", async () => {
+    const home = await homeWith();
+    await home.addRule("water", {
+      when: { type: "change", device: "timer", to: "on" },
+      actions: [{ type: "set", device: "pump", value: "on", forSeconds: 60 }],
+    });
+    await home.addRule("wait", { while: { device: "timer", is: "off" }, block: ["pump"] });
+    await home.set("timer", "on");
+    expect(isOn(home)).toBe(true);
+  });
+
   it("leaves its interlock to the other output", async () => {
     const home = await homeWith({}, { interlock: "well" });
     await home.add("spare", { kind: "switch", gpio: 18, interlock: "well" });
@@ -374,7 +385,7 @@ describe("a blocked cover", () => {
       while: { device: "air", above: 0 },
       keep: [{ device: "awning", value: "close" }],
     });
-    await read(home, 30);
+    await home.run(15_000);
     expect(position(home)).toBe("open");
     await read(home, 20);
     expect(position(home)).toBe("closing");

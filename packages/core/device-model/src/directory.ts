@@ -8,6 +8,11 @@ type Unsubscribe = () => void;
 
 export type StateListener = (name: string, state: DeviceState) => void;
 
+export interface WatchOptions {
+  /** Calls back before the other watchers, so that a block is up to date when rules act on the same change. */
+  readonly isFirst?: boolean | undefined;
+}
+
 /** The state of an output or a rule, handed over to the next peer process. */
 export interface Memo {
   /** It may come from another release, so validate it. */
@@ -45,7 +50,7 @@ export interface DeviceDirectory {
   /** Calls back synchronously for every change and every reading of this node's devices. */
   watchLocal(listener: StateListener): Unsubscribe;
   /** Calls back with the current state of these devices, and then like `watchLocal`. They may be on any node, or not exist yet. */
-  watch(names: readonly string[] | "all", listener: StateListener): Unsubscribe;
+  watch(names: readonly string[] | "all", listener: StateListener, options?: WatchOptions): Unsubscribe;
 
   /**
    * Sets an output of this node. Commands in one turn of the event loop count in their order, and only the last value reaches the pin.

@@ -1,6 +1,6 @@
 import { type Clock, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { Actor, Channel, DeviceInfo, DeviceState } from "./device.ts";
-import type { DeviceDirectory } from "./directory.ts";
+import type { DeviceDirectory, WatchOptions } from "./directory.ts";
 import { channelOf, describeQuantity, describeSeconds } from "./quantities.ts";
 
 /** Time for a sensor's first reading, or for another node to connect, before an unknown input counts as failed. */
@@ -21,7 +21,7 @@ const REPORTED_UNKNOWN_FOR_MS = 100_000;
 /** How long a thermostat uses a value that its sensor keeps forever. Otherwise a client that dies would leave a heater on. */
 const NEVER_STALE_REGULATES_FOR_SECONDS = 900;
 
-export interface InputOptions {
+export interface InputOptions extends WatchOptions {
   readonly device: string;
   readonly channel?: string | undefined;
   readonly use: "thermostat" | "trigger";
@@ -88,7 +88,7 @@ export class Input {
     this.#subscriptions.add(
       this.#deadline,
       devices.observe(() => this.#onDevicesChanged()),
-      devices.watch([this.#options.device], (_name, state) => this.#onState(state)),
+      devices.watch([this.#options.device], (_name, state) => this.#onState(state), this.#options),
     );
     // A trigger waits for its device, so that it does not end a command by mistake. A thermostat has just ended them all.
     if (this.#info === undefined && this.#options.use === "thermostat") this.#lose(this.#silence());

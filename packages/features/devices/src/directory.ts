@@ -10,6 +10,7 @@ import type {
   RuleHandOver,
   StateListener,
   ThermostatRule,
+  WatchOptions,
 } from "@pi-controller/device-model";
 import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
@@ -44,6 +45,7 @@ export class MeshDirectory implements DeviceDirectory {
   readonly blocks: RuleBlocks;
   readonly handOver: RuleHandOver;
   readonly #components: DirectoryComponents;
+  readonly #firstUpdates: Emitter<Update>;
   readonly #updates: Emitter<Update>;
   readonly #watched = new Set<{ readonly names: readonly string[] | "all" }>();
 
@@ -51,7 +53,9 @@ export class MeshDirectory implements DeviceDirectory {
     this.#components = components;
     this.blocks = components.blocks;
     this.handOver = components.handOver;
-    this.#updates = new Emitter((error) => components.logger.error({ error }, "A device watcher failed"));
+    const onError = (error: unknown) => components.logger.error({ error }, "A device watcher failed");
+    this.#firstUpdates = new Emitter(onError);
+    this.#updates = new Emitter(onError);
   }
 
   list(): readonly DeviceInfo[] {
@@ -81,7 +85,11 @@ export class MeshDirectory implements DeviceDirectory {
     });
   }
 
-  watch(names: readonly string[] | "all", listener: StateListener): Unsubscribe {
+  watch(
+    names: readonly string[] | "all",
+    listener: StateListener,
+    { isFirst = false }: WatchOptions = {},
+  ): Unsubscribe {
     const { catalog } = this.#components;
     const watcher = { names };
     const delivered = new Map<string, DeviceState>();
@@ -103,7 +111,7 @@ export class MeshDirectory implements DeviceDirectory {
     this.#watched.add(watcher);
     subscriptions.add(
       catalog.observe(catchUp),
-      this.#updates.on(({ node, name, state }) => {
+      (isFirst ? this.#firstUpdates : this.#updates).on(({ node, name, state }) => {
         if ((names === "all" || names.includes(name)) && catalog.find(name)?.node === node)
           deliver(name, state);
       }),
@@ -140,6 +148,7 @@ export class MeshDirectory implements DeviceDirectory {
 
   /** Passes a device's new state on to the watchers. */
   publish(node: NodeId, name: string, state: DeviceState): void {
+    this.#firstUpdates.emit({ node, name, state });
     this.#updates.emit({ node, name, state });
   }
 

@@ -257,6 +257,7 @@ export class ConditionTracker {
       device,
       channel,
       use: "trigger",
+      isFirst: this.#spec.block !== undefined,
       staleAfterSeconds: this.#spec.staleAfterSeconds,
     } as const;
     const update = () => this.#update();

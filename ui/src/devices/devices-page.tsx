@@ -92,7 +92,10 @@ function DeviceViews({ devices, addedMembers }: ViewsProperties) {
 
 function Problems({ devices }: { readonly devices: readonly ListedDevice[] }) {
   const store = useDeviceStore();
-  const troubled = devices.filter(({ name }) => store.stateOf(name).status !== "ok");
+  const troubled = devices.filter(({ name }) => {
+    const { protection, status } = store.stateOf(name);
+    return status !== "ok" || protection?.trip !== undefined;
+  });
   return troubled.length > 0 ? (
     <DeviceTable devices={troubled} />
   ) : (

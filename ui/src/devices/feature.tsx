@@ -10,6 +10,10 @@ const NodeDevicesPanel = lazyPage(
   async () => (await import("./node-devices-panel.tsx")).NodeDevicesPanel,
   null,
 );
+const ProtectionAttention = lazyPage(
+  async () => (await import("./protection-attention.tsx")).ProtectionAttention,
+  null,
+);
 
 export const feature: UiFeature = {
   page: {
@@ -23,7 +27,10 @@ export const feature: UiFeature = {
       { path: `${DEVICES_PATH}/:id`, render: (name) => <DevicePage key={name} name={name} /> },
     ],
   },
-  attention: [{ order: 20, when: maySeeDevices, component: DeviceAttention }],
+  attention: [
+    { order: 7, when: maySeeDevices, component: ProtectionAttention },
+    { order: 20, when: maySeeDevices, component: DeviceAttention },
+  ],
   overviewSections: [{ order: 10, when: maySeeDevices, component: DevicesSection }],
   nodePanels: [
     {

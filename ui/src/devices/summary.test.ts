@@ -30,6 +30,29 @@ it.each([
   expect(summaryOf(contact, ok({ closed })).look).toBe(look);
 });
 
+describe("a sensor with binary channels", () => {
+  const binary = { type: "binary" as const, words: ["dry", "wet"] };
+  const channels = [gauge("battery", "%"), gauge("sink", "", binary), gauge("boiler", "", binary)];
+  const sensor = (deviceClass?: string) => device("input", { kind: "sensor", class: deviceClass, channels });
+
+  it.each([
+    ["leak", { sink: 0, boiler: 1 }, "danger"],
+    ["leak", { battery: 1, sink: 0, boiler: 0 }, "idle"],
+    ["door", { sink: 1, boiler: 0 }, "active"],
+    ["door", { battery: 0, sink: 1 }, "idle"],
+    [undefined, { sink: 1, boiler: 0 }, "idle"],
+  ])("of the class %s at %j is shown as %s", (deviceClass, values, look) => {
+    expect(summaryOf(sensor(deviceClass), ok(values)).look).toBe(look);
+  });
+
+  it("starts with the channel that has triggered", () => {
+    expect(summaryOf(sensor("leak"), ok({ battery: 80, sink: 0, boiler: 1 }))).toMatchObject({
+      label: "Boiler",
+      text: "Wet",
+    });
+  });
+});
+
 describe("a summary of readings", () => {
   it("starts with the first channel that is not hidden, under its name", () => {
     const channels = [gauge("a0", "V", { hidden: true }), gauge("a1", "%", { displayName: "Moisture" })];

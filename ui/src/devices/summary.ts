@@ -2,11 +2,21 @@
 import { type Channel, type DeviceInfo, type DeviceState, shownChannels } from "@pi-controller/device-model";
 import { pendingOn } from "@pi-controller/devices/contract";
 import { isHazard, isOpening, notableValue } from "./classes.ts";
-import { capitalized, valueText } from "./texts.ts";
+import { lockoutOf } from "./protection.ts";
+import { capitalized, channelTitle, valueText } from "./texts.ts";
 
 export interface Summary {
-  /** Only `active`, `danger` and `idle` come with values. A `pending` output is about to go on. */
-  readonly look: "active" | "danger" | "idle" | "pending" | "failed" | "stopped" | "unknown";
+  /** `failed`, `stopped` and `unknown` come without values. A `pending` output is about to go on. */
+  readonly look:
+    | "active"
+    | "danger"
+    | "idle"
+    | "pending"
+    | "blocked"
+    | "tripped"
+    | "failed"
+    | "stopped"
+    | "unknown";
   readonly text: string;
   /** The name that the owner gave the main reading. */
   readonly label?: string | undefined;
@@ -27,6 +37,19 @@ export function summaryOf(device: DeviceInfo, state: DeviceState): Summary {
   if (state.status === "stopped") return { look: "stopped", text: "Stopped" };
   if (pendingOn(state) !== undefined) return { look: "pending", text: "Starting…" };
   if (state.status === "unknown") return UNKNOWN;
+  const summary = workingSummary(device, state);
+  const look = lockoutOf(state)?.type;
+  if (look === undefined) return summary;
+  const word = capitalized(look);
+  if (device.kind === "cover" || device.kind === "thermostat") {
+    const position = device.kind === "cover" ? summary.qualifier : undefined;
+    return { look, text: summary.text, qualifier: position === undefined ? word : `${position} · ${word}` };
+  }
+  // An output that is still on must not look as if it were off.
+  return summary.look === "active" ? { ...summary, qualifier: word } : { look, text: word };
+}
+
+function workingSummary(device: DeviceInfo, state: DeviceState): Summary {
   if (state.thermostat !== undefined) return thermostatSummary(device, state, state.thermostat.activity);
   if (device.kind === "cover") return coverSummary(device, state);
   if (device.kind === "sensor" || device.kind === "counter") return readingsSummary(device, state);
@@ -44,8 +67,11 @@ function valueSummary(device: DeviceInfo, { values }: DeviceState): Summary {
   const text = kind === "dimmer" && value === 0 ? "Off" : valueText(main, value);
   const isNotable =
     main.type === "binary" ? value === notableValue(device, main) : kind === "dimmer" && value > 0;
-  if (!isNotable) return { look: "idle", text };
-  return { look: isHazard(device) ? "danger" : "active", text };
+  return { look: isNotable ? notableLook(device) : "idle", text };
+}
+
+function notableLook(device: DeviceInfo): Summary["look"] {
+  return isHazard(device) ? "danger" : "active";
 }
 
 function readingsSummary(device: DeviceInfo, { today, values }: DeviceState): Summary {
@@ -55,14 +81,22 @@ function readingsSummary(device: DeviceInfo, { today, values }: DeviceState): Su
   if (shown.length === 0) return { look: "idle", text: "Working" };
   const total = shown.find(({ type }) => type === "total");
   const isMeter = total !== undefined && today !== undefined;
+  // Without a class, nothing says which of a channel's two states deserves attention.
+  const notable = shown.find(
+    (channel) =>
+      device.class !== undefined &&
+      channel.type === "binary" &&
+      values[channel.name] === notableValue(device, channel),
+  );
   // A program may not have reported every channel yet.
-  const main = isMeter ? total : shown.find(({ name }) => values[name] !== undefined);
+  const main = isMeter ? total : (notable ?? shown.find(({ name }) => values[name] !== undefined));
   const value = isMeter ? today : main && values[main.name];
   if (main === undefined || value === undefined) return UNKNOWN;
+  const isOneOfSeveral = main === notable && shown.filter(({ type }) => type === "binary").length > 1;
   return {
-    look: "idle",
+    look: notable === undefined ? "idle" : notableLook(device),
     text: valueText(isMeter ? withThreeDigits(main, value) : main, value),
-    label: isMeter ? undefined : main.displayName,
+    label: isMeter ? undefined : isOneOfSeveral ? channelTitle(main) : main.displayName,
     qualifier: isMeter ? "today" : undefined,
     readings: shown.filter((channel) => channel !== main),
   };

@@ -11,6 +11,7 @@ import { formatValue, pendingOn } from "@pi-controller/devices/contract";
 import { formatDuration } from "../format/time.ts";
 import { dateOf } from "../history/period.ts";
 import type { Command } from "./live/device-store.ts";
+import { lockoutOf } from "./protection.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -107,6 +108,8 @@ export type NotePart =
 export function noteOf(kind: DeviceKind, state: DeviceState, isBrief: boolean): readonly NotePart[] {
   const { at, changedAt, changedBy, problem, reason, status, until } = state;
   if (status === "failed" || status === "unknown") return [problem ?? "No current state"];
+  const protection = protectionNote(state, isBrief);
+  if (protection !== undefined) return protection;
   if (reason !== undefined && kind === "thermostat") return thermostatNote(reason, isBrief);
   // An output that nobody has touched needs no explanation on its tile.
   if (isBrief && reason?.source === "default") return [];
@@ -118,6 +121,18 @@ export function noteOf(kind: DeviceKind, state: DeviceState, isBrief: boolean): 
   const start = label === undefined ? [] : [label, " · "];
   if (until !== undefined) return [...start, { time: "off-in", at: until }];
   return time === undefined ? start.slice(0, 1) : [...start, { time: "ago", at: time }];
+}
+
+/** Why a device is blocked or has tripped. A tile also mentions a lift, which the device's page shows separately. */
+function protectionNote(state: DeviceState, isBrief: boolean): readonly NotePart[] | undefined {
+  const lockout = lockoutOf(state);
+  const overruled = isBrief ? undefined : state.reason?.overruled;
+  if (lockout !== undefined)
+    return overruled === undefined ? [lockout.cause] : [lockout.cause, `; ${overruled.text}`];
+  const [end] = (state.protection?.blocks ?? []).flatMap(({ lifted }) => lifted?.until ?? []).sort();
+  return isBrief && state.status === "ok" && end !== undefined
+    ? ["block lifted ", { time: "until", at: end }]
+    : undefined;
 }
 
 /** The end of an override is no countdown to "off": the thermostat returns to its earlier target. */

@@ -2,6 +2,7 @@ import type { Device } from "@pi-controller/devices/contract";
 import type { Rule } from "@pi-controller/schema";
 import type { ComponentChildren } from "preact";
 import { useControlThrough } from "../devices/live/use-control.ts";
+import { lockoutOf } from "../devices/protection.ts";
 import { byRoom, hasWideTile } from "../devices/rooms.ts";
 import { Tile } from "../devices/tiles/device-tile.tsx";
 import { browserClock } from "../time/page-clock.ts";
@@ -70,7 +71,14 @@ export function LiveTiles({ devices, ...shared }: LiveProperties & { readonly de
 function LiveTile({ device, failover, rules }: LiveProperties & { readonly device: Device }) {
   const control = useControlThrough(failover, device, rules);
   const { state } = device;
-  return <Tile device={device} state={state} control={control} note={() => state.problem ?? state.warning} />;
+  return (
+    <Tile
+      device={device}
+      state={state}
+      control={control}
+      note={() => lockoutOf(state)?.cause ?? state.problem ?? state.warning}
+    />
+  );
 }
 
 interface RoomProperties {

@@ -23,6 +23,7 @@ import { optionsOf } from "./options.ts";
 import { ThermostatFields } from "./thermostat-fields.tsx";
 import { type DeviceDraft, useDeviceDraft } from "./use-device-draft.ts";
 import { useDeviceUpdate } from "./use-device-update.tsx";
+import { useOptionContext } from "./use-option-context.ts";
 import "./edit.css";
 
 interface Properties {
@@ -57,8 +58,7 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
     // Any start count but the current one would set the counter, and it may have changed since the dialog was opened.
     await update({ ...input(), calibration, startCount: settings.startCount, replace: true }, "device");
   };
-  const isRegulated = draft.others.some(({ thermostat }) => thermostat?.output === draft.name);
-  const options = optionsOf(kind, values, isRegulated).filter(({ setting }) => {
+  const options = optionsOf(kind, values, useOptionContext(device)).filter(({ setting }) => {
     // An existing counter has "Set count" instead.
     if (setting === "startCount") return device === undefined;
     return setting !== "unit" || !hasOwnChannels || values.unit !== undefined;

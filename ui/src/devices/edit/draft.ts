@@ -73,6 +73,7 @@ const TEXT_SETTINGS: readonly SettingName[] = [
   "unit",
   "meter",
   "afterRestart",
+  "afterMaxOn",
   "interlock",
   "pull",
   "ratePer",
@@ -107,6 +108,17 @@ export function acceptedSettings(
   const ofOtherDrive = drive === "pulse" ? SHUTTER_SETTINGS : DOOR_SETTINGS;
   const excluded = kind === "cover" ? ofOtherDrive : virtual === "true" ? WIRING_SETTINGS : [];
   return settingsOfKind[kind].filter((name) => !excluded.includes(name));
+}
+
+const PREREQUISITES: Partial<Record<SettingName, SettingName>> = {
+  afterMaxOn: "maxOnSeconds",
+  minRise: "riseWithinSeconds",
+};
+
+/** Whether a setting only refines another one, which is empty. It is then neither shown nor saved. */
+export function lacksPrerequisite(name: SettingName, values: Values): boolean {
+  const prerequisite = PREREQUISITES[name];
+  return prerequisite !== undefined && !values[prerequisite]?.trim();
 }
 
 /** An input's effective pull resistor and polarity, which its class can imply. */
@@ -166,6 +178,7 @@ export function settingsOf(
     const text = values[name]?.trim() ?? "";
     // Its field is hidden without an interlock.
     if (name === "deadTimeMs" && kind !== "cover" && !values.interlock?.trim()) return [];
+    if (lacksPrerequisite(name, values)) return [];
     // It may be left over from another kind.
     if (name === "class" && !classesOf(kind).some((each) => each === text)) return [];
     // These may be left over from a sensor.

@@ -2,12 +2,21 @@ import { classesOf, type DeviceKind, wordsOfClass } from "@pi-controller/device-
 import {
   settingDefaults as defaults,
   deviceSettingsSchema,
+  isHazardousClass,
   isOutput,
   type SettingName,
 } from "@pi-controller/devices/contract";
 import { unattendedMsOf } from "@pi-controller/devices/unattended";
 import { capitalized, exactDuration } from "../texts.ts";
-import { acceptedSettings, FOREVER, inputWiringOf, NEVER, settingsOf, type Values } from "./draft.ts";
+import {
+  acceptedSettings,
+  FOREVER,
+  inputWiringOf,
+  lacksPrerequisite,
+  NEVER,
+  settingsOf,
+  type Values,
+} from "./draft.ts";
 import { classLabel } from "./presets.ts";
 
 type Choices = readonly (readonly [value: string, label: string])[];
@@ -27,24 +36,37 @@ export interface Option {
   readonly advanced?: boolean;
 }
 
+/** What decides a device's defaults, apart from its own settings. */
+export interface OptionContext {
+  /** Whether a thermostat switches this output, or a rule can block it. */
+  readonly isRegulated: boolean;
+  /** False for a device that was added before trips existed. */
+  readonly tripsByDefault: boolean;
+}
+
 /**
  * The options of a kind of device, apart from its names and wiring.
  *
  * @param values they decide some defaults, and which options apply
- * @param isRegulated whether a thermostat switches this output
  */
-export function optionsOf(kind: DeviceKind, values: Values, isRegulated = false): readonly Option[] {
+export function optionsOf(
+  kind: DeviceKind,
+  values: Values,
+  { isRegulated, tripsByDefault }: OptionContext,
+): readonly Option[] {
   const accepted = acceptedSettings(kind, values);
-  return [...ownOptions(kind, values), unattendedOption(kind, values, isRegulated), CONFIRM].filter(
-    ({ setting }) => accepted.includes(setting),
-  );
+  return [
+    ...ownOptions(kind, values, tripsByDefault),
+    unattendedOption(kind, values, isRegulated),
+    CONFIRM,
+  ].filter(({ setting }) => accepted.includes(setting) && !lacksPrerequisite(setting, values));
 }
 
-function ownOptions(kind: DeviceKind, values: Values): readonly Option[] {
-  if (isOutput(kind)) return outputOptions(kind, values.virtual === "true");
+function ownOptions(kind: DeviceKind, values: Values, tripsByDefault: boolean): readonly Option[] {
+  if (isOutput(kind)) return outputOptions(kind, values, tripsByDefault);
   if (kind === "cover") return coverOptions(values);
   if (kind === "number") return numberOptions();
-  if (kind === "thermostat") return thermostatOptions();
+  if (kind === "thermostat") return thermostatOptions(values);
   if (kind === "sensor") return sensorOptions();
   return inputOptions(kind, values);
 }
@@ -168,10 +190,24 @@ function numberOptions(): readonly Option[] {
   ];
 }
 
-function thermostatOptions(): readonly Option[] {
-  const { hysteresis, minOffSeconds, minOnSeconds, onStale, overrideSeconds } = defaults.thermostat;
+function thermostatOptions({ mode }: Values): readonly Option[] {
+  const { hysteresis, minOffSeconds, minOnSeconds, minRise, onStale, overrideSeconds } = defaults.thermostat;
   const automatic = "Leave it empty for a default that suits the sensor.";
+  const change = mode === "cool" ? "fall" : "rise";
   return [
+    {
+      setting: "riseWithinSeconds",
+      label: `Trip without a ${change} within`,
+      unit: "s",
+      fallback: "",
+      hint: "Such as 30m. It catches a probe that has fallen out, and keeps the output off until a person resets it.",
+    },
+    {
+      setting: "minRise",
+      label: `Smallest ${change}`,
+      fallback: String(minRise),
+      hint: "In the unit of the sensor.",
+    },
     { ...advanced("hysteresis", "Hysteresis", hysteresis), hint: "The width of the band around the target." },
     advanced("minOnSeconds", "Shortest time on", minOnSeconds, "s"),
     advanced("minOffSeconds", "Shortest time off", minOffSeconds, "s"),
@@ -193,14 +229,14 @@ function thermostatOptions(): readonly Option[] {
   ];
 }
 
-function outputOptions(kind: DeviceKind, isVirtual: boolean): readonly Option[] {
+function outputOptions(kind: DeviceKind, values: Values, tripsByDefault: boolean): readonly Option[] {
   const isServo = kind === "servo";
   return [
     {
       setting: "afterRestart",
       label: "After a restart",
       hint: "Applies after a reboot or power cut. An upgrade leaves the device as it is.",
-      fallback: isVirtual ? "last" : defaults.afterRestart,
+      fallback: values.virtual === "true" ? "last" : defaults.afterRestart,
       choices: [
         ["off", isServo ? "Not driven" : "Off"],
         ["on", isServo ? "At its largest angle" : "On"],
@@ -214,6 +250,16 @@ function outputOptions(kind: DeviceKind, isVirtual: boolean): readonly Option[] 
       unit: "s",
       fallback: "",
       hint: "It turns itself off after this time, such as 90 or 10m.",
+    },
+    {
+      setting: "afterMaxOn",
+      label: "After that time",
+      fallback: tripsByDefault && isHazardousClass(values.class) ? "trip" : "off",
+      hint: "A trip sends an alert, and keeps it off until a person resets it.",
+      choices: [
+        ["trip", "Switch off and trip"],
+        ["off", "Only switch off"],
+      ],
     },
     {
       setting: "pulseMs",

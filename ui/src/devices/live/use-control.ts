@@ -1,7 +1,8 @@
-import { commandsOf, operating } from "@pi-controller/devices/contract";
+import { commandsOf, type Device, operating } from "@pi-controller/devices/contract";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { usePrincipal } from "../../context.ts";
+import { lockoutOf } from "../protection.ts";
 import { confirmationOf } from "../texts.ts";
 import { commandQueue, type Operator } from "./command-queue.ts";
 import type { Command, ListedDevice } from "./device-store.ts";
@@ -26,11 +27,12 @@ export interface Control {
 
 /** Sends commands to a device, one at a time, so that they cannot overtake each other. It asks first if the device wants that. */
 export function useControl(device: ListedDevice): Control {
-  return useControlThrough(useDeviceStore(), device, usePrincipal().rules);
+  const store = useDeviceStore();
+  return useControlThrough(store, { ...device, state: store.stateOf(device.name) }, usePrincipal().rules);
 }
 
 /** Like `useControl`, for a page that has no session. */
-export function useControlThrough(store: Operator, device: ListedDevice, rules: readonly Rule[]): Control {
+export function useControlThrough(store: Operator, device: Device, rules: readonly Rule[]): Control {
   const { name } = device;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
@@ -42,6 +44,11 @@ export function useControlThrough(store: Operator, device: ListedDevice, rules: 
     },
     [],
   );
+  const isLockedOut = lockoutOf(device.state) !== undefined;
+  // A refusal is out of date once the block or trip has ended.
+  useLayoutEffect(() => {
+    if (!isLockedOut) setProblem(null);
+  }, [isLockedOut]);
   const write = useMemo(
     () => commandQueue(store, name, { isMounted: () => isMounted.current, setProblem }),
     [store, name],

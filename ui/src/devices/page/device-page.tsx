@@ -17,6 +17,7 @@ import { useFavourites } from "../tiles/favourites.ts";
 import { isWired } from "../wiring/connection.ts";
 import { CalibrationDialog } from "./calibration-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
+import { ProtectionPanel } from "./protection-panel.tsx";
 import { ReportPanel } from "./report-panel.tsx";
 import { SchedulePanel } from "./schedule-panel.tsx";
 import { SetCountDialog } from "./set-count-dialog.tsx";
@@ -77,6 +78,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       <Alarms alarms={device.alarms} />
       <DuplicatesWarning device={device} />
       <StatePanel device={device} />
+      <ProtectionPanel device={device} />
       {definedByRule !== undefined && <RuleNotice rule={definedByRule} />}
       <SchedulePanel device={device} />
       <HistoryChart device={device} />

@@ -6,8 +6,8 @@ import { nodePath } from "../../nodes/paths.ts";
 import { valuesOf } from "../edit/draft.ts";
 import { optionsOf, optionText } from "../edit/options.ts";
 import { classLabel } from "../edit/presets.ts";
+import { useOptionContext } from "../edit/use-option-context.ts";
 import type { ListedDevice } from "../live/device-store.ts";
-import { useDeviceStore } from "../live/use-devices.ts";
 import { devicePath } from "../paths.ts";
 import { channelTitle, kindNames } from "../texts.ts";
 import { BootWarning } from "../wiring/boot-warning.tsx";
@@ -23,8 +23,7 @@ export function SettingsPanel({ device }: Properties) {
   const { channels, name, kind, node, nodeName, settings, thermostat } = device;
   const values = valuesOf(settings);
   const nodeText = <NodeName id={node} name={nodeName} />;
-  const isRegulated = useDeviceStore().devices.value?.some((other) => other.thermostat?.output === name);
-  const options = optionsOf(kind, values, isRegulated).map((option): Fact => {
+  const options = optionsOf(kind, values, useOptionContext(device)).map((option): Fact => {
     const text = optionText(option, values[option.setting]);
     const isUnset = text === "" || (option.fallback === "" && values[option.setting] === undefined);
     return !isUnset && option.setting !== "class" && [option.label, text];

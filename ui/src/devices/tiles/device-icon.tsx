@@ -4,6 +4,8 @@ import { type SymbolizedDevice, symbolOf } from "./device-symbols.ts";
 import "./tiles.css";
 
 const troubleIcons: Partial<Record<Summary["look"], IconName>> = {
+  blocked: "lock",
+  tripped: "lock",
   failed: "suspect",
   stopped: "stop",
   unknown: "unknown",

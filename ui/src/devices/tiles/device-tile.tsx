@@ -7,6 +7,7 @@ import type { ListedDevice } from "../live/device-store.ts";
 import { type Control, useControl } from "../live/use-control.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
 import { devicePath } from "../paths.ts";
+import { lockoutOf } from "../protection.ts";
 import { hasWideTile } from "../rooms.ts";
 import { chosenValue, type Summary, summaryOf } from "../summary.ts";
 import { channelTitle, hasStepper, valueText } from "../texts.ts";
@@ -36,7 +37,12 @@ function DeviceTile({ device }: { readonly device: ListedDevice }) {
   const state = useDeviceStore().stateOf(name);
   const control = useControl(device);
   const note = (isOperable: boolean) => (
-    <StateNote kind={kind} state={state} brief besideStepper={isOperable && kind === "thermostat"} />
+    <StateNote
+      kind={kind}
+      state={state}
+      brief
+      besideStepper={isOperable && kind === "thermostat" && lockoutOf(state) === undefined}
+    />
   );
   return <Tile device={device} state={state} control={control} href={devicePath(name)} note={note} />;
 }
@@ -57,7 +63,8 @@ export function Tile({ control, device, href, note, state }: TileProperties) {
   const { look } = summary;
   // A second tap cancels a command that is still waiting.
   const isOn = look === "active" || look === "pending";
-  const operable = control.allowed && (isOn || look === "idle");
+  // A blocked device keeps its controls, so that a tap is answered with the reason.
+  const operable = control.allowed && (isOn || look === "idle" || look === "blocked" || look === "tripped");
   const toggles = operable && (kind === "switch" || kind === "dimmer");
   const isWide = hasWideTile(device);
   const ref = useMoveGuard();

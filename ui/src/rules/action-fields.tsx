@@ -12,7 +12,14 @@ import {
   OptionField,
   Part,
 } from "./controls.tsx";
-import { type ActionDraft, type AlertDraft, NEW_ALARM, newAction } from "./draft.ts";
+import {
+  type ActionDraft,
+  type AlertDraft,
+  countEffects,
+  NEW_ALARM,
+  newAction,
+  withEffect,
+} from "./draft.ts";
 
 const types = { set: "Set a device", job: "Run a job", alert: "Send an alert", wait: "Wait" } as const;
 
@@ -76,7 +83,7 @@ export function ActionFields({ devices, draft, onChange }: EditorProperties) {
               />
             )}
             {action.type === "wait" && <WaitField {...properties} />}
-            {(actions.length > 1 || draft.alarm !== null) && (
+            {countEffects(draft) > 1 && (
               <div>
                 <Button
                   text="Remove"
@@ -217,8 +224,7 @@ export function AlarmFields({ draft, onChange }: EditorProperties) {
       </div>
     );
   }
-  const remove = () =>
-    onChange({ ...draft, alarm: null, actions: actions.length > 0 ? actions : [newAction(0)] });
+  const remove = () => onChange(withEffect({ ...draft, alarm: null }));
   return (
     <Part title="Raise an alarm">
       <AlertFields
@@ -226,9 +232,14 @@ export function AlarmFields({ draft, onChange }: EditorProperties) {
         path="alert"
         onChange={(changed) => onChange({ ...draft, alarm: changed })}
       />
+      <DurationField
+        label="Remind every"
+        hint="Optional. Sends it again while it lasts"
+        {...fieldsOf(draft, onChange)("remindEverySeconds")}
+      />
       <p class="muted">
-        It shows on the overview and on the devices’ tiles. Alert channels get it once, and an all-clear when
-        it ends.
+        It shows on the overview and on the devices’ tiles. Alert channels get it, and an all-clear when it
+        ends.
       </p>
       <div>
         <Button text="Remove" of="the alarm" icon="remove" look="quiet" onClick={remove} />

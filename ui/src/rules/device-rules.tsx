@@ -3,10 +3,11 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Section } from "../components/panel.tsx";
 import { useMay } from "../context.ts";
-import { draftFor, type RuleDraft } from "./draft.ts";
+import { canBeBlocked } from "../devices/protection.ts";
+import { draftFor, protectionDraft, type RuleDraft } from "./draft.ts";
 import { RuleList } from "./rule-list.tsx";
 
-/** The rules that watch or set a device, for its page. Renders nothing for a user who may not list rules. */
+/** The rules that watch, set or block a device, for its page. Renders nothing for a user who may not list rules. */
 export function DeviceRules({ device }: { readonly device: DeviceInfo }) {
   const may = useMay();
   const [draft, setDraft] = useState<RuleDraft | null>(null);
@@ -14,10 +15,19 @@ export function DeviceRules({ device }: { readonly device: DeviceInfo }) {
   return (
     <Section
       title="Rules"
-      lead="The rules that watch or set this device."
+      lead={
+        canBeBlocked(device)
+          ? "The rules that watch, set or block this device. A protection blocks it while running would do harm."
+          : "The rules that watch or set this device."
+      }
       actions={
         may("create", "rules") && (
-          <Button text="Add rule" icon="plus" onClick={() => setDraft(draftFor(device))} />
+          <div class="rule-actions">
+            <Button text="Add rule" icon="plus" onClick={() => setDraft(draftFor(device))} />
+            {canBeBlocked(device) && (
+              <Button text="Add protection" icon="lock" onClick={() => setDraft(protectionDraft(device))} />
+            )}
+          </div>
         )
       }
     >

@@ -1,8 +1,9 @@
 import { type DeviceInfo } from "@pi-controller/device-model";
 import { type RuleInput, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { expect, it } from "vitest";
+import { device } from "../devices/devices.fixture.ts";
 import { conditionDraft, conditionRequest, withType } from "./condition-draft.ts";
-import { draftOf, newAction, newDraft, requestOf, usesSun, withRuleType } from "./draft.ts";
+import { draftOf, newAction, newDraft, protectionDraft, requestOf, usesSun, withRuleType } from "./draft.ts";
 import { templates, withTemplate } from "./templates.ts";
 
 const actions: RuleInput["actions"] = [
@@ -59,6 +60,25 @@ it.each<Omit<RuleInput, "name">>([
     offDelaySeconds: 120,
     onStale: "keep",
     staleAfterSeconds: 300,
+  },
+  { while: { device: "float", is: "open" }, block: ["pump"] },
+  { while: { device: "float", is: "open" }, block: ["pump"], reset: "auto", whileUnknown: "block" },
+  {
+    while: { device: "wind", above: 30 },
+    block: [
+      "fountain",
+      { device: "fan", value: "off" },
+      { device: "awning", value: "close" },
+      { device: "gate", value: "stop" },
+      { device: "blind", value: 0 },
+    ],
+    reset: "manual",
+    whileUnknown: "allow",
+    keep: [{ device: "lamp", value: "on" }],
+    onStale: "on",
+    alert: { title: "Storm" },
+    remindEverySeconds: 90,
+    offDelaySeconds: 600,
   },
 ])("saves a rule unchanged after opening it in the editor (%#)", (input) => {
   const spec = ruleSpecSchema.parse({ name: "rule", ...input });
@@ -132,3 +152,39 @@ it.each([{}, { keep: [{ device: "lamp", value: "on" }] }])(
     expect(ruleSpecSchema.parse(requestOf(draftOf(spec)))).toEqual(spec);
   },
 );
+
+const latching = ruleSpecSchema.parse({
+  name: "rule",
+  while: { device: "float", is: "open" },
+  block: ["pump"],
+  reset: "manual",
+  whileUnknown: "allow",
+});
+
+it("keeps a block when the trigger is changed and changed back", () => {
+  expect(requestOf(withRuleType(withRuleType(draftOf(latching), "time"), "while"))).toEqual(latching);
+});
+
+it("drops the options of a block and of an alarm that were removed", () => {
+  const request = requestOf({ ...draftOf(latching), blocks: [], remindEverySeconds: "600" });
+  expect(Object.keys(request)).toEqual(["name", "enabled", "onStale", "while"]);
+});
+
+it("holds a cover closed in a new protection", () => {
+  const awning = device("awning", { kind: "cover", cover: { canPosition: true, canStop: true } });
+  expect(requestOf(protectionDraft(awning))).toMatchObject({ block: [{ device: "awning", value: "close" }] });
+});
+
+it("drops the position of the wind template for a device that is no cover", () => {
+  const draft = withTemplate(protectionDraft(), "Wind protection", device("fountain"));
+  expect(requestOf(draft)).toMatchObject({ block: ["fountain"] });
+});
+
+it("times the pump itself in the template for a stuck float", () => {
+  const draft = withTemplate(protectionDraft(), "Stuck float protection", device("pump"));
+  expect(requestOf(draft)).toMatchObject({
+    while: { device: "pump", is: "on" },
+    block: ["pump"],
+    reset: "manual",
+  });
+});

@@ -4,6 +4,7 @@ import { commandsOf, type DeviceInfo } from "@pi-controller/device-model";
 import {
   type Action,
   type ActionOf,
+  blocksOf,
   conditionOf,
   followsSun,
   isCommandWord,
@@ -15,6 +16,7 @@ import {
 import { channelOf } from "@pi-controller/rules/describe";
 import { amountIn, filledIn } from "../forms/filled-in.ts";
 import { typedSeconds } from "../forms/typed-duration.ts";
+import { type BlockDraft, blockDraft, blockRequest, NEW_BLOCK, withBlockedDevice } from "./block-draft.ts";
 import {
   type AmountDraft,
   amountDraft,
@@ -73,8 +75,13 @@ export interface RuleDraft {
   /** The `if` of a trigger, or the `while` of a standing rule. */
   readonly condition: ConditionDraft | null;
   readonly actions: readonly ActionDraft[];
+  /** They apply only while the rule is a standing one. */
+  readonly blocks: readonly BlockDraft[];
+  readonly reset: RuleSpec["reset"];
+  readonly whileUnknown: RuleSpec["whileUnknown"];
   /** A standing rule's alarm. */
   readonly alarm: AlertDraft | null;
+  readonly remindEverySeconds: string;
   readonly offDelaySeconds: string;
   readonly output: string;
   readonly mode: ThermostatSpec["mode"];
@@ -123,7 +130,11 @@ export function newDraft(type: RuleDraft["type"]): RuleDraft {
     timeZone: "",
     condition: null,
     actions: [newAction(0)],
+    blocks: [],
+    reset: undefined,
+    whileUnknown: undefined,
     alarm: null,
+    remindEverySeconds: "",
     offDelaySeconds: "",
     output: "",
     mode: "heat",
@@ -146,6 +157,16 @@ export function draftFor(device: DeviceInfo): RuleDraft {
   return { ...newDraft("change"), actions: [{ ...newAction(0), device: name, command }] };
 }
 
+/** A new rule that blocks this device, or one that is still to be chosen. */
+export function protectionDraft(device?: DeviceInfo): RuleDraft {
+  return {
+    ...newDraft("while"),
+    condition: newCondition(),
+    actions: [],
+    blocks: [withBlockedDevice(NEW_BLOCK, device)],
+  };
+}
+
 /** Changes the trigger, or turns the rule into a standing one. It keeps the condition and the actions that still apply. */
 export function withRuleType(draft: RuleDraft, type: RuleDraft["type"]): RuleDraft {
   const changed = { ...draft, type, device: "", channel: "", to: "on", forSeconds: "" };
@@ -154,23 +175,34 @@ export function withRuleType(draft: RuleDraft, type: RuleDraft["type"]): RuleDra
     const isBlank = condition?.type === "state" && condition.device === "";
     const key = (draft.actions.at(-1)?.key ?? 0) + 1;
     const alerts = alarm === null ? [] : [{ ...newAction(key), ...alarm, type: "alert" as const }];
+    const actions = [...draft.actions, ...alerts];
     return {
       ...changed,
       condition: isBlank ? null : condition,
       alarm: null,
-      actions: [...draft.actions, ...alerts],
+      actions: actions.length > 0 ? actions : [newAction(0)],
     };
   }
   const alert = alarm ?? draft.actions.find((action) => action.type === "alert") ?? null;
   const settings = draft.actions
-    .filter((action) => action.type === "set")
+    .filter((action) => action.type === "set" && (action.device !== "" || draft.blocks.length === 0))
     .map((action) => ({ ...action, forSeconds: "" }));
-  return {
-    ...changed,
-    condition: condition ?? newCondition(),
-    actions: settings.length > 0 || alert !== null ? settings : [newAction(0)],
-    alarm: alert,
-  };
+  return withEffect({ ...changed, condition: condition ?? newCondition(), actions: settings, alarm: alert });
+}
+
+/** The number of things that a rule does: its actions or kept outputs, its blocks and its alarm. */
+export function countEffects(draft: RuleDraft): number {
+  return draft.actions.length + blocksIn(draft).length + (draft.alarm === null ? 0 : 1);
+}
+
+/** Gives a rule that would do nothing an output to fill in. */
+export function withEffect(draft: RuleDraft): RuleDraft {
+  return countEffects(draft) > 0 ? draft : { ...draft, actions: [newAction(0)] };
+}
+
+/** The blocks that would be saved. */
+export function blocksIn({ blocks, type }: RuleDraft): readonly BlockDraft[] {
+  return type === "while" ? blocks : [];
 }
 
 export function draftOf(rule: RuleSpec): RuleDraft {
@@ -187,10 +219,14 @@ export function draftOf(rule: RuleSpec): RuleDraft {
     onStale,
     staleAfterSeconds: textOf(rule.staleAfterSeconds),
     offDelaySeconds: textOf(rule.offDelaySeconds),
+    remindEverySeconds: textOf(rule.remindEverySeconds),
+    actions: actions?.map(actionDraft) ?? [],
+    blocks: blocksOf(rule).map(blockDraft),
+    reset: rule.reset,
+    whileUnknown: rule.whileUnknown,
     ...(condition && { condition: conditionDraft(condition) }),
     ...(when && triggerDraft(when)),
-    ...(rule.alert && { alarm: { ...rule.alert, text: rule.alert.text ?? "" }, actions: [] }),
-    ...(actions && { actions: actions.map(actionDraft) }),
+    ...(rule.alert && { alarm: { ...rule.alert, text: rule.alert.text ?? "" } }),
     ...(thermostat && thermostatDraft(thermostat)),
   };
 }
@@ -239,6 +275,7 @@ function thermostatDraft(thermostat: ThermostatSpec): Partial<RuleDraft> {
   };
 }
 
+/** Whether it sets or keeps a device. Blocks do not count. */
 export function hasOutputs({ actions, type }: RuleDraft): boolean {
   return type === "thermostat" || actions.some((action) => action.type === "set");
 }
@@ -268,13 +305,14 @@ export function requestOf(draft: RuleDraft, devices: readonly DeviceInfo[] = [])
       staleAfterSeconds: typedSeconds(draft.staleAfterSeconds),
     }),
     enabled,
-    onStale,
+    // A rule that only blocks has `whileUnknown` instead.
+    onStale: blocksIn(draft).length > 0 && !hasOutputs(draft) ? "off" : onStale,
     ...behaviourOf(draft, unitOf),
   };
 }
 
 function behaviourOf(draft: RuleDraft, unitOf: UnitOf): object {
-  const { actions, type } = draft;
+  const { actions, blocks, reset, type, whileUnknown } = draft;
   const unit = unitOf(draft.device, draft.channel);
   if (type === "thermostat") return { thermostat: thermostatOf(draft, unit) };
   const condition = draft.condition && conditionRequest(draft.condition, unitOf);
@@ -282,7 +320,9 @@ function behaviourOf(draft: RuleDraft, unitOf: UnitOf): object {
     return filledIn({
       while: condition,
       keep: actions.length === 0 ? undefined : actions.map((action) => settingOf(action, unitOf)),
+      ...(blocks.length > 0 && { block: blocks.map(blockRequest), reset, whileUnknown }),
       alert: draft.alarm && alertOf(draft.alarm),
+      remindEverySeconds: draft.alarm && typedSeconds(draft.remindEverySeconds),
       offDelaySeconds: typedSeconds(draft.offDelaySeconds),
     });
   return filledIn({

@@ -13,6 +13,7 @@ import { formatZonedMoment } from "../format/time.ts";
 import { useChanges } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
+import { RuleWarnings } from "./warnings.tsx";
 
 const TYPING_MS = 500;
 const POLL_EVERY_REFRESHES = 3;
@@ -43,17 +44,23 @@ function LoadedExplanation({ name }: { readonly name: string }) {
   );
 }
 
+interface DraftProperties {
+  readonly spec: RuleSpec;
+  /** Changes the draft into a block, if it has anything to block. */
+  readonly onBlock: (() => void) | undefined;
+}
+
 /** Explains a rule that is not saved yet, once the user has stopped typing. */
-export function DraftExplanation({ spec }: { readonly spec: RuleSpec }) {
+export function DraftExplanation({ onBlock, spec }: DraftProperties) {
   const [settled, setSettled] = useState<RuleSpec | null>(null);
   useEffect(() => {
     const timer = setTimeout(() => setSettled(spec), TYPING_MS);
     return () => clearTimeout(timer);
   }, [JSON.stringify(spec)]);
-  return settled && <LoadedPreview spec={settled} />;
+  return settled && <LoadedPreview spec={settled} onBlock={onBlock} />;
 }
 
-function LoadedPreview({ spec }: { readonly spec: RuleSpec }) {
+function LoadedPreview({ onBlock, spec }: DraftProperties) {
   const changes = useChanges(({ type }) => type.startsWith("mesh."), POLL_EVERY_REFRESHES);
   const { error, value } = usePolled((client, call) => client.call(previewRule, spec, call), changes, [spec]);
   if (error !== null) return <p class="muted">{error.message}</p>;
@@ -61,6 +68,7 @@ function LoadedPreview({ spec }: { readonly spec: RuleSpec }) {
     value && (
       <div class="rule-explanation">
         <PresentState explanation={value} />
+        <RuleWarnings warnings={value.warnings} onBlock={onBlock} />
       </div>
     )
   );

@@ -1,33 +1,48 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
 import { setLocation } from "@pi-controller/nodes/contract";
-import { createRule, ruleSpecSchema, updateRule } from "@pi-controller/rules/contract";
+import { asBlock, createRule, ruleSpecSchema, updateRule } from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
-import { parseInput } from "@pi-controller/schema";
+import { parseInput, slugOf } from "@pi-controller/schema";
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
 import { derivedName } from "../forms/derived-name.ts";
-import { asChoices, choicesOf, Field, fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
+import { choicesOf, Field, fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { useMeshLocation } from "../location/use-location.ts";
 import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
 import { ActionFields, AlarmFields } from "./action-fields.tsx";
+import { BlockFields } from "./block-fields.tsx";
 import { draftsIn } from "./condition-draft.ts";
 import { ConditionFields } from "./condition-fields.tsx";
-import { DurationField, type EditorProperties, NodeField, OptionField, Part } from "./controls.tsx";
-import { hasOutputs, type RuleDraft, requestOf, usesSun } from "./draft.ts";
+import { DurationField, type EditorProperties, NodeField, Part } from "./controls.tsx";
+import { cutOffAsBlock, isCutOff } from "./cut-off.ts";
+import { blocksIn, draftOf, hasOutputs, type RuleDraft, requestOf, usesSun } from "./draft.ts";
 import { DraftExplanation } from "./explanation.tsx";
 import { SunLocation } from "./sun-location.tsx";
-import { templates, withTemplate } from "./templates.ts";
+import { TemplateField } from "./template-field.tsx";
+import { templates } from "./templates.ts";
 import { ThermostatFields } from "./thermostat-fields.tsx";
 import { TriggerFields } from "./trigger-fields.tsx";
+import { LostProtection, RuleWarnings } from "./warnings.tsx";
 
 const fallbacks = { off: "Switch off", on: "Switch on", keep: "Leave unchanged" } as const;
 const standingFallbacks = {
   off: "Keep only what the rule keeps off",
   on: "Keep only what the rule keeps on",
   keep: "Leave unchanged",
+} as const;
+
+const CUT_OFF_WARNING = {
+  kind: "could-block",
+  text: "This rule switches off only once, so a person or another rule can switch on again. A block prevents that for as long as the condition holds.",
+};
+
+const manuals = {
+  rule: "guides/rules",
+  thermostat: "guides/rules#thermostats",
+  protection: "guides/protections#blocks",
 } as const;
 
 interface Properties extends DialogCallbacks {
@@ -51,6 +66,7 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
   };
   const editor = { devices, draft, onChange: setDraft };
   const isThermostat = draft.type === "thermostat";
+  const noun = isThermostat ? "thermostat" : initial.blocks.length > 0 ? "protection" : "rule";
   const [template, setTemplate] = useState("");
   const [location, setTypedLocation] = useState("");
   const mesh = useMeshLocation();
@@ -63,22 +79,16 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
     if (lacksLocation && location.trim() !== "") mesh.replace(await client.call(setLocation, { location }));
     return client.call(draft.isNew ? createRule : updateRule, spec);
   };
-  const startFrom = (title: string) => {
-    setTemplate(title);
-    // The template names the rule, unless the user has.
-    const displayName =
-      typed.displayName === "" || typed.displayName === template ? title : typed.displayName;
-    setDraft(withTemplate({ ...typed, displayName }, title));
-  };
+  const blocking = preview && asBlock(preview, (device) => names.device?.(device));
+  const toBlock = blocking && (() => setDraft({ ...draftOf(blocking), isNew: draft.isNew }));
+  const blocks = blocksIn(draft);
+  const removedBlocks = initial.blocks.filter(({ device }) => !blocks.some((each) => each.device === device));
+  const advice = templates[template]?.advice;
   return (
     <FormDialog
       {...callbacks}
-      title={
-        draft.isNew
-          ? `Add a ${isThermostat ? "thermostat" : "rule"}`
-          : `Edit ${initial.displayName || initial.name}`
-      }
-      manual={isThermostat ? "guides/rules#thermostats" : "guides/rules"}
+      title={draft.isNew ? `Add a ${noun}` : `Edit ${initial.displayName || initial.name}`}
+      manual={manuals[noun]}
       action="Save"
       busyText="Saving…"
       wide
@@ -87,27 +97,29 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
       <div class="field-grid">
         <NameFields {...editor} draft={{ ...typed, name: draft.name }} taken={taken} onName={setOwnName} />
         {draft.isNew && !isThermostat && (
-          <OptionField
-            label="Template"
-            none="None"
-            options={asChoices(Object.keys(templates))}
+          <TemplateField
+            {...editor}
+            draft={typed}
+            initial={initial}
             value={template}
-            onChange={startFrom}
+            onChoose={setTemplate}
           />
         )}
       </div>
+      {advice !== undefined && <p class="notice">{advice}</p>}
       {isThermostat ? (
         <ThermostatFields {...editor} />
       ) : (
         <Fragment key={template}>
-          <TriggerFields {...editor} />
+          {!(draft.isNew && noun === "protection") && <TriggerFields {...editor} />}
           <ConditionFields {...editor} />
+          {draft.type === "while" && <BlockFields {...editor} />}
           <ActionFields {...editor} />
           {draft.type === "while" && <AlarmFields {...editor} />}
           {draft.type === "while" && (
             <DurationField
               label="Off delay"
-              hint="Optional. How long the outputs and the alarm stay after the condition has ended"
+              hint="Optional. How long the blocks, outputs and alarm stay after the condition has ended"
               {...field("offDelaySeconds")}
             />
           )}
@@ -117,7 +129,7 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
         <SunLocation mesh={mesh.value} value={location} onChange={setTypedLocation} />
       )}
       <FallbackFields key={`fallback ${template}`} {...editor} />
-      {(!hasOutputs(draft) || draft.node !== "") && (
+      {((!hasOutputs(draft) && blocks.length === 0) || draft.node !== "") && (
         <NodeField
           label="Runs on"
           none="Automatic"
@@ -130,9 +142,11 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
           {describeRule(preview, names)} {describeFallback(preview, names)}
         </p>
       )}
-      {preview !== undefined && !lacksLocation && (draft.condition !== null || draft.type === "time") && (
-        <DraftExplanation spec={preview} />
+      {preview !== undefined && !lacksLocation && <DraftExplanation spec={preview} onBlock={toBlock} />}
+      {isCutOff(draft, devices) && (
+        <RuleWarnings warnings={[CUT_OFF_WARNING]} onBlock={() => setDraft(cutOffAsBlock(draft))} />
       )}
+      {!initial.isNew && initial.enabled && <LostProtection blocks={removedBlocks} names={names} />}
     </FormDialog>
   );
 }
@@ -145,19 +159,15 @@ function NameFields({
 }: EditorProperties & Pick<Properties, "taken"> & { readonly onName: (name: string) => void }) {
   const field = fieldsOf(draft, onChange);
   const isThermostat = draft.type === "thermostat";
+  const example = isThermostat ? "Greenhouse" : draft.blocks.length > 0 ? "Empty tank" : "Hall light";
   return (
     <>
-      <Field
-        label="Display name"
-        autoFocus={draft.isNew}
-        placeholder={isThermostat ? "Greenhouse" : "Hall light"}
-        {...field("displayName")}
-      />
+      <Field label="Display name" autoFocus={draft.isNew} placeholder={example} {...field("displayName")} />
       {draft.isNew && (
         <NameField
           label="Name"
           hint="Roles and pictl use it, so it cannot be changed later."
-          placeholder={isThermostat ? "greenhouse" : "hall-light"}
+          placeholder={slugOf(example)}
           taken={taken}
           {...field("name")}
           onInput={onName}

@@ -1,13 +1,23 @@
-import { deleteRule, disableRule, enableRule, type Rule } from "@pi-controller/rules/contract";
+import {
+  asBlock,
+  blocksOf,
+  deleteRule,
+  disableRule,
+  enableRule,
+  type Rule,
+  specOf,
+  updateRule,
+} from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
-import { FormDialog } from "../forms/form.tsx";
+import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { Alarms } from "./alarms.tsx";
 import { RuleExplanation } from "./explanation.tsx";
+import { LostProtection, RuleWarnings } from "./warnings.tsx";
 
 const badges: Readonly<Record<Rule["status"], string>> = {
   active: "alive",
@@ -17,10 +27,11 @@ const badges: Readonly<Record<Rule["status"], string>> = {
   unknown: "unknown",
 };
 
-function afterDeletion({ actions = [], alert, keep, thermostat }: Rule): string {
+function afterDeletion({ actions = [], alert, block, keep, thermostat }: Rule): string {
   if (thermostat !== undefined) return "Its output is switched off.";
   if (keep !== undefined) return "What it keeps on is switched off.";
   if (alert !== undefined) return "It no longer raises its alarm.";
+  if (block !== undefined) return "A device that has tripped still needs a reset.";
   return actions.some(({ type }) => type === "wait")
     ? "What it is waiting to switch off goes off at once."
     : "Its devices stay as they are.";
@@ -37,11 +48,19 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
   const client = useClient();
   const may = useMay();
   const submission = useSubmission(onChange);
-  const [deleting, setDeleting] = useState(false);
+  const [asking, setAsking] = useState<Ending | null>(null);
   const { activity, name, problem, status } = rule;
   const title = rule.displayName ?? name;
   const isRunning = rule.enabled && status !== "suspended";
-  const toggle = () => void submission.run(() => client.call(isRunning ? disableRule : enableRule, { name }));
+  const toggle = () => {
+    if (isRunning && rule.block !== undefined) setAsking("Disable");
+    else void submission.run(() => client.call(isRunning ? disableRule : enableRule, { name }));
+  };
+  const blocking =
+    rule.warnings && may("update", "rules", name)
+      ? asBlock(specOf(rule), (device) => names.device?.(device))
+      : undefined;
+  const toBlock = blocking && (() => void submission.run(() => client.call(updateRule, blocking)));
   return (
     <li class="rule">
       <div class="rule-text">
@@ -53,6 +72,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
         </p>
         {rule.alarm && rule.alert && <Alarms alarms={[{ ...rule.alert, ...rule.alarm }]} />}
         {problem !== null && <p class="problem">{problem}</p>}
+        <RuleWarnings warnings={rule.warnings} of={title} onBlock={toBlock} />
         <p class="muted">
           {activity !== null && `${activity} · `}
           {status !== "unknown" && (
@@ -76,23 +96,50 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
           </>
         )}
         {may("delete", "rules", name) && (
-          <Button text="Delete" of={title} look="danger" onClick={() => setDeleting(true)} />
+          <Button text="Delete" of={title} look="danger" onClick={() => setAsking("Delete")} />
         )}
       </div>
-      {deleting && (
-        <FormDialog
-          title={`Delete ${title}?`}
-          action="Delete"
-          busyText="Deleting…"
-          danger
-          onSubmit={() => client.call(deleteRule, { name })}
+      {asking !== null && (
+        <EndDialog
+          action={asking}
+          rule={rule}
+          names={names}
           onDone={onChange}
-          onClose={() => setDeleting(false)}
-        >
-          <p>{describeRule(rule, names)}</p>
-          <p>{afterDeletion(rule)}</p>
-        </FormDialog>
+          onClose={() => setAsking(null)}
+        />
       )}
     </li>
+  );
+}
+
+type Ending = "Delete" | "Disable";
+
+interface DialogProperties extends DialogCallbacks, Pick<Properties, "names" | "rule"> {
+  readonly action: Ending;
+}
+
+function EndDialog({ action, names, rule, ...callbacks }: DialogProperties) {
+  const client = useClient();
+  const { displayName, enabled, name } = rule;
+  const isDeleting = action === "Delete";
+  const end = (): Promise<unknown> =>
+    isDeleting ? client.call(deleteRule, { name }) : client.call(disableRule, { name });
+  return (
+    <FormDialog
+      {...callbacks}
+      title={`${action} ${displayName ?? name}?`}
+      action={action}
+      busyText={isDeleting ? "Deleting…" : "Disabling…"}
+      danger
+      onSubmit={end}
+    >
+      <p>{describeRule(rule, names)}</p>
+      {enabled && <LostProtection blocks={blocksOf(rule)} names={names} />}
+      <p>
+        {isDeleting
+          ? afterDeletion(rule)
+          : "To pause a block for some minutes instead, an admin can lift it on the device’s page."}
+      </p>
+    </FormDialog>
   );
 }

@@ -3,7 +3,7 @@ import { Button } from "../components/button.tsx";
 import { ManualLink } from "../components/help-link.tsx";
 import { PageHelp } from "../components/page-help.tsx";
 import { useMay } from "../context.ts";
-import { newDraft, type RuleDraft } from "./draft.ts";
+import { newDraft, protectionDraft, type RuleDraft } from "./draft.ts";
 import { RuleList } from "./rule-list.tsx";
 
 export function RulesPage() {
@@ -17,6 +17,7 @@ export function RulesPage() {
         {may("create", "rules") && (
           <div class="title-actions">
             <Button text="Add rule" icon="plus" look="primary" onClick={() => setDraft(newDraft("change"))} />
+            <Button text="Add protection" icon="lock" onClick={() => setDraft(protectionDraft())} />
             <Button text="Add thermostat" icon="plus" onClick={() => setDraft(newDraft("thermostat"))} />
           </div>
         )}
@@ -28,8 +29,8 @@ export function RulesPage() {
           empty={
             <>
               No rules yet. A rule switches a device, runs a job or sends an alert when something happens, and
-              keeps working when the network is down.{" "}
-              <ManualLink manual="recipes/timer">Follow a recipe</ManualLink>
+              keeps working when the network is down. A protection blocks a device, such as a pump while its
+              tank is empty. <ManualLink manual="recipes/timer">Follow a recipe</ManualLink>
             </>
           }
         />

@@ -1,10 +1,65 @@
 // Starting points for a new rule. They leave the devices for the user to choose.
+import type { DeviceInfo } from "@pi-controller/device-model";
 import type { RuleSpec } from "@pi-controller/rules/contract";
+import { withBlockedDevice } from "./block-draft.ts";
 import { draftOf, newDraft, type RuleDraft } from "./draft.ts";
 
 const device = "";
 
-export const templates: Readonly<Record<string, Partial<RuleSpec>>> = {
+interface Template extends Partial<RuleSpec> {
+  /** What to choose, and what to expect. */
+  readonly advice?: string;
+  /** Whether its condition is about the device that it blocks. */
+  readonly watchesItsOutput?: true;
+}
+
+export const protectionTemplates: Readonly<Record<string, Template>> = {
+  "Dry-run protection (float switch)": {
+    advice:
+      "Choose the float switch, the state that it has when the tank is empty, and the pump. The off delay keeps waves from restarting the pump.",
+    while: { device, is: "open" },
+    block: [device],
+    offDelaySeconds: 30,
+  },
+  "Dry-run protection (level sensor)": {
+    advice:
+      "Choose the sensor, the lowest safe level, and the pump. If the sensor measures the distance down to the water, compare with “above”.",
+    while: { device, below: 20, hysteresis: 5 },
+    block: [device],
+  },
+  "Stuck float protection": {
+    advice:
+      "Choose the pump or valve both to check and to block. It trips if it runs for longer than a normal fill takes.",
+    watchesItsOutput: true,
+    while: { device, is: "on", forSeconds: 600 },
+    block: [device],
+    reset: "manual",
+  },
+  "Overheating protection": {
+    advice:
+      "Choose the heater, and a sensor other than its thermostat’s. The heater stays off until a person resets it.",
+    while: { device, above: 35, hysteresis: 2 },
+    block: [device],
+    reset: "manual",
+  },
+  "Wind protection": {
+    advice:
+      "Choose the wind sensor, a limit in its unit, and the awning. The off delay bridges the lulls between gusts.",
+    while: { device, channel: "rate", above: 30 },
+    block: [{ device, value: "close" }],
+    offDelaySeconds: 900,
+  },
+  "Open window (pause the heating)": {
+    advice:
+      "Choose the window contact, and the thermostat or heater. If the contact fails, the heating keeps working.",
+    while: { device, is: "open", forSeconds: 60 },
+    block: [device],
+    whileUnknown: "allow",
+  },
+};
+
+export const templates: Readonly<Record<string, Template>> = {
+  ...protectionTemplates,
   "Fan by day": {
     while: {
       all: [
@@ -63,12 +118,30 @@ export const templates: Readonly<Record<string, Partial<RuleSpec>>> = {
   },
 };
 
-/** Replaces all but the names of a new rule. A title without a template gives an empty rule. */
-export function withTemplate({ displayName, name }: RuleDraft, title: string): RuleDraft {
+/**
+ * Replaces all but the names of a new rule. A title without a template gives an empty rule.
+ *
+ * @param subject the device that a protection blocks, if the user has already chosen one
+ */
+export function withTemplate(
+  { displayName, name }: RuleDraft,
+  title: string,
+  subject?: DeviceInfo,
+): RuleDraft {
   const template = templates[title];
   const draft =
     template === undefined
       ? newDraft("change")
       : draftOf({ name, enabled: true, onStale: "off", ...template });
-  return { ...draft, isNew: true, name, displayName };
+  const blocks = draft.blocks.map((block) => withBlockedDevice(block, subject));
+  const condition =
+    draft.condition && template?.watchesItsOutput === true
+      ? { ...draft.condition, device: subject?.name ?? "" }
+      : draft.condition;
+  return { ...draft, isNew: true, name, displayName, blocks, condition };
+}
+
+/** The display name that a template gives its rule: its title without the variant in parentheses. */
+export function nameOfTemplate(title: string): string {
+  return title.replace(/ \(.*\)$/, "");
 }

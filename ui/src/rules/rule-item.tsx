@@ -9,12 +9,13 @@ import {
   updateRule,
 } from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { query } from "../route/location.ts";
 import { Alarms } from "./alarms.tsx";
 import { RuleExplanation } from "./explanation.tsx";
 import { LostProtection, RuleWarnings } from "./warnings.tsx";
@@ -61,8 +62,9 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
       ? asBlock(specOf(rule), (device) => names.device?.(device))
       : undefined;
   const toBlock = blocking && (() => void submission.run(() => client.call(updateRule, blocking)));
+  const link = useLinkTarget(name);
   return (
-    <li class="rule">
+    <li class="rule" {...link}>
       <div class="rule-text">
         <p>
           <strong>{title}</strong> <span class={`badge badge-${badges[status]}`}>{status}</span>
@@ -110,6 +112,16 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
       )}
     </li>
   );
+}
+
+/** Marks the rule that an alert's link names, and scrolls to it. @returns attributes for its list item */
+function useLinkTarget(name: string) {
+  const ref = useRef<HTMLLIElement>(null);
+  const isTarget = query.value.get("rule") === name;
+  useEffect(() => {
+    if (isTarget) ref.current?.scrollIntoView({ block: "center" });
+  }, [isTarget]);
+  return { ref, "aria-current": isTarget };
 }
 
 type Ending = "Delete" | "Disable";

@@ -54,7 +54,7 @@ export function checkRule(components: Components, spec: RuleSpec, others: readon
   ];
   if (fields.length > 0)
     throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
-  const cycle = findCycle(spec, others);
+  const cycle = findCycle(spec, others, (name) => components.devices.get(name));
   if (cycle !== undefined)
     throw new MeshError(
       "FAILED_PRECONDITION",

@@ -1,78 +1,128 @@
+// A loop is a chain of rules that comes back to its start without a delay, and can then run again.
 import {
-  type Action,
-  conditionOf,
+  blocksOf,
+  type DeviceLookup,
+  inputsOf,
   isOff,
   outputsOf,
-  partsOf,
   type RuleSpec,
-  type Trigger,
-  thresholdDevicesOf,
-  valueDevicesOf,
+  settingsOf,
 } from "./contract/index.ts";
+import { type Cause, canMeet, opposite, type Reaction, reactionsOf } from "./reactions.ts";
 
 /**
- * Finds the shortest chain of enabled rules by which `rule` can trigger itself.
+ * Finds the shortest chain of enabled rules by which `rule` can trigger itself endlessly.
  *
  * @param others an earlier version of `rule` among them is ignored
+ * @param deviceOf lets it follow the block of a thermostat to that thermostat's output
  * @returns the names along the chain, beginning and ending with that of `rule`
  */
-export function findCycle(rule: RuleSpec, others: readonly RuleSpec[]): string[] | undefined {
+export function findCycle(
+  rule: RuleSpec,
+  others: readonly RuleSpec[],
+  deviceOf: DeviceLookup = () => undefined,
+): string[] | undefined {
   if (!rule.enabled) return undefined;
-  const unvisited = new Set(others.filter(({ enabled, name }) => enabled && name !== rule.name));
-  const queue = [{ last: rule, names: [rule.name] }];
-  for (const { last, names } of queue) {
-    if (canTrigger(last, rule)) return [...names, rule.name];
-    for (const next of unvisited) {
-      if (!canTrigger(last, next)) continue;
-      unvisited.delete(next);
-      queue.push({ last: next, names: [...names, next.name] });
-    }
+  const rules = [rule, ...others.filter(({ enabled, name }) => enabled && name !== rule.name)];
+  if (!hasCauseAmong(rule, rules, deviceOf)) return undefined;
+  let reactions = withoutMutualExclusions(rules.map((each) => reactionsOf(each, deviceOf)));
+  const start = reactions.find((reaction) => reaction.rule === rule);
+  while (start !== undefined && reactions.includes(start)) {
+    const causedBy = follow(start, reactions);
+    if (!causedBy.has(start)) return undefined;
+    reactions = repeatable([...causedBy.keys()]);
+    if (reactions.length === causedBy.size) return chainOf(rule, causedBy);
   }
   return undefined;
 }
 
-/** Nothing triggers a thermostat, because no rule can set a sensor. An `if` triggers nothing either. */
-function canTrigger(cause: RuleSpec, rule: RuleSpec): boolean {
-  const { when } = rule;
-  if (rule.while !== undefined) {
-    const inCondition = partsOf(conditionOf(rule)).flatMap(({ condition }) => [
-      watchedOutputOf(condition),
-      ...thresholdDevicesOf(condition),
-    ]);
-    const watched = [...inCondition, ...valueDevicesOf(rule)];
-    return outputsOf(cause).some((output) => watched.includes(output));
+/** A quick test that settles most rules. It matters because running rules look for cycles too. */
+function hasCauseAmong(rule: RuleSpec, rules: readonly RuleSpec[], deviceOf: DeviceLookup): boolean {
+  if (rule.when?.type === "event") return true;
+  const inputs = inputsOf(rule);
+  const isRead = ({ device }: { readonly device: string }): boolean => inputs.includes(device);
+  return rules.some(
+    (other) =>
+      settingsOf(other).some(isRead) ||
+      blocksOf(other).some(
+        (entry) => isRead(entry) || inputs.includes(deviceOf(entry.device)?.thermostat?.output ?? ""),
+      ),
+  );
+}
+
+/** Maps each reaction that `start` leads to, nearest first, to the one before it. */
+function follow(start: Reaction, reactions: readonly Reaction[]): Map<Reaction, Reaction> {
+  const waiting = Map.groupBy(
+    reactions.flatMap((reaction) => reaction.causes.map((cause) => ({ cause, reaction }))),
+    ({ cause }) => cause.subject,
+  );
+  const causedBy = new Map<Reaction, Reaction>();
+  const queue = [start];
+  for (const last of queue) {
+    for (const change of last.changes) {
+      for (const { cause, reaction } of waiting.get(change.subject) ?? []) {
+        if (causedBy.has(reaction) || !canMeet(change, cause)) continue;
+        causedBy.set(reaction, last);
+        queue.push(reaction);
+      }
+    }
   }
-  if (when === undefined) return false;
-  // An output can change either way when a demand begins or ends.
-  const isKept =
-    "device" in when && cause.keep?.some(({ device }) => device === watchedOutputOf(when)) === true;
-  return isKept || cause.actions?.some((action) => canCause(action, when)) === true;
+  return causedBy;
 }
 
-/** The temperature of a thermostat comes from its sensor, so commands do not change it. */
-function watchedOutputOf({
-  channel,
-  device,
-}: {
-  readonly channel?: string | undefined;
-  readonly device?: string | undefined;
-}): string | undefined {
-  return channel === "temperature" ? undefined : device;
+/** Leaves out the reactions that the chain does not rearm, and those that it locks out for good. */
+function repeatable(chain: readonly Reaction[]): Reaction[] {
+  const changes = Map.groupBy(
+    chain.flatMap((reaction) => reaction.changes),
+    ({ subject }) => subject,
+  );
+  const occurs = (cause: Cause): boolean =>
+    changes.get(cause.subject)?.some((change) => canMeet(change, cause)) === true;
+  const isLatched = (guard: Cause): boolean => occurs(opposite(guard)) && !occurs(guard);
+  return chain.filter(
+    ({ guards, rearmedBy }) => (rearmedBy?.some(occurs) ?? true) && !guards.some(isLatched),
+  );
 }
 
-function canCause(action: Action, when: Trigger): boolean {
-  if (when.type === "time") return false;
-  if (when.type === "event") return canEmit(action, when.event, when.job);
-  if (action.type !== "set" || action.device !== watchedOutputOf(when)) return false;
-  // Whatever is switched on may go off again by a timer, so only switching off rules anything out.
-  const { value } = action;
-  const turnsOff = isOff(value) || value === "close" || value === "stop";
-  // A contact is off when it is open, but cannot be set.
-  return !(turnsOff && when.type === "change" && (when.to === "on" || when.to === "open"));
+function chainOf(rule: RuleSpec, causedBy: ReadonlyMap<Reaction, Reaction>): string[] {
+  const names = [rule.name];
+  let step = [...causedBy].find(([reaction]) => reaction.rule === rule)?.[1];
+  for (; step !== undefined && step.rule !== rule; step = causedBy.get(step)) names.unshift(step.rule.name);
+  return [rule.name, ...names];
 }
 
-function canEmit(action: Action, event: string, job: string | undefined): boolean {
-  if (action.type === "set") return event === "devices.device.operated";
-  const isAboutRun = /^jobs\.(run\.|job\.(submitted|expired)$)/.test(event);
-  return action.type === "job" && isAboutRun && (job ?? action.job) === action.job;
+/**
+ * Among outputs that hold each other off, the first to go on stays on. Following their changes one at a time would find a loop
+ * among three of them, so those causes are dropped.
+ */
+function withoutMutualExclusions(byRule: readonly (readonly Reaction[])[]): Reaction[] {
+  const exclusions = new Set(byRule.flatMap(([beginning]) => (beginning ? exclusionsOf(beginning) : [])));
+  if (exclusions.size === 0) return byRule.flat();
+  return byRule.flat().map((reaction) => {
+    if (!onlyHoldsOff(reaction.rule)) return reaction;
+    const outputs = outputsOf(reaction.rule);
+    const isMutual = ({ subject }: Cause): boolean =>
+      outputs.every(
+        (output) =>
+          output !== subject &&
+          exclusions.has(`${subject} ${output}`) &&
+          exclusions.has(`${output} ${subject}`),
+      );
+    return { ...reaction, causes: reaction.causes.filter((cause) => !isMutual(cause)) };
+  });
+}
+
+/** `A B` for each device A that, by going on, makes the rule hold B off. */
+function exclusionsOf({ causes, rule }: Reaction): string[] {
+  if (!onlyHoldsOff(rule)) return [];
+  return causes
+    .filter((cause) => !canMeet({ subject: cause.subject, to: 0 }, cause))
+    .flatMap(({ subject }) => outputsOf(rule).map((output) => `${subject} ${output}`));
+}
+
+function onlyHoldsOff(rule: RuleSpec): boolean {
+  return (
+    rule.while !== undefined &&
+    [...(rule.keep ?? []), ...blocksOf(rule)].every(({ value = "off" }) => isOff(value))
+  );
 }

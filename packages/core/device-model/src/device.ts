@@ -70,6 +70,10 @@ export const deviceInfoSchema = z.object({
   channels: z.array(channelSchema).max(16),
   /** Whether it is a switch that turns itself off after a short pulse. */
   momentary: z.boolean().optional(),
+  /** After how long an output goes off by itself, because of its time limit or the length of its pulse. */
+  longestOnSeconds: z.number().optional(),
+  /** Of a node's outputs with the same interlock, only one is on at a time. */
+  interlock: z.string().optional(),
   meter: meterSchema.optional(),
   /** Where a sensor without a chip gets its values from. With `api`, its state has a value for as long as that is fresh. */
   source: z.enum(["api", "command"]).optional(),

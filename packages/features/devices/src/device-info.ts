@@ -7,6 +7,8 @@ export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: Node
   const { definedByRule, intervalSeconds, name, settings } = record;
   const { displayName = name, kind, meter, pulseMs, room } = settings;
   const { mode = settingDefaults.thermostat.mode, output = "", schedule, sensor = "", virtual } = settings;
+  const longestOnSeconds =
+    kind === "switch" && pulseMs !== undefined ? pulseMs / 1_000 : settings.maxOnSeconds;
   return {
     name,
     displayName,
@@ -17,6 +19,8 @@ export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: Node
     ...(settings.confirm === true && { confirm: true }),
     channels: labeledChannels(record),
     ...(pulseMs !== undefined && kind === "switch" && { momentary: true }),
+    ...(longestOnSeconds !== undefined && { longestOnSeconds }),
+    ...(settings.interlock !== undefined && { interlock: settings.interlock }),
     ...(meter !== undefined && { meter }),
     ...(settings.source !== undefined && { source: settings.source }),
     ...(settings.staleAfterSeconds === null && { neverStale: true }),

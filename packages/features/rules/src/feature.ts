@@ -9,6 +9,7 @@ import type { RuleStorage, RuleText } from "./node/rule-file.ts";
 import type { RulesContext, RulesPorts } from "./ports.ts";
 import { ruleProcedures } from "./procedures.ts";
 import { meshAlarms, rulesCollection } from "./published.ts";
+import type { Registry } from "./registry.ts";
 
 export interface RulesFeature extends Feature {
   /** Resolves once this node's stored rules run, or have failed to load. */
@@ -59,7 +60,12 @@ export function rulesFeature(context: RulesContext, ports: RulesPorts, store: Ru
     if (local.loaded === undefined) started.resolve();
     loaded.resolve();
   });
-  const registry = async () => new (await import("./registry.ts")).Registry(components);
+  let loadedRegistry: Registry | undefined;
+  const registry = async (): Promise<Registry> => {
+    const module = await import("./registry.ts");
+    loadedRegistry ??= new module.Registry(components);
+    return loadedRegistry;
+  };
   return {
     started: started.promise,
     alarms: meshAlarms(context),

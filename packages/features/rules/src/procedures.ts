@@ -11,12 +11,13 @@ export function ruleProcedures(
 ): Implementation[] {
   const described = async (call: CallContext, work: (rules: Registry) => Promise<contract.Rule>) => {
     const rules = await registry();
-    return rules.withText(await work(rules), call);
+    const rule = await work(rules);
+    return (await rules.described([rule], call))[0] ?? rule;
   };
   return [
     implement(contract.listRules, async ({ device }, call) => {
       const rules = await registry();
-      return { items: (await rules.list(device, call)).map((rule) => rules.withText(rule, call)) };
+      return { items: await rules.described(await rules.list(device, call), call) };
     }),
     implement(contract.getRule, ({ name }, call) => described(call, (rules) => rules.get(name, call))),
     implement(contract.explainRule, async ({ name }, call) => (await registry()).explain(name, call)),

@@ -12,6 +12,7 @@ import {
   type Rule,
   type RuleRequest,
   type RuleSpec,
+  type RuleWarning,
   ruleWithTimeZone,
   specOf,
   timeZoneOfRule,
@@ -34,6 +35,7 @@ import { rightsOf } from "./rights.ts";
 import { SharedRules } from "./shared-rules.ts";
 import { divide, leadOf } from "./shares.ts";
 import { digestOf } from "./signature.ts";
+import { MeshWarnings } from "./warnings/mesh-warnings.ts";
 
 const NO_ANSWER: readonly ErrorCode[] = ["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"];
 
@@ -44,10 +46,12 @@ type Submissions = readonly [messages.Submission, ...messages.Submission[]];
 export class Registry {
   readonly #components: RulesComponents;
   readonly #shared: SharedRules;
+  readonly #warnings: MeshWarnings;
 
   constructor(components: RulesComponents) {
     this.#components = components;
     this.#shared = new SharedRules(components);
+    this.#warnings = new MeshWarnings(components);
   }
 
   async list(device: string | undefined, call: CallContext): Promise<Rule[]> {
@@ -65,12 +69,20 @@ export class Registry {
     return rule;
   }
 
-  /** Adds the rule's sentence. It has the names and words of the devices that the user may see. */
-  withText(rule: Rule, { requester }: CallContext): Rule {
+  /** Adds each rule's sentence and warnings. They draw only on the devices and rules that the user may see. */
+  async described(rules: readonly Rule[], { requester }: CallContext): Promise<Rule[]> {
     const { devices, nodes, rights } = this.#components;
     const device = (name: string) =>
       requester.refusal(rights.seeing(name)) === undefined ? devices.get(name) : undefined;
-    return { ...rule, text: describeRule(rule, { device, node: (id) => nodes.nameOf(id) }) };
+    const warnings = await this.#warnings.ofSaved(
+      rules.map(({ name }) => name),
+      requester,
+    );
+    return rules.map((rule, index) => ({
+      ...rule,
+      ...warningsField(warnings[index]),
+      text: describeRule(rule, { device, node: (id) => nodes.nameOf(id) }),
+    }));
   }
 
   /** Of a rule with several nodes, it leaves out those that do not answer. */
@@ -93,7 +105,8 @@ export class Registry {
     );
     const answers = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
     if (answers[0] === undefined) throw results.find((result) => result.status === "rejected")?.reason;
-    const { explanation } = answers[0];
+    const [warnings] = await this.#warnings.ofSaved([name], call.requester);
+    const explanation = { ...answers[0].explanation, ...warningsField(warnings) };
     return answers.length === 1 ? explanation : { ...explanation, outcomes: mergeOutcomes(answers) };
   }
 
@@ -101,7 +114,8 @@ export class Registry {
   async preview(request: RuleRequest, call: CallContext): Promise<Explanation> {
     const spec = ruleWithTimeZone(request, () => this.#meshTimeZone());
     this.#check(spec, call);
-    return (await import("./explain.ts")).explain(this.#components, spec);
+    const explanation = await (await import("./explain.ts")).explain(this.#components, spec);
+    return { ...explanation, ...warningsField(await this.#warnings.ofDraft(spec, call.requester)) };
   }
 
   async create(request: RuleRequest, call: CallContext): Promise<Rule> {
@@ -373,6 +387,10 @@ export class Registry {
     await awaitDocument(this.#components, { node: rule.runsOn, name: rule.name }, revision);
     return rule;
   }
+}
+
+function warningsField(warnings: RuleWarning[] = []): Pick<Rule, "warnings"> {
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 function notFound(name: string): MeshError {

@@ -4,7 +4,7 @@ import type { ExplainedPart, Explanation } from "../contract/index.ts";
 
 /** The output of `pictl rules explain` and `pictl rules preview`. */
 export function explanationText(
-  { condition, nextFiringAt, nextWindowChangeAt, outcomes, text }: Explanation,
+  { condition, nextFiringAt, nextWindowChangeAt, outcomes, text, warnings = [] }: Explanation,
   timeZone = localTimeZone(),
 ): string {
   const time = (at: string): string => zonedTimeText(at, timeZone);
@@ -12,6 +12,10 @@ export function explanationText(
     lines.length === 0 ? [] : ["", title, ...lines.map((line) => `  ${line}`)];
   const lines = [
     text,
+    ...section(
+      "Warnings:",
+      warnings.map((warning) => warning.text),
+    ),
     ...section("Condition:", condition.map(partLine)),
     ...section("Next:", [
       ...(nextFiringAt === null ? [] : [`${time(nextFiringAt)}  the trigger is due`]),

@@ -24,6 +24,9 @@ import {
 } from "../contract/index.ts";
 import { describeRule } from "../describe.ts";
 import { explanationText } from "./explanation-text.ts";
+import { warningLines } from "./warning-lines.ts";
+
+export { warningLines };
 
 const columns: Column<Rule>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -48,6 +51,12 @@ const columns: Column<Rule>[] = [
   { title: "Author", of: ({ author }) => author, isWide: true },
 ];
 
+const warningColumn: Column<Rule> = {
+  title: "Warning",
+  of: ({ warnings }) => warnings?.map(({ text }) => text).join(" "),
+  isOptional: true,
+};
+
 /** Features do not import each other's contracts. */
 const deleteDevice = { name: "devices.delete", input: z.object({ name: z.string() }) };
 const updateDevice = {
@@ -65,7 +74,14 @@ export const cli: FeatureCli = {
   },
   references: { "rules name": "rule", "rules.create name": null, "rules.preview name": null },
   commands: [
-    command(listRules, { example: "--device heater", rows: ({ items }) => items, columns }),
+    command(listRules, {
+      example: "--device heater",
+      rows: ({ items }) => items,
+      columns: [...columns, warningColumn],
+    }),
+    command([createRule, updateRule, enableRule], {
+      sideEffects: (_client, rule) => Promise.resolve(warningLines(rule)),
+    }),
     command([createRule, updateRule, enableRule, disableRule], { rows: (rule) => [rule], columns }),
     command(getRule, { example: "greenhouse", note: (rule) => rule.text ?? describeRule(rule) }),
     command([explainRule, previewRule], {
@@ -75,7 +91,7 @@ export const cli: FeatureCli = {
     command(explainRule, { example: "greenhouse" }),
     command(previewRule, { example: "fan --while.device air --while.above 28 --keep fan,value=on" }),
     command(createRule, {
-      example: "greenhouse --thermostat.sensor air --thermostat.output heater --thermostat.target 18",
+      example: "dry-run --while.device tank --while.below 300 --block pump",
     }),
     command(updateRule, { example: "greenhouse --file request.yaml" }),
     command(deleteRule, { example: "greenhouse" }),

@@ -15,6 +15,13 @@ describe("a time window", () => {
     ["goes on after midnight of its weekday", fridayNight, "2026-01-10T05:00+01:00", berlin, true],
     ["is closed in the morning of its weekday", fridayNight, "2026-01-09T05:00+01:00", berlin, false],
     ["lasts from sunset past midnight", night, "2026-01-05T01:00+01:00", berlin, true],
+    [
+      "lasts from sunset to the next noon",
+      { after: "sunset", before: "12:00" },
+      "2026-01-05T11:00+01:00",
+      berlin,
+      true,
+    ],
     ["opens some time after today's sunset", { after: "sunset+30m" }, "2026-01-05T18:00+01:00", berlin, true],
     [
       "lasts from sunrise to one at night",

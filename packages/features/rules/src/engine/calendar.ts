@@ -1,6 +1,6 @@
 // Time windows and sun times as instants. A day is a local date, counted from 1970; times are in ms since 1970.
 import { instantOf, utcOffsetMs } from "@pi-controller/runtime";
-import { sunTimes } from "@pi-controller/runtime/sun";
+import { type SunTimes, sunTimes } from "@pi-controller/runtime/sun";
 import type { MeshLocation } from "@pi-controller/schema";
 import {
   type Condition,
@@ -29,6 +29,22 @@ export interface Place {
   readonly location: MeshLocation | undefined;
 }
 
+/** The times of the days at one place. */
+export interface Almanac {
+  /** When the clocks show this many minutes after midnight. */
+  readonly clock: (day: number, minutes: number) => number;
+  /** Undefined without a location. */
+  readonly sun: ((day: number) => SunTimes) | undefined;
+}
+
+export function almanacOf({ location, timeZone }: Place): Almanac {
+  return {
+    clock: (day, minutes) => clockTimeOn(day, minutes, timeZone),
+    sun:
+      location && ((day) => sunTimes(new Date(day * DAY_MS).toISOString().slice(0, 10), location, timeZone)),
+  };
+}
+
 export interface WindowState {
   readonly isOpen: boolean;
   /** When that changes. Undefined if not within a week. */
@@ -36,16 +52,13 @@ export interface WindowState {
 }
 
 /** A window includes its start but not its end, and belongs to the weekday on which it starts. */
-export function windowAt({ after, before, days }: Condition, nowMs: number, place: Place): WindowState {
-  const start = after === undefined ? MIDNIGHT : parseDayTime(after);
-  const end = before === undefined ? MIDNIGHT : parseDayTime(before);
-  const daysLater =
-    before === undefined || (after !== undefined && endsNextDay(start, end)) || before === "00:00" ? 1 : 0;
+export function windowAt(window: Condition, nowMs: number, place: Place): WindowState {
+  const spanOn = spansOf(window, almanacOf(place));
   const today = dayOf(nowMs, place.timeZone);
   let openUntilMs: number | undefined;
   for (let day = today - LOOK_BACK_DAYS; day <= today + LOOK_AHEAD_DAYS; day++) {
-    if (!isAmong(day, days)) continue;
-    const [startMs, endMs] = [edgeOn(day, start, place), edgeOn(day + daysLater, end, place)];
+    if (!isAmong(day, window.days)) continue;
+    const [startMs, endMs] = spanOn(day);
     if (endMs <= startMs || endMs <= nowMs) continue;
     if (startMs > (openUntilMs ?? nowMs))
       return { isOpen: openUntilMs !== undefined, changesAtMs: openUntilMs ?? startMs };
@@ -55,6 +68,18 @@ export function windowAt({ after, before, days }: Condition, nowMs: number, plac
   return { isOpen: openUntilMs !== undefined, changesAtMs: isEndless ? undefined : openUntilMs };
 }
 
+/** The start and end of a window on each day, whatever its weekday. It is empty on a day when its end comes first. */
+export function spansOf(
+  { after, before }: Condition,
+  almanac: Almanac,
+): (day: number) => readonly [startMs: number, endMs: number] {
+  const start = after === undefined ? MIDNIGHT : parseDayTime(after);
+  const end = before === undefined ? MIDNIGHT : parseDayTime(before);
+  const daysLater =
+    before === undefined || (after !== undefined && endsNextDay(start, end)) || before === "00:00" ? 1 : 0;
+  return (day) => [edgeOn(day, start, almanac), edgeOn(day + daysLater, end, almanac)];
+}
+
 /**
  * Whether a window crosses midnight. That depends only on how it is written: if it followed the day's sun times, "sunset to
  * 22:00" would last 23 hours when the sun sets at 23:00, instead of being empty.
@@ -62,6 +87,7 @@ export function windowAt({ after, before, days }: Condition, nowMs: number, plac
 function endsNextDay(start: DayTime, end: DayTime): boolean {
   if (start.from === "midnight" && end.from === "midnight") return end.minutes <= start.minutes;
   if (start.from === "sunrise" && end.from === "midnight") return end.minutes < END_OF_NIGHT_MINUTES;
+  if (start.from === "sunset" && end.from === "midnight") return end.minutes <= NOON.minutes;
   return !isMorning(start) && isMorning(end);
 }
 
@@ -70,16 +96,16 @@ function isMorning({ from, minutes }: DayTime): boolean {
 }
 
 /** A polar day lasts from midnight to midnight, and a polar night from noon to noon. Offsets do not apply to them. */
-function edgeOn(day: number, time: DayTime, place: Place): number {
-  if (time.from === "midnight" || place.location === undefined) return clockTimeOn(day, time, place.timeZone);
-  const { atMs, stays } = sunTimeOn(day, time, place.location, place.timeZone);
+function edgeOn(day: number, time: DayTime, almanac: Almanac): number {
+  if (time.from === "midnight" || almanac.sun === undefined) return almanac.clock(day, time.minutes);
+  const atMs = sunEventOn(day, time, almanac);
   if (atMs !== undefined) return atMs;
-  if (stays === "down") return clockTimeOn(day, NOON, place.timeZone);
-  return clockTimeOn(time.from === "sunrise" ? day : day + 1, MIDNIGHT, place.timeZone);
+  if (almanac.sun(day).stays === "down") return almanac.clock(day, NOON.minutes);
+  return almanac.clock(time.from === "sunrise" ? day : day + 1, 0);
 }
 
 /** A time that daylight saving skips is reached at the end of the gap, and a repeated one at its first occurrence. */
-function clockTimeOn(day: number, { minutes }: DayTime, timeZone: string): number {
+function clockTimeOn(day: number, minutes: number, timeZone: string): number {
   const wallMs = day * DAY_MS + minutes * MINUTE_MS;
   const wallOf = (timeMs: number): number => timeMs + utcOffsetMs(timeMs, timeZone);
   let timeMs = instantOf(wallMs, timeZone);
@@ -87,14 +113,10 @@ function clockTimeOn(day: number, { minutes }: DayTime, timeZone: string): numbe
   return timeMs;
 }
 
-function sunTimeOn(day: number, { from, minutes }: DayTime, location: MeshLocation, timeZone: string) {
-  const { stays, sunriseMs, sunsetMs } = sunTimes(
-    new Date(day * DAY_MS).toISOString().slice(0, 10),
-    location,
-    timeZone,
-  );
-  const eventMs = from === "sunrise" ? sunriseMs : sunsetMs;
-  return { stays, atMs: eventMs === undefined ? undefined : Math.round(eventMs) + minutes * MINUTE_MS };
+/** Undefined on a day without that sunrise or sunset. */
+export function sunEventOn(day: number, { from, minutes }: DayTime, { sun }: Almanac): number | undefined {
+  const eventMs = sun?.(day)[from === "sunrise" ? "sunriseMs" : "sunsetMs"];
+  return eventMs === undefined ? undefined : Math.round(eventMs) + minutes * MINUTE_MS;
 }
 
 /** The first time after `fromMs` at which a trigger that follows the sun is due. Days without that event are skipped. */
@@ -104,19 +126,21 @@ export function nextSunTime(
   location: MeshLocation,
 ): number {
   const time = parseDayTime(at);
+  const almanac = almanacOf({ location, timeZone });
   const first = dayOf(fromMs, timeZone) - LOOK_BACK_DAYS;
   for (let day = first; day < first + SUN_SEARCH_DAYS; day++) {
-    const atMs = isAmong(day, days) ? sunTimeOn(day, time, location, timeZone).atMs : undefined;
+    const atMs = isAmong(day, days) ? sunEventOn(day, time, almanac) : undefined;
     if (atMs !== undefined && atMs > fromMs) return atMs;
   }
   return Infinity;
 }
 
-function dayOf(timeMs: number, timeZone: string): number {
+export function dayOf(timeMs: number, timeZone: string): number {
   return Math.floor((timeMs + utcOffsetMs(timeMs, timeZone)) / DAY_MS);
 }
 
-function isAmong(day: number, days: readonly Weekday[] | undefined): boolean {
+export function isAmong(day: number, days: readonly Weekday[] | undefined): boolean {
+  if (days === undefined) return true;
   const weekday = (new Date(day * DAY_MS).getUTCDay() + 6) % 7;
-  return days?.some((each) => weekdays.indexOf(each) === weekday) ?? true;
+  return days.some((each) => weekdays.indexOf(each) === weekday);
 }

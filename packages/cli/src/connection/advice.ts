@@ -28,10 +28,16 @@ function environmentAdvice(error: MeshError): string | undefined {
   return "pictl used the address in PICTL_URL. For HTTPS, PICTL_CA_FILE must name the mesh's root certificate";
 }
 
-function adviceFor(error: MeshError, { socketPath, urls, userName }: Connection): string | undefined {
+function adviceFor(
+  error: MeshError,
+  { socketPath, tokenExpiresAt, urls, userName }: Connection,
+): string | undefined {
   const { code, message } = error;
   const logInAt = (url = "ADDRESS") => `${LOG_IN} ${url} --user ${userName}`;
   if (message === UNKNOWN_TOKEN) {
+    // The mesh forgets a token some time after it has expired.
+    if (tokenExpiresAt && Date.parse(tokenExpiresAt) < Date.now())
+      return `Your login expired on ${tokenExpiresAt.slice(0, 10)}. Log in again: ${logInAt(urls[0])}`;
     return `A login ends when its node has been revoked, or the mesh was restored or got new keys. Log in again: ${logInAt(urls[0])}`;
   }
   if (code === "UNAUTHENTICATED") return `Log in again: ${logInAt(urls[0])}`;

@@ -26,6 +26,8 @@ export type ServerTrust = Pick<Context, "rootCertificate" | "systemTrustHost">;
 export interface Connection extends ServerTrust, Pick<Context, "urls" | "userName"> {
   /** Null on the Unix socket, which needs no token. */
   readonly token: string | null;
+  /** Known only for a saved login. */
+  readonly tokenExpiresAt?: string;
   /** The Unix socket of this machine's node, used instead of its port. */
   readonly socketPath?: string;
   /** The token is from `PICTL_TOKEN`, so logging in would not replace it. */

@@ -6,6 +6,7 @@ import { mcpCommand } from "./built-in/mcp.ts";
 import { statusCommand, versionCommand, whoamiCommand } from "./built-in/overview.ts";
 import { replaceKeysCommand } from "./built-in/replace-keys.ts";
 import { restoreCommand } from "./built-in/restore.ts";
+import { toBlockCommand } from "./built-in/rule-to-block.ts";
 import { findNoun } from "./commands.ts";
 import { completionScript, shells } from "./completion/scripts.ts";
 import { featureCommands } from "./features.ts";
@@ -33,6 +34,7 @@ const ownCommands: Readonly<Record<string, CustomCommand>> = {
   mcp: mcpCommand,
   pigpiod: pigpiodCommand,
   restore: restoreCommand,
+  "rules to-block": toBlockCommand,
   status: statusCommand,
   version: versionCommand,
   whoami: whoamiCommand,

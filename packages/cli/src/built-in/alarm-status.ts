@@ -3,7 +3,7 @@ import type { DeviceAlarm } from "@pi-controller/device-model";
 import { MeshError } from "@pi-controller/schema";
 
 /** Longer than a node waits for others. */
-const PATIENTLY = { timeoutMs: 6_000 };
+export const PATIENTLY = { timeoutMs: 6_000 };
 
 /** The raised alarms. A user who may not list rules gets those of their devices. @returns null if the node cannot tell */
 export async function readAlarms(client: Pick<Client, "call">): Promise<DeviceAlarm[] | null> {

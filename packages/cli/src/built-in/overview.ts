@@ -22,6 +22,7 @@ import { VERSION } from "../version.ts";
 import { readAlarms } from "./alarm-status.ts";
 import { readStandingJobs, standingJobsText } from "./job-status.ts";
 import { countLapsedSignatures } from "./lapsed-signatures.ts";
+import { readProtections } from "./protection-status.ts";
 import { readUpdateReminders } from "./update-status.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
@@ -83,18 +84,29 @@ export const versionCommand: CustomCommand = {
 
 /** A part that the user has no right to see is null. */
 async function readStatus(client: Client) {
-  const [session, nodes, clusters, stops, operations, jobs, lapsedSignatures, alarms, debianUpdates] =
-    await Promise.all([
-      client.session.status(),
-      ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
-      ifAllowed(client.call(listClusters, {})),
-      ifAllowed(client.call(listStops, {})),
-      ifAllowed(client.call(listOperations, { state: "running" })),
-      readStandingJobs(client),
-      countLapsedSignatures(client),
-      readAlarms(client),
-      readUpdateReminders(client),
-    ]);
+  const [
+    session,
+    nodes,
+    clusters,
+    stops,
+    operations,
+    jobs,
+    lapsedSignatures,
+    alarms,
+    protections,
+    debianUpdates,
+  ] = await Promise.all([
+    client.session.status(),
+    ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
+    ifAllowed(client.call(listClusters, {})),
+    ifAllowed(client.call(listStops, {})),
+    ifAllowed(client.call(listOperations, { state: "running" })),
+    readStandingJobs(client),
+    countLapsedSignatures(client),
+    readAlarms(client),
+    readProtections(client),
+    readUpdateReminders(client),
+  ]);
   return {
     mesh: session.meshName,
     userName: session.principal?.userName ?? null,
@@ -120,6 +132,8 @@ async function readStatus(client: Client) {
     jobs,
     lapsedSignatures,
     alarms,
+    trips: protections?.trips ?? null,
+    unknownBlocks: protections?.unknownBlocks ?? null,
     debianUpdates,
   };
 }
@@ -144,6 +158,15 @@ function statusText(status: Awaited<ReturnType<typeof readStatus>>): string {
       listText(clusters.map((cluster) => marked(`${cluster.name}: ${cluster.state}`, cluster.simulated))),
     Alarms:
       status.alarms?.map(({ since, title }) => `${title} (raised ${ageText(since)})`).join("; ") || null,
+    Trips:
+      status.trips
+        ?.map(
+          ({ device, since, text }) =>
+            `${device} ${text} (${ageText(since)}, needs pictl devices reset ${device})`,
+        )
+        .join("; ") || null,
+    "Unchecked blocks":
+      status.unknownBlocks?.map(({ device, text }) => `${device} is ${text}`).join("; ") || null,
     "Emergency stops": emergencyStops && listText(emergencyStops),
     Operations: operations && listText(operations),
     Jobs: status.jobs && standingJobsText(status.jobs),

@@ -1,14 +1,6 @@
-import {
-  askYesOrNo,
-  type Caller,
-  type Environment,
-  exitCodes,
-  type Mesh,
-  UsageError,
-} from "@pi-controller/cli-kit";
-import { setLocation, setTimeZone } from "@pi-controller/nodes/contract";
-import { MeshError } from "@pi-controller/schema";
+import { askYesOrNo, type Environment, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
 import { channelsInMesh } from "../input/device-values.ts";
+import { removedBlocksText } from "./blocks.ts";
 import { brokenRulesText, suspendedRulesText } from "./broken-rules.ts";
 import { checkPlan } from "./check.ts";
 import { bootWarningsText } from "./check-pins.ts";
@@ -16,10 +8,12 @@ import { checkRights } from "./check-rights.ts";
 import { deviceWarningsText } from "./device-warnings.ts";
 import { keptZonesText } from "./other-zones.ts";
 import { patientCaller } from "./patient-caller.ts";
-import { makePlan, type Plan, planText } from "./plan.ts";
+import { makePlan, planText } from "./plan.ts";
 import { Problems } from "./problems.ts";
 import { readHome } from "./read-home.ts";
+import { ruleWarningsText } from "./rule-warnings.ts";
 import { sections } from "./sections.ts";
+import { carryOut, count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";
 
 export interface ApplyComponents extends Environment {
@@ -31,11 +25,6 @@ export interface ApplyOptions {
   readonly prune: boolean;
   /** Deletions need no confirmation. */
   readonly yes: boolean;
-}
-
-interface Step {
-  readonly description: string;
-  readonly run: () => Promise<unknown>;
 }
 
 /**
@@ -59,7 +48,10 @@ export async function applyHome(
   );
   const meshTimeZone = await mesh.timeZone();
   const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
-  await checkPlan({ meshTimeZone, env, mesh: caller, nodes: await mesh.nodes(), problems }, plan);
+  const infos = await checkPlan(
+    { meshTimeZone, env, mesh: caller, nodes: await mesh.nodes(), problems },
+    plan,
+  );
   if (rights !== undefined) checkRights(plan, rights);
 
   const steps = stepsOf(plan, caller, { env, terminal });
@@ -68,6 +60,8 @@ export async function applyHome(
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =
+    removedBlocksText(plan) +
+    (await ruleWarningsText({ infos, mesh: caller, meshTimeZone }, plan)) +
     deviceWarningsText(plan) +
     (await bootWarningsText(caller, plan)) +
     (await brokenRulesText(caller, plan)) +
@@ -90,59 +84,4 @@ export async function applyHome(
   await carryOut(steps);
   terminal.note(`Made ${count(steps.length, "change")}.\n${await suspendedRulesText(caller, plan)}`);
   return exitCodes.done;
-}
-
-/** Deletions come first, because they free pins. */
-function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Step[] {
-  const deletions = sections.toReversed().flatMap((section) =>
-    plan.of(section).deletions.map(({ name }) => ({
-      description: `delete ${section.noun} ${name}`,
-      run: () => section.remove(mesh, name, environment),
-    })),
-  );
-  const saves = sections.flatMap((section) =>
-    plan.of(section).saves.map(({ before, label, node, spec }) => ({
-      description: `${before === undefined ? "create" : "update"} ${label} (line ${node.line})`,
-      run: () => section.save(mesh, spec, before, environment),
-    })),
-  );
-  const timeZone = plan.timeZone?.after;
-  const { location } = plan;
-  const settings: Step[] = [];
-  if (timeZone !== undefined)
-    settings.push({ description: "set the time zone", run: () => mesh.call(setTimeZone, { timeZone }) });
-  if (location !== undefined)
-    settings.push({ description: "set the location", run: () => mesh.call(setLocation, { location }) });
-  return [...settings, ...deletions, ...saves];
-}
-
-/** A step that is refused is tried again after the others, since one of them may free its pin or create what it refers to. */
-async function carryOut(steps: readonly Step[]): Promise<void> {
-  for (let pending = steps; pending.length > 0; ) {
-    const refused: { readonly step: Step; readonly error: MeshError }[] = [];
-    let isCutShort = false;
-    let done = steps.length - pending.length;
-    for (const step of pending) {
-      try {
-        await step.run();
-        done++;
-      } catch (error) {
-        if (!(error instanceof MeshError)) throw error;
-        refused.push({ step, error });
-        isCutShort = !["ALREADY_EXISTS", "FAILED_PRECONDITION", "INVALID_ARGUMENT"].includes(error.code);
-        if (isCutShort) break;
-      }
-    }
-    const last = refused.at(-1);
-    if (last !== undefined && (isCutShort || refused.length === pending.length)) {
-      const lines = refused.map(({ error, step }) => `Could not ${step.description}: ${error.message}`);
-      const summary = `Made ${done} of ${count(steps.length, "change")}. Apply the file again to make the rest.`;
-      throw new MeshError(last.error.code, [...lines, summary].join("\n"), last.error.details);
-    }
-    pending = refused.map(({ step }) => step);
-  }
-}
-
-function count(number: number, noun: string): string {
-  return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }

@@ -2,6 +2,7 @@
 
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Caller } from "@pi-controller/cli-kit";
+import type { DeviceInfo } from "@pi-controller/device-model";
 import { checkInterlockAmong, checkWiring, infoOf } from "@pi-controller/devices/checks";
 import { MAX_DEVICES_PER_NODE, type NewDevice } from "@pi-controller/devices/contract";
 import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
@@ -25,8 +26,11 @@ export interface CheckComponents {
   readonly meshTimeZone: string | undefined;
 }
 
-/** @throws UsageError with the line and field of every problem */
-export async function checkPlan(components: CheckComponents, plan: Plan): Promise<void> {
+/**
+ * @returns the devices as they will be after the plan
+ * @throws UsageError with the line and field of every problem
+ */
+export async function checkPlan(components: CheckComponents, plan: Plan): Promise<DeviceInfo[]> {
   const nameOf = (id: string): string => components.nodes.find((node) => node.id === id)?.name ?? id;
   checkCount(components, plan.of(devices), MAX_DEVICES_PER_NODE, ({ node }) => `devices on ${nameOf(node)}`);
   checkCount(components, plan.of(jobs), MAX_STANDING_JOBS, ({ placement }) =>
@@ -41,9 +45,15 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   // Rules would report every faulty device as missing.
   components.problems.throwIfAny();
   await checkPins(components.mesh, plan, components.problems);
-  await checkRules(components, plan, planned);
+  const ofRules = devicesOfRules(
+    resultOf(plan.of(rules)).map(({ spec }) => spec),
+    planned,
+  );
+  const infos = [...planned, ...ofRules].map((device) => infoOf(device, device.node));
+  await checkRules(components, plan, infos);
   await checkPlace(components, plan);
   components.problems.throwIfAny();
+  return infos;
 }
 
 /**
@@ -149,13 +159,8 @@ async function checkPlace({ mesh, meshTimeZone, problems }: CheckComponents, pla
 async function checkRules(
   { nodes, problems }: CheckComponents,
   plan: Plan,
-  planned: readonly PlannedDevice[],
+  infos: readonly DeviceInfo[],
 ): Promise<void> {
-  const ofRules = devicesOfRules(
-    resultOf(plan.of(rules)).map(({ spec }) => spec),
-    planned,
-  );
-  const infos = [...planned, ...ofRules].map((device) => infoOf(device, device.node));
   const deviceOf = (name: string | undefined) => infos.find((each) => each.name === name);
   const known = {
     devices: { get: deviceOf, list: () => infos },

@@ -14,7 +14,7 @@ export interface Section<Spec extends Item = Item> {
   timeZoneOf?(spec: Spec): string | undefined;
   /** Completes an item that needs a time zone and names none. */
   withTimeZone?(spec: Spec, timeZone: string): Spec;
-  /** Whether an item refers to others of its section, and so has to be saved after them. */
+  /** Whether an item is saved after the others of its section, which it refers to or which protect it. */
   comesLast?(spec: Spec): boolean;
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** The names of the items that must be saved again even if they are unchanged. */

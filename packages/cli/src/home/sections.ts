@@ -70,6 +70,7 @@ export const rules: Section<RuleSpec> = {
   key: "rules",
   noun: "rule",
   schema: ruleRequestSchema,
+  comesLast: ({ block }) => block === undefined,
   timeZoneOf: timeZoneOfRule,
   withTimeZone: (rule, timeZone) => ruleWithTimeZone(rule, () => timeZone),
   load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),

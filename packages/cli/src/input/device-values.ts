@@ -11,7 +11,18 @@ export type ChannelLookup = (device: string) => Promise<readonly Channel[]>;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const AMOUNTS = ["value", "above", "below", "target", "hysteresis", "min", "max", "step", "initial"];
+const AMOUNTS = [
+  "value",
+  "above",
+  "below",
+  "target",
+  "hysteresis",
+  "min",
+  "max",
+  "step",
+  "initial",
+  "minRise",
+];
 
 export function channelsInMesh(mesh: Caller): ChannelLookup {
   return async (name) => (await mesh.call(getDevice, { name })).channels;

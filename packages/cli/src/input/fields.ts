@@ -33,7 +33,12 @@ export type ValueType =
       readonly defaultName?: string;
     }
   /** Typed as `kitchen,role=server`; only the first field needs no name. */
-  | { readonly kind: "object"; readonly fields: readonly Field[] };
+  | {
+      readonly kind: "object";
+      readonly fields: readonly Field[];
+      /** Whether the API also takes its first field alone, as in `block: [pump]`. */
+      readonly hasShortForm?: true;
+    };
 
 export interface Field {
   /** Its place in the input, such as `["network", "podCidr"]`. */
@@ -231,6 +236,9 @@ function typeOf(schema: z.ZodType): ValueType {
     const fields = fieldsIn({ ...shape, [discriminator]: z.enum(kinds) }, [], true);
     return { kind: "object", fields };
   }
+  const [short, long] = schema instanceof z.ZodUnion ? schema.options : [];
+  if (long instanceof z.ZodObject && Object.values(long.shape)[0] === short)
+    return { kind: "object", fields: fieldsIn(long.shape, [], true), hasShortForm: true };
   return { kind: "text" };
 }
 

@@ -15,6 +15,8 @@ export interface Names {
   readonly timeZone?: () => Promise<string | undefined>;
 }
 
+/** A comma that starts neither a field nor decimals, as the first in `pump,awning,value=2,5`. */
+const BEFORE_NEXT_NAME = /,(?![^,]*=|\d+\s*%?(?:,|$))/;
 const NULL_WORDS = /^(?:never|none|null|off)$/i;
 
 /** Whether `text` clears a field: `never` for a number, or an empty text where the field cannot be empty. */
@@ -81,6 +83,7 @@ export async function readValue(text: string, type: ValueType, names: Names): Pr
       ]);
     }
     case "object":
+      if (type.hasShortForm && !text.includes("=")) return text.trim();
       return readGiven(splitObject(text, type.fields), type, names);
   }
 }
@@ -188,18 +191,18 @@ export async function readList(
   { isCommaSeparated, of }: Extract<ValueType, { kind: "list" }>,
   names: Names,
 ): Promise<readonly unknown[] | string> {
-  // In an object, the comma separates the fields.
-  const items =
-    of.kind === "object"
-      ? texts
-      : texts.flatMap((text) =>
-          text
-            .split(",")
-            .map((item) => item.trim())
-            .filter((item) => item !== ""),
-        );
+  const items = texts.flatMap((text) => itemsIn(text, of));
   const values = await Promise.all(items.map((item) => readValue(item, of, names)));
   return isCommaSeparated === true ? values.join(",") : flattened(values, of);
+}
+
+function itemsIn(text: string, type: ValueType): string[] {
+  // In an object, the comma separates the fields.
+  if (type.kind === "object" && !type.hasShortForm) return [text];
+  return text
+    .split(type.kind === "object" ? BEFORE_NEXT_NAME : ",")
+    .map((item) => item.trim())
+    .filter((item) => item !== "");
 }
 
 function readPinValue(text: string): GpioValue {

@@ -27,9 +27,9 @@ const SWITCHED_ON: Device["state"] = {
   changedBy: { type: "user", name: "ada" },
 };
 
-async function start(answer = SWITCHED_ON) {
+async function start(answer = SWITCHED_ON, changed: Partial<Device> = {}) {
   const { changes, connect, standIn } = await startEdge();
-  const devices = [{ ...pump, name: "lamp", room: "Hall" }, pump, thermometer];
+  const devices = [{ ...pump, name: "lamp", room: "Hall" }, { ...pump, ...changed }, thermometer];
   standIn(listDevices, () => ({ items: devices }));
   standIn(getDevice, ({ name }) => devices.find((each) => each.name === name));
   standIn(setDevice, () => answer);
@@ -80,4 +80,40 @@ it("sets neither a sensor nor a device outside the role", async () => {
   expect(JSON.stringify(await call("set_device", { name: "soil", value: "on" }))).toContain("cannot be set");
   expect(JSON.stringify(await call("set_device", { name: "lamp", value: "on" }))).toContain("has no right");
   expect(changes).toEqual([]);
+});
+
+const block = { rule: "dry-run", text: "blocked by rule dry-run while tank is open" };
+const trip = {
+  cause: "time-limit",
+  text: "tripped because it reached its time limit",
+  since: new Date(0).toISOString(),
+};
+
+function startProtected(protection: Partial<Device["state"]["protection"]>): ReturnType<typeof start> {
+  return start(SWITCHED_ON, {
+    state: { ...pump.state, protection: { rules: ["dry-run"], blocks: [], ...protection } },
+  });
+}
+
+it("lists a tripped device first, with its trip", async () => {
+  const { call } = await startProtected({ trip });
+  expect((await call("read_devices", {})).data).toHaveProperty("devices.0.protection.trip", trip);
+});
+
+it.each([
+  [block.text, { blocks: [block] }],
+  [trip.text, { trip }],
+])("does not offer to switch on a pump that is %s", async (text, protection) => {
+  const { call, changes, questions } = await startProtected(protection);
+  expect(JSON.stringify(await call("set_device", { name: "pump", value: "toggle" }))).toContain(text);
+  expect([...questions, ...changes]).toEqual([]);
+});
+
+it.each([
+  ["off", "in force", block],
+  ["on", "lifted", { ...block, lifted: { by: "ada", until: trip.since } }],
+])("switches a pump %s while its block is %s", async (value, _state, each) => {
+  const { call, changes } = await startProtected({ blocks: [each] });
+  await call("set_device", { name: "pump", value });
+  expect(changes).toEqual([{ name: "devices.set", input: { name: "pump", value } }]);
 });

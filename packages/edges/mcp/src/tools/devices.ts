@@ -29,7 +29,8 @@ export const readDevices = tool({
     const matches = ({ displayName, name, nodeName, room = "" }: Device) =>
       [name, displayName, room, nodeName].some((text) => text.toLowerCase().includes(search.toLowerCase()));
     // A long list is truncated, so devices with problems go first.
-    const isWell = ({ alarms, state }: Device) => Number(state.status === "ok" && alarms === undefined);
+    const isWell = ({ alarms, state }: Device) =>
+      Number(state.status === "ok" && alarms === undefined && protectionTexts(state).length === 0);
     const found = items.filter(matches).toSorted((one, other) => isWell(one) - isWell(other));
     return { devices: found.map(deviceSummary) };
   },
@@ -58,11 +59,15 @@ export const operateDevice = tool({
         : device.state.thermostat.activity !== "off";
     const toggled = device.kind === "cover" ? toggledCover(device) : isOn ? "off" : "on";
     const target = value === "toggle" ? toggled : value;
+    checkProtection(device, target);
     return {
       title: `Set ${name} on ${device.nodeName} to ${target}`,
       details:
         device.kind === "thermostat"
-          ? thermostatTexts(device, target, seconds)
+          ? [
+              ...thermostatTexts(device, target, seconds),
+              ...protectionTexts(device.state).map((text) => `Its output stays off: it is ${text}.`),
+            ]
           : device.kind === "cover"
             ? [`It is now: ${describeState(device)}.`]
             : target === "off" || target === 0
@@ -75,6 +80,21 @@ export const operateDevice = tool({
     };
   },
 });
+
+/** The blocks and the trip that are in force, such as "blocked by rule dry-run while tank is below 300 L". */
+function protectionTexts({ protection }: Device["state"]): string[] {
+  const blocks = protection?.blocks.filter(({ lifted }) => lifted === undefined) ?? [];
+  return [...blocks, protection?.trip].flatMap((each) => each?.text ?? []);
+}
+
+/** Spares the user a question about a command that the device's node would refuse. @throws MeshError FAILED_PRECONDITION */
+function checkProtection({ kind, name, state }: Device, value: number | string): void {
+  const texts = protectionTexts(state);
+  if (texts.length === 0 || (kind !== "switch" && kind !== "dimmer") || value === "off" || value === 0)
+    return;
+  const advice = "Tell the user, and do not work around it: only a person may lift a block or reset a trip";
+  throw new MeshError("FAILED_PRECONDITION", `${name} is ${texts.join(", and ")}. ${advice}`);
+}
 
 function toggledCover({ cover, state }: Device): "open" | "close" | "stop" {
   if (state.cover?.motion !== "stopped" && cover?.canStop === true) return "stop";
@@ -96,7 +116,7 @@ export const reportReadings = tool({
     const texts = Object.entries(values).map((entry) => entry.join("="));
     return {
       title: `Report ${texts.join(", ")} to ${name} on ${device.nodeName}`,
-      details: ["Rules and thermostats act on these values."],
+      details: ["Rules and thermostats act on these values, which can also end a block."],
       apply: async (mesh) =>
         deviceSummary({ ...device, state: await mesh.call(reportValues, { name, values }) }),
     };
@@ -167,6 +187,7 @@ function deviceSummary({
     problem: state.problem,
     warning: state.warning,
     alarms,
+    protection: state.protection,
     values: Object.fromEntries(values),
     today: describeToday({ channels, state }),
     at: state.at,

@@ -19,6 +19,7 @@ export const readRules = tool({
         status: rule.status,
         alarmSince: rule.alarm?.since,
         problem: rule.problem ?? undefined,
+        warnings: rule.warnings?.map(({ text }) => text),
         activity: rule.activity ?? undefined,
         lastFiredAt: rule.lastFiredAt ?? undefined,
       })),

@@ -50,9 +50,10 @@ async function set(name: Output, value: "on" | "off"): Promise<void> {
   await waitFor(`the ${name} is ${value}`, () => pins.isHigh(GPIO[name]) === (value === "on"));
 }
 
-async function install(file: string): Promise<void> {
+/** @returns what dpkg printed */
+async function install(file: string): Promise<string> {
   await mesh.machines[0].copy(file, "/root/other.deb");
-  await sh("dpkg --force-confold --force-unsafe-io --install /root/other.deb");
+  return sh("dpkg --force-confold --force-unsafe-io --install /root/other.deb 2>&1");
 }
 
 /** @param files new contents, by their names in the program's folder */
@@ -207,6 +208,22 @@ function describePackageChanges(): void {
       await sh(`touch ${HOLD}`);
       await kill(PEER);
       await goesOff("heater");
+    },
+    PREPARED_WITHIN_MS,
+  );
+
+  it.skipIf(skipWithout(capabilities.history))(
+    "names a protected output and leaves it off when dpkg installs a release without trips",
+    async () => {
+      await mesh.command("PUT", "devices/heater", { maxOnSeconds: 3_600, afterRestart: "last" });
+      await set("heater", "on");
+      const before = edges().heater;
+      expect(await install(await releasePackage(RELEASE_WITHOUT_GUARD))).toContain(
+        "will not run these devices: heater\n",
+      );
+      await set("light", "on");
+      expect(edges().heater).toBe(before + 1);
+      expect(await install(mesh.packageFile)).not.toContain("will not run");
     },
     PREPARED_WITHIN_MS,
   );

@@ -13,6 +13,7 @@ import {
   seeing,
   setDevice,
 } from "@pi-controller/devices/contract";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { TestSignatures } from "@pi-controller/feature/testing";
 import {
   contextOf,
@@ -161,6 +162,10 @@ export class Home {
     const feature = this.#features.get(index)?.devices;
     if (feature === undefined) throw new Error(`Node ${index} is not running`);
     return feature;
+  }
+
+  backupPart(name: "devices" | "rules"): Required<BackupPart> {
+    return this.#features.get(0)?.[name].backupParts?.[0] as Required<BackupPart>;
   }
 
   directory(index = 0): DeviceDirectory {

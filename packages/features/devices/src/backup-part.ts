@@ -5,7 +5,7 @@ import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./sa
 
 /**
  * Saves the definitions of all devices, including those of nodes that are down, with the run-time values of virtual devices
- * and thermostats. Other states and counts are not saved.
+ * and thermostats, and their protections. Other states and counts are not saved.
  */
 export function devicesBackupPart(components: BackupComponents): BackupPart<SavedDevice[]> {
   const restoring = () => import("./restoring.ts");
@@ -26,9 +26,9 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
       const { self: node } = components.network;
       const nodeName = components.membership.nameOf(node);
       const stored = copy.all(devicesCollection).filter(({ definedByRule }) => definedByRule === undefined);
-      return stored.map(({ id, name, settings }) => {
+      return stored.map(({ id, name, protection, settings, tripsByDefault }) => {
         const values = copy.all(valuesCollection).find((each) => each.id === id)?.values;
-        return { name, node, nodeName, settings, ...(values && { values }) };
+        return { name, node, nodeName, settings, protection, tripsByDefault, ...(values && { values }) };
       });
     },
   };

@@ -11,6 +11,7 @@ import {
   fromPublished,
   type PublishedRecord,
   type RuntimeValues,
+  type StoredProtection,
   valuesCollection,
 } from "./records.ts";
 
@@ -60,9 +61,12 @@ export class DeviceCatalog {
 
   /** The run-time values that a device's node has last published. */
   valuesOf({ node, record }: CatalogEntry): RuntimeValues | undefined {
-    const { documents, network } = this.#components;
-    const document = node === network.self ? documents.own : documents.node(node);
-    return document.collection(valuesCollection).get(record.id)?.values;
+    return this.#documentOf(node).collection(valuesCollection).get(record.id)?.values;
+  }
+
+  /** The protection that a device's node has last published. */
+  protectionOf({ node, record }: CatalogEntry): StoredProtection | undefined {
+    return this.#documentOf(node).collection(devicesCollection).get(record.name)?.protection;
   }
 
   observe(listener: () => void): Unsubscribe {
@@ -81,6 +85,11 @@ export class DeviceCatalog {
     this.#followNodes(this.#components.membership.all());
     this.#cached = this.#read();
     if (!isSame(before, this.#cached)) this.#changed.emit();
+  }
+
+  #documentOf(node: NodeId): ReturnType<DevicesContext["documents"]["node"]> {
+    const { documents, network } = this.#components;
+    return node === network.self ? documents.own : documents.node(node);
   }
 
   #follow(): void {

@@ -154,7 +154,7 @@ function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
   return [
     implement(
       createAtOwner,
-      async ({ name, node: _node, movedFrom, values, ...settings }, { beginChange, requester }) => {
+      async ({ name, node: _node, movedFrom, original, values, ...settings }, { beginChange, requester }) => {
         // A user who may not operate the device gets one with default values.
         const mayOperate = requester.refusal(contract.operating(name)) === undefined;
         const creation = {
@@ -162,6 +162,7 @@ function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
           beginChange,
           requester,
           movedFrom,
+          original,
           values: mayOperate ? values : undefined,
         };
         return (await local.load()).editor.create(name, settings, creation);
@@ -170,8 +171,13 @@ function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
     implement(updateAtOwner, async (update, { beginChange, requester }) =>
       (await local.load()).editor.update(update, { by: requester.userName, beginChange, requester }),
     ),
-    implement(deleteAtOwner, async ({ name }, { beginChange, requester }) =>
-      (await local.load()).editor.delete(name, { by: requester.userName, beginChange, requester }),
+    implement(deleteAtOwner, async ({ knowsProtections, name }, { beginChange, requester }) =>
+      (await local.load()).editor.delete(name, {
+        by: requester.userName,
+        beginChange,
+        requester,
+        isFromOlderNode: knowsProtections !== true,
+      }),
     ),
     implement(reportAtOwner, async ({ name, values }, { beginChange }) => {
       const devices = await local.load();

@@ -12,7 +12,7 @@ import {
   setDevice,
   updateDevice,
 } from "./contract/index.ts";
-import { deviceRecordSchema, runtimeValuesSchema } from "./records.ts";
+import { deviceRecordSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
 
 const node = nodeIdSchema;
 const at = (input: { readonly node: NodeId }): NodeId => input.node;
@@ -22,9 +22,11 @@ export type OwnedDevice = z.infer<typeof ownedSchema>;
 export const createAtOwner = procedure({
   name: "device-owner.create",
   summary: "Add a device to this node",
-  input: createDevice.input
-    .omit({ secrets: true })
-    .extend({ movedFrom: node.optional(), values: runtimeValuesSchema.optional() }),
+  input: createDevice.input.omit({ secrets: true }).extend({
+    movedFrom: node.optional(),
+    original: originalSchema.optional(),
+    values: runtimeValuesSchema.optional(),
+  }),
   output: ownedSchema,
   right: createDevice.right,
   at,
@@ -42,7 +44,12 @@ export const updateAtOwner = procedure({
 export const deleteAtOwner = procedure({
   name: "device-owner.delete",
   summary: "Delete a device of this node",
-  input: z.strictObject({ name: deleteDevice.input.shape.name, node }),
+  input: z.strictObject({
+    name: deleteDevice.input.shape.name,
+    node,
+    /** Release 0.2.0 neither sends nor accepts it. */
+    knowsProtections: z.literal(true).optional(),
+  }),
   output: z.null(),
   right: deleteDevice.right,
   at,

@@ -1,4 +1,4 @@
-import { actorSchema, channelSchema, deviceNameSchema } from "@pi-controller/device-model";
+import { actorSchema, channelSchema, deviceNameSchema, protectionSchema } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
 import { dnsLabelSchema, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -25,6 +25,17 @@ export const deviceRecordSchema = z.object({
 });
 export type DeviceRecord = z.infer<typeof deviceRecordSchema>;
 
+/** The lasting part of a device's protection. Only a device that can be blocked or can trip has one. */
+export const storedProtectionSchema = protectionSchema.omit({ blocks: true });
+export type StoredProtection = z.infer<typeof storedProtectionSchema>;
+
+/** What a restored or moved device inherits besides its settings. */
+export const originalSchema = z.object({
+  tripsByDefault: deviceRecordSchema.shape.tripsByDefault,
+  protection: storedProtectionSchema.optional(),
+});
+export type Original = z.infer<typeof originalSchema>;
+
 /**
  * Settings as documents and backups hold them. Release ca314f6b strips what it does not know, and would then move or restore
  * an expander's pin 3 as GPIO3. So such a device has `guardedGpio` instead of `gpio`: that release still lists it and keeps
@@ -32,12 +43,21 @@ export type DeviceRecord = z.infer<typeof deviceRecordSchema>;
  */
 export const sharedSettingsSchema = deviceSchema.shape.settings.extend({
   guardedGpio: deviceSchema.shape.settings.shape.gpio,
+  /** Likewise, release 0.2.0 would move or restore a device without its protection. A shutter only needs to lack one pin. */
+  protectedPins: deviceSchema.shape.settings.pick({ gpio: true, closeGpio: true }).optional(),
   /** The settings that the user has not given, and that only spell out the class. */
   impliedByClass: z.array(z.string().max(32)).max(8).optional(),
 });
 type SharedSettings = z.infer<typeof sharedSettingsSchema>;
 
-export function toSharedSettings(given: DeviceSettings): SharedSettings {
+export function toSharedSettings(given: DeviceSettings, protection?: StoredProtection): SharedSettings {
+  if (protection !== undefined) {
+    const { closeGpio, gpio, ...others } = given;
+    return {
+      ...others,
+      protectedPins: { ...(gpio !== undefined && { gpio }), ...(closeGpio !== undefined && { closeGpio }) },
+    };
+  }
   const wiring = wiringOfClass(given);
   const impliedByClass = given.pull === undefined ? ["activeLow", "pull"] : ["activeLow"];
   const settings: SharedSettings = wiring === undefined ? given : { ...given, ...wiring, impliedByClass };
@@ -48,25 +68,33 @@ export function toSharedSettings(given: DeviceSettings): SharedSettings {
 export function fromSharedSettings({
   guardedGpio,
   impliedByClass = [],
+  protectedPins,
   ...settings
 }: SharedSettings): DeviceSettings {
   if (impliedByClass.includes("activeLow")) delete settings.activeLow;
   if (impliedByClass.includes("pull")) delete settings.pull;
-  return guardedGpio === undefined ? settings : { ...settings, gpio: guardedGpio };
+  return guardedGpio === undefined ? { ...settings, ...protectedPins } : { ...settings, gpio: guardedGpio };
 }
 
-const publishedRecordSchema = deviceRecordSchema.extend({ settings: sharedSettingsSchema });
+const publishedRecordSchema = deviceRecordSchema.extend({
+  settings: sharedSettingsSchema,
+  protection: storedProtectionSchema.optional(),
+});
 export type PublishedRecord = z.infer<typeof publishedRecordSchema>;
 
-export function toPublished(record: DeviceRecord): PublishedRecord {
-  return { ...record, settings: toSharedSettings(record.settings) };
+export function toPublished(record: DeviceRecord, protection: StoredProtection | undefined): PublishedRecord {
+  return {
+    ...record,
+    settings: toSharedSettings(record.settings, protection),
+    ...(protection && { protection }),
+  };
 }
 
 export function fromPublished(record: PublishedRecord): DeviceRecord {
-  const { settings } = record;
-  return (settings.guardedGpio ?? settings.impliedByClass) === undefined
+  const { protection, settings, ...others } = record;
+  return (protection ?? settings.guardedGpio ?? settings.impliedByClass) === undefined
     ? record
-    : { ...record, settings: fromSharedSettings(settings) };
+    : { ...others, settings: fromSharedSettings(settings) };
 }
 
 /** In each node's document, by name. It is a copy for listing: the node itself only trusts its own file. */

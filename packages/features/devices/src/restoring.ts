@@ -8,7 +8,8 @@ import {
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { createDevice, updateDevice } from "./contract/index.ts";
+import { createDevice, isOutput, updateDevice } from "./contract/index.ts";
+import { unknownFieldsOf, unknownSettingError } from "./older-nodes.ts";
 import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
 import { fromSharedSettings, toSharedSettings } from "./records.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
@@ -23,15 +24,18 @@ export function devicesToSave({
   membership,
 }: BackupComponents): SavedDevice[] | undefined {
   const present = [...catalog.all().values()].flatMap(([entry]): SavedDevice[] => {
-    const { definedByRule, name, settings } = entry.record;
+    const { definedByRule, name, settings, tripsByDefault } = entry.record;
     if (definedByRule !== undefined) return [];
     const values = catalog.valuesOf(entry);
+    const protection = catalog.protectionOf(entry);
     return [
       {
         name,
         node: entry.node,
         nodeName: membership.nameOf(entry.node),
-        settings: toSharedSettings(settings),
+        settings: toSharedSettings(settings, protection),
+        ...(protection && { protection }),
+        ...(tripsByDefault && { tripsByDefault }),
         ...(values && { values }),
       },
     ];
@@ -63,13 +67,17 @@ export async function adoptLost(
 ): Promise<string[]> {
   const lost = documents.mesh.collection(lostDevicesCollection);
   const problems: string[] = [];
-  for (const { name, settings, values } of inOrderOfCreation(
+  for (const { name, protection, settings, tripsByDefault, values } of inOrderOfCreation(
     lost.all().filter((each) => each.node === node),
   )) {
     try {
       const devices = await local.load();
       if (catalog.find(name) === undefined)
-        await devices.editor.create(name, fromSharedSettings(settings), { by: "a restore", values });
+        await devices.editor.create(name, fromSharedSettings(settings), {
+          by: "a restore",
+          original: { protection, tripsByDefault },
+          values,
+        });
       await lost.delete(name);
     } catch (error) {
       if (!(error instanceof MeshError) || error.code === "UNAVAILABLE") throw error;
@@ -106,10 +114,12 @@ function inOrderOfCreation(devices: readonly SavedDevice[]): SavedDevice[] {
 
 function differenceOf(
   { catalog, membership }: BackupComponents,
-  { name, node: savedNode, nodeName, settings: saved, values }: SavedDevice,
-  { calls, context, successorOf }: PartRestoreRequest,
+  saved: SavedDevice,
+  request: PartRestoreRequest,
 ): Difference | undefined {
-  const settings = fromSharedSettings(saved);
+  const { calls, context, successorOf } = request;
+  const { name, node: savedNode, nodeName } = saved;
+  const settings = fromSharedSettings(saved.settings);
   const current = catalog.find(name);
   const node = successorOf(savedNode, nodeName) ?? current?.node;
   if (node === undefined) {
@@ -121,11 +131,11 @@ function differenceOf(
   const hasCommand = settings.command !== undefined;
   if (current === undefined || (current.record.isMissing === true && current.node === node)) {
     const change = `Create the device on ${membership.nameOf(node)}`;
-    const create = () =>
-      values === undefined && !hasCommand
-        ? calls.call(createDevice, device, context)
-        : calls.call(createAtOwner, { ...device, ...(values && { values }) }, context);
-    return { name, change, apply: create };
+    return {
+      name,
+      change,
+      apply: () => recreate({ ...saved, node, nodeName: membership.nameOf(node) }, request),
+    };
   }
   if (current.node === node && isDeepStrictEqual(current.record.settings, settings)) return undefined;
   const now = { ...current.record.settings, node: membership.nameOf(current.node) };
@@ -139,4 +149,24 @@ function differenceOf(
   const apply = () =>
     hasCommand ? calls.call(updateAtOwner, update, context) : calls.call(updateDevice, update, context);
   return { name, change: change ?? "Restore its settings", apply };
+}
+
+/** @throws MeshError as `devices.create` */
+async function recreate(
+  { name, node, nodeName, protection, settings, tripsByDefault, values }: SavedDevice,
+  { calls, context }: PartRestoreRequest,
+): Promise<unknown> {
+  const device = { ...fromSharedSettings(settings), name, node, ...(values && { values }) };
+  const createAsNew = (): Promise<unknown> =>
+    values === undefined && settings.command === undefined
+      ? calls.call(createDevice, device, context)
+      : calls.call(createAtOwner, device, context);
+  if (protection === undefined && (tripsByDefault === true || !isOutput(settings.kind))) return createAsNew();
+  try {
+    return await calls.call(createAtOwner, { ...device, original: { protection, tripsByDefault } }, context);
+  } catch (error) {
+    // On a node of an earlier release, no device trips by default anyway.
+    if (protection === undefined && unknownFieldsOf(error).length > 0) return createAsNew();
+    throw unknownSettingError(error, nodeName) ?? error;
+  }
 }

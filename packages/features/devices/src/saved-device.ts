@@ -5,7 +5,7 @@ import * as z from "zod";
 import type { DeviceCatalog } from "./catalog.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext } from "./ports.ts";
-import { runtimeValuesSchema, sharedSettingsSchema } from "./records.ts";
+import { originalSchema, runtimeValuesSchema, sharedSettingsSchema } from "./records.ts";
 
 export const savedDeviceSchema = z.object({
   name: deviceNameSchema,
@@ -13,10 +13,11 @@ export const savedDeviceSchema = z.object({
   nodeName: z.string(),
   settings: sharedSettingsSchema,
   values: runtimeValuesSchema.optional(),
+  ...originalSchema.shape,
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
 export interface BackupComponents extends Pick<DevicesContext, "documents" | "membership" | "network"> {
-  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "valuesOf">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "protectionOf" | "valuesOf">;
   readonly local: Pick<LazyService<LocalDevices>, "load">;
 }

@@ -10,6 +10,24 @@ import {
 } from "./contract/index.ts";
 import { PIN_SETTINGS } from "./kinds/outputs.ts";
 
+/** Clients and nodes of 0.2.0 drop these from what they read, so only `unset` removes them, and `replace` does not. */
+const PROTECTING_SETTINGS: readonly SettingName[] = [
+  "afterMaxOn",
+  "riseWithinSeconds",
+  "minRise",
+  "unattendedSeconds",
+];
+
+/** Makes a replacement also remove the protecting settings that it leaves out. Only for a client that knows them. */
+export function withExplicitRemovals(current: DeviceSettings, update: DeviceUpdate): DeviceUpdate {
+  const omitted = PROTECTING_SETTINGS.filter(
+    (name) => current[name] !== undefined && update[name] === undefined,
+  );
+  return update.replace === true && omitted.length > 0
+    ? { ...update, unset: [...(update.unset ?? []), ...omitted] }
+    : update;
+}
+
 /** Applies an update. When the kind changes, earlier settings that the new kind lacks are dropped. */
 export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): DeviceSettings {
   const { name: _name, node: _node, replace = false, unset = [], kind = current.kind, ...given } = update;
@@ -25,7 +43,9 @@ export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): 
     ...(classesOf(kind).some((each) => each === current.class) ? [] : (["class"] as const)),
   ];
   const isKept = (setting: SettingName) =>
-    !replace && !removed.includes(setting) && settingsOfKind[kind].includes(setting);
+    (!replace || PROTECTING_SETTINGS.includes(setting)) &&
+    !removed.includes(setting) &&
+    settingsOfKind[kind].includes(setting);
   const kept = Object.entries(current).filter(([setting]) => isKept(setting as SettingName));
   const changed = Object.entries(given).filter(([, value]) => value !== undefined);
   const settings = { ...Object.fromEntries([...kept, ...changed]), kind };

@@ -134,6 +134,7 @@ export class Registry {
     const { name } = request;
     const copies = this.#find(name);
     const [{ node: from, spec: before }] = copies;
+    if (call.isFromOlderClient === true) checkNothingDropped(before, request);
     const spec = ruleWithTimeZone(request, () => timeZoneOfRule(before) ?? this.#meshTimeZone());
     const submissions = await this.#checkAndSign(spec, from, call);
     if (submissions.length > 1 || isShared(copies)) return this.#shared.save(submissions, copies, call);
@@ -391,6 +392,16 @@ export class Registry {
 
 function warningsField(warnings: RuleWarning[] = []): Pick<Rule, "warnings"> {
   return warnings.length === 0 ? {} : { warnings };
+}
+
+/** A client of 0.2.0 drops these fields from a rule that it reads. @throws MeshError FAILED_PRECONDITION */
+function checkNothingDropped(before: RuleSpec, request: RuleRequest): void {
+  const dropped = (["block", "remindEverySeconds"] as const).find(
+    (field) => before[field] !== undefined && request[field] === undefined,
+  );
+  if (dropped === undefined) return;
+  const message = `Saving ${before.name} with an older client would remove its ${dropped}. Upgrade the client, or use the page`;
+  throw new MeshError("FAILED_PRECONDITION", message, { manual: "reference/mixed-versions#earlier-clients" });
 }
 
 function notFound(name: string): MeshError {

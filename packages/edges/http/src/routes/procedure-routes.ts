@@ -57,6 +57,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
         arrival: request.arrival,
         elapsedMs: request.elapsedMs(),
         isAbandoned: request.isAbandoned,
+        ...(isFromOlderClient(http, request.rawHeaders.accept) && { isFromOlderClient: true }),
         idempotencyKey: idempotencyKeyOf(definition, request, input),
         ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
         tell(told) {
@@ -101,6 +102,12 @@ function answerOf(
     },
     ...(refusal === undefined ? {} : { failure: refusal }),
   };
+}
+
+/** Clients of 0.2.0 and earlier send no version, but exactly one of these headers. */
+function isFromOlderClient({ basic, method }: HttpBinding, accept: string | undefined): boolean {
+  if (method !== "PUT" || basic === undefined) return false;
+  return accept === "application/json" || accept === `${EXTENDED_JSON}, application/json`;
 }
 
 /** Plain JSON has only what released clients can read. An item that they cannot read is sent as `EXTENDED_JSON` to any client. */

@@ -9,6 +9,8 @@ import type * as contract from "../contract/index.ts";
 import { rightsToDelete } from "../contract/rights.ts";
 import { requestDeletion } from "../deletions.ts";
 import { infoOf } from "../device-info.ts";
+import { tripsAtLimit } from "../kinds/trips.ts";
+import { unknownFieldsOf, unknownSettingError } from "../older-nodes.ts";
 import {
   createAtOwner,
   deleteAtOwner,
@@ -21,7 +23,7 @@ import {
 } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { requestStates, unreachableState } from "../remote/protocol.ts";
-import { updatedSettings } from "../settings-update.ts";
+import { updatedSettings, withExplicitRemovals } from "../settings-update.ts";
 import { deviceIsDefinedByRule, deviceNotFound, deviceTakesNoReports, UNKNOWN } from "../states.ts";
 import { prepareCommand } from "./command-signing.ts";
 import { DeviceFeed, type DeviceFeedComponents } from "./device-feed.ts";
@@ -105,16 +107,18 @@ export class DevicesApi implements Service {
   }
 
   async update(
-    { secrets, ...update }: z.infer<typeof contract.updateDevice.input>,
+    { secrets, ...request }: z.infer<typeof contract.updateDevice.input>,
     call: CallContext,
   ): Promise<contract.Device> {
     const { calls, catalog, membership } = this.#components;
-    const { name } = update;
+    const { name } = request;
     const named = catalog
       .all()
       .get(name)
-      ?.find(({ node }) => node === update.node);
+      ?.find(({ node }) => node === request.node);
     const current = named ?? this.#resolve(name, undefined);
+    const update =
+      call.isFromOlderClient === true ? request : withExplicitRemovals(current.record.settings, request);
     const { node = current.node } = update;
     const settings = updatedSettings(current.record.settings, update);
     const before = { node: current.node, settings: current.record.settings };
@@ -127,17 +131,7 @@ export class DevicesApi implements Service {
       await updateCommand();
       return this.#shown(node, updated);
     }
-
-    // Checked first, so that a move never ends halfway for lack of a right.
-    demand(call.requester, { verb: "delete", resource: "devices", name });
-    checkRemoval(current, call);
-    checkMove(name, (await this.#statesOf(current.node))(name));
-    const values = catalog.valuesOf(current);
-    const moved = await this.#createAt(
-      { ...settings, name, node, movedFrom: current.node, ...(values && { values }) },
-      call,
-    );
-    await this.#remove(current, true, call);
+    const moved = await this.#move(current, change.after, call);
     await updateCommand();
     return this.#shown(node, moved);
   }
@@ -151,6 +145,33 @@ export class DevicesApi implements Service {
     const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
     await this.#remove(entry, force === true, call);
     await removeCommand();
+  }
+
+  async #move(
+    current: CatalogEntry,
+    { node, settings }: { readonly node: NodeId; readonly settings: contract.DeviceSettings },
+    call: CallContext,
+  ): Promise<OwnedDevice> {
+    const { catalog } = this.#components;
+    const { name, tripsByDefault } = current.record;
+    // Checked first, so that a move never ends halfway for lack of a right.
+    demand(call.requester, { verb: "delete", resource: "devices", name });
+    checkRemoval(current, call);
+    const state = (await this.#statesOf(current.node))(name) ?? UNKNOWN;
+    checkMove(name, state);
+    // The blocks of a node that is down cannot be disabled first, so its device arrives tripped.
+    const protection = state.status === "unknown" ? catalog.protectionOf(current) : undefined;
+    // A node that cannot protect the device refuses this field.
+    const inherited = (protection !== undefined || tripsAtLimit({ settings, tripsByDefault })) && {
+      original: { tripsByDefault, protection },
+    };
+    const values = catalog.valuesOf(current);
+    const moved = await this.#createAt(
+      { ...settings, name, node, movedFrom: current.node, ...inherited, ...(values && { values }) },
+      call,
+    );
+    await this.#remove(current, true, call);
+    return moved;
   }
 
   async #createAt(device: z.input<typeof createAtOwner.input>, call: CallContext): Promise<OwnedDevice> {
@@ -179,7 +200,11 @@ export class DevicesApi implements Service {
     const { node, record } = entry;
     checkRemoval(entry, call);
     try {
-      await calls.call(deleteAtOwner, { name: record.name, node }, call);
+      const target = { name: record.name, node };
+      await calls.call(deleteAtOwner, { ...target, knowsProtections: true }, call).catch((error: unknown) => {
+        if (unknownFieldsOf(error).length === 0) throw error;
+        return calls.call(deleteAtOwner, target, call);
+      });
     } catch (error) {
       // UNIMPLEMENTED: the node went back to a version without devices.
       const codes = ["UNAVAILABLE", "UNIMPLEMENTED"];
@@ -264,16 +289,6 @@ export class DevicesApi implements Service {
       }),
     );
   }
-}
-
-/** Explains a node's refusal of settings that its release lacks. Undefined for any other error. */
-function unknownSettingError(error: unknown, nodeName: string): MeshError | undefined {
-  if (!(error instanceof MeshError)) return undefined;
-  const unknown = error.details.fields?.filter(({ message }) => message === "unknown field") ?? [];
-  if (unknown.length === 0) return undefined;
-  const names = unknown.map(({ field }) => field);
-  const message = `${nodeName} runs a version without ${names.join(", ")}: upgrade it first`;
-  return new MeshError(error.code, message, { fields: names.map((field) => ({ field, message })) });
 }
 
 /** The device's node checks the same, but may be down, and a move must not end halfway. */

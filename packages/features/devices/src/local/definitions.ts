@@ -5,9 +5,15 @@ import { needsNewerNode } from "../contract/compatibility.ts";
 import { deviceSettingsSchema, wiringOfClass } from "../contract/index.ts";
 import { counterChannels } from "../kinds/counter.ts";
 import { NO_RESOURCE } from "../kinds/kind.ts";
-import { tripsAtLimit } from "../kinds/trips.ts";
+import { isProtected } from "../kinds/trips.ts";
 import type { TextFile } from "../ports.ts";
-import { type DeviceRecord, deviceRecordSchema } from "../records.ts";
+import {
+  type DeviceRecord,
+  deviceRecordSchema,
+  type StoredProtection,
+  storedProtectionSchema,
+} from "../records.ts";
+import { downgradeNoticeOf, isDowngradeNotice } from "./downgrade-notice.ts";
 
 const fileSchema = z.object({ devices: z.array(z.unknown()) });
 
@@ -32,13 +38,12 @@ const guardedSchema = z
 const interlockedSchema = z.object({ interlocked: deviceRecordSchema });
 
 /** The form of a device that can be blocked or can trip. Release 0.2.0 enforces neither, so it must not run the device. */
-const protectedSchema = z.object({
+const protectedSchema = storedProtectionSchema.extend({
   protected: deviceRecordSchema.extend({ settings: deviceSettingsSchema }),
-  rules: z.array(z.string()),
 });
 
-/** The names of the rules that can block a device, by its id. */
-export type BlockingRules = ReadonlyMap<string, readonly string[]>;
+/** By device id. */
+export type StoredProtections = ReadonlyMap<string, StoredProtection>;
 
 /** Likewise, earlier releases would run a device that is only listed. */
 const missingSchema = z.object({ missing: deviceRecordSchema });
@@ -55,11 +60,14 @@ function withCurrentChannels(record: DeviceRecord): DeviceRecord {
   return settings.kind === "counter" ? { ...record, channels: counterChannels(settings) } : record;
 }
 
-function entryOf(record: DeviceRecord, rules: readonly string[] = []): object {
-  if (record.isMissing === true) return { missing: record };
+function entriesOf(record: DeviceRecord, protection: StoredProtection | undefined): object[] {
+  if (record.isMissing === true) return [{ missing: record }];
+  if (!isProtected(record, protection)) return [unprotectedEntryOf(record)];
+  return [{ protected: record, rules: [], ...protection }, downgradeNoticeOf(record)];
+}
+
+function unprotectedEntryOf(record: DeviceRecord): object {
   const { settings } = record;
-  if (rules.length > 0 || tripsAtLimit(record) || settings.riseWithinSeconds !== undefined)
-    return { protected: record, rules };
   if (needsNewerNode(settings)) return guardedEntryOf(record);
   const wiring = wiringOfClass(settings);
   return wiring === undefined ? record : { ...record, settings: { ...settings, ...wiring }, given: settings };
@@ -81,7 +89,8 @@ export class Definitions {
   #missing: readonly DeviceRecord[] = [];
   /** Devices that a newer release wrote and this one cannot run. They are kept for when that release returns. */
   #unreadable: readonly unknown[] = [];
-  #blockingRules: BlockingRules = new Map();
+  #protections: StoredProtections = new Map();
+  #lacksNotices = false;
   #exists = false;
 
   constructor(file: TextFile, onSaved: () => void) {
@@ -98,8 +107,13 @@ export class Definitions {
     return this.#missing;
   }
 
-  get blockingRules(): BlockingRules {
-    return this.#blockingRules;
+  get protections(): StoredProtections {
+    return this.#protections;
+  }
+
+  /** Whether a user has deleted a downgrade notice under an earlier release. The next save puts it back. */
+  get lacksNotices(): boolean {
+    return this.#lacksNotices;
   }
 
   /** @throws MeshError DATA_LOSS if the file is damaged; file system errors */
@@ -108,31 +122,27 @@ export class Definitions {
     if (text === undefined) return;
     const stored = fileSchema.safeParse(parseJson(text)).data;
     if (stored === undefined) throw new MeshError("DATA_LOSS", "This node's list of devices is damaged");
-    const entries = stored.devices.map((device) => ({
-      device,
-      plain: plainSchema.safeParse(device).data,
-      guarded:
-        protectedSchema.safeParse(device).data?.protected ??
-        guardedSchema.safeParse(device).data ??
-        interlockedSchema.safeParse(device).data?.interlocked,
-      missing: missingSchema.safeParse(device).data?.missing,
-    }));
-    // A user who missed a guarded device under an earlier release may have added it again.
-    const isReplaced = ({ name, resource }: DeviceRecord) =>
-      entries.some(
-        ({ plain }) => plain?.name === name || (resource !== NO_RESOURCE && plain?.resource === resource),
-      );
-    this.#records = entries.flatMap(({ guarded, plain }) =>
-      guarded === undefined || isReplaced(guarded) ? (plain ?? []) : guarded,
-    );
+    const entries = stored.devices
+      .filter((device) => !isDowngradeNotice(device))
+      .map((device) => ({
+        device,
+        protected: protectedSchema.safeParse(device).data?.protected,
+        plain: plainSchema.safeParse(device).data,
+        guarded:
+          guardedSchema.safeParse(device).data ?? interlockedSchema.safeParse(device).data?.interlocked,
+        missing: missingSchema.safeParse(device).data?.missing,
+      }));
+    this.#records = recordsIn(entries);
     this.#missing = withoutNamesakes(
       entries.flatMap(({ missing }) => missing ?? []),
       this.#records,
     );
     this.#unreadable = entries
-      .filter(({ guarded, missing, plain }) => !guarded && !missing && !plain)
+      .filter((entry) => (entry.plain ?? entry.guarded ?? entry.protected ?? entry.missing) === undefined)
       .map(({ device }) => device);
-    this.#blockingRules = blockingRulesIn(stored.devices);
+    this.#protections = protectionsIn(stored.devices);
+    this.#lacksNotices =
+      stored.devices.filter(isDowngradeNotice).length < entries.filter((entry) => entry.protected).length;
     this.#exists = true;
   }
 
@@ -147,19 +157,19 @@ export class Definitions {
   }
 
   /** @throws as `save` */
-  saveBlockingRules(blockingRules: BlockingRules): Promise<void> {
-    return this.save(this.#records, this.#missing, blockingRules);
+  saveProtections(protections: StoredProtections): Promise<void> {
+    return this.save(this.#records, this.#missing, protections);
   }
 
   /** @throws MeshError RESOURCE_EXHAUSTED if the disk is full, otherwise UNAVAILABLE; nothing has changed then */
   async save(
     records: readonly DeviceRecord[],
     missing = this.#missing,
-    blockingRules = this.#blockingRules,
+    protections = this.#protections,
   ): Promise<void> {
     const stillMissing = withoutNamesakes(missing, records);
-    const entries = [...records, ...stillMissing].map((record) =>
-      entryOf(record, blockingRules.get(record.id)),
+    const entries = [...records, ...stillMissing].flatMap((record) =>
+      entriesOf(record, protections.get(record.id)),
     );
     try {
       await this.#file.write(JSON.stringify({ devices: [...entries, ...this.#unreadable] }));
@@ -173,16 +183,38 @@ export class Definitions {
     }
     this.#records = records;
     this.#missing = stillMissing;
-    this.#blockingRules = blockingRules;
+    this.#protections = protections;
+    this.#lacksNotices = false;
     this.#exists = true;
     this.#onSaved();
   }
 }
 
-function blockingRulesIn(entries: readonly unknown[]): BlockingRules {
+type Forms = Readonly<Record<"guarded" | "plain" | "protected", DeviceRecord | undefined>>;
+
+/** A user who missed a device under an earlier release may have added it again, in a form that it could read. That one wins. */
+function recordsIn(entries: readonly Forms[]): DeviceRecord[] {
+  const isReplacedBy = (form: keyof Forms, { name, resource }: DeviceRecord): boolean =>
+    entries.some(
+      ({ [form]: other }) =>
+        other?.name === name || (resource !== NO_RESOURCE && other?.resource === resource),
+    );
+  return entries.flatMap((entry) => {
+    const record = entry.protected ?? entry.guarded;
+    if (record === undefined) return entry.plain ?? [];
+    return isReplacedBy("plain", record) || (record === entry.protected && isReplacedBy("guarded", record))
+      ? []
+      : record;
+  });
+}
+
+/** Leaves out thermostats, whose outputs have the protection. */
+function protectionsIn(entries: readonly unknown[]): StoredProtections {
   const found = entries.flatMap((entry) => protectedSchema.safeParse(entry).data ?? []);
   return new Map(
-    found.filter(({ rules }) => rules.length > 0).map((each) => [each.protected.id, each.rules]),
+    found
+      .filter((each) => each.protected.settings.kind !== "thermostat")
+      .map(({ protected: { id }, ...protection }) => [id, protection]),
   );
 }
 

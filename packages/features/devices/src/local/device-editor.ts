@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { DeviceDirectory } from "@pi-controller/device-model";
 import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
 import { type SerialQueue, sleepUntilWoken } from "@pi-controller/runtime";
-import type { Access, NodeId } from "@pi-controller/schema";
+import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
 import {
   type DeviceSettings,
@@ -12,9 +12,10 @@ import {
   rightsToSave,
 } from "../contract/index.ts";
 import type { DevicePlan } from "../kinds/kind.ts";
+import { isProtected } from "../kinds/trips.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import type { DeviceRecord, RuntimeValues } from "../records.ts";
+import type { DeviceRecord, Original, RuntimeValues } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
 import type { BootLevels } from "./boot-levels.ts";
 import { checkInterlock } from "./check-interlock.ts";
@@ -23,6 +24,7 @@ import type { Definitions } from "./definitions.ts";
 import type { DeviceEvents } from "./device-events.ts";
 import { editOf, setsCount, withStoredUnits } from "./edit.ts";
 import { checkWiring, planDevice } from "./plan.ts";
+import type { Protections } from "./protection/protections.ts";
 import type { Publisher } from "./publisher.ts";
 import { reconfigure } from "./reconfigure.ts";
 import type { Reservations } from "./reservations.ts";
@@ -51,6 +53,7 @@ interface Components extends DevicesContext, Pick<DevicesPorts, "sensors"> {
   readonly deviceEvents: Pick<DeviceEvents, "configured">;
   readonly devices: Pick<DeviceDirectory, "list">;
   readonly log: Pick<StateLog, "reset">;
+  readonly protections: Pick<Protections, "find" | "inherit">;
   readonly publisher: Pick<Publisher, "publish">;
   readonly reservations: Reservations;
   readonly saved: SavedStates;
@@ -73,6 +76,12 @@ interface Creation extends Change {
   readonly values?: RuntimeValues | undefined;
   /** The node whose device of this name is about to be deleted. */
   readonly movedFrom?: NodeId | undefined;
+  readonly original?: Original | undefined;
+}
+
+interface Removal extends Change {
+  /** Such a node also deletes a device as the last step of a move, which would leave only an unprotected copy. */
+  readonly isFromOlderNode?: boolean;
 }
 
 /** Adds, changes and deletes this node's devices, one at a time. Commands never wait for that. */
@@ -91,7 +100,7 @@ export class DeviceEditor {
   create(
     name: string,
     settings: DeviceSettings,
-    { beginChange, by, movedFrom, requester, values }: Creation,
+    { beginChange, by, movedFrom, original, requester, values }: Creation,
   ): Promise<OwnedDevice> {
     return this.#change(async () => {
       beginChange?.();
@@ -101,14 +110,15 @@ export class DeviceEditor {
         id: this.#components.newId(),
         name,
         revision: 1,
-        ...(isOutput(settings.kind) && this.#tripsByDefault(name, movedFrom) && { tripsByDefault: true }),
+        ...(isOutput(settings.kind) &&
+          this.#tripsByDefault(name, { movedFrom, original }) && { tripsByDefault: true }),
         ...(await this.#plan(name, settings)),
       };
       await this.#checkWiring(record, movedFrom);
       await this.#definitions.ensureFile();
       try {
         await this.#components.reservations.holdAll(name, record);
-        await this.#definitions.save([...this.#definitions.records, record]);
+        await this.#add(record, original);
       } catch (error) {
         await this.releaseUnused();
         throw error;
@@ -151,7 +161,7 @@ export class DeviceEditor {
   }
 
   /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
-  delete(name: string, { beginChange, by, requester }: Change): Promise<void> {
+  delete(name: string, { beginChange, by, isFromOlderNode = false, requester }: Removal): Promise<void> {
     return this.#change(async () => {
       beginChange?.();
       const missing = this.#definitions.missing.find((record) => record.name === name);
@@ -162,6 +172,8 @@ export class DeviceEditor {
       }
       const [record, device] = this.#running.require(name);
       demandAll(requester, rightsToDelete(record.settings));
+      if (isFromOlderNode && isProtected(record, this.#definitions.protections.get(record.id)))
+        throw needsUpgradedNode(name);
       await this.#components.bootLevels.withdraw(record);
       const isInterlocked = record.settings.interlock !== undefined;
       if (isInterlocked) await this.#definitions.checkWritable();
@@ -201,13 +213,22 @@ export class DeviceEditor {
     });
   }
 
-  /** A device that is moved keeps its meaning. */
-  #tripsByDefault(name: string, movedFrom: NodeId | undefined): boolean {
-    const original = this.#components.catalog
-      .all()
-      .get(name)
-      ?.find(({ node }) => node === movedFrom);
-    return original === undefined || original.record.tripsByDefault === true;
+  /** A device that is moved or restored keeps its meaning. */
+  #tripsByDefault(name: string, { movedFrom, original }: Pick<Creation, "movedFrom" | "original">): boolean {
+    const namesakes = this.#components.catalog.all().get(name);
+    const source = original ?? namesakes?.find(({ node }) => node === movedFrom)?.record;
+    return source === undefined || source.tripsByDefault === true;
+  }
+
+  /** An inherited protection is in the same write, so that a crash cannot separate the device from it. */
+  async #add(record: DeviceRecord, { protection }: Original = {}): Promise<void> {
+    const { missing, protections, records } = this.#definitions;
+    await this.#definitions.save(
+      [...records, record],
+      missing,
+      protection && new Map(protections).set(record.id, protection),
+    );
+    if (protection !== undefined) this.#components.protections.inherit(record, protection);
   }
 
   async #plan(name: string, settings: DeviceSettings): Promise<DevicePlan> {
@@ -231,7 +252,8 @@ export class DeviceEditor {
     const device = this.#running.add(record);
     await device.start("off");
     if (isKept) await this.#components.saved.saveNow();
-    if (isSwitch && values?.value === 1 && values.until === undefined)
+    const isLockedOut = this.#components.protections.find(record.name)?.lockout !== undefined;
+    if (isSwitch && !isLockedOut && values?.value === 1 && values.until === undefined)
       await device.operate({ value: "on" }, { type: "restart" });
   }
 
@@ -259,6 +281,14 @@ export class DeviceEditor {
     this.#components.deviceEvents.configured(what, record, by);
     await this.#components.publisher.publish();
   }
+}
+
+function needsUpgradedNode(name: string): MeshError {
+  const advice = "If you were moving it, delete the unprotected copy on its new node";
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `${name} is protected, so move or delete it through an upgraded node. ${advice}`,
+  );
 }
 
 function demandAll(requester: Requester | undefined, rights: readonly Access[]): void {

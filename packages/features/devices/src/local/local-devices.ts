@@ -16,7 +16,7 @@ import { MAX_DEVICES_PER_NODE, type ReportedValues } from "../contract/index.ts"
 import type { Deletions } from "../deletions.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import type { DeviceRecord, RuntimeValues } from "../records.ts";
+import { type DeviceRecord, type RuntimeValues, toPublished } from "../records.ts";
 import { unitsOf } from "../remote/protocol.ts";
 import type { RuleThermostats } from "../rule-thermostats.ts";
 import { deviceIsDefinedByRule, deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
@@ -98,6 +98,7 @@ export class LocalDevices implements Service {
       changes: this.#changes,
       definitions: this.#definitions,
       deviceEvents: this.#events,
+      onSaved: () => void this.#publisher.publish(),
       records: () => this.#active(),
       saved: this.#saved,
     });
@@ -111,7 +112,8 @@ export class LocalDevices implements Service {
     });
     this.#publisher = new Publisher({
       ...components,
-      records: () => this.listed(),
+      records: () =>
+        this.listed().map((record) => toPublished(record, this.#definitions.protections.get(record.id))),
       areRulesStarted: () => this.#areRulesStarted,
       remove: ({ name }) => this.editor.delete(name, { by: "a user, while the node was down" }),
     });
@@ -251,6 +253,7 @@ export class LocalDevices implements Service {
       definitions: this.#definitions,
       deviceEvents: this.#events,
       log: this.#log,
+      protections: this.#protections,
       publisher: this.#publisher,
       reservations: this.#reservations,
       saved: this.#saved,

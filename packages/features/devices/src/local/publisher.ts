@@ -7,7 +7,7 @@ import {
   type DeviceRecord,
   deletionsCollection,
   devicesCollection,
-  toPublished,
+  type PublishedRecord,
 } from "../records.ts";
 
 export interface PublisherComponents
@@ -15,7 +15,7 @@ export interface PublisherComponents
   readonly deletions: Pick<Deletions, "problemOf">;
   /** Until the rules have started, their devices are unknown, and must stay published. */
   readonly areRulesStarted: () => boolean;
-  readonly records: () => readonly DeviceRecord[];
+  readonly records: () => readonly PublishedRecord[];
   readonly remove: (record: DeviceRecord) => Promise<void>;
 }
 
@@ -70,7 +70,7 @@ export class Publisher {
     const awaited = areRulesStarted()
       ? []
       : published.filter(({ definedByRule }) => definedByRule !== undefined);
-    const records = () => [...awaited, ...this.#components.records().map(toPublished)];
+    const records = () => [...awaited, ...this.#components.records()];
     if (canonicalJson(byName(published)) === canonicalJson(byName(records()))) return;
     await documents.own.transact((transaction) => {
       const names = new Set(records().map(({ name }) => name));

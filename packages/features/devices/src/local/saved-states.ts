@@ -132,6 +132,10 @@ export class SavedStates {
     this.#stored = new Map(this.#states);
   }
 
+  has(id: string): boolean {
+    return this.#states.has(id);
+  }
+
   get(id: string): SavedState {
     return this.#states.get(id) ?? {};
   }

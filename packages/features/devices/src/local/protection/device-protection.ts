@@ -12,7 +12,7 @@ import { type Block, describeBlock, type Lockout, lockoutOf } from "./lockout.ts
 
 export interface ProtectionComponents extends Pick<DevicesContext, "clock" | "now"> {
   readonly deviceEvents: Pick<DeviceEvents, "emitSoon" | "timedOut">;
-  readonly saved: Pick<SavedStates, "flush" | "get" | "saveNow" | "set">;
+  readonly saved: Pick<SavedStates, "flush" | "get" | "has" | "saveNow" | "set">;
 }
 
 export interface ProtectionSetup {
@@ -42,13 +42,15 @@ export class DeviceProtection {
   /** By rule. */
   readonly #lifts = new Map<string, Lift>();
   readonly #liftTimer: SingleTimer;
+  readonly #onTripChanged: () => void;
   #setup: ProtectionSetup;
   #lockout: Lockout | undefined;
   #view: Protection | undefined;
   #enforce: (() => Promise<void>) | undefined;
   #enforced: Promise<void> | undefined;
 
-  constructor(components: ProtectionComponents, record: DeviceRecord) {
+  constructor(components: ProtectionComponents, record: DeviceRecord, onTripChanged: () => void) {
+    this.#onTripChanged = onTripChanged;
     this.#components = components;
     this.#setup = { record, blocks: [], hasRiseCheck: false };
     this.#liftTimer = new SingleTimer(components.clock, () => this.#update());
@@ -175,10 +177,12 @@ export class DeviceProtection {
     const latching = this.#latchingBlock();
     if (latching !== undefined)
       this.#latch({ cause: "block", text: describeBlock("tripped", latching), position: latching.position });
+    const wasTripped = this.#view?.trip !== undefined;
     const before = [this.#lockout, this.#view];
     this.#lockout = lockoutOf(this.#unliftedBlocks(), this.#trip);
     this.#view = this.#currentView();
     if (!isDeepStrictEqual(before, [this.#lockout, this.#view])) this.#enforced = this.#enforce?.();
+    if (wasTripped !== this.isTripped) this.#onTripChanged();
   }
 
   #expireLifts(): void {

@@ -3,8 +3,8 @@ import { Reconciler, type ReconcilerComponents, type SerialQueue } from "@pi-con
 import type { BlockTable } from "../../block-table.ts";
 import { isOutput } from "../../contract/index.ts";
 import type { DevicesPorts } from "../../ports.ts";
-import type { DeviceRecord } from "../../records.ts";
-import type { BlockingRules, Definitions } from "../definitions.ts";
+import type { DeviceRecord, StoredProtection } from "../../records.ts";
+import type { Definitions, StoredProtections } from "../definitions.ts";
 import { DeviceProtection, type ProtectionComponents } from "./device-protection.ts";
 import type { Block } from "./lockout.ts";
 
@@ -13,14 +13,15 @@ type Components = ProtectionComponents &
   Pick<DevicesPorts, "rulesStarted"> & {
     readonly blocks: BlockTable;
     readonly changes: Pick<SerialQueue, "always">;
-    readonly definitions: Pick<Definitions, "blockingRules" | "saveBlockingRules">;
+    readonly definitions: Pick<Definitions, "lacksNotices" | "protections" | "saveProtections">;
+    readonly onSaved: () => void;
     /** The devices that run, including those of thermostat rules. */
     readonly records: () => readonly DeviceRecord[];
   };
 
 /**
- * Gives each output and cover of this node its blocks. The names of the blocking rules are also stored with the devices, so
- * that neither a downgrade nor a lost file of rules lets a device run unprotected.
+ * Gives each output and cover of this node its blocks. Trips and the names of the blocking rules are also stored with the
+ * devices, so that neither a downgrade nor a lost file of rules lets a device run unprotected.
  */
 export class Protections {
   readonly #components: Components;
@@ -39,6 +40,7 @@ export class Protections {
   /** Call it before the devices start. They also wait for the rules, and must not go on before lost ones are noticed. */
   start(): void {
     this.#components.blocks.follower = this;
+    this.#recoverTrips();
     this.update();
     void this.#components.rulesStarted().then(() => {
       if (this.#phase === "stopped") return;
@@ -56,7 +58,9 @@ export class Protections {
 
   /** A cover's relay gets one that never applies. */
   of(record: DeviceRecord): DeviceProtection {
-    return this.#byId.get(record.id) ?? new DeviceProtection(this.#components, record);
+    return (
+      this.#byId.get(record.id) ?? new DeviceProtection(this.#components, record, () => this.#saver.trigger())
+    );
   }
 
   /** For a thermostat, that of its output. Undefined for a device that is neither an output nor a cover. */
@@ -81,6 +85,15 @@ export class Protections {
       protection.configure({ record, blocks: blocks.get(record.id) ?? [], hasRiseCheck });
     }
     if (this.#needsSaving()) this.#saver.trigger();
+  }
+
+  /** Trips a restored or moved device if the original had tripped, or if this node lacks one of the rules that blocked it. */
+  inherit({ id }: DeviceRecord, { rules, trip }: StoredProtection): void {
+    const lost = rules.find((rule) => this.#components.blocks.byRule.get(rule) === undefined);
+    if (lost !== undefined) {
+      const text = `tripped because it was restored or moved without the rule ${lost}, which protected it`;
+      this.#byId.get(id)?.trip({ cause: "lost-rule", text });
+    } else if (trip !== undefined) this.#byId.get(id)?.trip(trip);
   }
 
   /** See `RuleBlocks.saved`. */
@@ -117,9 +130,17 @@ export class Protections {
     return byId;
   }
 
+  /** Release 0.2.0 drops the saved states of the devices that it does not run, and a damaged file loses them too. */
+  #recoverTrips(): void {
+    const { definitions, saved } = this.#components;
+    for (const [id, { trip }] of definitions.protections) {
+      if (trip !== undefined && !saved.has(id)) saved.set(id, { trip });
+    }
+  }
+
   #tripForLostRules(): void {
     const { blocks, definitions } = this.#components;
-    for (const [id, rules] of definitions.blockingRules) {
+    for (const [id, { rules }] of definitions.protections) {
       const lost = rules.find((rule) => !blocks.byRule.has(rule));
       if (lost === undefined) continue;
       const text = `tripped because its node has lost the rule ${lost}, which protected it`;
@@ -127,23 +148,26 @@ export class Protections {
     }
   }
 
-  #blockingRules(): BlockingRules {
-    const blockable = [...this.#byId].filter(([, { canBeBlocked }]) => canBeBlocked);
-    return new Map(blockable.map(([id, { view }]) => [id, view?.rules.toSorted() ?? []]));
+  #toStore(): StoredProtections {
+    const stored = new Map<string, StoredProtection>();
+    for (const [id, { view }] of this.#byId) {
+      if (view !== undefined)
+        stored.set(id, { rules: view.rules.toSorted(), ...(view.trip && { trip: view.trip }) });
+    }
+    return stored;
   }
 
   #needsSaving(): boolean {
-    return (
-      this.#phase === "running" &&
-      !isDeepStrictEqual(this.#blockingRules(), this.#components.definitions.blockingRules)
-    );
+    const { lacksNotices, protections } = this.#components.definitions;
+    return this.#phase === "running" && (lacksNotices || !isDeepStrictEqual(this.#toStore(), protections));
   }
 
   async #save(): Promise<void> {
     if (!this.#needsSaving()) return;
     // The trip for a lost rule has to be on the disk before that rule is forgotten.
     await this.#components.saved.flush();
-    await this.#components.definitions.saveBlockingRules(this.#blockingRules());
+    await this.#components.definitions.saveProtections(this.#toStore());
+    this.#components.onSaved();
   }
 }
 

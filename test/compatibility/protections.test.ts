@@ -1,0 +1,286 @@
+// Blocks and trips beside the last release that has neither: its peer, its pictl and its SDK.
+// Features: alerts, devices, rules
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { meshMethods } from "@pi-controller/client/procedures";
+import type { Device } from "@pi-controller/devices/contract";
+import type { RuleInput } from "@pi-controller/rules/contract";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { capabilities, skipWithout } from "../capabilities.ts";
+import { nodeOf } from "../support/acts.ts";
+import { startMesh } from "../support/meshes.ts";
+import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { clientOf, levelOf, reserveInput, simulate, tokenOf } from "../support/pins.ts";
+import { type BuiltRelease, buildRelease } from "./build-release.ts";
+import type { Sdk } from "./sdk.ts";
+
+const RELEASE_WITHOUT_BLOCKS = { commit: "746ced91" };
+const TIMEOUT_MS = 600_000;
+const cleanup = new Cleanup();
+afterAll(() => cleanup.run());
+
+type Methods = ReturnType<typeof meshMethods>;
+let release: BuiltRelease;
+let sdk: Sdk;
+/** Has the protected devices. */
+let a: PeerProcess;
+/** Always runs the release. */
+let b: PeerProcess;
+let oldNode: string;
+
+const dryRun = {
+  name: "dry-run",
+  while: { device: "tank", below: 10 },
+  block: ["pump"],
+  alert: { title: "The tank is empty" },
+} satisfies RuleInput;
+
+const at = (peer: PeerProcess): Methods => meshMethods(clientOf(peer));
+const device = (name: string): Promise<Device> => at(a).devices.get({ name });
+const namesIn = ({ items }: { items: readonly { name: string }[] }): string[] =>
+  items.map(({ name }) => name);
+
+function oldSdkAt({ access, url }: PeerProcess): Methods {
+  return sdk.procedures.meshMethods(
+    sdk.main.createClient({ baseUrl: url, credentials: { bearer: access.apiToken } }),
+  );
+}
+
+async function oldPictl(...args: string[]): Promise<string> {
+  const config = join(cleanup.temporaryDirectory(), "config.json");
+  const env = { PICTL_CONFIG: config, PICTL_URL: a.url, PICTL_TOKEN: a.access.apiToken };
+  return (
+    await promisify(execFile)(process.execPath, [join(release.tree, "dist/pictl.mjs"), ...args], { env })
+  ).stdout;
+}
+
+async function restart(
+  peer: PeerProcess,
+  other: PeerProcess,
+  version: "current" | "released",
+): Promise<PeerProcess> {
+  await peer.kill("SIGTERM");
+  const { access, dataDirectory, name } = peer;
+  const flags = ["--no-mdns", "--join", other.meshAddress];
+  const program = version === "released" && { program: release.program };
+  const started = cleanup.peer(await PeerProcess.start({ access, dataDirectory, name, flags, ...program }));
+  await allConnected([started, other]);
+  return started;
+}
+
+async function expectPumpPin(level: "high" | "low"): Promise<void> {
+  const client = clientOf(a);
+  const probe = await reserveInput(client, await nodeOf(a), "GPIO18");
+  await expect.poll(() => levelOf(client, probe)).toBe(level);
+  await client.gpio.release(probe.id, { token: tokenOf(probe) });
+}
+
+/** Leaves the pump blocked, and the heater tripped. */
+async function addDevices(): Promise<void> {
+  const { devices, rules } = at(a);
+  const node = await nodeOf(a);
+  const relay = { node, kind: "switch" } as const;
+  simulate(a, ["wire GPIO17 GPIO18"]);
+  await devices.create({ node, name: "tank", kind: "number" });
+  await devices.create({ ...relay, name: "pump", gpio: 17, afterRestart: "last" });
+  await devices.create({ ...relay, name: "heater", gpio: 22, maxOnSeconds: 1, afterMaxOn: "trip" });
+  await devices.create({ ...relay, name: "valve", gpio: 23, class: "valve", maxOnSeconds: 600 });
+  await devices.create({ ...relay, name: "lamp", gpio: 24 });
+  await devices.create({ ...relay, node: oldNode, name: "fan", gpio: 27 });
+  await rules.create(dryRun);
+  await rules.create({ name: "signal", while: dryRun.while, keep: [{ device: "lamp", value: "on" }] });
+  await devices.set({ name: "heater", value: "on" });
+  await expect.poll(async () => (await device("heater")).state.reason?.source).toBe("trip");
+}
+
+describe.skipIf(skipWithout(capabilities.history))(
+  RELEASE_WITHOUT_BLOCKS.commit,
+  { timeout: TIMEOUT_MS },
+  () => {
+    beforeAll(async () => {
+      [release, [a, b]] = await Promise.all([buildRelease(RELEASE_WITHOUT_BLOCKS), startMesh(cleanup, 2)]);
+      sdk = {
+        main: (await import(join(release.tree, "packages/client/src/index.ts"))) as Sdk["main"],
+        procedures: (await import(
+          join(release.tree, "packages/client/src/procedures.ts")
+        )) as Sdk["procedures"],
+      };
+      b = await restart(b, a, "released");
+      oldNode = await nodeOf(b);
+      await addDevices();
+    }, TIMEOUT_MS);
+
+    describe("as a node", describeOldNode);
+    describe("as a client", describeOldClients);
+    describe("after a downgrade", describeDowngrade);
+    describe("when it is upgraded again", describeUpgrade);
+  },
+);
+
+function describeOldNode(): void {
+  it.each(["fan", "lamp,fan"])("gets no block of %s", async (outputs) => {
+    const saving = at(a).rules.create({ ...dryRun, name: "refused", block: outputs.split(",") });
+    await expect(saving).rejects.toThrow(/pi-b runs an older version.*enforce a block/);
+    expect(namesIn(await at(a).rules.list({}))).not.toContain("refused");
+  });
+
+  it.each([{ afterMaxOn: "trip" }, { riseWithinSeconds: 600 }] as const)(
+    "gets no device with %o",
+    async (setting) => {
+      const reason = /pi-b runs an older version.*trip/;
+      await expect(at(a).devices.update({ name: "fan", ...setting })).rejects.toThrow(reason);
+      await expect(
+        at(a).devices.create({ name: "new", node: oldNode, kind: "switch", ...setting }),
+      ).rejects.toThrow(reason);
+    },
+  );
+
+  it("is no place to move a valve that trips by default", async () => {
+    await expect(at(a).devices.update({ name: "valve", node: oldNode })).rejects.toThrow(
+      /pi-b runs an older version.*trip/,
+    );
+  });
+
+  it("takes an unprotected device from an upgraded node, and gives it back", async () => {
+    const [name, node] = ["spare", await nodeOf(a)];
+    await at(a).devices.create({ name, node, kind: "switch", gpio: 25 });
+    await at(a).devices.update({ name, node: oldNode });
+    await at(a).devices.update({ name, node });
+    await at(a).devices.delete({ name });
+    expect(namesIn(await at(a).devices.list({}))).not.toContain(name);
+  });
+
+  it("shows why a device of an upgraded node is off", async () => {
+    const { items } = await oldSdkAt(b).devices.list({});
+    const sources = Object.fromEntries(items.map(({ name, state }) => [name, state.reason?.source]));
+    expect(sources).toMatchObject({ heater: "trip", pump: "block" });
+  });
+
+  it("lists the rules that do not block", async () => {
+    expect((await oldSdkAt(b).rules.list({})).items).toMatchObject([{ name: "signal", status: "active" }]);
+  });
+
+  it("cannot switch a blocked output on", async () => {
+    await expect(oldSdkAt(b).devices.set({ name: "pump", value: "on" })).rejects.toThrow(
+      "blocked by rule dry-run",
+    );
+  });
+
+  it("cannot overwrite a blocking rule", async () => {
+    const { block: _block, ...alarm } = dryRun;
+    await expect(oldSdkAt(b).rules.update(alarm)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await expect(oldSdkAt(b).rules.create(alarm)).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+  });
+
+  it("leaves afterMaxOn alone when it replaces a device's settings", async () => {
+    const { settings } = await oldSdkAt(b).devices.get({ name: "heater" });
+    await oldSdkAt(b).devices.update({ ...settings, name: "heater", gpio: 22, room: "Shed", replace: true });
+    expect((await device("heater")).settings).toMatchObject({ room: "Shed", afterMaxOn: "trip" });
+  });
+
+  it.each(["pump", "valve"])("lacks the wiring to copy the protected %s", async (name) => {
+    await expect(oldSdkAt(b).devices.update({ name, node: oldNode })).rejects.toThrow(/gpio.*required/);
+  });
+
+  it("cannot finish moving a protected device to a given pin", async () => {
+    await expect(oldSdkAt(b).devices.update({ name: "pump", node: oldNode, gpio: 17 })).rejects.toThrow(
+      "pump is protected",
+    );
+    await oldSdkAt(b).devices.delete({ name: "pump", node: oldNode });
+    await expect.poll(async () => (await device("pump")).duplicates).toBeUndefined();
+  });
+}
+
+function describeOldClients(): void {
+  it("lists all devices and rules in pictl", async () => {
+    expect(await oldPictl("devices", "list")).toMatch(/heater.*pump.*valve/s);
+    expect(await oldPictl("rules", "list")).toMatch(/dry-run.*signal/s);
+  });
+
+  it("keeps protections when pictl applies an edited export", async () => {
+    const file = join(cleanup.temporaryDirectory(), "home.yaml");
+    writeFileSync(file, (await oldPictl("export")).replace("gpio: 22", "gpio: 26"));
+    await oldPictl("apply", "-f", file, "--prune", "--yes");
+    expect((await device("heater")).settings).toMatchObject({ gpio: 26, afterMaxOn: "trip" });
+    expect((await device("pump")).state.reason?.source).toBe("block");
+  });
+
+  it("cannot write a rule back without its block", async () => {
+    const { alert, name, while: condition } = await oldSdkAt(a).rules.get({ name: "dry-run" });
+    await expect(oldSdkAt(a).rules.update({ alert, name, while: condition })).rejects.toThrow(
+      "would remove its block",
+    );
+  });
+
+  it("keeps a block when it enables the rule", async () => {
+    await oldPictl("rules", "enable", "dry-run");
+    expect(await at(a).rules.get({ name: "dry-run" })).toMatchObject({ block: ["pump"] });
+  });
+
+  it("does not keep the current SDK from removing a protection", async () => {
+    const { devices, rules } = at(a);
+    const { block: _block, ...alarm } = dryRun;
+    expect(await rules.update(alarm)).not.toHaveProperty("block");
+    await rules.update(dryRun);
+    const { name, settings } = await device("lamp");
+    await devices.update({ name, maxOnSeconds: 3_600, afterMaxOn: "trip" });
+    expect((await devices.update({ ...settings, name, replace: true })).settings).toEqual(settings);
+  });
+}
+
+function describeDowngrade(): void {
+  beforeAll(async () => {
+    // Nothing listens there, so the alerts stay in the queue.
+    await a.send("POST", "/api/v1/alert-channels", {
+      name: "phone",
+      kind: "webhook",
+      url: "http://127.0.0.1:9/",
+    });
+    await at(a).devices.lift({ name: "pump", forSeconds: 3_600 });
+    await at(a).devices.set({ name: "pump", value: "on" });
+    await expectPumpPin("high");
+    a = await restart(a, b, "released");
+    await expect.poll(async () => (await device("lamp")).state.values["on"]).toBe(1);
+  }, TIMEOUT_MS);
+
+  it("does not run a protected output that was on", async () => {
+    await expect(oldSdkAt(a).devices.set({ name: "pump", value: "on" })).rejects.toMatchObject({
+      code: "NOT_FOUND",
+    });
+    await expectPumpPin("low");
+  });
+
+  it.each(["heater", "pump", "valve"])("sends an alert that the %s is off", async (name) => {
+    await expect
+      .poll(async () => JSON.stringify((await a.request("/api/v1/alerts")).body), { timeout: TIMEOUT_MS / 2 })
+      .toContain(`${name} (off: its protection needs an upgrade)`);
+  });
+}
+
+function describeUpgrade(): void {
+  beforeAll(async () => {
+    // The release rewrites its files of devices, states and rules.
+    await oldSdkAt(a).devices.delete({ name: "valve-needs-upgrade" });
+    await oldSdkAt(a).devices.set({ name: "tank", value: 5 });
+    await oldSdkAt(a).rules.delete({ name: "signal" });
+    a = await restart(a, b, "current");
+    await expect.poll(async () => (await device("heater")).state.status).toBe("ok");
+  }, TIMEOUT_MS);
+
+  it("has its devices back, without the notices", async () => {
+    expect(namesIn(await at(a).devices.list({}))).toEqual(["fan", "heater", "lamp", "pump", "tank", "valve"]);
+  });
+
+  it("enforces the block", async () => {
+    await expect(at(a).devices.set({ name: "pump", value: "on" })).rejects.toThrow("blocked by rule dry-run");
+  });
+
+  it("keeps the trip until it is reset", async () => {
+    await expect(at(a).devices.set({ name: "heater", value: "on" })).rejects.toThrow(
+      "reached its time limit",
+    );
+    expect((await at(a).devices.reset({ name: "heater" })).protection).not.toHaveProperty("trip");
+  });
+}

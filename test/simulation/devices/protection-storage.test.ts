@@ -1,0 +1,183 @@
+// Blocks and trips through restores, moves and lost files. test/compatibility has the downgrade to the real release.
+import {
+  type DeviceSettings,
+  deleteDevice,
+  getDevice,
+  resetDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import { successorsAmong } from "@pi-controller/feature/backup";
+import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
+import { deleteRule } from "@pi-controller/rules/contract";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+const pump: DeviceSettings = { kind: "switch", class: "pump", gpio: 17, maxOnSeconds: 10 };
+const awning: DeviceSettings = { kind: "cover", openGpio: 20, closeGpio: 21, travelSeconds: 5 };
+
+async function withBlocks(nodes = 1): Promise<Home> {
+  const home = await Home.start(nodes);
+  await home.add("level", { kind: "number" });
+  await home.add("pump", pump);
+  await home.add("awning", awning);
+  await home.addRule("flood", {
+    while: { device: "level", above: 50 },
+    block: ["pump", { device: "awning", value: "close" }],
+  });
+  await home.run(1_000);
+  return home;
+}
+
+async function runToLimit(home: Home): Promise<void> {
+  await home.set("pump", "on");
+  await home.run(11_000);
+}
+
+async function backUp(home: Home, name: "devices" | "rules" = "devices"): Promise<unknown> {
+  const part = home.backupPart(name);
+  return part.schema.parse(JSON.parse(JSON.stringify(await part.save())));
+}
+
+async function restorePart(home: Home, saved: unknown, name: "devices" | "rules" = "devices"): Promise<void> {
+  const { parts, procedures } = home.mesh.peer(0);
+  const origin = { meshId: "m", node: nodeIdOf(0) };
+  const request = {
+    calls: procedures,
+    context: contextOf(),
+    origin,
+    successorOf: successorsAmong(parts.nodes),
+  };
+  const { differences } = await home.backupPart(name).compare(saved, request);
+  for (const difference of differences) if ("apply" in difference) await home.finish(difference.apply());
+}
+
+async function replaceNode(home: Home, saved: unknown): Promise<void> {
+  await home.finish(home.backupPart("devices").restore(saved));
+  const lost = { id: nodeIdOf(0), name: "shed", labels: {}, model: null };
+  expect(await home.finish(home.backupPart("devices").replaceNode(lost))).toEqual([]);
+}
+
+describe.each([
+  ["a partial restore", restorePart],
+  ["a restore of the mesh", replaceNode],
+])("%s", (_name, restore) => {
+  it("trips the devices whose blocking rule is not restored yet", async () => {
+    const home = await Home.start();
+    await restore(home, await backUp(await withBlocks()));
+    await expect(home.set("pump", "on")).rejects.toThrow("without the rule flood");
+    await expect(home.set("awning", "open")).rejects.toThrow("without the rule flood");
+  });
+
+  it("brings a block back with the rules", async () => {
+    const [lost, home] = [await withBlocks(), await Home.start()];
+    await restore(home, await backUp(lost));
+    await restorePart(home, await backUp(lost, "rules"), "rules");
+    await home.call(resetDevice, { name: "pump" });
+    await home.set("level", 60);
+    await expect(home.set("pump", "on")).rejects.toThrow("blocked by rule flood");
+  });
+
+  it("keeps a trip", async () => {
+    const [lost, home] = [await Home.start(), await Home.start()];
+    await lost.add("pump", pump);
+    await runToLimit(lost);
+    await restore(home, await backUp(lost));
+    expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
+      settings: pump,
+      tripsByDefault: true,
+      state: { protection: { trip: { cause: "time-limit" } } },
+    });
+  });
+
+  it("does not make a pump of an earlier release trip", async () => {
+    const home = await Home.start();
+    await restore(home, [{ name: "pump", node: nodeIdOf(0), nodeName: "shed", settings: pump }]);
+    await runToLimit(home);
+    expect((await home.set("pump", "on")).values).toEqual({ on: 1 });
+  });
+});
+
+it("does not trip a restored device whose blocking rule is still there", async () => {
+  const home = await withBlocks();
+  const saved = await backUp(home);
+  await home.call(deleteDevice, { name: "pump" });
+  await restorePart(home, saved);
+  expect((await home.state("pump")).protection).toMatchObject({ rules: ["flood"] });
+  expect(home.eventsOf("tripped")).toEqual([]);
+});
+
+it("trips a device that is moved away from a dead node and its blocks", async () => {
+  const home = await withBlocks(2);
+  home.kill(0);
+  await home.run(60_000);
+  const { state } = await home.call(updateDevice, { name: "pump", node: nodeIdOf(1) }, { at: 1 });
+  expect(state.protection?.trip?.cause).toBe("lost-rule");
+});
+
+it("keeps a trip when the saved states are lost", async () => {
+  const home = await withBlocks();
+  await runToLimit(home);
+  home.machine().statesFile.text = undefined;
+  await home.crash();
+  await expect(home.set("pump", "on")).rejects.toThrow("reached its time limit");
+});
+
+it("keeps a reset that has reached only the saved states before a crash", async () => {
+  const home = await withBlocks();
+  await runToLimit(home);
+  const { text } = home.machine().definitionsFile;
+  await home.call(resetDevice, { name: "pump" });
+  home.machine().definitionsFile.text = text;
+  await home.crash();
+  expect((await home.set("pump", "on")).values).toEqual({ on: 1 });
+});
+
+describe("the file of devices", () => {
+  type Entry = Partial<Record<"guarded" | "protected", { name: string }>>;
+
+  async function editWhileDown(home: Home, edit: (entries: Entry[]) => object[]): Promise<void> {
+    await home.end();
+    const file = home.machine().definitionsFile;
+    const { devices } = JSON.parse(file.text ?? "") as { devices: Entry[] };
+    file.text = JSON.stringify({ devices: edit(devices) });
+    await home.begin();
+  }
+
+  it("gets back a downgrade notice that a user has deleted", async () => {
+    const home = await withBlocks();
+    await editWhileDown(home, (entries) =>
+      entries.filter(({ guarded }) => guarded?.name !== "pump-needs-upgrade"),
+    );
+    expect(home.machine().definitionsFile.text).toContain("pump-needs-upgrade");
+  });
+
+  it("prefers a cover that a user has added again under an earlier release", async () => {
+    const home = await withBlocks();
+    await editWhileDown(home, (entries) => {
+      const record = entries.find((entry) => entry.protected?.name === "awning")?.protected;
+      return [
+        { guarded: { ...record, id: "1".repeat(26), settings: { ...awning, room: "Patio" } } },
+        ...entries,
+      ];
+    });
+    expect(await home.call(getDevice, { name: "awning" })).toMatchObject({
+      room: "Patio",
+      state: { protection: { rules: ["flood"] } },
+    });
+  });
+
+  it("is not written by a restart", async () => {
+    const home = await withBlocks();
+    await runToLimit(home);
+    const { writes } = home.machine().definitionsFile;
+    await home.restart();
+    expect(home.machine().definitionsFile.writes).toBe(writes);
+  });
+
+  it("suits earlier releases again once the protections are removed", async () => {
+    const home = await withBlocks();
+    await home.call(deleteRule, { name: "flood" });
+    await home.call(updateDevice, { name: "pump", afterMaxOn: "off" });
+    expect(home.machine().definitionsFile.text).not.toMatch(/protected|needs-upgrade/);
+  });
+});

@@ -79,7 +79,10 @@ export function createHomeFeatures(
   const rulesText = member.spillFiles.text(manifests.rules.stateFiles.rules.name);
   const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules, ruleFile(rulesText.path, rulesText));
   const mqttContext = context(manifests.mqtt);
-  const mqtt = mqttFeature({ ...mqttContext, ...mqttPorts(member, devices.directory, mqttContext.newId) });
+  const mqtt = mqttFeature({
+    ...mqttContext,
+    ...mqttPorts(member, { alarms: rules.alarms, devices: devices.directory }, mqttContext.newId),
+  });
   return [
     sensors,
     devices,

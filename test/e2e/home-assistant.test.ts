@@ -56,6 +56,7 @@ const HOUSE = {
   },
 };
 const PUMP = "switch.kuche_pump_1";
+const PROBLEMS = ["dry_alarm", "well_blocked", "well_tripped"].map((id) => `binary_sensor.${id}`);
 
 describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () => {
   const cleanup = new Cleanup();
@@ -112,6 +113,9 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     };
     await expect.poll(states, { interval: 500 }).toEqual(expected);
   }
+
+  const showsProblems = (state: string | undefined) =>
+    shows(Object.fromEntries(PROBLEMS.map((id) => [id, state])));
 
   /** Repeats the action, because a peer that a busy machine has stalled rightly drops it. */
   async function performUntil(
@@ -338,6 +342,42 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     await shows({ "sensor.air_temperature": "unavailable" });
     setSensors(a, "bme280 temperature=4");
     await shows({ "sensor.air_temperature": "4" });
+  });
+
+  it("shows an alarm, a block and a trip with their reasons", async () => {
+    await addDevice(a, "well", { kind: "switch", gpio: 7 });
+    await addDevice(a, "empty", { kind: "switch", virtual: true });
+    const rule = {
+      name: "dry",
+      while: { device: "empty", is: "on" },
+      block: ["well"],
+      reset: "manual",
+      alert: { title: "No water" },
+    };
+    expect(await a.send("POST", "/api/v1/rules", rule)).toMatchObject({ status: 201 });
+    await showsProblems("off");
+    await performUntil("switch.turn_on", { entity_id: "switch.empty" }, "on");
+    await showsProblems("on");
+    for (const id of PROBLEMS)
+      expect(await attributesOf(id)).toMatchObject({
+        device_class: "problem",
+        reason: expect.stringContaining("empty is on"),
+      });
+  });
+
+  it("leaves a blocked switch off", async () => {
+    const isRefused = async () => {
+      await homeAssistant.perform("switch.turn_on", { entity_id: "switch.well" });
+      return (await lastRefusal())?.reason.includes("rule dry");
+    };
+    await waitFor("the command is refused", isRefused, { everyMs: 500 });
+    await shows({ "switch.well": "off" });
+  });
+
+  it("removes the problem sensors of a deleted rule", async () => {
+    await a.request("/api/v1/rules/dry", { method: "DELETE" });
+    expect(await a.send("POST", "/api/v1/devices/well/reset", {})).toMatchObject({ status: 200 });
+    await showsProblems(undefined);
   });
 
   it("drops a command that waited while the peer or the broker was frozen", async () => {

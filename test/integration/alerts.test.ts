@@ -176,6 +176,14 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("alerts", () => {
     expect(await titles()).toEqual([expected, expected, expected]);
   });
 
+  it("links each receiver to the page of the node that is down, on a node that is up", async () => {
+    const [alert] = (await at(1).call(listAlerts, {})).items;
+    const link = `${senders[1]?.url}/nodes/${alert?.node}`;
+    expect((await scene.webhook.messages())[1]).toMatchObject({ url: link });
+    expect((await scene.ntfy.messages())[1]).toMatchObject({ click: link });
+    expect((await scene.mail.messages())[1]?.text).toContain(link);
+  });
+
   it("reports an emergency stop exactly once, and treats names as plain text", async () => {
     const title = "Küche <b>\r\nBcc: eve@example.org =?UTF-8?Q?x?=";
     await at(2).call(sendAlert, { title, text: "$(reboot)\n.\nQUIT", severity: "critical" });

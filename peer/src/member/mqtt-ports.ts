@@ -1,17 +1,18 @@
-import type { DeviceDirectory } from "@pi-controller/device-model";
 import { operating, seeing, setDevice } from "@pi-controller/devices/contract";
 import type { MqttPorts } from "@pi-controller/mqtt";
 import type { Member } from "./feature-context.ts";
 
-/** Connects MQTT to the devices. The gateway treats its commands as calls of `devices.set`. */
+/** Connects MQTT to the devices and alarms. The gateway treats its commands as calls of `devices.set`. */
 export function mqttPorts(
   { gateway }: Pick<Member, "gateway">,
-  devices: DeviceDirectory,
+  { alarms, devices }: Pick<MqttPorts, "alarms" | "devices">,
   newId: () => string,
 ): MqttPorts {
   return {
     devices,
+    alarms,
     seeing,
+    seeingRule: (name) => ({ verb: "get", resource: "rules", name }),
     operating,
     runCommand: ({ address, requester }, name, work) =>
       gateway.run(

@@ -1,4 +1,4 @@
-import type { DeviceInfo, DeviceState, StateListener } from "@pi-controller/device-model";
+import type { DeviceInfo, DeviceState, RuleAlarm, StateListener } from "@pi-controller/device-model";
 import { demand } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -94,6 +94,7 @@ export class BridgeFixture {
   /** Such as `pump=1`. */
   readonly operated: string[] = [];
   devices: readonly DeviceInfo[];
+  alarms: readonly RuleAlarm[] = [];
   rules = ALL_RIGHTS;
   knowsOthers = true;
   isCaughtUp = true;
@@ -151,6 +152,11 @@ export class BridgeFixture {
       },
       operating,
       seeing: (name) => ({ verb: "get", resource: "devices", name }),
+      seeingRule: (name) => ({ verb: "get", resource: "rules", name }),
+      alarms: {
+        byRule: () => new Map(this.alarms.map((alarm) => [alarm.rule, alarm])),
+        observe: (listener) => subscribe(this.#observers, listener),
+      },
       async runCommand({ requester }, name, work) {
         demand(requester, operating(name));
         return work();

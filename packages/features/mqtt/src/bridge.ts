@@ -27,7 +27,16 @@ const CHECK_ACCESS_EVERY_MS = 30_000;
 export interface BridgeComponents
   extends Pick<
     MqttComponents,
-    "clock" | "devices" | "logger" | "now" | "operating" | "random" | "runCommand" | "seeing"
+    | "alarms"
+    | "clock"
+    | "devices"
+    | "logger"
+    | "now"
+    | "operating"
+    | "random"
+    | "runCommand"
+    | "seeing"
+    | "seeingRule"
   > {
   readonly connect: ConnectBroker;
   readonly isCaughtUp: () => boolean;
@@ -62,7 +71,12 @@ export class Bridge {
     this.#access = access;
     this.#topics = new Topics(access.settings);
     const caller = { requester, address: brokerAddress(access.settings.url).host };
-    this.#commands = new CommandHandler({ ...components, caller, self: mesh.self });
+    this.#commands = new CommandHandler({
+      ...components,
+      caller,
+      self: mesh.self,
+      onRefused: (device) => this.#ready?.publisher.repeatState(device),
+    });
   }
 
   start(): void {

@@ -19,6 +19,7 @@ export interface CommandHandlerComponents
   readonly isCaughtUp: () => boolean;
   readonly self: string;
   readonly caller: CommandCaller;
+  readonly onRefused: (device: string) => void;
 }
 
 /** Runs the commands that arrive for this node's devices. */
@@ -98,5 +99,6 @@ export class CommandHandler {
     const reason = errorMessage(error).slice(0, 500);
     this.#lastRefusal = { at: new Date(this.#components.now()).toISOString(), device: name, reason };
     this.#logger.warn({ device: name, reason }, "Rejected an MQTT command");
+    this.#components.onRefused(name);
   }
 }

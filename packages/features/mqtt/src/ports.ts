@@ -1,4 +1,4 @@
-import type { DeviceDirectory } from "@pi-controller/device-model";
+import type { DeviceDirectory, MeshAlarms } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { Requester } from "@pi-controller/procedures";
 import type { Access } from "@pi-controller/schema";
@@ -13,6 +13,9 @@ export interface CommandCaller {
 
 export interface MqttPorts {
   readonly devices: Pick<DeviceDirectory, "get" | "list" | "observe" | "operate" | "stateOf" | "watchLocal">;
+  readonly alarms: Pick<MeshAlarms, "byRule" | "observe">;
+  /** The right to see a rule. */
+  readonly seeingRule: (rule: string) => Access;
   /** The right to see a device. */
   readonly seeing: (device: string) => Access;
   /** The right to set an output. */

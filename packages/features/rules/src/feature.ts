@@ -5,10 +5,11 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { backgroundService, type Logger } from "@pi-controller/runtime";
 import { rulesBackupPart } from "./backup-part.ts";
+import { meshAlarms } from "./mesh-alarms.ts";
 import type { RuleStorage, RuleText } from "./node/rule-file.ts";
 import type { RulesContext, RulesPorts } from "./ports.ts";
 import { ruleProcedures } from "./procedures.ts";
-import { meshAlarms, rulesCollection } from "./published.ts";
+import { rulesCollection } from "./published.ts";
 import type { Registry } from "./registry.ts";
 
 export interface RulesFeature extends Feature {
@@ -68,7 +69,7 @@ export function rulesFeature(context: RulesContext, ports: RulesPorts, store: Ru
   };
   return {
     started: started.promise,
-    alarms: meshAlarms(context),
+    alarms: meshAlarms(context, (name) => local.loaded?.find(name)?.status === "suspended"),
     procedures: ruleProcedures(registry, () => local.load()),
     services: [local, stored],
     beforeStop(stop) {

@@ -1,6 +1,5 @@
-import { deviceAlarmSchema, deviceNameSchema, type MeshAlarms } from "@pi-controller/device-model";
+import { deviceAlarmSchema, deviceNameSchema } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
-import { Subscriptions } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_ACTIONS, type Rule, type RuleSpec, ruleNameSchema, ruleSpecSchema } from "./contract/index.ts";
@@ -79,37 +78,6 @@ export const alarmsCollection = defineCollection({ name: "rule-alarms", schema: 
 
 export function alarmKey({ kind, rule }: Pick<AlarmRecord, "kind" | "rule">): string {
   return `${rule}/${kind}`;
-}
-
-export function meshAlarms({ documents, nodes }: Pick<RulesContext, "documents" | "nodes">): MeshAlarms {
-  const recordsOf = (node: NodeId) => documents.node(node).collection(alarmsCollection);
-  // A node that is down cannot end the alarm of a rule that was deleted or disabled meanwhile.
-  const isCurrent = (node: NodeId, { rule }: AlarmRecord) =>
-    nodes.isAlive(node) ||
-    publishedRules({ documents, nodes }).some((copy) => copy.node === node && copy.alarm?.rule === rule);
-  return {
-    byDevice() {
-      const entries = nodes
-        .all()
-        .flatMap((node) =>
-          recordsOf(node)
-            .all()
-            .filter((record) => record.kind === "alarm" && isCurrent(node, record)),
-        )
-        .sort((one, other) => one.since.localeCompare(other.since))
-        .flatMap(({ devices, rule, severity, since, title }) =>
-          devices.map((device) => ({ device, alarm: { rule, title, severity, since } })),
-        );
-      const groups = Map.groupBy(entries, ({ device }) => device);
-      return new Map([...groups].map(([device, group]) => [device, group.map(({ alarm }) => alarm)]));
-    },
-    observe(listener) {
-      const subscriptions = new Subscriptions();
-      subscriptions.add(documents.mesh.collection(withdrawalsCollection).observe(listener));
-      for (const node of nodes.all()) subscriptions.add(recordsOf(node).observe(listener));
-      return () => subscriptions.end();
-    },
-  };
 }
 
 const withdrawalSchema = z.object({

@@ -39,7 +39,8 @@ export interface AcceptedConnection extends BrokerAccess {
   readonly lacksPassword: boolean;
 }
 
-export interface ConnectionStoreComponents extends Omit<MqttComponents, "devices" | "runCommand"> {
+export interface ConnectionStoreComponents
+  extends Omit<MqttComponents, "alarms" | "devices" | "runCommand" | "seeingRule"> {
   readonly onChange: () => void;
 }
 

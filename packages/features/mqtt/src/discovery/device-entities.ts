@@ -10,6 +10,7 @@ import {
 } from "./announcement.ts";
 import { controlOf, coverOf, type DeviceTopics, thermostatModes } from "./controls.ts";
 import { derivedName, statePayloads } from "./device-states.ts";
+import { protectionEntities, protectionNames } from "./problem-entities.ts";
 import { wattsPerRate } from "./sensor-classes.ts";
 import { sensorOf } from "./sensors.ts";
 
@@ -28,12 +29,16 @@ export interface DeviceExposure {
 export interface DeviceAnnouncement extends Announcement {
   /** The values for a later state. */
   readonly valuesOf: (state: DeviceState) => Values;
+  /** Whether a later state has the same entities. */
+  readonly fits: (state: DeviceState) => boolean;
 }
 
+/** @param announced the keys of the entities that the broker has for it */
 export function announceDevice(
   topics: Topics,
   { info, state }: { readonly info: DeviceInfo; readonly state: DeviceState },
   { mayOperate, showsNode }: DeviceExposure,
+  announced: readonly string[] = [],
 ): DeviceAnnouncement {
   const subject: Subject = { type: "device", id: info.name };
   const identifier = topics.identifier(subject);
@@ -42,6 +47,7 @@ export function announceDevice(
     command: topics.command(info.name),
   };
   const availability = topics.availability(info.name);
+  const protections = protectionNames(state, announced);
   const config = {
     device: {
       identifiers: [identifier],
@@ -54,7 +60,10 @@ export function announceDevice(
     origin: ORIGIN,
     availability: [{ topic: topics.status(info.node) }, { topic: availability }],
     availability_mode: "all",
-    components: keyedComponents(identifier, entitiesOf(info, own, mayOperate)),
+    components: keyedComponents(identifier, [
+      ...entitiesOf(info, own, mayOperate),
+      ...protectionEntities(protections, own.state, topics.status(info.node)),
+    ]),
   } as const;
   const names = stateNamesOf(config.components);
   const valuesOf = (current: DeviceState): Values => {
@@ -65,7 +74,8 @@ export function announceDevice(
     const isAvailable = current.status === "ok" || current.status === "stopped";
     return isAvailable ? [...states, [availability, ONLINE]] : [[availability, OFFLINE], ...states];
   };
-  return { subject, config, values: valuesOf(state), valuesOf };
+  const fits = (current: DeviceState) => protectionNames(current, announced).join() === protections.join();
+  return { subject, config, values: valuesOf(state), valuesOf, fits };
 }
 
 function entitiesOf(info: DeviceInfo, topics: DeviceTopics, mayOperate: boolean): Entity[] {

@@ -1,6 +1,7 @@
 // The payloads of a device's state topics.
 import type { Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
 import { NO_VALUE } from "../topics.ts";
+import { protectionPayloads } from "./problem-entities.ts";
 import { wattsPerRate } from "./sensor-classes.ts";
 
 /** By the last level of the topic. */
@@ -11,6 +12,7 @@ export function statePayloads(info: DeviceInfo, state: DeviceState): Payloads {
   return [
     ...info.channels.map(({ name, type }) => [name, payloadOf(state.values[name], type)] as const),
     ...derivedPayloads(info, state),
+    ...protectionPayloads(state.protection),
   ];
 }
 

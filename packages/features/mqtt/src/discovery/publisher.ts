@@ -1,3 +1,4 @@
+import type { RuleAlarm } from "@pi-controller/device-model";
 import type { Requester } from "@pi-controller/procedures";
 import { repeat, SingleTimer, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { Access } from "@pi-controller/schema";
@@ -6,6 +7,7 @@ import type { MqttComponents } from "../ports.ts";
 import { OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
 import { announceDevice, type DeviceAnnouncement } from "./device-entities.ts";
 import { announceNode, type NodeFacts } from "./node-entities.ts";
+import { announceAlarm, ruleOfSubject } from "./problem-entities.ts";
 import { type RetainedConfig, RetainedMessages } from "./retained-messages.ts";
 
 /** How often node metrics are published, and messages that somebody else has changed are put right. */
@@ -14,6 +16,8 @@ const REFRESH_MS = 15_000;
 const GATHER_MS = 100;
 /** The time that Home Assistant gets to apply a changed discovery message, before the values are published again. */
 const REPEAT_VALUES_MS = 2_000;
+/** Bounds what a flood of refused commands costs. */
+const REPEAT_STATE_MS = 500;
 /** After this much of a session, a node that has just started knows which others are alive. */
 const LOST_WILLS_AFTER_MS = 60_000;
 
@@ -31,7 +35,10 @@ export interface MeshFacts {
 }
 
 export interface PublisherComponents
-  extends Pick<MqttComponents, "clock" | "devices" | "logger" | "operating" | "seeing"> {
+  extends Pick<
+    MqttComponents,
+    "alarms" | "clock" | "devices" | "logger" | "operating" | "seeing" | "seeingRule"
+  > {
   readonly mesh: MeshFacts;
   readonly topics: Topics;
   readonly requester: Requester;
@@ -48,7 +55,9 @@ export class Publisher {
   readonly #repeatValues: SingleTimer;
   /** The status that the broker retains for each of our nodes. */
   readonly #statuses = new Map<string, string>();
-  #published = new Map<string, DeviceAnnouncement["valuesOf"]>();
+  #published = new Map<string, Pick<DeviceAnnouncement, "fits" | "valuesOf">>();
+  /** By rule: the mesh's alarms as of the last pass. */
+  #alarms: ReadonlyMap<string, RuleAlarm> = new Map();
   #isStarted = false;
 
   constructor(components: PublisherComponents) {
@@ -77,7 +86,7 @@ export class Publisher {
 
   /** Call it once the broker has sent its retained messages. */
   start(): void {
-    const { clock, devices, mesh } = this.#components;
+    const { alarms, clock, devices, mesh } = this.#components;
     const schedule = () => this.#pass.ensure(GATHER_MS);
     const lostWills = new SingleTimer(clock, () => this.#publishLostWills());
     lostWills.set(LOST_WILLS_AFTER_MS);
@@ -87,11 +96,14 @@ export class Publisher {
       this.#repeatValues,
       lostWills,
       devices.observe(schedule),
+      alarms.observe(schedule),
       mesh.observe(schedule),
       repeat(clock, REFRESH_MS, schedule, () => undefined),
       devices.watchLocal((name, state) => {
-        const valuesOf = this.#published.get(name);
-        if (valuesOf !== undefined) this.#retained.update(valuesOf(state));
+        const published = this.#published.get(name);
+        if (published === undefined) return;
+        this.#retained.update(published.valuesOf(state));
+        if (!published.fits(state)) schedule();
       }),
     );
     this.#pass.set(0);
@@ -112,6 +124,14 @@ export class Publisher {
     if (this.#isStarted) this.#pass.ensure(GATHER_MS);
   }
 
+  /** Publishes a device's state again, for clients that assumed that a refused command had worked. */
+  repeatState(name: string): void {
+    const values = this.#published.get(name)?.valuesOf(this.#components.devices.stateOf(name));
+    if (values === undefined || !this.#isStarted) return;
+    this.#retained.forget(values);
+    this.#pass.ensure(REPEAT_STATE_MS);
+  }
+
   /** Removes this node from the broker, and with it all nodes that are not connected. */
   withdrawAll(): void {
     const { mesh } = this.#components;
@@ -130,14 +150,31 @@ export class Publisher {
     this.#published = new Map();
     for (const info of own) {
       const exposure = { mayOperate: this.#may(operating(info.name)), showsNode: node !== undefined };
-      const announcement = announceDevice(topics, { info, state: devices.stateOf(info.name) }, exposure);
-      this.#published.set(info.name, announcement.valuesOf);
+      const announced = this.#retained.entityKeys({ type: "device", id: info.name });
+      const announcement = announceDevice(
+        topics,
+        { info, state: devices.stateOf(info.name) },
+        exposure,
+        announced,
+      );
+      this.#published.set(info.name, { fits: announcement.fits, valuesOf: announcement.valuesOf });
       if (this.#retained.announce(announcement)) this.#repeatValues.set(REPEAT_VALUES_MS);
     }
+    this.#announceAlarms(node !== undefined);
     this.#withdraw(this.#retained.configs().filter((config) => this.#isObsolete(config)));
     this.#clearStatuses((each) => mesh.standingOf(each) === "removed");
     // Last, so that values from before an outage never count as current.
     if (!this.#isOnline(mesh.self)) publish(topics.status(mesh.self), ONLINE);
+  }
+
+  #announceAlarms(showsNode: boolean): void {
+    const { alarms, mesh, seeing, seeingRule, topics } = this.#components;
+    this.#alarms = alarms.byRule();
+    for (const alarm of this.#alarms.values()) {
+      if (alarm.node !== mesh.self || !this.#may(seeingRule(alarm.rule))) continue;
+      const showsReadings = alarm.devices.every((name) => this.#may(seeing(name)));
+      this.#retained.announce(announceAlarm(topics, alarm, { showsNode, showsReadings }));
+    }
   }
 
   /**
@@ -162,9 +199,11 @@ export class Publisher {
     return isKnown && !this.#isWanted(subject);
   }
 
-  /** A device that has moved stays, because its new node replaces the message. */
+  /** A device or rule that has moved stays, because its new node replaces the message. */
   #isWanted({ id, type }: Subject): boolean {
-    const { devices, mesh, seeing } = this.#components;
+    const { devices, mesh, seeing, seeingRule } = this.#components;
+    const rule = ruleOfSubject({ id, type });
+    if (rule !== undefined) return this.#alarms.has(rule) && this.#may(seeingRule(rule));
     const node = type === "node" ? id : devices.get(id)?.node;
     const right: Access = type === "node" ? { verb: "get", resource: "nodes", name: id } : seeing(id);
     return node !== undefined && mesh.standingOf(node) === "member" && this.#may(right);

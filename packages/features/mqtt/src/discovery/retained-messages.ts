@@ -60,6 +60,10 @@ export class RetainedMessages {
     return [...this.#configs.values()];
   }
 
+  entityKeys(subject: Subject): string[] {
+    return Object.keys(this.#configs.get(this.#components.topics.config(subject))?.components ?? {});
+  }
+
   /** Notes a discovery message that the broker holds, and ignores any other. */
   observe({ payload, topic }: Pick<BrokerMessage, "payload" | "topic">): void {
     const { isOurs, topics } = this.#components;
@@ -102,7 +106,7 @@ export class RetainedMessages {
     const names = stateNamesOf(config.components);
     for (const name of stateNamesOf(former)) if (!names.has(name)) this.#clear(topics.state(subject, name));
     // Whoever changed or removed the discovery message may have done the same to the values.
-    for (const [valueTopic] of values) this.#values.delete(valueTopic);
+    this.forget(values);
     // Home Assistant keeps a binary sensor's state when its polarity changes, so "open" would become "smoke detected".
     const reversed = Object.entries(config.components)
       .filter(([key, each]) => key in former && former[key]?.payload_on !== each["payload_on"])
@@ -115,6 +119,11 @@ export class RetainedMessages {
   /** Has all values published again. Home Assistant does not reread them when an entity's range, modes or polarity change. */
   forgetValues(): void {
     this.#values.clear();
+  }
+
+  /** Has these values published again, even if they do not change. */
+  forget(values: Values): void {
+    for (const [topic] of values) this.#values.delete(topic);
   }
 
   update(values: Values): void {

@@ -50,3 +50,22 @@ it("passes an alarm on while earlier ones wait for a slow card", async () => {
   await home.clock.advance(2_000);
   expect(calls).toHaveLength(4);
 });
+
+it("lists the alarm of a rule on several nodes under the node that raises it", async () => {
+  const { home } = await homeWith({
+    while: open,
+    keep: ["lamp", "pump"].map((device) => ({ device, value: "on" })),
+  });
+  expect([...home.peer("shed").features.rules.alarms.byRule().values()]).toMatchObject([
+    { node: HOUSE, isRunning: true, raised: { text: expect.stringContaining("door: open") } },
+  ]);
+});
+
+it("names the blocked outputs when it says that an alarm cannot be checked", async () => {
+  const { calls, home } = await homeWith({ while: cold, block: ["lamp"] });
+  await home.clock.advance(6 * MINUTE);
+  expect(calls.at(-1)).toMatchObject({
+    uncheckedRule: "rule",
+    text: expect.stringContaining("Meanwhile it blocks lamp."),
+  });
+});

@@ -119,7 +119,7 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
   });
 
   it("thermostat: the heater runs until the room is warm", async () => {
-    await run(recipe("thermostat"));
+    await run(examplesInSection("docs/recipes/thermostat.md", "Or use a file"));
     await expectLevel("heater", "high");
     setSensors(piB, "ds18b20 temperature=21");
     await expectLevel("heater", "low");
@@ -215,6 +215,9 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
       "water-meter",
       "freezer-alarm",
       "holiday-mode",
+      "dry-run",
+      "awning",
+      "thermostat",
     ];
     await run(projects.flatMap(recipe));
     await expect

@@ -1,4 +1,4 @@
-import type { Sensors } from "@pi-controller/device-model";
+import type { SensorSource, Sensors } from "@pi-controller/device-model";
 import { openPinHardware, type PinSimulation, simulatedMachine } from "@pi-controller/hardware";
 import type { PinMachine } from "@pi-controller/pins";
 import type { Level } from "@pi-controller/pins/contract";
@@ -14,7 +14,7 @@ const RELAY_PINS = Array.from({ length: 19 }, (_, index) => 9 + index);
 /** The wires and chips of one Pi, which outlive the runs of its peer. */
 export class Board {
   /** Read functions by chip id. Each returns the channels' values, or throws to simulate a failed read. */
-  readonly chips = new Map<string, () => Record<string, number>>();
+  readonly chips = new Map<string, (source: SensorSource) => Record<string, number>>();
   readonly #clock: Clock;
   readonly #inputs = new Map<number, Level>();
   readonly #edges = new Map<number, number[]>();
@@ -32,7 +32,10 @@ export class Board {
       const { channels, claim, minIntervalSeconds, source } = resolveSensor(given);
       return { source, channels, claim, minIntervalSeconds };
     },
-    open: async ({ chip }) => ({ read: async () => this.chips.get(chip)?.() ?? {}, close: async () => {} }),
+    open: async (source) => ({
+      read: async () => this.chips.get(source.chip)?.(source) ?? {},
+      close: async () => {},
+    }),
   };
 
   drive(gpio: number, level: Level): void {

@@ -57,6 +57,7 @@ export function createFeatures(
     delivery: () => transport,
     devices: devices.directory,
     downtimeOf: () => undefined,
+    pageAddress: () => undefined,
     appProblems: () => [],
     ownCertificates: () => [],
     observeEvents: (listener) => eventLog.observe(({ event }) => listener(event)),

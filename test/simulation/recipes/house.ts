@@ -59,10 +59,10 @@ export class House {
     await this.#finish(mesh.peer("pi-a").features.alerts.alerting.editor.create(channel, mesh.caller()));
   }
 
-  /** Does what `pictl apply` does with the home file on a recipe's page. */
+  /** Does what `pictl apply` does with the home files on a recipe's page. */
   async apply(recipe: string): Promise<void> {
-    const [file] = examplesOf([`docs/recipes/${recipe}.md`]).filter(({ savedAs }) => savedAs !== undefined);
-    if (file === undefined) throw new Error(`The recipe ${recipe} has no home file`);
+    const files = examplesOf([`docs/recipes/${recipe}.md`]).filter(({ savedAs }) => savedAs !== undefined);
+    if (files.length === 0) throw new Error(`The recipe ${recipe} has no home file`);
     const nodes = this.mesh.nodes.map(({ id, name }) => ({ id, name, membership: { state: "alive" } }));
     const answers = new Map<unknown, object>([
       [getLocation, BERLIN],
@@ -80,8 +80,9 @@ export class House {
       timeZone: async () => BERLIN.timeZone,
     } as unknown as Mesh;
     const components = { env: {}, mesh, terminal: testTerminal().terminal };
-    const source = { name: file.file, text: file.text };
-    await this.#finish(applyHome(components, source, { dryRun: false, prune: false, yes: false }));
+    const options = { dryRun: false, prune: false, yes: false };
+    for (const { file, text } of files)
+      await this.#finish(applyHome(components, { name: file, text }, options));
   }
 
   /** Plans something that a person or a fault does. Such acts run one after another, and may take time. */
@@ -103,9 +104,9 @@ export class House {
     next(this.calendar.startMs);
   }
 
-  /** Runs the rest of the week. */
-  async live(): Promise<void> {
-    this.plan(this.calendar.endMs, () => {});
+  /** Carries out the plans, by default until the end of the week. */
+  async live(untilMs = this.calendar.endMs): Promise<void> {
+    this.plan(untilMs, () => {});
     for (const { act, atMs } of this.#agenda.toSorted((one, other) => one.atMs - other.atMs)) {
       await this.mesh.clock.advance(Math.max(0, atMs - this.nowMs));
       await act();

@@ -13,6 +13,7 @@ import { nodeOf } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, levelOf, reserveInput, simulate, tokenOf } from "../support/pins.ts";
+import { waitFor } from "../support/wait.ts";
 import { type BuiltRelease, buildRelease } from "./build-release.ts";
 import type { Sdk } from "./sdk.ts";
 
@@ -73,7 +74,7 @@ async function restart(
 async function expectPumpPin(level: "high" | "low"): Promise<void> {
   const client = clientOf(a);
   const probe = await reserveInput(client, await nodeOf(a), "GPIO18");
-  await expect.poll(() => levelOf(client, probe)).toBe(level);
+  await waitFor(`the pump's pin is ${level}`, async () => (await levelOf(client, probe)) === level);
   await client.gpio.release(probe.id, { token: tokenOf(probe) });
 }
 
@@ -92,7 +93,7 @@ async function addDevices(): Promise<void> {
   await rules.create(dryRun);
   await rules.create({ name: "signal", while: dryRun.while, keep: [{ device: "lamp", value: "on" }] });
   await devices.set({ name: "heater", value: "on" });
-  await expect.poll(async () => (await device("heater")).state.reason?.source).toBe("trip");
+  await waitFor("the heater trips", async () => (await device("heater")).state.reason?.source === "trip");
 }
 
 describe.skipIf(skipWithout(capabilities.history))(
@@ -242,7 +243,7 @@ function describeDowngrade(): void {
     await at(a).devices.set({ name: "pump", value: "on" });
     await expectPumpPin("high");
     a = await restart(a, b, "released");
-    await expect.poll(async () => (await device("lamp")).state.values["on"]).toBe(1);
+    await waitFor("the rules run", async () => (await device("lamp")).state.values["on"] === 1);
   }, TIMEOUT_MS);
 
   it("does not run a protected output that was on", async () => {
@@ -266,7 +267,7 @@ function describeUpgrade(): void {
     await oldSdkAt(a).devices.set({ name: "tank", value: 5 });
     await oldSdkAt(a).rules.delete({ name: "signal" });
     a = await restart(a, b, "current");
-    await expect.poll(async () => (await device("heater")).state.status).toBe("ok");
+    await waitFor("the heater runs", async () => (await device("heater")).state.status === "ok");
   }, TIMEOUT_MS);
 
   it("has its devices back, without the notices", async () => {

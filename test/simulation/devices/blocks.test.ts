@@ -6,7 +6,7 @@ import {
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { clearStop, stopPins } from "@pi-controller/pins/contract";
-import { nodeIdOf } from "@pi-controller/pins/testing";
+import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { deleteRule, disableRule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -132,7 +132,7 @@ describe("a block", () => {
     await read(home, 26);
     await keepOn(home);
     const changes = home.recordSwitching();
-    await home.call(updateRule, { name: "guard", ...guard, while: condition, staleAfterSeconds: 60 });
+    await home.call(updateRule, { name: "guard", ...guard, while: { ...condition, above: 27 } });
     expect(changes).toEqual([]);
   });
 
@@ -143,6 +143,13 @@ describe("a block", () => {
     else await home.call(disableRule, { name: "guard" });
     await home.crash();
     expect((await home.set("pump", "on")).protection).toBeUndefined();
+  });
+
+  it("cannot be taken away by a job", async () => {
+    const home = await homeWith();
+    const asJob = { context: contextOf("ada", { isJob: true }) };
+    await expect(home.call(disableRule, { name: "guard" }, asJob)).rejects.toThrow("A job cannot");
+    await expect(home.call(deleteRule, { name: "guard" }, asJob)).rejects.toThrow("A job cannot");
   });
 
   it("lasts for its off delay", async () => {
@@ -205,6 +212,24 @@ describe("a block whose condition is unknown", () => {
     expect(changes).toEqual(["pump 0"]);
   });
 
+  it("does not renew the longest time on", async () => {
+    const home = await homeWith({}, { class: "pump", maxOnSeconds: 60 });
+    await home.set("pump", "on");
+    await home.run(40_000);
+    await read(home, "unplugged");
+    await read(home, 20);
+    await home.run(25_000);
+    expect((await home.state("pump")).reason?.source).toBe("trip");
+  });
+
+  it("stays if the sensor returns beyond the threshold", async () => {
+    const home = await homeWith({ while: { ...hot, forSeconds: 120 } });
+    await keepOn(home);
+    await read(home, "unplugged");
+    await read(home, 30);
+    expect(isOn(home)).toBe(false);
+  });
+
   it("does not apply if its author allows that", async () => {
     const home = await homeWith({ whileUnknown: "allow" });
     await read(home, "unplugged");
@@ -230,6 +255,16 @@ describe("a block after a start", () => {
     await home.run(60_000);
     expect(changes).not.toContain("pump 1");
     expect(await home.state("pump")).toMatchObject({ values: { on: 0 }, reason: { source: "block" } });
+  });
+
+  it("waits for the first reading if it held, although it allows an unknown condition", async () => {
+    const home = await homeWith({ whileUnknown: "allow" });
+    await keepOn(home);
+    await read(home, 30);
+    home.readers.set("", () => new Promise(() => {}));
+    await home.restart();
+    await home.run(2_000);
+    expect(isOn(home)).toBe(false);
   });
 
   it("lets the output come on once its condition is known to be false", async () => {
@@ -389,6 +424,29 @@ describe("a blocked cover", () => {
     expect(position(home)).toBe("open");
     await read(home, 20);
     expect(position(home)).toBe("closing");
+  });
+
+  it("does not move because a duration under a not has to count from the start", async () => {
+    const home = await openAwning();
+    const calm = { device: "air", below: 28, forSeconds: 900 };
+    await home.addRule("gusts", { while: { not: calm }, block: [{ device: "awning", value: "close" }] });
+    await read(home, 20);
+    expect(position(home)).toBe("open");
+  });
+
+  it("is a door that only warns when a lift ends", async () => {
+    const home = await openAwning();
+    home.pins().set(13, "low");
+    await home.add("gate", { kind: "cover", gpio: 12, contactGpio: 13, travelSeconds: 10 });
+    await home.addRule("shut", { while: hot, block: [{ device: "gate", value: "close" }] });
+    await read(home, 30);
+    await home.call(liftBlocks, { name: "gate", forSeconds: 30 });
+    home.pins().set(13, "high");
+    await home.run(32_000);
+    expect(await home.state("gate")).toMatchObject({
+      cover: { motion: "stopped" },
+      warning: expect.stringContaining("not in the position"),
+    });
   });
 
   it("halts if it is to stay where it is", async () => {

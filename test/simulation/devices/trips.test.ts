@@ -157,6 +157,15 @@ describe("a block with a manual reset", () => {
     await expect(reset(home)).rejects.toThrow("it is still blocked by rule overheat");
   });
 
+  it("can be lifted after its condition has ended, so that a pump can be primed", async () => {
+    const home = await guardedHome();
+    await readEach(home, 4_000, [70, 20]);
+    await home.call(liftBlocks, { name: "heater", forSeconds: 60 });
+    await reset(home);
+    await readEach(home, 4_000, [70]);
+    expect(await causeOf(home)).toBeUndefined();
+  });
+
   it("trips its output if the node loses its rules", async () => {
     const home = await guardedHome();
     home.machine().rulesFile.text = undefined;
@@ -179,6 +188,15 @@ describe("a thermostat that expects a rise", () => {
   ])("judges a reading that %s", async (_what, temperatures, cause) => {
     const home = await homeWith({}, rising);
     await readEach(home, 60_000, temperatures);
+    expect(await causeOf(home)).toBe(cause);
+  });
+
+  it.each<[string, number[], string | undefined]>([
+    ["noise", [21, 20, 21, 20, 21], "no-rise"],
+    ["a sharp drop", [21, 15, 16, 17, 18], undefined],
+  ])("judges the recovery from %s", async (_what, temperatures, cause) => {
+    const home = await homeWith({}, rising);
+    await readEach(home, 30_000, temperatures);
     expect(await causeOf(home)).toBe(cause);
   });
 

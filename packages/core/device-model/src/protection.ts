@@ -23,6 +23,8 @@ export const deviceTripSchema = z.object({
   /** Such as "tripped because it reached its time limit". */
   text: textSchema,
   since: timestampSchema,
+  /** The rule whose block has latched. */
+  rule: dnsLabelSchema.optional(),
   /** As in a block. */
   position: z.number().optional(),
 });
@@ -53,8 +55,8 @@ export interface RuleBlock {
   readonly text: string;
   /** Whether the state `holds` also trips the targets. */
   readonly latches: boolean;
-  /** Whether the rule saw its condition begin. Only then does a door move. */
-  readonly isLive: boolean;
+  /** When the condition began, by the monotonic clock, if the rule saw that. A door moves only at that moment. */
+  readonly onsetMs?: number | undefined;
 }
 
 /** Where this node's rules declare their blocks. */

@@ -17,26 +17,21 @@ export interface BlockerComponents extends RuleComponents {
   readonly onBlocking: (isBlocking: boolean) => void;
 }
 
-/**
- * The block of a rule that cannot check its condition.
- *
- * @param text see `RuleBlock.text`
- * @returns undefined if the rule blocks nothing
- */
+interface Unchecked extends Pick<RuleBlock, "text"> {
+  readonly state: "starting" | "unknown";
+  readonly wasBlocking: boolean;
+}
+
+/** The block of a rule that cannot check its condition. Undefined if the rule blocks nothing. */
 export function uncheckedBlock(
   spec: RuleSpec,
-  state: "starting" | "unknown",
-  text: string,
+  { state, text, wasBlocking }: Unchecked,
 ): RuleBlock | undefined {
   const targets = blocksOf(spec).map(targetOf);
   if (!spec.enabled || targets.length === 0) return undefined;
-  return {
-    targets,
-    state: spec.whileUnknown === "allow" ? "clear" : state,
-    text,
-    latches: false,
-    isLive: false,
-  };
+  // `allow` is meant for a sensor that is lost, so a restart or an edit does not release a block that held.
+  const isAllowed = spec.whileUnknown === "allow" && !(state === "starting" && wasBlocking);
+  return { targets, state: isAllowed ? "clear" : state, text, latches: false };
 }
 
 function targetOf({ device, value = "off" }: BlockEntry): RuleBlock["targets"][number] {
@@ -53,14 +48,19 @@ export class Blocker {
   #state: RuleBlock["state"] = "starting";
   /** Whether the condition has held, and is not known to have ended. */
   #isBlocking: boolean;
-  #isLive = false;
+  /** Whether the condition was false when it was last checked, so that its next beginning is seen as it happens. */
+  #sawFalse = false;
+  #onsetMs: number | undefined;
 
   constructor(components: BlockerComponents, spec: RuleSpec, condition: ConditionTracker) {
     this.#components = components;
     this.#spec = spec;
     this.#condition = condition;
     this.#isBlocking = components.wasBlocking;
-    this.#ending = new SingleTimer(components.clock, () => this.#enter("clear"));
+    this.#ending = new SingleTimer(components.clock, () => {
+      this.#enter("clear");
+      this.update();
+    });
   }
 
   get isBlocking(): boolean {
@@ -73,7 +73,7 @@ export class Blocker {
 
   activity(): string | undefined {
     if (this.#state === "clear") return undefined;
-    const { name, whileUnknown } = this.#spec;
+    const { name } = this.#spec;
     for (const { device } of blocksOf(this.#spec)) {
       const { protection } = this.#components.devices.stateOf(device);
       const lifted = protection?.blocks.find(({ rule }) => rule === name)?.lifted;
@@ -81,7 +81,7 @@ export class Blocker {
     }
     if (this.#ending.isSet) return "The condition has ended; the block ends after a delay";
     if (this.#state === "holds") return undefined;
-    return `${whileUnknown === "allow" ? "Not blocking" : "Blocking"} while the condition is unknown`;
+    return `${this.#block()?.state === "clear" ? "Not blocking" : "Blocking"} while the condition is unknown`;
   }
 
   /** Called whenever the condition may have changed. */
@@ -93,19 +93,28 @@ export class Blocker {
     } else if (this.#state !== "clear" && !this.#ending.isSet) {
       this.#release();
     }
+    this.#sawFalse = this.#state === "clear" && !this.#condition.isCatchingUp;
   }
 
   #stateOfCondition(): RuleBlock["state"] {
-    const { hasEnded, isCatchingUp, isStarting, problem, truth } = this.#condition;
-    if (truth === true) return "holds";
-    const lacksInput = isStarting || problem !== undefined;
+    const { hasBegun, hasEnded, isCatchingUp, isStarting, problem, truth } = this.#condition;
+    const wasUnchecked = this.#state === "starting" || this.#state === "unknown";
+    // A restart or a gap makes durations count again. That alone neither begins nor ends a block.
+    if (truth === true) return hasBegun || this.#isBlocking || !wasUnchecked ? "holds" : this.#state;
     // "The pump is on and there is no flow" turns false as the block takes effect, even if the flow is still unknown.
-    const staysUnknown =
-      lacksInput && (this.#state === "unknown" || this.#state === "starting") && this.#readsItsOutputs();
-    if (truth === undefined || staysUnknown)
-      return isStarting && problem === undefined ? "starting" : "unknown";
-    // A restart or a gap makes durations count again, which must not open a window for the output.
-    return this.#isBlocking && isCatchingUp && !hasEnded ? "holds" : "clear";
+    const staysUnchecked = wasUnchecked && (isStarting || problem !== undefined) && this.#readsItsOutputs();
+    if (truth === undefined || staysUnchecked) return this.#isStarting() ? "starting" : "unknown";
+    if (!isCatchingUp || hasEnded) return "clear";
+    if (this.#isBlocking) return "holds";
+    return this.#state === "unknown" ? "unknown" : "clear";
+  }
+
+  /** Whether it still waits for its first readings or, after a boot, for the time. */
+  #isStarting(): boolean {
+    const { hasLostInput, isStarting } = this.#condition;
+    return (
+      !hasLostInput && (isStarting || (this.#state === "starting" && !this.#components.trust.clock.isKnown()))
+    );
   }
 
   #readsItsOutputs(): boolean {
@@ -128,7 +137,7 @@ export class Blocker {
   #enter(state: RuleBlock["state"]): void {
     const before = this.#state;
     this.#state = state;
-    if (state !== before) this.#isLive = before === "clear";
+    if (state !== before) this.#onsetMs = this.#sawFalse ? this.#components.clock.monotonic() : undefined;
     this.#components.devices.blocks.set(this.#spec.name, this.#block());
     if (state === "holds" || state === "clear") this.#noteBlocking(state === "holds");
   }
@@ -150,7 +159,11 @@ export class Blocker {
     const [spec, state] = [this.#spec, this.#state];
     const condition = describeCondition(spec.while ?? {}, { device: (name) => devices.get(name) });
     if (state === "starting" || state === "unknown")
-      return uncheckedBlock(spec, state, `rule ${label()}, which cannot check whether ${condition}`);
+      return uncheckedBlock(spec, {
+        state,
+        text: `rule ${label()}, which cannot check whether ${condition}`,
+        wasBlocking: this.#isBlocking,
+      });
     return {
       targets: blocksOf(spec).map(targetOf),
       state,
@@ -158,7 +171,7 @@ export class Blocker {
         ? `rule ${label()} until its off delay ends`
         : `rule ${label()} while ${condition}`,
       latches: spec.reset === "manual" && this.#condition.hasBegun,
-      isLive: this.#isLive,
+      onsetMs: this.#onsetMs,
     };
   }
 }

@@ -85,6 +85,10 @@ export class ConditionTracker {
     );
   }
 
+  get hasLostInput(): boolean {
+    return [...this.#inputs.values()].some(({ problem }) => problem !== undefined);
+  }
+
   /** Whether a duration runs that began with a start or after a gap, so that it might really be over already. */
   get isCatchingUp(): boolean {
     return this.#isCatchingUp;

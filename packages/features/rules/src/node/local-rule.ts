@@ -236,7 +236,11 @@ export class LocalRule {
     const { name, displayName = name } = this.record.spec;
     this.#components.devices.blocks.set(
       name,
-      uncheckedBlock(this.#share, state, `rule ${displayName}, ${why}`),
+      uncheckedBlock(this.#share, {
+        state,
+        text: `rule ${displayName}, ${why}`,
+        wasBlocking: this.record.isBlocking === true,
+      }),
     );
   }
 

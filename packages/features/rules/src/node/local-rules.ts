@@ -339,7 +339,7 @@ export class LocalRules implements Service {
       lastFiredAtMs: earlier?.lastFiredAtMs,
       ...(earlier?.isBlocking === true &&
         earlier.spec.enabled &&
-        isDeepStrictEqual(earlier.spec.while, spec.while) && { isBlocking: true }),
+        isDeepStrictEqual(inputsOf(earlier.spec), inputsOf(spec)) && { isBlocking: true }),
       ...this.#stamp(),
     };
   }

@@ -40,7 +40,7 @@ import {
   type RunningPart,
 } from "./drive.ts";
 import { waitForInheritedPulse } from "./inherited-pulse.ts";
-import { allowedOrder, CoverLock } from "./lock.ts";
+import { allowedOrder, CoverLock, misplacementOf } from "./lock.ts";
 import { Shutter } from "./shutter.ts";
 import { type KeptPosition, KeptPositions } from "./standing.ts";
 
@@ -234,9 +234,11 @@ export class CoverController implements Controller {
     const { name, settings } = this.#record;
     const { lockout } = this.#protection;
     const canMove = this.#isReady && this.#health().status === "ok" && !this.#store.isHeld;
-    const order = this.#lock.next(lockout, settings, canMove);
+    const order = isShutter(settings)
+      ? this.#lock.forShutter(lockout, canMove)
+      : this.#lock.forDoor(lockout, canMove, this.#components.clock.monotonic());
     if (order === "released") {
-      if (isShutter(settings) && this.#kept.current !== undefined) this.#moveTo(this.#kept.current);
+      if (this.#kept.current !== undefined) this.#moveTo(this.#kept.current);
     } else if (order !== undefined && lockout !== undefined) {
       const { by } = lockout;
       this.#wasMoved = true;
@@ -323,7 +325,10 @@ export class CoverController implements Controller {
     const { lockout, view: protection } = this.#protection;
     const health = { status, ...(problem !== undefined && { problem }), ...(protection && { protection }) };
     if (status === "failed" || status === "unknown") return { ...health, values: {} };
-    const { cause, motion, position, target, warning } = this.#drive.status;
+    const misplacement = isShutter(this.#record.settings)
+      ? undefined
+      : misplacementOf(lockout, this.#drive.status);
+    const { cause, motion, position, target, warning = misplacement } = this.#drive.status;
     const reason = this.#store.isHeld ? { source: "old-card", text: HELD } : (lockout ?? cause);
     return {
       ...health,

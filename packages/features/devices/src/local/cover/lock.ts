@@ -1,38 +1,53 @@
-import { type DeviceSettings, isShutter } from "../../contract/index.ts";
 import type { Lockout } from "../protection/lockout.ts";
-import type { Order } from "./drive.ts";
+import type { DriveStatus, Order } from "./drive.ts";
+
+/** A door that cannot follow within this time does not move later, when somebody may be in its way. */
+const ONSET_LASTS_MS = 1_000;
 
 /** The only order that a cover accepts during a lockout. */
 export function allowedOrder({ position }: Lockout): Order {
   return position ?? "stop";
 }
 
-/** Decides when a lockout moves a cover. It does no I/O. */
+/** The warning for a door that rests elsewhere than where it is to be held. */
+export function misplacementOf(
+  lockout: Lockout | undefined,
+  { motion, position }: DriveStatus,
+): string | undefined {
+  const isMisplaced =
+    lockout?.state === "holds" && motion === "stopped" && (lockout.position ?? position) !== position;
+  return isMisplaced
+    ? "It is not in the position of its block. Check that its way is clear, and move it there"
+    : undefined;
+}
+
+/** Decides when a lockout moves a cover. It does no I/O. `canMove` says whether the relays work. */
 export class CoverLock {
   /** The order of the lockout in force. */
   #order: Order | undefined;
   #isCarriedOut = false;
+  #lastOnsetMs: number | undefined;
 
   /**
-   * A shutter gets its order again after each stop or fault. A door gets one only as the condition begins.
+   * A shutter gets its order again after each stop or fault.
    *
-   * @param canMove whether the relays work
    * @returns the order to give now, or `released` if a lockout has just ended
    */
-  next(
-    lockout: Lockout | undefined,
-    settings: DeviceSettings,
-    canMove: boolean,
-  ): Order | "released" | undefined {
+  forShutter(lockout: Lockout | undefined, canMove: boolean): Order | "released" | undefined {
     // Otherwise each restart would retract an awning.
     if (lockout?.state === "starting") return undefined;
     const before = this.#order;
     this.#order = lockout && allowedOrder(lockout);
     if (lockout === undefined) return before === undefined ? undefined : "released";
-    const isNew = this.#order !== before;
-    if (!isShutter(settings)) return isNew && canMove && lockout.isLive ? lockout.position : undefined;
-    const isDue = canMove && (isNew || !this.#isCarriedOut);
+    const isDue = canMove && (this.#order !== before || !this.#isCarriedOut);
     this.#isCarriedOut = canMove;
     return isDue ? this.#order : undefined;
+  }
+
+  /** A door gets one order, as the condition begins. @param nowMs by the monotonic clock */
+  forDoor(lockout: Lockout | undefined, canMove: boolean, nowMs: number): Order | undefined {
+    if (lockout?.onsetMs === undefined || lockout.onsetMs === this.#lastOnsetMs) return undefined;
+    this.#lastOnsetMs = lockout.onsetMs;
+    return canMove && nowMs - lockout.onsetMs < ONSET_LASTS_MS ? lockout.position : undefined;
   }
 }

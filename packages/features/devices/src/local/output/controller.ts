@@ -14,6 +14,7 @@ import { refusalOf } from "../protection/lockout.ts";
 import type { Protections } from "../protection/protections.ts";
 import type { HeldPin } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
+import { CardHold } from "./card-hold.ts";
 import {
   type Command,
   type Decision,
@@ -23,6 +24,7 @@ import {
   type Facts,
   isCutOff,
   overrideEndOf,
+  usedBeforePause,
 } from "./decision.ts";
 import { GuardedOutput } from "./guarded-output.ts";
 import { Intent } from "./intent.ts";
@@ -58,6 +60,7 @@ export class OutputController implements Controller {
   readonly #intent: Intent;
   readonly #pin: OutputPin;
   readonly #protection: DeviceProtection;
+  readonly #hold: CardHold;
   readonly #guard: GuardedOutput;
   readonly #saver: PositionSaver;
   readonly #restorer: PositionRestorer;
@@ -67,10 +70,10 @@ export class OutputController implements Controller {
   #interlock: InterlockedOutput | undefined;
   #unfollow: Unsubscribe | undefined;
   #state: DeviceState = UNKNOWN;
-  /** Whether a person has operated it in this run. */
-  #wasOperated = false;
   /** Whether it is stopped because the peer has stalled. */
   #hasStalled = false;
+  /** See `usedBeforePause`. */
+  #usedMs = 0;
   /** A fingerprint of the last report. */
   #reported = "";
 
@@ -80,11 +83,12 @@ export class OutputController implements Controller {
     this.#record = record;
     this.#pin = new OutputPin(parts);
     this.#protection = components.protections.of(record);
+    this.#hold = new CardHold(parts);
     this.#intent = new Intent({
       ...parts,
       onValue: () => onValueOf(this.#record, this.#pin.position),
       claim: (by) => {
-        if (!this.#isHeld) this.#interlock?.claim(by);
+        if (!this.#hold.isHeld) this.#interlock?.claim(by);
       },
     });
     this.#guard = new GuardedOutput({
@@ -174,18 +178,21 @@ export class OutputController implements Controller {
    *   the hardware's errors
    */
   async operate(request: DeviceCommand, actor: Actor): Promise<DeviceState> {
-    if (actor.type === "rule" && this.#isHeld) {
-      if (targetOf(this.#record, request, this.#pin.position) === 0) return this.#state;
-      throw new MeshError("FAILED_PRECONDITION", `${this.#record.name} stays off: ${this.#hold()?.text}`);
+    const target = targetOf(this.#record, request, this.#pin.position);
+    if (actor.type === "rule" && this.#hold.isHeld) {
+      if (target === 0) return this.#state;
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${this.#record.name} stays off: ${this.#hold.decision()?.text}`,
+      );
     }
     if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.outage !== undefined)) {
-      targetOf(this.#record, request, this.#pin.position);
       // A stop may have been cleared since the last attempt.
       await this.#passes.run();
       this.#demandWritable();
     }
     this.#demandUnlocked(request, actor);
-    const released = actor.type === "rule" ? undefined : this.#noteOperation(request);
+    const released = actor.type === "rule" ? undefined : this.#hold.release();
     const command = this.#give(request, actor);
     await this.#passes.run();
     while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
@@ -216,7 +223,7 @@ export class OutputController implements Controller {
    * @param options.hold also keep it off until a person does
    */
   distrustCard({ hold }: { readonly hold: boolean }): void {
-    if (this.#wasOperated) return;
+    if (this.#hold.wasOperated) return;
     this.#restorer.cancel();
     const { saved } = this.#components;
     const { id, settings } = this.#record;
@@ -224,35 +231,10 @@ export class OutputController implements Controller {
     if (this.#afterRestart === "last" && output !== undefined && output.value !== restingValue(settings)) {
       saved.set(id, others);
       this.#saver.reset();
-      this.#intent.forgetRestored(this.#restAfterCopy());
+      this.#intent.forgetRestored(this.#hold.rest());
     }
-    if (hold) saved.set(id, { ...saved.get(id), isHeld: true });
+    if (hold) this.#hold.begin();
     this.#passes.request();
-  }
-
-  /** A person's valid command ends a hold. @returns resolves once that is saved */
-  #noteOperation(request: DeviceCommand): Promise<void> | undefined {
-    const { saved } = this.#components;
-    targetOf(this.#record, request, this.#pin.position);
-    this.#wasOperated = true;
-    const { isHeld, ...others } = saved.get(this.#record.id);
-    if (isHeld === undefined) return undefined;
-    saved.set(this.#record.id, others);
-    return saved.saveNow();
-  }
-
-  get #isHeld(): boolean {
-    return this.#components.saved.get(this.#record.id).isHeld === true;
-  }
-
-  #restAfterCopy(): Decision {
-    return this.#resting({ type: "restart" }, "restart", "its node started from a copy of its card");
-  }
-
-  #hold(): Decision | undefined {
-    if (!this.#isHeld) return undefined;
-    const text = "its node started from an old copy of its card, so someone must operate or edit it first";
-    return { ...this.#resting({ type: "restart" }, "old-card", text), endsCommands: true };
   }
 
   /** Whether a lockout applies, other than the short one while its rule waits for its first readings. */
@@ -393,7 +375,7 @@ export class OutputController implements Controller {
     const decision = decide(facts);
     const { by, command, source, text, value } = decision;
     if (decision.endsCommands === true)
-      commands.end(source === "old-card" ? this.#restAfterCopy() : { by, source, text, value }, isOn);
+      commands.end(source === "old-card" ? this.#hold.rest() : { by, source, text, value }, isOn);
     if (source === "time-limit" && facts.position.onSinceMs + facts.maxOnMs <= facts.nowMs)
       this.#intent.expireStanding({ by, source, text, value });
 
@@ -403,6 +385,7 @@ export class OutputController implements Controller {
     if (result === "refused") this.#interrupt();
     else if (isDue) this.#hasStalled = false;
     if (result === "written" && command !== undefined) commands.markApplied(command, clock.monotonic());
+    if (result !== "busy") this.#usedMs = usedBeforePause(this.#usedMs, facts, decision);
     this.#finish(decision, result === "busy");
   }
 
@@ -464,10 +447,12 @@ export class OutputController implements Controller {
       nowMs,
       position,
       switchedMs,
-      maxOnMs: maxOnMsOf(this.#record.settings),
+      maxOnMs: maxOnMsOf(this.#record.settings) - this.#usedMs,
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
-      safety: this.#hold() ?? (outage && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
+      safety:
+        this.#hold.decision() ??
+        (outage && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
       lockout: this.#protection.lockout,
       interlock: this.#interlock?.facts(),
       command: commands.current,

@@ -96,6 +96,22 @@ export function decide(facts: Facts): Decision {
   return bySafety(facts, locked ?? wish) ?? locked ?? byTimeLimit(facts) ?? byInterlock(facts, wish) ?? wish;
 }
 
+/**
+ * How much of the longest time on was used before a pause, once this decision is carried out. Otherwise a sensor that keeps
+ * dropping out would renew the limit each time.
+ */
+export function usedBeforePause(
+  usedMs: number,
+  { lockout, nowMs, position }: Facts,
+  decision: Decision,
+): number {
+  if (isOn(decision)) return usedMs;
+  const isPaused =
+    decision.source === "block" && lockout?.state !== "holds" && decision.overruled !== undefined;
+  if (!isPaused) return 0;
+  return isOn(position) ? usedMs + nowMs - position.onSinceMs : usedMs;
+}
+
 /** Whether only its longest time on, or the end of its pulse, switches the output off now. */
 export function isCutOff(facts: Facts): boolean {
   const { command, maxOnMs, nowMs, position } = facts;

@@ -128,9 +128,11 @@ export class DeviceProtection {
   async lift({ forSeconds, rule: only }: LiftRequest, by: string): Promise<void> {
     const { clock, deviceEvents, now } = this.#components;
     const { blocks, record } = this.#setup;
+    // "On without flow" is false as soon as the pump has tripped, yet that block must be lifted to prime it.
+    const applies = ({ rule, state }: Block) => state !== "clear" || rule === (only ?? this.#trip?.rule);
     const affected = blocks
       .filter(({ rule }) => only === undefined || rule === only)
-      .filter(({ rule, state }) => this.#lifts.has(rule) || (forSeconds > 0 && state !== "clear"));
+      .filter((block) => this.#lifts.has(block.rule) || (forSeconds > 0 && applies(block)));
     if (affected.length === 0 && forSeconds > 0) throw this.#notBlocked(only);
     const forMs = forSeconds * 1_000;
     for (const { rule } of affected) {
@@ -176,7 +178,12 @@ export class DeviceProtection {
     this.#expireLifts();
     const latching = this.#latchingBlock();
     if (latching !== undefined)
-      this.#latch({ cause: "block", text: describeBlock("tripped", latching), position: latching.position });
+      this.#latch({
+        cause: "block",
+        rule: latching.rule,
+        text: describeBlock("tripped", latching),
+        position: latching.position,
+      });
     const wasTripped = this.#view?.trip !== undefined;
     const before = [this.#lockout, this.#view];
     this.#lockout = lockoutOf(this.#unliftedBlocks(), this.#trip);

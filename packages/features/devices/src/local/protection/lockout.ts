@@ -20,8 +20,8 @@ export interface Lockout {
   readonly text: string;
   /** Where a cover has to be. Undefined holds it where it is. */
   readonly position: number | undefined;
-  /** See `RuleBlock.isLive`. */
-  readonly isLive: boolean;
+  /** See `RuleBlock.onsetMs`. */
+  readonly onsetMs?: number | undefined;
 }
 
 /**
@@ -39,14 +39,14 @@ function byBlocks(blocks: readonly Block[]): Lockout | undefined {
   const rankOf = ({ position }: Block) => position ?? Number.MAX_VALUE;
   const [block] = blocks.toSorted((one, other) => rankOf(one) - rankOf(other));
   if (block === undefined) return undefined;
-  const { isLive, position, rule, state } = block;
+  const { onsetMs, position, rule, state } = block;
   const by = { type: "rule", name: rule } as const;
-  return { source: "block", state, by, text: describeBlock("blocked", block), position, isLive };
+  return { source: "block", state, by, text: describeBlock("blocked", block), position, onsetMs };
 }
 
 function byTrip({ cause, position, text }: DeviceTrip): Lockout {
   const by = { type: cause === "time-limit" ? "timer" : "stop" } as const;
-  return { source: "trip", state: "holds", by, text, position, isLive: false };
+  return { source: "trip", state: "holds", by, text, position };
 }
 
 /** Such as "blocked by rule dry-run while tank is below 300 L". */

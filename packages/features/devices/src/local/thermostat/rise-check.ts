@@ -3,6 +3,9 @@ import { type DeviceSettings, settingDefaults } from "../../contract/index.ts";
 import { regulatorSettingsOf } from "../../kinds/thermostat.ts";
 import { tidy } from "../driver.ts";
 
+/** After a rise, a fall of up to this many times `minRise` is noise, so that recovering from it is no new rise. */
+const NOISE_FACTOR = 3;
+
 export interface Observation {
   readonly settings: DeviceSettings;
   /** Undefined while the thermostat is off, or its output has tripped. */
@@ -21,6 +24,7 @@ export class RiseCheck {
   readonly #timer: SingleTimer;
   /** The lowest reading since the last rise. A tank may first get colder, because fresh water flows in. */
   #lowest = Infinity;
+  #hasRisen = false;
   #heatedMs = 0;
   #onSinceMs: number | undefined;
 
@@ -42,8 +46,8 @@ export class RiseCheck {
     const sign = mode === "heat" ? 1 : -1;
     // A heater that just holds the target on a cold day has not failed.
     const isAtTarget = sign * (target - reading) < hysteresis / 2;
-    if (isAtTarget || tidy(sign * reading - minRise) >= this.#lowest) this.reset();
-    this.#lowest = Math.min(this.#lowest, sign * reading);
+    if (isAtTarget) this.reset();
+    else this.#track(sign * reading, minRise);
     if (!isActive || isAtTarget) return;
     this.#onSinceMs = this.#clock.monotonic();
     this.#timer.set(Math.max(0, Math.ceil(riseWithinSeconds * 1_000 - this.#heatedMs)));
@@ -52,7 +56,17 @@ export class RiseCheck {
   reset(): void {
     this.#pause();
     this.#lowest = Infinity;
+    this.#hasRisen = false;
     this.#heatedMs = 0;
+  }
+
+  #track(value: number, minRise: number): void {
+    const isRise = tidy(value - minRise) >= this.#lowest;
+    const isFall = value < this.#lowest - (this.#hasRisen ? NOISE_FACTOR * minRise : 0);
+    if (!isRise && !isFall) return;
+    this.#lowest = value;
+    this.#hasRisen = isRise;
+    if (isRise) this.#heatedMs = 0;
   }
 
   #pause(): void {

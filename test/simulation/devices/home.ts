@@ -179,6 +179,8 @@ export class Home {
   async begin(index = 0): Promise<void> {
     const peer = await this.mesh.begin(index);
     if (index === 0) for (const line of this.board.closed) peer.simulation.pins.set(line, "low");
+    // The pins have started with those contacts open, so the devices must not read them within the debounce time.
+    if (index === 0 && !this.#isGuarded && this.board.closed.size > 0) await this.run(100);
     const features = this.#createFeatures(peer, this.machine(index));
     peer.parts.dispatcher.add(Object.values(features).flatMap(({ procedures = [] }) => procedures));
     this.#features.set(index, features);
@@ -205,6 +207,15 @@ export class Home {
   async restart(downMs = 10_000): Promise<void> {
     await this.end(0, { comesBack: true });
     await this.run(downMs);
+    await this.begin();
+  }
+
+  /** Takes the first node down while something happens, and boots it again. For a home that is not guarded. */
+  async reboot(meanwhile?: () => Promise<void>, how: "power cut" | "shutdown" = "power cut"): Promise<void> {
+    if (how === "shutdown") await this.end();
+    else this.kill();
+    await meanwhile?.();
+    this.machine().bootId = this.#newId();
     await this.begin();
   }
 

@@ -214,6 +214,9 @@ export class WatchedNode {
       type: "started",
       bootId: this.machine.clock.bootId,
       namePrefix: nameOn(this.machine, ""),
+      checkpoints: Object.fromEntries(
+        rulesOn(this.machine).map(({ checkpoint = {}, spec }) => [spec.name, Object.keys(checkpoint)]),
+      ),
       ruleOrder: rulesOn(this.machine).map(({ spec }) => spec.name),
     });
     subscriptions.add(

@@ -21,12 +21,20 @@ export interface Memo {
   readonly shiftMs: number;
 }
 
+/** When a device was last told to do something, on the monotonic clock, and by whom. */
+export interface LastCommand {
+  readonly atMs: number;
+  readonly by: Actor;
+}
+
 /** Lets this node's rules carry on across a restart of the peer, together with their outputs. */
 export interface RuleHandOver {
   /** Resolves once outputs have taken over the previous peer's state, which rules have to wait for. Never rejects. */
   settled(): Promise<void>;
   /** Whether a device is as the previous peer left it. */
   wasKept(device: string): boolean;
+  /** The time of the latest emergency stop in ms since 1970, or 0. It includes stops that came and went while the node was down. */
+  lastStopMs(): Promise<number>;
   memoOf(rule: string): Memo | undefined;
   /** Replaces a rule's memo with JSON data, or removes it with undefined. */
   leave(rule: string, data: unknown): void;
@@ -65,6 +73,8 @@ export interface DeviceDirectory {
    * @param dueAtMs in ms since 1970
    */
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void;
+  /** The latest command to a device of this node since the peer started. A missed "off" counts from when it was due. */
+  lastCommandOf(name: string): LastCommand | undefined;
   /** Replaces the list of this node's thermostat rules. Each appears as a device. */
   defineThermostats(rules: readonly ThermostatRule[]): void;
   /** Lets the device of a thermostat rule set the target of its regulator. Undefined says that the rule has stopped. */

@@ -5,6 +5,7 @@ import type {
   DeviceDirectory,
   DeviceInfo,
   DeviceState,
+  LastCommand,
   Regulation,
   RuleBlocks,
   RuleHandOver,
@@ -131,7 +132,11 @@ export class MeshDirectory implements DeviceDirectory {
   }
 
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
-    this.#components.local()?.catchUpOnOff(name, dueAtMs, actor);
+    this.#components.local()?.running(name)?.catchUpOnOff(dueAtMs, actor);
+  }
+
+  lastCommandOf(name: string): LastCommand | undefined {
+    return this.#components.local()?.running(name)?.lastCommand;
   }
 
   defineThermostats(rules: readonly ThermostatRule[]): void {

@@ -59,6 +59,11 @@ export class HandOver implements RuleHandOver {
     return this.#outputs.get(device)?.wasKept ?? this.#isRecent;
   }
 
+  async lastStopMs(): Promise<number> {
+    const { lastStopAt } = await (await this.#components.pins.owner()).describe();
+    return lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
+  }
+
   memoOf(rule: string): Memo | undefined {
     return this.#unwrap(this.#notes?.inherited.get(keyOf(rule))?.data);
   }

@@ -20,6 +20,10 @@ export const manifest = defineManifest({
       { name: z.string(), displayName: z.string().optional(), reason: z.string() },
       ({ name, reason }) => eventText.bad(`cannot run rule ${name}: ${reason}`),
     ),
+    "rules.rule.interrupted": meshEvent(
+      { name: z.string(), displayName: z.string().optional(), reason: z.string() },
+      ({ name, reason }) => eventText.bad(`could not finish rule ${name}: ${reason}`),
+    ),
     "rules.rule.suspended": meshEvent(
       { name: z.string(), displayName: z.string().optional(), reason: z.string() },
       ({ name, reason }) => eventText.bad(`suspended rule ${name}: ${reason}`),

@@ -41,6 +41,11 @@ export function moveByPerson(state: NodeState, device: string, value: Order["val
   const cover = state.covers.get(device);
   if (cover === undefined) return;
   if (!state.isStopped && value !== "stop" && state.nowMs >= state.graceEndsAtMs) cover.mayBeHeld = false;
+  for (const { run, spec } of state.phase === "ready" && (!state.isStopped || value === "stop")
+    ? state.rules.values()
+    : [])
+    if (run?.isCatchingUp === true && spec.keep?.some((each) => each.device === device))
+      run.isOvertaken = true;
   order(state, cover, value, true);
 }
 

@@ -131,6 +131,8 @@ export type NodeEvent =
       readonly bootId: string;
       readonly namePrefix: string;
       readonly ruleOrder: readonly string[];
+      /** By rule, the names of the fields of its checkpoint. The model predicts their values. */
+      readonly checkpoints: Readonly<Record<string, readonly string[]>>;
     }
   | ({ readonly type: "ended" } & End)
   | { readonly type: "card-copied" | "card-restored" }

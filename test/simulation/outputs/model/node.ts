@@ -7,6 +7,7 @@ import type { NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { applyToInput } from "./inputs.ts";
 import { limitOf, reachLimit } from "./outputs.ts";
+import { finishPause, pauseEndOf } from "./pauses.ts";
 import { becomeReady, copyCard, distrustCard, end, restoreCard, resume, start } from "./restarts.ts";
 import { changeFeed, fire, loseInput, outputsOf, rejudge, reviewRules, runningRules } from "./rules.ts";
 import { abortSequence, runFrom } from "./sequences.ts";
@@ -72,6 +73,7 @@ function ruleDeadlinesOf(state: NodeState, rule: RunningRule, either: Either): D
     { atMs: lostAtMs, happen: () => loseInput(state, rule, either) },
     { atMs: firesAtMs, happen: () => fire(state, rule, either) },
     { atMs: wait?.endsAtMs ?? Infinity, happen: () => runFrom(state, rule, wait?.next ?? 0, either) },
+    { atMs: pauseEndOf(state, rule), happen: () => finishPause(state, rule, either) },
     { atMs: delayEndsAtMs, happen: () => enterPhase(state, rule, "idle") },
     { atMs: judgement?.durationEndsAtMs ?? Infinity, happen: () => rejudge(state, rule, either) },
     ...Object.entries(judgement?.feeds ?? {}).map(([name, feed]) => ({
@@ -103,6 +105,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
     case "started":
       state.namePrefix = event.namePrefix;
       state.ruleOrder = event.ruleOrder;
+      for (const [name, rule] of state.rules) rule.onCard = event.checkpoints[name];
       start(state, event.bootId, either);
       break;
     case "ended":
@@ -204,6 +207,7 @@ function setStop(state: NodeState, isStopped: boolean, either: Either): void {
   state.graceEndsAtMs = state.nowMs + GRACE_MS;
   if (isStopped) haltCovers(state);
   for (const rule of runningRules(state)) {
+    rule.run.pause = undefined;
     if (rule.run.wait === undefined || outputsOf(state, rule.spec).length === 0) continue;
     if (isStopped || either()) abortSequence(state, rule, either);
   }

@@ -2,7 +2,7 @@
 import { isAwaiting } from "./conditions.ts";
 import { FIRST_REPORT_MS, loseFeed } from "./feeds.ts";
 import { demand } from "./standing.ts";
-import type { Judgement, NodeState, Rule, RuleRun, RunningRule } from "./state.ts";
+import type { Either, Judgement, NodeState, Rule, RuleRun, RunningRule } from "./state.ts";
 
 /** For each device that a rule sets on this node, whether it is as the previous process left it. */
 export function keptDevicesOf(
@@ -21,20 +21,56 @@ export function isKept({ outputs }: NodeState, name: string): boolean {
   return !outputs.has(name) || outputs.get(name)?.kept !== undefined;
 }
 
+function describesState({ spec: { when } }: Rule): boolean {
+  return when?.type === "reading" || (when?.type === "change" && when.forSeconds !== undefined);
+}
+
+/** A condition that was known to be false has begun unseen, if it holds now. */
+function recallOnset(run: RuleRun, old: RuleRun): void {
+  if (old.onset !== "resumed" && old.phase !== "delayed")
+    Object.assign(run, { onset: "late", isCatchingUp: true });
+}
+
+/** Gives a rule whose outputs were not kept what its checkpoint says. @returns the parts of its condition */
+export function recallRun(rule: RunningRule, old: RuleRun, either: Either): Judgement["parts"] {
+  const { onCard = [], run } = rule;
+  if (onCard.includes("wasFalse") || onCard.includes("trigger")) recallOnset(run, old);
+  if (onCard.includes("trigger")) {
+    const value = old.reading?.value ?? old.resumed?.value;
+    // A firing that was still waiting for its `if` is not done.
+    const isOpen = old.isDeferred && old.restores === undefined && either();
+    run.resumed = { value: isOpen && value !== undefined ? 1 - value : value, firesAtMs: undefined };
+    if (!isOpen && old.firesAtMs === undefined) run.condition = old.condition;
+    if (run.condition === "fired" && describesState(rule))
+      Object.assign(run, { restores: "awaited", wasSkipped: old.wasSkipped && old.restores !== "due" });
+  }
+  const parts = onCard.includes("parts") ? old.judgement?.parts : undefined;
+  return (parts ?? []).map(({ hasHeld }) => ({ hasHeld, wasFalse: false }));
+}
+
 /** Gives a rule that is starting the state that it had. @returns the parts of its condition */
 export function resumeRun(state: NodeState, rule: RunningRule, old: RuleRun): Judgement["parts"] {
   const { run, spec } = rule;
   const { delayEndsAtMs, isDeferred, phase, wait, wasSkipped } = old;
   const isWhole = keptDevicesOf(state, rule).every(Boolean);
   const firesAtMs = old.firesAtMs ?? old.resumed?.firesAtMs;
-  const firesAtStart =
-    spec.when?.type === "reading" || (spec.when?.type === "change" && spec.when.forSeconds !== undefined);
-  Object.assign(run, { delayEndsAtMs, isDeferred, phase, wait, wasSkipped });
+  Object.assign(run, {
+    delayEndsAtMs,
+    isDeferred,
+    phase,
+    wait: isWhole && old.only === undefined ? wait : undefined,
+    wasSkipped,
+  });
   if (old.judgement !== undefined && old.judgement.truth === undefined && isAwaiting(old.judgement))
     run.waitingSinceMs = old.waitingSinceMs;
   run.isOverdue = state.nowMs - run.waitingSinceMs >= FIRST_REPORT_MS;
   run.resumed = { value: old.reading?.value ?? old.resumed?.value, firesAtMs };
-  if (firesAtMs === undefined && (isWhole || !firesAtStart)) run.condition = old.condition;
+  if (firesAtMs === undefined) run.condition = old.condition;
+  if (old.restores === "due") Object.assign(run, { isDeferred: false, wasSkipped: false });
+  const wasRestoring = old.restores !== undefined || (old.only !== undefined && wait !== undefined);
+  if (run.condition === "fired" && describesState(rule) && (!isWhole || wasRestoring))
+    run.restores = "awaited";
+  recallOnset(run, old);
   if (isWhole && old.input === "lost") loseFeed(run);
   for (const each of rule.before?.demands ?? []) {
     if (state.outputs.get(each.device)?.kept !== undefined) continue;

@@ -3,8 +3,9 @@ import { endCommands, fallBack, forgetLast } from "./commands.ts";
 import { conditionInputsOf, firstJudgement, isAwaiting, judge } from "./conditions.ts";
 import type { RuleSpec } from "./events.ts";
 import { awaitedFeed, feedReading, loseFeed } from "./feeds.ts";
-import { keptDevicesOf, resumeRun } from "./resuming.ts";
-import { abortSequence, finishSequence, runFrom, startSequence } from "./sequences.ts";
+import { inheritPause } from "./pauses.ts";
+import { keptDevicesOf, recallRun, resumeRun } from "./resuming.ts";
+import { abortSequence, finishSequence, restoreStates, runFrom, startSequence } from "./sequences.ts";
 import { followWhile, keepOffWhileSuspended, withdraw } from "./standing.ts";
 import {
   type Either,
@@ -59,6 +60,7 @@ export function reviewRules(state: NodeState, either: Either, order?: readonly s
     const status = statusOf(state, rule);
     deactivate(state, rule, either);
     rule.status = status;
+    if (status !== "running") rule.memory = undefined;
     if (keepOffWhileSuspended(state, rule)) continue;
     if (rule.before !== undefined) dropUnrepeated(state, rule);
     for (const output of outputsOf(state, rule.spec)) {
@@ -155,9 +157,12 @@ function start(state: NodeState, rule: Rule, either: Either): void {
   const running = Object.assign(rule, { run });
   const kept = keptDevicesOf(state, rule);
   const old = kept.includes(true) ? rule.before?.run : undefined;
-  const parts = old && resumeRun(state, running, old);
-  finishSequence(state, rule, either);
-  if (kept.includes(false)) abortSequence(state, rule, either);
+  const { memory } = rule;
+  rule.memory = undefined;
+  const parts =
+    old === undefined ? memory && recallRun(running, memory, either) : resumeRun(state, running, old);
+  finishSequence(state, rule, memory, either);
+  if (memory !== undefined && run.wait === undefined) inheritPause(state, running, memory);
   run.judgement = firstJudgement(state, rule, parts);
   if (run.wait !== undefined && run.wait.endsAtMs <= state.nowMs)
     runFrom(state, running, run.wait.next, either);
@@ -201,7 +206,12 @@ function followCondition(
       ? (value === 1) === (when.to === "on")
       : value > (when.above ?? Infinity) - margin || value < (when.below ?? -Infinity) + margin;
   if (!holds) Object.assign(run, { condition: "unmet", firesAtMs: undefined, onset: "live" });
+  if (run.restores === "awaited") {
+    run.restores = holds && !run.wasSkipped ? "due" : undefined;
+    return run.restores === "due";
+  }
   if (!holds || run.condition !== "unmet") return false;
+  run.restores = undefined;
   run.condition = "met";
   if (when.forSeconds === undefined) return when.type === "reading" || before !== undefined;
   run.firesAtMs = run.resumed?.firesAtMs ?? nowMs + when.forSeconds * 1_000;
@@ -223,7 +233,9 @@ function actIfAllowed(state: NodeState, rule: RunningRule, either: Either): void
   run.wasSkipped = judgement !== undefined && judgement.truth !== true;
   run.isDeferred = judgement !== undefined && judgement.truth === undefined && isAwaiting(judgement);
   if (!run.isDeferred && spec.when?.type === "time") rule.firedAtWallMs = Math.round(wallTimeOf(state));
-  if (!run.wasSkipped) startSequence(state, rule, either);
+  const isRestoring = run.restores === "due";
+  if (isRestoring && !run.isDeferred) run.restores = undefined;
+  if (!run.wasSkipped) (isRestoring ? restoreStates : startSequence)(state, rule, either);
 }
 
 /** Judges a rule's condition again, and acts on the result. */
@@ -251,6 +263,7 @@ export function loseInput(state: NodeState, rule: RunningRule, either: Either): 
   const { run, spec } = rule;
   if (!loseFeed(run)) return;
   run.resumed &&= { ...run.resumed, firesAtMs: undefined };
+  if (run.restores === "due") run.restores = undefined;
   run.isDeferred = false;
   if (run.onset === "live") run.onset = "late";
   if (spec.onStale === "off") abortSequence(state, rule, either);

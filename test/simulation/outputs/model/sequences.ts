@@ -1,14 +1,26 @@
 // Actions with `wait`, as in docs/reference/rules.md.
-import { currentCommand, operate, thermostatOf } from "./commands.ts";
+import { currentCommand, operate, stateActionsOf, thermostatOf } from "./commands.ts";
 import { moveByRule } from "./covers.ts";
 import type { Action } from "./events.ts";
 import { limitOf } from "./outputs.ts";
-import type { Either, NodeState, Rule, RunningRule } from "./state.ts";
+import type { Either, NodeState, Rule, RuleRun, RunningRule, Wait } from "./state.ts";
 
 /** The index of the first wait from `index` on, or else the number of actions. */
-function nextWait(actions: readonly Action[], index: number): number {
+export function nextWait(actions: readonly Action[], index: number): number {
   const found = actions.findIndex(({ type }, at) => at >= index && type === "wait");
   return found < 0 ? actions.length : found;
+}
+
+/** The wait at `index`, if it begins now. */
+export function waitOf(
+  { clock, nowMs }: NodeState,
+  actions: readonly Action[],
+  index: number,
+): Wait | undefined {
+  const wait = actions[index];
+  if (wait?.type !== "wait") return undefined;
+  const endsAtMs = nowMs + 1_000 * wait.forSeconds;
+  return { next: index + 1, endsAtMs, endsAtWallMs: clock.isKnown ? endsAtMs + clock.offsetMs : Infinity };
 }
 
 function sets(actions: readonly Action[], device: string): boolean {
@@ -16,7 +28,7 @@ function sets(actions: readonly Action[], device: string): boolean {
 }
 
 /** The outputs that the actions from `index` on would switch off, toggle or time. */
-function pendingOff(actions: readonly Action[], index: number): string[] {
+export function pendingOff(actions: readonly Action[], index: number): string[] {
   const devices = actions
     .slice(index)
     .flatMap((action) =>
@@ -41,6 +53,7 @@ export function startSequence(state: NodeState, rule: RunningRule, either: Eithe
     (each) => sets(actions.slice(0, next), each) && !sets(first, each),
   );
   switchOff(state, rule, leftOn, either);
+  Object.assign(rule.run, { pause: undefined, only: undefined });
   runFrom(state, rule, 0, either);
 }
 
@@ -49,12 +62,11 @@ export function runFrom(state: NodeState, rule: RunningRule, index: number, eith
   const { actions = [], name } = spec;
   const end = nextWait(actions, index);
   for (const action of actions.slice(index, end)) {
+    if (action.type === "set" && run.only?.includes(action.device) === false) continue;
     if (action.type === "set") operate(state, { ...action, rule: name }, either);
     if (action.type === "set") moveByRule(state, action, run.onset);
   }
-  const wait = actions[end];
-  run.wait =
-    wait?.type === "wait" ? { next: end + 1, endsAtMs: state.nowMs + 1_000 * wait.forSeconds } : undefined;
+  run.wait = waitOf(state, actions, end);
   if (run.wait !== undefined) rule.unfinished = "certainly";
   else if (index > 0) rule.unfinished = "perhaps";
   // A stop that is already in force may or may not end it.
@@ -65,6 +77,7 @@ export function runFrom(state: NodeState, rule: RunningRule, index: number, eith
 /** Drops the remaining actions, and switches off what they would have switched off. */
 export function abortSequence(state: NodeState, rule: Rule, either: Either): void {
   const { run, spec } = rule;
+  if (run !== undefined) run.pause = undefined;
   if (run?.wait === undefined) return;
   switchOff(state, rule, pendingOff(spec.actions ?? [], run.wait.next), either);
   run.wait = undefined;
@@ -104,13 +117,43 @@ export function timeSequence(
   }
 }
 
-/** After a restart. A sequence that finished shortly before a crash may count as unfinished too. */
-export function finishSequence(state: NodeState, rule: Rule, either: Either): void {
+/**
+ * After a restart. The card may still list what earlier steps have switched off, even of a sequence that has finished.
+ *
+ * @param old its last run
+ */
+export function finishSequence(state: NodeState, rule: Rule, old: RuleRun | undefined, either: Either): void {
   const { actions = [] } = rule.spec;
-  const isLost = (name: string) =>
-    rule.before?.run === undefined || state.outputs.get(name)?.kept === undefined;
-  if (rule.unfinished === undefined) return;
-  if (rule.unfinished === "certainly" || either())
-    switchOff(state, rule, pendingOff(actions, nextWait(actions, 0)).filter(isLost), either);
-  if (rule.run?.wait === undefined) rule.unfinished = "perhaps";
+  if (rule.unfinished === undefined || rule.run?.wait !== undefined) return;
+  const certain = pendingOff(actions, old?.wait?.next ?? actions.length);
+  const devices = pendingOff(actions, nextWait(actions, 0)).filter(
+    (each) => certain.includes(each) || either(),
+  );
+  switchOff(state, rule, devices, either);
+  rule.unfinished = "perhaps";
+}
+
+/** A rule that has held since before the restart repeats the actions that set a state, except those that were overridden. */
+export function restoreStates(state: NodeState, rule: RunningRule, either: Either): void {
+  const { run, spec } = rule;
+  const all = (spec.actions ?? [])
+    .filter((each) => each.type === "set")
+    .filter(({ device }) => device.startsWith(state.namePrefix));
+  const devices = all.map(({ device }) => device).filter((device) => !state.covers.has(device));
+  const isWhole =
+    new Set(devices).size === all.length &&
+    all.every(({ forSeconds, value }) => value !== "toggle" && forSeconds === undefined);
+  const mayBeOverridden = (name: string): boolean => {
+    const { kept, mayRestore, settings } = state.outputs.get(name) ?? {};
+    const isUntouched = mayRestore === true && kept === undefined && settings?.afterRestart === "off";
+    return !isUntouched || rule.onCard?.includes("overridden") !== false || !rule.onCard.includes("trigger");
+  };
+  const only = devices.filter((device) => !mayBeOverridden(device) || either());
+  if (isWhole && only.length === devices.length) {
+    run.only = only;
+    runFrom(state, rule, 0, either);
+    return;
+  }
+  for (const action of stateActionsOf(spec))
+    if (only.includes(action.device)) operate(state, { ...action, rule: spec.name }, either);
 }

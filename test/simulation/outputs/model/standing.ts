@@ -21,7 +21,7 @@ export function followWhile(state: NodeState, rule: RunningRule): void {
     Object.assign(run, { phase: "delayed", delayEndsAtMs: state.nowMs + 1_000 * spec.offDelaySeconds });
   } else if (run.phase !== "delayed") enterPhase(state, rule, "idle");
   // A duration that began with a start or after a gap proves nothing about the time before.
-  if (truth === false && !mayBeOverdue) run.onset = "live";
+  if (truth === false && !mayBeOverdue) Object.assign(run, { onset: "live", isCatchingUp: false });
   else if (truth !== true && run.onset === "live") run.onset = "late";
 }
 
@@ -37,7 +37,7 @@ export function enterPhase(state: NodeState, { run, spec }: RunningRule, phase: 
     else if (isAfterGap && value === "off") demand(state, spec.name, keep);
     else if (!state.demands.some((each) => each.rule === spec.name && each.device === device)) {
       demand(state, spec.name, keep);
-      if (isCover) moveByRule(state, keep, run.onset);
+      if (isCover && !(run.isCatchingUp && run.isOvertaken)) moveByRule(state, keep, run.onset);
     }
   }
 }

@@ -102,6 +102,10 @@ export interface Rule {
   run?: RuleRun | undefined;
   /** Its state in the previous process, until the next one runs its rules. */
   before?: (Pick<Rule, "run" | "status"> & { readonly demands: readonly Demand[] }) | undefined;
+  /** Its run when the last process ended, until it starts again. */
+  memory?: RuleRun | undefined;
+  /** The fields of its checkpoint at the start. A rule that has changed too often has none. */
+  onCard?: readonly string[] | undefined;
   readonly savedAtWallMs: number;
   firedAtWallMs?: number | undefined;
   /** Whether its card says that a sequence was waiting. */
@@ -142,13 +146,30 @@ export interface Judgement {
 /** How a condition came to hold: while the rule watched, unseen but recently, or perhaps long ago. */
 export type Onset = "live" | "late" | "resumed";
 
+export interface Wait {
+  readonly next: number;
+  readonly endsAtMs: number;
+  /** Infinite if the time was unconfirmed when it began. */
+  readonly endsAtWallMs: number;
+}
+
 /** Its feed is that of its trigger or sensor. */
 export interface RuleRun extends Feed {
   judgement?: Judgement | undefined;
   /** Its trigger waits for the first readings of its `if`. */
   isDeferred: boolean;
   wasSkipped: boolean;
-  wait?: { readonly next: number; readonly endsAtMs: number } | undefined;
+  wait?: Wait | undefined;
+  /** An "off, wait, on" from before the restart. `endsAtMs` is the latest that its wait can end. */
+  pause?: (Wait & { readonly devices: readonly string[] }) | undefined;
+  /** It held before the restart, so its next firing only gives its outputs their states back. */
+  restores?: "awaited" | "due" | undefined;
+  /** The outputs that its current actions are limited to. */
+  only?: readonly string[] | undefined;
+  /** Of a standing rule: its condition was last false before the restart. */
+  isCatchingUp?: boolean;
+  /** A person has moved its cover since the restart. */
+  isOvertaken?: boolean;
   /** Of a standing rule. `delayed`: its off delay runs. `stale`: `onStale` applies. */
   phase: "idle" | "holding" | "delayed" | "stale";
   delayEndsAtMs?: number | undefined;

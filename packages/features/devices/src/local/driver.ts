@@ -1,4 +1,4 @@
-import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
+import type { Actor, DeviceCommand, DeviceState, LastCommand } from "@pi-controller/device-model";
 import type { TripCause } from "@pi-controller/hardware";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { errorMessage } from "@pi-controller/runtime";
@@ -31,6 +31,8 @@ export type OutputStart = "restart" | "off" | "keep";
 export interface Controller {
   /** Whether it may be on, so that the other outputs of an interlock have to stay off. */
   readonly holdsInterlock?: boolean;
+  /** The latest demand that it has carried out like a command. */
+  readonly lastDemand?: LastCommand | undefined;
   /** Takes the device's settings. No driver runs at that time. */
   configure(record: DeviceRecord, start: OutputStart): void;
   /** Left out by a kind that has no hardware. @param signal aborted when the device stops */

@@ -219,9 +219,8 @@ export class LocalDevices implements Service {
     return this.#deviceOf(name).acceptReport(values);
   }
 
-  /** See `DeviceDirectory.catchUpOnOff`. */
-  catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
-    this.#running.get(name)?.catchUpOnOff(dueAtMs, actor);
+  running(name: string): Pick<RunningDevice, "catchUpOnOff" | "lastCommand"> | undefined {
+    return this.#running.get(name);
   }
 
   /**

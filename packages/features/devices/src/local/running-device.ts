@@ -1,4 +1,4 @@
-import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
+import type { Actor, DeviceCommand, DeviceState, LastCommand } from "@pi-controller/device-model";
 import { abortable, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { ReportedValues } from "../contract/index.ts";
@@ -34,6 +34,7 @@ export class RunningDevice {
   #isCardDistrusted = false;
   #controller: Controller | undefined;
   #metering: Metering | undefined;
+  #lastCommand: LastCommand | undefined;
   #running = new AbortController();
 
   constructor(components: RunningDeviceComponents, record: DeviceRecord) {
@@ -44,6 +45,11 @@ export class RunningDevice {
 
   get state(): DeviceState {
     return this.#state;
+  }
+
+  /** See `DeviceDirectory.lastCommandOf`. */
+  get lastCommand(): LastCommand | undefined {
+    return laterOf(this.#lastCommand, this.#controller?.lastDemand);
   }
 
   /** See `Controller.holdsInterlock`. */
@@ -118,8 +124,16 @@ export class RunningDevice {
 
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const { name, settings } = this.#record;
-    if (this.#controller !== undefined) return this.#controller.operate(command, actor);
-    throw fieldError(`${name} is a ${settings.kind}`, "name", "it can be read, but not set");
+    if (this.#controller === undefined)
+      throw fieldError(`${name} is a ${settings.kind}`, "name", "it can be read, but not set");
+    const [before, given] = [this.#lastCommand, { atMs: this.#components.clock.monotonic(), by: actor }];
+    this.#lastCommand = given;
+    try {
+      return await this.#controller.operate(command, actor);
+    } catch (error) {
+      if (this.#lastCommand === given) this.#lastCommand = before;
+      throw error;
+    }
   }
 
   /** See `Driver.acceptReport`. */
@@ -132,6 +146,11 @@ export class RunningDevice {
 
   /** See `DeviceDirectory.catchUpOnOff`. */
   catchUpOnOff(dueAtMs: number, actor: Actor): void {
+    const { clock, now } = this.#components;
+    this.#lastCommand = laterOf(this.#lastCommand, {
+      atMs: clock.monotonic() - (now() - dueAtMs),
+      by: actor,
+    });
     this.#controller?.catchUpOnOff?.(dueAtMs, actor);
   }
 
@@ -220,4 +239,8 @@ export class RunningDevice {
     this.#state = state;
     this.#components.report(this.#record, state, before);
   }
+}
+
+function laterOf(one: LastCommand | undefined, other: LastCommand | undefined): LastCommand | undefined {
+  return (one?.atMs ?? -Infinity) >= (other?.atMs ?? -Infinity) ? one : other;
 }

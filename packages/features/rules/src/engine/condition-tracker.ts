@@ -13,6 +13,7 @@ import {
 } from "../contract/index.ts";
 import { describeCondition, labelOf } from "../describe-condition.ts";
 import type { RulesComponents } from "../ports.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import type { RuleMemo } from "./memo.ts";
 import {
   DevicePredicate,
@@ -145,6 +146,13 @@ export class ConditionTracker {
       }),
       ...(condition.hysteresis !== undefined && { hasHeld: predicate?.hasHeld }),
     }));
+  }
+
+  checkpoint(): Checkpoint["parts"] {
+    const parts = partsOf(this.#root).map(({ condition: { hysteresis = 0 }, predicate }) =>
+      hysteresis > 0 ? { hasHeld: predicate?.hasHeld } : {},
+    );
+    return parts.some(({ hasHeld }) => hasHeld === true) ? parts : undefined;
   }
 
   /**

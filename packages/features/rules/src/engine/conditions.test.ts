@@ -217,11 +217,13 @@ describe("a sequence", () => {
   });
 
   it("does not write to the disk for each firing", async () => {
-    const home = await homeWith(zones);
-    await home.feed("door", 1, 0);
+    const home = await TestHome.start();
+    home.addMotionSensor("hall");
+    await home.create({ ...zones, when: { type: "change", device: "hall", to: "on" } });
+    await home.feed("hall", 1, 0);
     const disk = home.disks.get(HOUSE);
     await home.clock.advance(MINUTE);
-    await home.feed("door", 1, 0);
+    await home.feed("hall", 1, 0);
     expect(home.disks.get(HOUSE)).toBe(disk);
   });
 });

@@ -1,6 +1,7 @@
 import { type Actor, type Channel, meansOn, type Onset } from "@pi-controller/device-model";
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import type { TriggerOf } from "../contract/index.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import { delayUntil, type RuleMemo } from "./memo.ts";
 
 type When = TriggerOf<"change" | "reading">;
@@ -10,7 +11,10 @@ interface Components {
   /** The channel whose words the trigger may use. */
   readonly channel: () => Channel | undefined;
   readonly firstOnset: Onset;
-  readonly fire: (changedBy: Actor | undefined, onset: Onset) => void;
+  /** @param isFromRestart the rule found the condition met when it started again */
+  readonly fire: (changedBy: Actor | undefined, onset: Onset, isFromRestart: boolean) => void;
+  /** The condition has held since before a restart that reset the outputs. */
+  readonly restore: () => void;
   /** The condition became true because its device was edited, which must not fire the rule. */
   readonly onCorrected: () => void;
 }
@@ -23,6 +27,9 @@ export class DeviceTrigger {
   #last: number | undefined;
   #changedBy: Actor | undefined;
   #wasReset = false;
+  /** Whether it has yet to see its condition false, or to fire, since a restart. */
+  #isFromRestart: boolean;
+  #mustRestore = false;
   /** The end of the current wait, or of the previous peer's until the first value. */
   #dueMs: number | undefined;
   /** How a change that the next value shows will have come about, and how the current one did. */
@@ -34,6 +41,7 @@ export class DeviceTrigger {
     this.#components = components;
     this.#when = when;
     this.#nextOnset = components.firstOnset;
+    this.#isFromRestart = components.firstOnset === "resumed";
     this.#wait = new SingleTimer(components.clock, () => this.#fire());
   }
 
@@ -48,22 +56,37 @@ export class DeviceTrigger {
 
   memo(): RuleMemo["trigger"] {
     const last = this.#when.type === "change" ? this.#last : undefined;
-    return { phase: this.#phase === "waiting" ? "idle" : this.#phase, last, dueMs: this.#dueMs };
+    const phase = this.#phase === "waiting" ? "idle" : this.#phase;
+    return { phase, last, dueMs: this.#dueMs, ...(this.#mustRestore && { mustRestore: true }) };
+  }
+
+  checkpoint(): Checkpoint["trigger"] {
+    // A condition that may be older than the rule's start must not count as new after the next one.
+    if ((this.isWaiting ? this.#onset : this.#nextOnset) === "resumed") return undefined;
+    const when = this.#when;
+    const phase = this.#phase === "waiting" ? "idle" : this.#phase;
+    if (when.type === "reading" || when.forSeconds !== undefined) return { phase };
+    if (this.#last === undefined) return undefined;
+    const isOnOrOff = when.to !== undefined || this.#components.channel()?.words !== undefined;
+    return { phase, last: isOnOrOff ? Number(this.#last !== 0) : this.#last };
   }
 
   /**
-   * Compares the first value with the previous peer's last, so that a change during the restart fires it.
+   * Compares the first value with the last one before the restart, so that only a change in between fires it.
    *
-   * @param options.firesAgain a threshold or a duration that is still met fires as after a boot
+   * @param options.isCertain whether it had a checkpoint, so that a condition which did not hold then is new
+   * @param options.isKept whether the rule's outputs are as it left them
    */
   resume(
-    { dueMs, last, phase }: NonNullable<RuleMemo["trigger"]>,
-    { firesAgain }: { readonly firesAgain: boolean },
+    { dueMs, last, mustRestore = false, phase }: NonNullable<RuleMemo["trigger"]>,
+    { isCertain, isKept }: { readonly isCertain: boolean; readonly isKept: boolean },
   ): void {
-    const firesAtStart = this.#when.type === "reading" || this.#when.forSeconds !== undefined;
+    const describesState = this.#when.type === "reading" || this.#when.forSeconds !== undefined;
     this.#last = last;
     this.#dueMs = dueMs;
-    if (!(firesAgain && firesAtStart)) this.#phase = phase;
+    this.#phase = phase;
+    this.#mustRestore = mustRestore || (describesState && phase === "fired" && !isKept);
+    if (isCertain) this.#nextOnset = "late";
   }
 
   update(value: number, changedBy: Actor | undefined): void {
@@ -80,7 +103,11 @@ export class DeviceTrigger {
       this.#phase = "idle";
     } else if (this.#phase === "idle") {
       this.#begin(last === undefined);
+    } else if (this.#mustRestore) {
+      this.#components.restore();
     }
+    this.#mustRestore = false;
+    this.#isFromRestart &&= this.isWaiting;
   }
 
   /** The next value counts like the first after a start. */
@@ -126,7 +153,7 @@ export class DeviceTrigger {
   #fire(): void {
     this.#endWait();
     this.#phase = "fired";
-    this.#components.fire(this.#changedBy, this.#onset);
+    this.#components.fire(this.#changedBy, this.#onset, this.#isFromRestart);
   }
 }
 

@@ -25,6 +25,7 @@ export class LoopGuard {
   /** A command can cause an event even if it changes nothing. */
   readonly #countsEveryFiring: boolean;
   readonly #outputs: readonly string[];
+  #critical: RateLimiter | undefined;
   #chainedFirings = 0;
   #hasSwitched = false;
 
@@ -37,14 +38,23 @@ export class LoopGuard {
   }
 
   /** Notes when one of the rule's outputs changes. Without that, the next firing cannot have come back through a wire. */
-  watch(devices: Pick<DeviceDirectory, "watch">, onState?: (state: DeviceState) => void): Unsubscribe {
+  watch(
+    devices: Pick<DeviceDirectory, "watch">,
+    onState?: (state: DeviceState, output: string) => void,
+  ): Unsubscribe {
     const values = new Map<string, number | undefined>();
     return devices.watch(this.#outputs, (name, state) => {
       const [value] = Object.values(state.values);
       if (value !== values.get(name)) this.#hasSwitched = true;
       values.set(name, value);
-      onState?.(state);
+      onState?.(state, name);
     });
+  }
+
+  /** Counts a critical alert. These have their own limit, so that firings which never reach one cannot use it up. */
+  allowsCriticalAlert(nowMs: number): boolean {
+    this.#critical ??= new RateLimiter(MESSAGING);
+    return this.#critical.take("", nowMs) === 0;
   }
 
   /**

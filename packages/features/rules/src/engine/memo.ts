@@ -2,9 +2,12 @@
 // Times are on the process's monotonic clock.
 import type { Memo } from "@pi-controller/device-model";
 import * as z from "zod";
+import { checkpointSchema } from "./checkpoint.ts";
 
 const memoSchema = z.object({
   revision: z.string(),
+  /** The one on the card may be behind. */
+  checkpoint: checkpointSchema.optional(),
   /** The parts of its condition, outer ones first: since when each has held, and whether its hysteresis applies. */
   parts: z.array(z.object({ sinceMs: z.number().optional(), hasHeld: z.boolean().optional() })).optional(),
   standing: z
@@ -21,6 +24,8 @@ const memoSchema = z.object({
     .object({
       phase: z.enum(["idle", "held", "fired"]),
       last: z.number().optional(),
+      /** An earlier restart has reset its outputs, and it has not set them again yet. */
+      mustRestore: z.boolean().optional(),
       /** The end of its `forSeconds`. */
       dueMs: z.number().optional(),
     })

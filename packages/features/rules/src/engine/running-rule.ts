@@ -1,6 +1,7 @@
 import { activeBlocks, type Onset } from "@pi-controller/device-model";
 import type { OutcomeType } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import type { ConditionTracker } from "./condition-tracker.ts";
 import type { RuleMemo } from "./memo.ts";
 import type { TimeTriggers } from "./time-triggers.ts";
@@ -8,9 +9,15 @@ import type { TimeTriggers } from "./time-triggers.ts";
 /** A running thermostat, triggered rule or standing rule. It cannot be started a second time. */
 export interface RunningRule {
   readonly condition?: ConditionTracker | undefined;
-  /** @param memo its state in the previous peer, if at least one of its outputs was kept */
-  start(memo?: RuleMemo): void;
+  /**
+   * @param memo its state in the previous peer, if at least one of its outputs was kept
+   * @param checkpoint what it knew before the restart, however that came about
+   */
+  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void;
   memo?(): RuleMemo;
+  checkpoint?(): Checkpoint;
+  /** Its checkpoint came from an old copy of the card. */
+  distrustCard?(): void;
   /** Called before `stop` if the next peer is to carry on. */
   beforeRestart?(): void;
   stop(): void;
@@ -32,7 +39,7 @@ export interface EngineComponents extends RulesComponents {
 export interface RuleComponents extends EngineComponents {
   /** How a condition that holds from the start counts: `late` for a rule that has just been saved, otherwise `resumed`. */
   readonly firstOnset: Onset;
-  /** Its memo may have changed. */
+  /** Its memo or its checkpoint may have changed. */
   readonly onProgress: () => void;
   readonly onFired: () => void;
   readonly onOutcome: (type: OutcomeType, reason?: string) => void;

@@ -1,3 +1,4 @@
+import type { DeviceDirectory } from "@pi-controller/device-model";
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import { type Action, type ActionOf, isOff } from "../contract/index.ts";
 import { delayUntil, type RuleMemo } from "./memo.ts";
@@ -5,15 +6,39 @@ import { delayUntil, type RuleMemo } from "./memo.ts";
 /** An action that takes no time. */
 export type Step = Exclude<Action, { type: "wait" }>;
 
+export type Devices = Pick<DeviceDirectory, "get">;
+
 interface Components {
+  readonly devices: Devices;
   readonly clock: Clock;
   /** Runs the actions between two waits. */
   readonly run: (steps: readonly Step[]) => void;
   readonly switchOff: (device: string) => void;
-  /** Whether a device is a number, thermostat or cover, for which zero is not off, and which no timed command leaves off. */
-  readonly holdsValue: (device: string) => boolean;
-  /** Reports the outputs that the remaining actions would switch off. Only called for a rule that waits. */
-  readonly onPendingOff: (devices: readonly string[]) => void;
+  /** A wait has begun or ended. Only called for a rule that waits. */
+  readonly onProgress: () => void;
+}
+
+/** Whether a device is a number, thermostat or cover, for which zero is not off, and which no timed command leaves off. */
+export function holdsValue(devices: Devices, device: string): boolean {
+  return ["number", "thermostat", "cover"].includes(devices.get(device)?.kind ?? "");
+}
+
+/** Whether an action sets a state, unlike a toggle, a timed command or a pulse. */
+export function isLasting(devices: Devices, { device, forSeconds, value }: ActionOf<"set">): boolean {
+  return value !== "toggle" && forSeconds === undefined && devices.get(device)?.momentary !== true;
+}
+
+/** The outputs that these actions would switch off, toggle or time. */
+export function switchedOffBy(devices: Devices, actions: readonly Action[]): string[] {
+  const names = actions
+    .filter((action) => action.type === "set")
+    .filter(({ device, forSeconds, value }) =>
+      holdsValue(devices, device)
+        ? (value === "off" || value === "stop") && forSeconds === undefined
+        : isOff(value) || value === "toggle" || forSeconds !== undefined,
+    )
+    .map(({ device }) => device);
+  return [...new Set(names)];
 }
 
 /** The actions up to the first wait. */
@@ -56,10 +81,15 @@ export class Sequence {
   start(): void {
     if (this.#next !== undefined) {
       const done = this.#actions.slice(0, this.#next);
-      for (const device of this.#pendingOff())
+      for (const device of this.pendingOff())
         if (sets(done, device) && !sets(this.#first, device)) this.#components.switchOff(device);
     }
     this.#runFrom(0);
+  }
+
+  /** The outputs that the remaining actions would switch off. */
+  pendingOff(): string[] {
+    return switchedOffBy(this.#components.devices, this.#actions.slice(this.#next ?? this.#actions.length));
   }
 
   memo(): RuleMemo["sequence"] {
@@ -70,7 +100,6 @@ export class Sequence {
   resume({ dueMs, next }: NonNullable<RuleMemo["sequence"]>): void {
     this.#next = next;
     this.#waitUntil(dueMs);
-    this.#components.onPendingOff(this.#pendingOff());
   }
 
   /** Ends an overdue wait at once. Its timer would fire only after the first write to the pins. */
@@ -91,7 +120,7 @@ export class Sequence {
     this.#next = undefined;
     return {
       devices: [...values].flatMap(([device, value]) =>
-        isOff(value) && sets(done, device) && !this.#components.holdsValue(device) ? device : [],
+        isOff(value) && sets(done, device) && !holdsValue(this.#components.devices, device) ? device : [],
       ),
       inMs: Math.max(1, this.#dueMs - this.#components.clock.monotonic()),
     };
@@ -99,7 +128,7 @@ export class Sequence {
 
   /** Drops the remaining actions, and switches off what they would have switched off. */
   abort(): void {
-    const devices = this.#pendingOff();
+    const devices = this.pendingOff();
     this.#timer.cancel();
     this.#next = undefined;
     for (const device of devices) this.#components.switchOff(device);
@@ -111,25 +140,12 @@ export class Sequence {
     this.#next = wait === undefined ? undefined : index + steps.length + 1;
     if (wait?.type === "wait") this.#waitUntil(this.#components.clock.monotonic() + wait.forSeconds * 1_000);
     this.#components.run(steps);
-    if (steps.length < this.#actions.length) this.#components.onPendingOff(this.#pendingOff());
+    if (steps.length < this.#actions.length) this.#components.onProgress();
   }
 
   #waitUntil(dueMs: number): void {
     this.#dueMs = dueMs;
     this.#timer.set(delayUntil(dueMs, this.#components.clock.monotonic()));
-  }
-
-  #pendingOff(): string[] {
-    const devices = this.#actions
-      .slice(this.#next ?? this.#actions.length)
-      .filter((action) => action.type === "set")
-      .filter(({ device, forSeconds, value }) =>
-        this.#components.holdsValue(device)
-          ? (value === "off" || value === "stop") && forSeconds === undefined
-          : isOff(value) || value === "toggle" || forSeconds !== undefined,
-      )
-      .map(({ device }) => device);
-    return [...new Set(devices)];
   }
 }
 

@@ -4,6 +4,7 @@ import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
 import { Alarm, type AlarmComponents } from "./alarm.ts";
 import { Blocker, type BlockerComponents } from "./blocker.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
 import { CoverDemands } from "./cover-demands.ts";
 import { LoopGuard } from "./loop-guard.ts";
@@ -46,7 +47,9 @@ export class StandingRule implements RunningRule {
     this.#alarm = spec.alert && new Alarm(components, spec, spec.alert, this.condition);
   }
 
-  start({ parts, standing }: RuleMemo = {}): void {
+  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void {
+    const { parts = checkpoint.parts, standing } = memo ?? {};
+    if (checkpoint.wasFalse === true) this.#covers.catchUp();
     const nowMs = this.#components.clock.monotonic();
     this.#waitingSinceMs = standing?.waitingSinceMs ?? nowMs;
     this.#isOverdue = nowMs - this.#waitingSinceMs >= FIRST_VALUE_WITHIN_MS;
@@ -66,6 +69,15 @@ export class StandingRule implements RunningRule {
       parts: this.condition.memo(),
       standing: { phase: this.#phase, dueMs: this.#delayEndsMs, waitingSinceMs, demands },
     };
+  }
+
+  checkpoint(): Checkpoint {
+    const outputs = this.#spec.keep?.map(({ device }) => device) ?? [];
+    // Alarms and blocks have their own records, which no budget of writes may drop.
+    if (outputs.length === 0) return {};
+    const hasCovers = outputs.some((each) => this.#components.devices.get(each)?.kind === "cover");
+    const wasFalse = hasCovers && this.#covers.wasFalse && this.#phase !== "delayed";
+    return { parts: this.condition.checkpoint(), ...(wasFalse && { wasFalse }) };
   }
 
   stop(): void {

@@ -1,8 +1,9 @@
 import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { Cron } from "croner";
-import { followsSun, type TriggerOf, weekdays } from "../contract/index.ts";
-import type { RulesContext } from "../ports.ts";
+import { type ActionOf, followsSun, type TriggerOf, weekdays } from "../contract/index.ts";
+import type { RulesComponents } from "../ports.ts";
 import { nextSunTime } from "./calendar.ts";
+import { movesToCatchUp, type ShutterMove } from "./missed-moves.ts";
 
 /** Timers follow the monotonic clock, so the wall clock is looked at again this often. */
 const CHECK_EVERY_MS = 30_000;
@@ -17,7 +18,7 @@ const LOOK_BACK_DAYS = 8;
 /** A corrected location moves today's sunset, which must not make it due a second time. */
 const SUN_REPEATS_AFTER_MS = 12 * 3_600_000;
 
-type Components = Pick<RulesContext, "clock" | "location" | "now" | "trust">;
+type Components = Pick<RulesComponents, "clock" | "devices" | "location" | "now" | "trust">;
 /** Called with every look at the wall clock. @returns when it has to be called next, in ms since 1970 */
 type Follower = () => number;
 
@@ -32,6 +33,9 @@ export interface TimedRule {
   readonly states: readonly (readonly [output: string, state: "on" | "off"])[];
   /** Makes up for switching an output off at a time that is too long ago to fire. @param dueMs in ms since 1970 */
   catchUpOnOff(output: string, dueMs: number): void;
+  moves(): readonly ShutterMove[];
+  /** Runs these actions of a time that is too long ago to fire. Even without any, that time is done, also after a restart. */
+  catchUpOnMoves(actions: readonly ActionOf<"set">[], dueMs: number): void;
 }
 
 /** The local times at which one rule is due. */
@@ -75,6 +79,13 @@ class Timetable<Rule extends Pick<TimedRule, "doneUntilMs" | "when"> = TimedRule
     for (; nextMs <= nowMs; nextMs = this.#after(nextMs)) dueMs = nextMs;
     if (dueMs !== undefined) this.#handledMs = dueMs;
     return { dueMs, nextMs };
+  }
+
+  /** Its latest time since it was saved, whether that was fired or not; or 0. */
+  latestMs(nowMs: number): number {
+    const { saved } = this.rule.doneUntilMs();
+    const unfired = { when: this.rule.when, doneUntilMs: () => ({ saved, triggered: 0 }) };
+    return new Timetable(unfired, this.#location).advance(nowMs).dueMs ?? 0;
   }
 
   /** How much later than the rule's own time `dueMs` is on the local clock. Only a gap of daylight saving delays it. */
@@ -191,7 +202,26 @@ export class TimeTriggers {
       );
     for (const [output, { dueMs, rule, state }] of new Map(missed))
       if (state === "off") rule.catchUpOnOff(output, dueMs);
+    this.#catchUpOnMoves(due.filter(isMissed), nowMs);
     for (const each of due) if (!isMissed(each)) each.rule.fire(each.dueMs);
+  }
+
+  #catchUpOnMoves(
+    missed: readonly { readonly dueMs: number; readonly rule: TimedRule }[],
+    nowMs: number,
+  ): void {
+    const late = missed.filter(({ rule }) => rule.moves().length > 0);
+    if (late.length === 0) return;
+    const all = [...this.#timetables]
+      .filter(({ rule }) => rule.moves().length > 0)
+      .map((each) => ({ dueMs: each.latestMs(nowMs), moves: each.rule.moves() }));
+    // All are decided first, because each move counts as a later command.
+    const plans = late.map(({ dueMs, rule }) => ({
+      dueMs,
+      rule,
+      actions: movesToCatchUp(this.#components, { dueMs, moves: rule.moves() }, all),
+    }));
+    for (const { actions, dueMs, rule } of plans) rule.catchUpOnMoves(actions, dueMs);
   }
 }
 

@@ -19,18 +19,30 @@ function emit(home: TestHome, type: string, node: string, data = {}): Promise<vo
   return home.clock.advance(1_000);
 }
 
+it("sends a critical alert although earlier firings have used up the limit for alerts", async () => {
+  const home = await TestHome.start();
+  await home.create({
+    when: { type: "change", device: "door" },
+    actions: [alert, { type: "wait", forSeconds: 5 }, { type: "alert", title: "Help", severity: "critical" }],
+  });
+  await home.feed("door", ...Array.from({ length: 110 }, (_, index) => index % 2));
+  await home.clock.advance(5_000);
+  expect(home.alerts.at(-1)?.title).toBe("Help");
+});
+
 describe("a change trigger", () => {
   it("sets the output without a timer or a disk write", async () => {
     const home = await TestHome.start();
+    home.addMotionSensor("hall");
     await home.create({
-      when: { type: "change", device: "door", to: "on" },
+      when: { type: "change", device: "hall", to: "on" },
       actions: [set("lamp", "toggle")],
     });
     const disk = home.disks.get(HOUSE);
-    home.report("door", 1);
+    home.report("hall", 1);
     await Promise.resolve();
     expect(home.isOn("lamp")).toBe(true);
-    await home.feed("door", 1, 0, 1);
+    await home.feed("hall", 1, 0, 1);
     expect([home.isOn("lamp"), home.disks.get(HOUSE)]).toEqual([false, disk]);
   });
 

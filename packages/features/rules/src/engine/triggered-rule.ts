@@ -1,40 +1,33 @@
-import {
-  type Actor,
-  type Demand,
-  type DeviceCommand,
-  mayMove,
-  type Onset,
-} from "@pi-controller/device-model";
+import { type Actor, type Demand, type DeviceInfo, mayMove, type Onset } from "@pi-controller/device-model";
 import { Input } from "@pi-controller/device-model/input";
-import { errorMessage, Subscriptions } from "@pi-controller/runtime";
-import { MeshError, type MeshEvent } from "@pi-controller/schema";
+import { Subscriptions } from "@pi-controller/runtime";
+import type { MeshEvent } from "@pi-controller/schema";
 import {
   type ActionOf,
   conditionOf,
   followsSun,
-  isCommandWord,
   isOff,
   outputsOf,
   type RuleSpec,
   type TriggerOf,
   valueDevicesOf,
 } from "../contract/index.ts";
-import { describeRule } from "../describe.ts";
 import type { StoredRule } from "../node/rule-file.ts";
+import { type ActionComponents, ActionRunner } from "./action-runner.ts";
+import { type Checkpoint, listOrNone } from "./checkpoint.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
 import { DeviceTrigger } from "./device-trigger.ts";
+import { DurableSequence, type SequenceComponents } from "./durable-sequence.ts";
+import { HeldOutputs } from "./held-outputs.ts";
 import { LoopGuard } from "./loop-guard.ts";
 import type { RuleMemo } from "./memo.ts";
-import { outputProblem, type RuleComponents, type RunningRule, refusalReason } from "./running-rule.ts";
-import { Sequence, type Step, stateActionsOf } from "./sequence.ts";
+import { shutterMovesOf } from "./missed-moves.ts";
+import { outputProblem, type RunningRule } from "./running-rule.ts";
+import { type Step, stateActionsOf } from "./sequence.ts";
 
-interface Components extends RuleComponents {
-  /** Its trigger has occurred, but its `if` did not hold. */
-  readonly onSkipped: () => void;
-  /** The outputs that the actions after the current wait would switch off. */
-  readonly onPendingOff: (devices: readonly string[]) => void;
-  /** A job was submitted, or was refused for a reason that will not go away by itself. */
-  readonly onJob: (job: string, refusal: string | undefined) => void;
+interface Components extends ActionComponents, SequenceComponents {
+  /** Its trigger has occurred without its actions. @param atMs in ms since 1970 */
+  readonly onSkipped: (atMs: number) => void;
 }
 
 interface Firing {
@@ -42,16 +35,17 @@ interface Firing {
   readonly isChained: boolean;
   /** By default `live`. */
   readonly onset?: Onset | undefined;
+  /** The rule found its trigger met when it started again. */
+  readonly isFromRestart?: boolean;
+  /** It fired before the restart, and only gives its outputs their states back. */
+  readonly isRestoring?: boolean;
+  /** The actions to run, if not all: those that restore outputs, or make up for a missed time. */
+  readonly only?: readonly ActionOf<"set">[];
   /** A sentence about its cause, for alerts. */
   readonly detail?: (() => string | undefined) | undefined;
 }
 
-const PASSING_ERRORS: readonly string[] = [
-  "CANCELLED",
-  "DEADLINE_EXCEEDED",
-  "RESOURCE_EXHAUSTED",
-  "UNAVAILABLE",
-];
+const RESTORING: Firing = { isChained: false, isRestoring: true, onset: "resumed" };
 const THROTTLED = "It fires too often, so some of its jobs and alerts are skipped";
 /** A busy node's timers run late too, but not by this much. */
 const LATE_AFTER_MS = 10_000;
@@ -61,7 +55,10 @@ const HOLDING: Demand = { type: "holding" };
 export class TriggeredRule implements RunningRule {
   /** Undefined for a rule that needs neither an `if` nor a number device. */
   readonly condition: ConditionTracker | undefined;
-  readonly #sequence: Sequence;
+  readonly #sequence: DurableSequence;
+  readonly #runner: ActionRunner;
+  readonly #held: HeldOutputs;
+  readonly #share: RuleSpec;
   readonly #components: Components;
   readonly #record: StoredRule;
   readonly #guard: LoopGuard;
@@ -72,12 +69,12 @@ export class TriggeredRule implements RunningRule {
   #demanded: Demand | undefined;
   #input: Input | undefined;
   #trigger: DeviceTrigger | undefined;
-  /** The error from its last firing. */
-  #failure: string | undefined;
+  /** The checkpoint of its trigger. It lags during a deferred firing, so that another restart does not lose that. */
+  #triggerState: Checkpoint["trigger"];
   /** A firing that waits for the first readings of its `if`. */
   #deferred: Firing | undefined;
   #wasSkipped = false;
-  #run: Pick<Firing, "detail" | "onset"> & { readonly isThrottled: boolean } = { isThrottled: false };
+  #run: Partial<Firing> & { readonly isThrottled?: boolean } = { isFromRestart: true, onset: "resumed" };
   #isStopped = false;
 
   /** @param spec this node's share of the rule */
@@ -88,13 +85,18 @@ export class TriggeredRule implements RunningRule {
     this.#outputs = outputsOf(spec);
     const { actions = [] } = spec;
     this.#stateActions = stateActionsOf(actions);
-    this.#sequence = new Sequence(
+    this.#share = spec;
+    this.#held = new HeldOutputs(components.devices, actions);
+    this.#runner = new ActionRunner(
+      { ...components, numberOf: (device) => this.condition?.valueOf(device) },
+      record,
+    );
+    this.#sequence = new DurableSequence(
       {
         ...components,
         run: (steps) => this.#runSteps(steps),
-        holdsValue: (device) =>
-          ["number", "thermostat", "cover"].includes(components.devices.get(device)?.kind ?? ""),
-        switchOff: (device) => this.#set({ device, value: "off" }),
+        rule: spec.name,
+        set: (action) => this.#runner.set(action),
       },
       actions,
     );
@@ -104,21 +106,26 @@ export class TriggeredRule implements RunningRule {
       : undefined;
   }
 
-  start(memo?: RuleMemo): void {
+  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void {
     const { when } = this.#record.spec;
     const isKept =
       memo !== undefined && this.#outputs.every((each) => this.#components.devices.handOver.wasKept(each));
-    this.#resumeSequence(memo, isKept);
-    this.#wasSkipped = memo?.firing !== undefined;
+    this.#sequence.resume(isKept ? memo.sequence : undefined, checkpoint);
+    this.#triggerState = checkpoint.trigger;
+    this.#wasSkipped = memo === undefined ? checkpoint.wasSkipped === true : memo.firing !== undefined;
+    for (const device of checkpoint.overridden ?? []) this.#held.overridden.add(device);
     this.#subscriptions.add(
-      this.#guard.watch(this.#components.devices, ({ status }) => {
-        if (status === "stopped") this.#abort("A safety stop ended its remaining actions");
+      this.#guard.watch(this.#components.devices, ({ status }, output) => {
+        if (status === "stopped") this.#sequence.noteStop();
+        this.#held.observe(output);
+        this.#components.onProgress();
       }),
     );
     // Before the trigger, so that a device that is in both reaches the condition first.
-    this.condition?.start(false, memo?.parts);
+    this.condition?.start(false, memo?.parts ?? checkpoint.parts);
     this.#sequence.catchUp();
-    if (memo?.firing === "deferred") this.#deferred = { isChained: false, onset: "resumed" };
+    if (memo?.firing === "deferred")
+      this.#deferred = { isChained: false, isFromRestart: true, onset: "resumed" };
     if (when?.type === "time") this.#watchTime(when);
     else if (when?.type === "event") this.#watchEvents(when);
     else if (when !== undefined) this.#watchDevice(when, memo, isKept);
@@ -126,35 +133,52 @@ export class TriggeredRule implements RunningRule {
   }
 
   memo(): RuleMemo {
+    const trigger = this.#trigger?.memo();
+    // The next peer would run all actions of a deferred firing.
+    const isPartial = this.#deferred === RESTORING || this.#deferred?.only !== undefined;
+    const firing = this.#deferred !== undefined ? "deferred" : this.#wasSkipped ? "skipped" : undefined;
+    const isRestoring =
+      this.#deferred === RESTORING || (this.#run.isRestoring === true && this.#sequence.memo() !== undefined);
     return {
       parts: this.condition?.memo(),
-      trigger: this.#trigger?.memo(),
+      trigger: trigger && { ...trigger, ...(isRestoring && { mustRestore: true }) },
       problem: this.#input?.problem,
-      firing: this.#deferred !== undefined ? "deferred" : this.#wasSkipped ? "skipped" : undefined,
-      sequence: this.#sequence.memo(),
+      firing: isPartial ? undefined : firing,
+      sequence: isRestoring ? undefined : this.#sequence.memo(),
     };
   }
 
-  /** Turns "on, wait, off" into a timed command, which the output guard ends on time without a peer. */
+  checkpoint(): Checkpoint {
+    const { when } = this.#share;
+    const isEdge = when?.type === "change" && when.forSeconds === undefined;
+    if (this.#deferred === undefined && this.#trigger !== undefined)
+      this.#triggerState = isEdge && isFleeting(this.#input?.info) ? undefined : this.#trigger.checkpoint();
+    const isHolding = !isEdge && this.#triggerState?.phase === "fired";
+    return {
+      ...this.#sequence.checkpoint(),
+      parts: this.condition?.checkpoint(),
+      trigger: this.#triggerState,
+      ...(isHolding && { overridden: listOrNone(this.#held.overridden) }),
+      ...(isHolding && this.#wasSkipped && this.#deferred !== RESTORING && { wasSkipped: true }),
+    };
+  }
+
   beforeRestart(): void {
-    const { devices, inMs } = this.#sequence.leave();
-    for (const device of devices) {
-      const { reason, values } = this.#components.devices.stateOf(device);
-      const [value = 0] = Object.values(values);
-      const endsSooner = Date.parse(reason?.until ?? "") <= this.#components.now() + inMs;
-      if (value !== 0 && reason?.source === "command" && !endsSooner)
-        this.#set({ device, value, forSeconds: inMs / 1_000 });
-    }
+    this.#sequence.beforeRestart();
+  }
+
+  distrustCard(): void {
+    this.#sequence.distrustCard();
   }
 
   clearFailure(): void {
-    this.#failure = undefined;
+    this.#runner.failure = undefined;
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#subscriptions.end();
-    this.#abort("It was changed or stopped before the last action");
+    this.#sequence.abort("It was changed or stopped before the last action");
     this.condition?.stop();
     this.#input?.stop();
     this.#trigger?.interrupt();
@@ -167,7 +191,7 @@ export class TriggeredRule implements RunningRule {
       .map((output) => outputProblem(this.#components, output))
       .find((problem) => problem !== undefined);
     const ofTime = spec.when?.type === "time" ? this.#timeProblem(spec.when) : undefined;
-    return ofOutput ?? this.#input?.problem ?? ofTime ?? this.condition?.problem ?? this.#failure;
+    return ofOutput ?? this.#input?.problem ?? ofTime ?? this.condition?.problem ?? this.#runner.failure;
   }
 
   #timeProblem({ at }: TriggerOf<"time">): string | undefined {
@@ -196,21 +220,30 @@ export class TriggeredRule implements RunningRule {
         clock: this.#components.clock,
         channel: () => this.#input?.info?.channels[0],
         firstOnset: this.#components.firstOnset,
-        fire: (changedBy, onset) => {
-          this.#onTrigger({ isChained: isByRule(changedBy), onset, detail: () => this.#inputText(when) });
+        restore: () => {
+          if (!this.#wasSkipped) this.#onTrigger(RESTORING);
+        },
+        fire: (changedBy, onset, isFromRestart) => {
+          this.#onTrigger({
+            isChained: isByRule(changedBy),
+            isFromRestart,
+            onset,
+            detail: () => this.#inputText(when),
+          });
           this.#demand();
         },
         // A pump must not run on because its float switch turned out to be open all along.
         onCorrected: () => {
           if (this.condition?.evaluate() === false) return;
           for (const action of this.#stateActions)
-            if (isOff(action.value) && !this.#isCover(action.device)) this.#set(action);
+            if (isOff(action.value) && !this.#isCover(action.device)) void this.#runner.set(action);
         },
       },
       when,
     );
     this.#trigger = trigger;
-    if (memo?.trigger !== undefined) trigger.resume(memo.trigger, { firesAgain: !isKept });
+    const before = memo?.trigger ?? this.#triggerState;
+    if (before !== undefined) trigger.resume(before, { isCertain: this.#triggerState !== undefined, isKept });
     this.#input = new Input(
       this.#components,
       { ...when, use: "trigger", staleAfterSeconds: this.#record.spec.staleAfterSeconds },
@@ -224,7 +257,8 @@ export class TriggeredRule implements RunningRule {
           trigger.interrupt();
           this.#dropDeferred();
           // A later action would override the fallback, and switch on an output that nothing watches.
-          if (this.#record.spec.onStale === "off") this.#abort("It lost its input before the last action");
+          if (this.#record.spec.onStale === "off")
+            this.#sequence.abort("It lost its input before the last action");
           this.#demand();
         },
       },
@@ -268,7 +302,13 @@ export class TriggeredRule implements RunningRule {
           device,
           isOff(value) ? "off" : "on",
         ]),
-        catchUpOnOff: (device, dueMs) => devices.catchUpOnOff(device, dueMs, this.#actor),
+        moves: () => shutterMovesOf(devices, this.#share),
+        catchUpOnMoves: (only, dueMs) => {
+          // Recorded at the missed time and not now, because a sun time does not repeat within 12 hours of the record.
+          this.#components.onSkipped(dueMs);
+          if (only.length > 0) this.#onTrigger({ isChained: false, only });
+        },
+        catchUpOnOff: (device, dueMs) => devices.catchUpOnOff(device, dueMs, this.#runner.actor),
       }),
     );
   }
@@ -279,11 +319,13 @@ export class TriggeredRule implements RunningRule {
     const truth = this.condition === undefined ? true : this.condition.evaluate();
     this.#wasSkipped = truth !== true;
     if (truth === true) {
-      this.#fire(firing);
+      if (firing === RESTORING) this.#restore();
+      else if (firing.only !== undefined) this.#moveLate(firing.only);
+      else this.#fire(firing);
     } else if (truth === undefined && this.#awaitsFirstReading) {
       this.#deferred = firing;
     } else {
-      this.#components.onSkipped();
+      if (firing.only === undefined) this.#components.onSkipped(this.#components.now());
       this.#components.onOutcome("skipped", this.condition?.reason());
     }
     this.#components.onProgress();
@@ -313,9 +355,22 @@ export class TriggeredRule implements RunningRule {
     this.#components.onOutcome("skipped", "Its trigger ended before its condition was known");
   }
 
-  #fire({ detail, isChained, onset }: Firing): void {
+  #moveLate(actions: readonly ActionOf<"set">[]): void {
+    for (const action of actions) void this.#runner.set(action);
+    this.#components.onOutcome("fired", "It had missed its time, and only moved its shutters");
+  }
+
+  #restore(): void {
+    const { actions: only, isWhole } = this.#held;
+    if (only.length === 0) return;
+    this.#run = { ...RESTORING, only };
+    if (isWhole) this.#sequence.start();
+    else this.#runSteps(only);
+  }
+
+  #fire(firing: Firing): void {
     const { clock, onFired, onOutcome, onRunaway } = this.#components;
-    const verdict = this.#guard.judge(isChained, clock.monotonic());
+    const verdict = this.#guard.judge(firing.isChained, clock.monotonic());
     if (verdict.kind === "suspend") {
       // A loop could otherwise end with a pump left on.
       this.#goSafe();
@@ -324,25 +379,42 @@ export class TriggeredRule implements RunningRule {
     }
     const isThrottled = verdict.kind === "throttle";
     const wasWaiting = this.#sequence.isWaiting;
-    this.#failure = isThrottled ? THROTTLED : undefined;
-    this.#run = { detail, isThrottled, onset };
+    this.#runner.failure = isThrottled ? THROTTLED : undefined;
+    this.#run = { ...firing, isThrottled };
+    this.#held.overridden.clear();
     this.#sequence.start();
     onFired();
-    onOutcome("fired", this.#failure ?? (wasWaiting ? "It was still waiting, and started again" : undefined));
+    onOutcome(
+      "fired",
+      this.#runner.failure ?? (wasWaiting ? "It was still waiting, and started again" : undefined),
+    );
   }
 
-  #runSteps(steps: readonly Step[]): void {
-    for (const step of steps) if (step.type === "set" && this.#mayRun(step)) this.#set(step);
-    if (this.#run.isThrottled) return;
-    for (const step of steps) if (step.type !== "set") this.#sendSoon(step, this.#run.detail?.());
+  #runSteps(all: readonly Step[]): void {
+    const steps = all.filter((step) => this.#run.only?.some((each) => each === step) ?? true);
+    for (const step of steps) if (step.type === "set" && this.#mayRun(step)) void this.#runner.set(step);
+    for (const step of steps)
+      if (step.type !== "set" && this.#maySend(step)) this.#runner.sendSoon(step, this.#run.detail?.());
   }
 
-  /** A restart or a returning link can fire a rule, but must not move a cover. */
+  #maySend(step: ActionOf<"alert" | "job">): boolean {
+    return step.type === "alert" && step.severity === "critical"
+      ? this.#guard.allowsCriticalAlert(this.#components.clock.monotonic())
+      : this.#run.isThrottled !== true;
+  }
+
+  /** A restart or a returning link can fire a rule, but must not surprise anyone with a movement. A pulse may open a gate. */
   #mayRun({ device, value }: ActionOf<"set">): boolean {
     const { devices, onOutcome } = this.#components;
-    const cover = devices.get(device)?.cover;
-    if (cover === undefined || value === "stop" || mayMove(cover, this.#run.onset ?? "live")) return true;
-    onOutcome("skipped", `It did not move ${device}, because it did not see its trigger happen`);
+    const { cover, momentary } = devices.get(device) ?? {};
+    const { isFromRestart, onset = "live" } = this.#run;
+    const isSurprise =
+      cover === undefined
+        ? momentary === true && isFromRestart === true && !isOff(value)
+        : value !== "stop" && !mayMove(cover, onset);
+    if (!isSurprise) return true;
+    const verb = cover === undefined ? "pulse" : "move";
+    onOutcome("skipped", `It did not ${verb} ${device}, because it did not see its trigger happen`);
     return false;
   }
 
@@ -350,99 +422,10 @@ export class TriggeredRule implements RunningRule {
     return this.#components.devices.get(device)?.kind === "cover";
   }
 
-  #abort(reason: string): void {
-    if (!this.#sequence.isWaiting) return;
-    this.#sequence.abort();
-    // A rule that stops with its node may find its outputs gone already, so the next start has to switch them off again.
-    if (!this.#isStopped) this.#components.onPendingOff([]);
-    this.#components.onOutcome("interrupted", reason);
-  }
-
-  /** A sequence only continues with all of its outputs, or it might start a pump whose valve has closed. */
-  #resumeSequence(memo: RuleMemo | undefined, isKept: boolean): void {
-    const { devices, onOutcome, onPendingOff } = this.#components;
-    const reason = "Its node restarted before the last action";
-    // What was switched on before a crash may come back with `afterRestart: last`, or may be virtual.
-    const unfinished = (this.#record.pendingOff ?? []).filter(
-      (device) => memo === undefined || !devices.handOver.wasKept(device),
-    );
-    for (const device of unfinished) this.#set({ device, value: "off" });
-    if (memo?.sequence === undefined) {
-      if (unfinished.length > 0) onOutcome("interrupted", reason);
-      onPendingOff([]);
-      return;
-    }
-    this.#run = { isThrottled: false, onset: "resumed" };
-    this.#sequence.resume(memo.sequence);
-    if (!isKept) this.#abort(reason);
-  }
-
-  get #actor(): Actor {
-    return { type: "rule", name: this.#record.spec.name };
-  }
-
-  #set({ device, forSeconds, value }: Omit<ActionOf<"set">, "type">): void {
-    const resolved =
-      typeof value === "number" || isCommandWord(value) ? value : this.condition?.valueOf(value);
-    if (resolved === undefined) {
-      this.#fail(`Could not set ${device}: the value of ${value} is unknown`);
-      return;
-    }
-    // Only an abort or `onStale` switches a cover on or off. Its safe state is to stand still.
-    const cover =
-      resolved === "on" || resolved === "off" ? this.#components.devices.get(device)?.cover : undefined;
-    if (cover?.canStop === false) return;
-    const command: DeviceCommand = { value: cover === undefined ? resolved : "stop", forSeconds };
-    const done = this.#components.devices.operate(device, command, this.#actor);
-    // The output's state already shows an emergency stop, a fault or a block for as long as that lasts.
-    const unlessShown = (error: unknown): void => {
-      const problem = refusalReason(this.#components, device);
-      if (problem === undefined) throw error;
-      if (!isOff(resolved)) this.#components.onOutcome("failed", problem);
-    };
-    this.#attempt(`set ${device}`, done.catch(unlessShown));
-  }
-
-  /** In a later turn of the event loop, so that a job or an alert cannot delay an output. */
-  #sendSoon(action: ActionOf<"alert" | "job">, detail: string | undefined): void {
-    this.#components.clock.setTimer(() => this.#send(action, detail), 0);
-  }
-
-  #send(action: ActionOf<"alert" | "job">, detail: string | undefined): void {
-    const { alerts, devices, nodes } = this.#components;
-    const { spec } = this.#record;
-    if (action.type === "job") {
-      void this.#runJob(action.job);
-      return;
-    }
-    const names = { device: (name: string) => devices.get(name), node: (id: string) => nodes.nameOf(id) };
-    const text = [
-      action.text ?? `Rule ${spec.displayName ?? spec.name}: ${describeRule(spec, names)}`,
-      detail,
-    ]
-      .filter(Boolean)
-      .join("\n");
-    this.#attempt("send the alert", alerts.send({ severity: action.severity, title: action.title, text }));
-  }
-
-  async #runJob(job: string): Promise<void> {
-    const { caughtUp, jobs, onJob } = this.#components;
-    // Right after a start, the rule may yet turn out to come from an old card.
-    await caughtUp;
-    if (this.#record.isOutdated === true) return;
-    try {
-      await jobs.run(job, this.#record.jobGrants[job] ?? "");
-      onJob(job, undefined);
-    } catch (error) {
-      this.#fail(failureText(`run the job ${job}`, error));
-      if (!(error instanceof MeshError && PASSING_ERRORS.includes(error.code))) onJob(job, this.#failure);
-    }
-  }
-
   #goSafe(): void {
     const { spec } = this.#record;
     if (spec.onStale === "keep") return;
-    for (const device of this.#outputs) this.#set({ device, value: spec.onStale });
+    for (const device of this.#outputs) void this.#runner.set({ device, value: spec.onStale });
   }
 
   /** Sends the current demand to the outputs' controllers. */
@@ -473,21 +456,16 @@ export class TriggeredRule implements RunningRule {
     const text = type === "reading" ? this.#input?.text : undefined;
     return text === undefined ? undefined : `${this.#input?.info?.displayName ?? device} reads ${text}.`;
   }
-
-  #attempt(what: string, work: Promise<unknown>): void {
-    work.catch((error: unknown) => this.#fail(failureText(what, error)));
-  }
-
-  #fail(failure: string): void {
-    this.#failure = failure;
-    this.#components.onOutcome("failed", failure);
-  }
 }
 
-function failureText(what: string, error: unknown): string {
-  const hasLapsed = error instanceof MeshError && error.code === "UNAUTHENTICATED";
-  const advice = hasLapsed ? ". Save the rule again, or run pictl signatures renew" : "";
-  return `Could not ${what}: ${errorMessage(error)}${advice}`;
+/** Whether a device's state after a boot says nothing about a change: a count may be behind, and motion sensors fire as they power up. */
+function isFleeting(device: DeviceInfo | undefined): boolean {
+  return (
+    device?.kind === "button" ||
+    device?.kind === "counter" ||
+    device?.class === "motion" ||
+    device?.momentary === true
+  );
 }
 
 function isByRule(changedBy: Actor | undefined): boolean {

@@ -1,5 +1,5 @@
 import type { Demand, Onset } from "@pi-controller/device-model";
-import { SingleTimer } from "@pi-controller/runtime";
+import type { RateLimiter } from "@pi-controller/runtime";
 import { deviceProblems, movedOutput } from "../check-rule.ts";
 import {
   conditionOf,
@@ -13,7 +13,9 @@ import {
   type RuleSpec,
 } from "../contract/index.ts";
 import { uncheckedBlock } from "../engine/blocker.ts";
+import { worstCaseOf } from "../engine/durable-sequence.ts";
 import { type RuleMemo, readMemo } from "../engine/memo.ts";
+import { type Paused, pausedBy } from "../engine/pauses.ts";
 import type { EngineComponents, RuleComponents, RunningRule } from "../engine/running-rule.ts";
 import { StandingRule } from "../engine/standing-rule.ts";
 import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
@@ -23,15 +25,15 @@ import { type RuleStatus, viewOf } from "../published.ts";
 import { rightsOf } from "../rights.ts";
 import { shareOf } from "../shares.ts";
 import type { RuleAlarms } from "./alarms.ts";
+import { CheckpointStore } from "./checkpoint-store.ts";
+import { LeftOffNotice } from "./left-off.ts";
 import { changedDevice, meaningsOf } from "./meanings.ts";
 import { addOutcome, viewOfOutcomes } from "./outcomes.ts";
 import type { StoredRule } from "./rule-file.ts";
 
-/** How long a finished sequence stays noted as unfinished, so that a busy rule does not write to the card for each firing. */
-const FORGET_SEQUENCE_AFTER_MS = 10 * 60_000;
-
 interface LocalRuleComponents extends EngineComponents {
   readonly alarms: RuleAlarms;
+  readonly checkpointWrites: RateLimiter;
   /** Asks for the record to be written: at once, or within hours. */
   readonly save: (isUrgent: boolean) => void;
 }
@@ -48,13 +50,16 @@ export class LocalRule {
   readonly #components: LocalRuleComponents;
   /** The part of the rule that this node runs. */
   readonly #share: RuleSpec;
-  readonly #forgetSequence: SingleTimer;
+  readonly #checkpoints: CheckpointStore;
+  readonly #leftOff: LeftOffNotice;
   #running: RunningRule | undefined;
   #suspension: Suspension | undefined;
   #refusal: string | undefined;
   #firstOnset: Onset = "resumed";
   /** It does not run before `start`. */
   #isWaiting = true;
+  /** The peer is stopping, and the next one carries on from the checkpoint. */
+  #isFrozen = false;
   /** Only set during `start`. */
   #memo: RuleMemo | undefined;
 
@@ -62,7 +67,9 @@ export class LocalRule {
     this.#components = components;
     this.record = record;
     this.#share = shareOf(record.spec, components.nodes.self);
-    this.#forgetSequence = new SingleTimer(components.clock, () => this.#clearPendingOff(true));
+    const worstCase = () => worstCaseOf(components.devices, this.#share.actions ?? []);
+    this.#checkpoints = new CheckpointStore({ ...components, worstCase }, record);
+    this.#leftOff = new LeftOffNotice(components, record);
   }
 
   get isRunning(): boolean {
@@ -81,8 +88,21 @@ export class LocalRule {
     if (memo !== undefined && outputsOf(this.#share).some((output) => handOver.wasKept(output)))
       this.#memo = readMemo(memo, this.record.revision);
     this.#isWaiting = false;
+    this.#leftOff.start();
     this.reconcile();
     this.#memo = undefined;
+  }
+
+  /** Saves its exact checkpoint for the next peer, and ignores what its own stop does to that. */
+  freeze(): void {
+    this.#isFrozen = true;
+    this.#checkpoints.flush();
+  }
+
+  /** See `RunningRule.distrustCard`. */
+  distrustCard(): void {
+    if (this.#running === undefined) this.#dropCheckpoint("Its node started from an old copy of its card");
+    else this.#running.distrustCard?.();
   }
 
   /** See `RunningRule.beforeRestart`. */
@@ -108,7 +128,7 @@ export class LocalRule {
   /** Called after the record has got new signatures. */
   onRenewed(): void {
     this.#running?.clearFailure?.();
-    this.#leaveMemo();
+    this.#recordProgress();
     this.reconcile();
   }
 
@@ -121,25 +141,32 @@ export class LocalRule {
         ? this.#running !== undefined
         : suspension.problem === this.#suspension?.problem;
     if (isSame) return;
-    this.stop();
+    this.#halt();
     this.#suspension = suspension;
     if (suspension !== undefined) {
       this.#blockUnchecked("unknown", "which is suspended");
       this.#demand(suspension.demand);
+      this.#dropCheckpoint("It was suspended before the last action");
       this.#withdrawAlarm("The rule was suspended.");
       return;
     }
     this.#running = this.#create();
-    this.#running.start(this.#memo);
-    this.#leaveMemo();
+    this.#running.start(this.#memo, this.#memo?.checkpoint ?? this.#checkpoints.stored);
+    this.#recordProgress();
   }
 
   /** Withdraws its demands. A thermostat's output then goes off, unless another takes over in the same turn of the event loop. */
   stop(): void {
+    this.#halt();
+    this.#dropCheckpoint("It was changed or stopped before the last action");
+    this.#leftOff.stop();
+  }
+
+  #halt(): void {
     this.#running?.stop();
     this.#running = undefined;
-    this.#leaveMemo();
-    if (this.#forgetSequence.isSet) this.#clearPendingOff(false);
+    this.#recordProgress();
+    this.#checkpoints.flush();
     if (this.#suspension !== undefined) this.#demand(undefined);
     this.#suspension = undefined;
   }
@@ -174,12 +201,13 @@ export class LocalRule {
   }
 
   #status(): Omit<RuleStatus, "lastFiredAt"> {
-    if (!this.record.spec.enabled) return { status: "disabled", problem: null, activity: null };
+    if (!this.record.spec.enabled)
+      return { status: "disabled", problem: this.#leftOff.text ?? null, activity: null };
     if (this.#isWaiting)
       return { status: "active", problem: null, activity: "Waiting for its node to start" };
     if (this.#running === undefined)
       return { status: "suspended", problem: this.#suspension?.problem ?? null, activity: null };
-    const problem = this.#mismatch() ?? this.#running.problem();
+    const problem = this.#mismatch() ?? this.#leftOff.text ?? this.#running.problem();
     return {
       status: problem === undefined ? "active" : "failing",
       problem: problem ?? null,
@@ -308,7 +336,7 @@ export class LocalRule {
     const components: RuleComponents = {
       ...this.#components,
       firstOnset: this.#firstOnset,
-      onProgress: () => this.#leaveMemo(),
+      onProgress: () => this.#recordProgress(),
       onFired,
       onOutcome: (type, reason) => this.#noteOutcome(type, reason),
       onRunaway: (reason) => this.#suspend(reason),
@@ -330,10 +358,10 @@ export class LocalRule {
       {
         ...components,
         onJob: (job, refusal) => this.#noteFault(`job ${job}`, refusal),
-        onPendingOff: (devices) => this.#notePendingOff(devices),
-        onSkipped: () => {
+        onLeftOff: (paused, cause) => this.#reportLeftOff(paused, cause),
+        onSkipped: (atMs) => {
           if (record.spec.when?.type !== "time") return;
-          record.lastSkippedAtMs = Math.floor(now());
+          record.lastSkippedAtMs = Math.floor(atMs);
           save(true);
         },
       },
@@ -342,10 +370,12 @@ export class LocalRule {
     );
   }
 
-  #leaveMemo(): void {
+  #recordProgress(): void {
     const { revision, spec } = this.record;
     const memo = outputsOf(this.#share).length > 0 ? this.#running?.memo?.() : undefined;
-    this.#components.devices.handOver.leave(spec.name, memo && { ...memo, revision });
+    const checkpoint = this.#running?.checkpoint?.();
+    this.#components.devices.handOver.leave(spec.name, memo && { ...memo, checkpoint, revision });
+    if (checkpoint !== undefined && !this.#isFrozen) this.#checkpoints.update(checkpoint);
   }
 
   #withdrawAlarm(reason: string): void {
@@ -365,20 +395,24 @@ export class LocalRule {
     this.#components.save(false);
   }
 
-  #notePendingOff(devices: readonly string[]): void {
-    const { pendingOff = [] } = this.record;
-    this.#leaveMemo();
-    if (devices.length > 0) this.#forgetSequence.cancel();
-    else if (pendingOff.length > 0) this.#forgetSequence.ensure(FORGET_SEQUENCE_AFTER_MS);
-    if (devices.every((device) => pendingOff.includes(device))) return;
-    this.record.pendingOff = [...new Set([...pendingOff, ...devices])];
-    this.#components.save(true);
+  /** A rule that does not run misses changes, so it starts afresh. Its outputs still have to go off then. */
+  #dropCheckpoint(cause: string): void {
+    if (this.#isFrozen) return;
+    const { pause, pendingOff } = this.#checkpoints.stored;
+    this.#reportLeftOff(pausedBy(this.#components.devices, this.#share.actions ?? [], pause), cause);
+    this.#checkpoints.update({ pendingOff });
+    this.#checkpoints.flush();
   }
 
-  #clearPendingOff(isUrgent: boolean): void {
-    this.#forgetSequence.cancel();
-    delete this.record.pendingOff;
-    this.#components.save(isUrgent);
+  #reportLeftOff(paused: readonly Paused[], cause: string): void {
+    if (paused.length === 0 || this.#isFrozen) return;
+    const { events, nodes } = this.#components;
+    const before = this.#leftOff.text;
+    this.#leftOff.add(paused, cause);
+    const reason = this.#leftOff.text ?? cause;
+    if (reason === before) return;
+    this.#noteOutcome("interrupted", reason);
+    events.emit("rules.rule.interrupted", { node: nodes.self, data: this.#faultData(reason) });
   }
 
   #suspend(reason: string): void {

@@ -2,7 +2,14 @@ import { isDeepStrictEqual } from "node:util";
 import { type Collection, canonicalJson } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import {
+  RateLimiter,
+  Reconciler,
+  SerialQueue,
+  type Service,
+  SingleTimer,
+  Subscriptions,
+} from "@pi-controller/runtime";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule, movedOutput } from "../check-rule.ts";
 import {
@@ -30,6 +37,7 @@ import { rightsOf } from "../rights.ts";
 import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
+import { WRITES_PER_NODE } from "./checkpoint-store.ts";
 import { LocalRule } from "./local-rule.ts";
 import { meaningsOf } from "./meanings.ts";
 import type { RuleStorage, StoredRule, WriteOptions } from "./rule-file.ts";
@@ -64,6 +72,7 @@ export class LocalRules implements Service {
   readonly #rules = new Map<string, LocalRule>();
   readonly #alarms: RuleAlarms;
   readonly #times: TimeTriggers;
+  readonly #checkpointWrites = new RateLimiter(WRITES_PER_NODE);
   readonly #changes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
@@ -117,6 +126,7 @@ export class LocalRules implements Service {
     this.#defineThermostats(stored);
     this.#alarms.start(stored.map(({ spec }) => spec.name));
     for (const record of stored) this.#activate(record);
+    if (copy !== undefined) for (const rule of this.#rules.values()) rule.distrustCard();
     // Not awaited, because the hand-over can wait for other nodes, and the peer's start must not.
     this.#runStored().catch((error: unknown) => {
       this.#components.logger.error({ error }, "Could not start the rules");
@@ -139,6 +149,7 @@ export class LocalRules implements Service {
     this.#listing.stop();
     await this.#changes.drained();
     if (wasRunning) this.#components.devices.handOver.freeze();
+    for (const rule of this.#rules.values()) rule.freeze();
     if (this.#components.stopping()?.comesBack === true) {
       for (const rule of this.#rules.values()) rule.beforeRestart();
     }
@@ -239,6 +250,7 @@ export class LocalRules implements Service {
    */
   async applyNewerCopy(copy: NewerCopy): Promise<void> {
     this.#markOutdated(this.#recordsExcept(undefined), copy);
+    for (const rule of this.#rules.values()) rule.distrustCard();
     for (const rule of this.#inOrder()) rule.reconcile();
     await this.#changes.run(() => this.#storage.write(this.#recordsExcept(undefined)));
   }
@@ -258,7 +270,7 @@ export class LocalRules implements Service {
     const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
     this.#demandControl(name, call);
     return this.#commit(
-      { ...record, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
+      { ...record, checkpoint: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
       { maySpill: true },
     );
   }
@@ -375,7 +387,10 @@ export class LocalRules implements Service {
     // Before the old version stops, because the change of devices would start it again.
     this.#defineThermostats([...this.#recordsExcept(name), record]);
     const earlier = this.#rules.get(name);
+    const known = earlier?.record.leftOff;
     earlier?.stop();
+    // Saving a rule dismisses its notice, unless that very save has interrupted it.
+    if (earlier?.record.leftOff !== known) record.leftOff = earlier?.record.leftOff;
     if (earlier?.record.outcomes !== undefined) {
       record.outcomes = earlier.record.outcomes;
       this.#saveTimer.ensure(SAVE_FIRINGS_AFTER_MS);
@@ -395,6 +410,7 @@ export class LocalRules implements Service {
       {
         ...this.#components,
         alarms: this.#alarms,
+        checkpointWrites: this.#checkpointWrites,
         times: this.#times,
         findCycle: () => findCycle(record.spec, this.#allSpecs()),
         save: (isUrgent) =>

@@ -3,6 +3,8 @@ import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { outcomeSchema } from "../contract/index.ts";
+import { checkpointSchema } from "../engine/checkpoint.ts";
+import { pausedSchema } from "../engine/pauses.ts";
 import { ruleRecordSchema } from "../published.ts";
 
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
@@ -23,9 +25,15 @@ const storedRuleSchema = ruleRecordSchema.extend({
   /** Whether its block holds, so that its hysteresis, durations and off delay still apply after a restart. */
   isBlocking: z.boolean().optional(),
   lastFiredAtMs: timeMsSchema.optional(),
-  /** When its time was last due while its `if` did not hold. */
+  /** When its time was last due without firing it. */
   lastSkippedAtMs: timeMsSchema.optional(),
-  /** The outputs that an unfinished sequence of actions has yet to switch off. */
+  checkpoint: checkpointSchema.omit({ pendingOff: true }).optional().catch(undefined),
+  /** What an interrupted sequence has not set back, until something else does. */
+  leftOff: z
+    .object({ cause: z.string(), paused: z.array(pausedSchema) })
+    .optional()
+    .catch(undefined),
+  /** A part of the checkpoint, stored where earlier releases read and write it. */
   pendingOff: z.array(z.string()).optional(),
   /** Oldest first. */
   outcomes: z.array(outcomeSchema.omit({ at: true }).extend({ atMs: timeMsSchema })).optional(),

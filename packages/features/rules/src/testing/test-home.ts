@@ -98,11 +98,13 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     handOver: {
       settled: async () => {},
       wasKept: () => false,
+      lastStopMs: async () => 0,
       memoOf: () => undefined,
       leave() {},
       freeze() {},
     },
     catchUpOnOff: () => {},
+    lastCommandOf: () => undefined,
     defineThermostats: () => {},
     blocks: { set: () => {}, saved: async () => {} },
     attachRegulator: () => {},
@@ -158,6 +160,11 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   addDevice(info: DeviceInfo): void {
     this.infos.push(info);
     this.#definitions.emit();
+  }
+
+  addMotionSensor(name: string): void {
+    this.addDevice({ ...infoOf(name, "contact", HOUSE), class: "motion" });
+    this.report(name, 0);
   }
 
   /** @returns a function that adds the device again */

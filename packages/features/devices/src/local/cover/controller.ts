@@ -3,6 +3,7 @@ import {
   type Demand,
   type DeviceCommand,
   type DeviceState,
+  type LastCommand,
   mayMove,
 } from "@pi-controller/device-model";
 import type { Unsubscribe } from "@pi-controller/runtime";
@@ -67,6 +68,7 @@ const NO_DEMANDS: PartComponents["demands"] = { follow: () => () => {} };
  * dropped, so a cover never moves because a stop was cleared or a fault has ended.
  */
 export class CoverController implements Controller {
+  lastDemand: LastCommand | undefined;
   readonly #components: CoverComponents;
   readonly #store: RuntimeStore;
   readonly #kept = new KeptPositions();
@@ -280,6 +282,7 @@ export class CoverController implements Controller {
     const { name, settings } = this.#record;
     const by = { type: "rule", name: rule } as const;
     const target = isShutter(settings) || position === CLOSED ? position : OPEN;
+    this.lastDemand = { atMs: this.#components.clock.monotonic(), by };
     this.#obey(target, by, { by, source: "standing", text: `set by ${describeActor(by)}` }).catch(
       (error: unknown) =>
         this.#components.logger.warn({ error, device: name, rule }, "A rule could not move a cover"),

@@ -1,0 +1,67 @@
+// An "off, wait, on" that a restart interrupts: "Sequences" in docs/reference/rules.md.
+import { operate } from "./commands.ts";
+import type { Action } from "./events.ts";
+import { nextWait, pendingOff, waitOf } from "./sequences.ts";
+import type { Either, NodeState, RuleRun, RunningRule } from "./state.ts";
+
+/** The last value that these actions give each of this node's devices. */
+function lastValues({ namePrefix }: NodeState, actions: readonly Action[]): Map<string, string> {
+  const sets = actions
+    .filter((action) => action.type === "set")
+    .filter(({ device }) => device.startsWith(namePrefix));
+  return new Map(
+    sets.map(({ device, forSeconds, value }) => [device, forSeconds === undefined ? value : "timed"]),
+  );
+}
+
+/** Takes over the wait of the last process, unless the rest of the sequence needs its other outputs. */
+export function inheritPause(
+  state: NodeState,
+  { run, spec: { actions = [] } }: RunningRule,
+  old: RuleRun,
+): void {
+  const wait = old.wait ?? old.pause;
+  if (wait === undefined || state.isStopped) return;
+  const { next } = wait;
+  const done = lastValues(state, actions.slice(0, next));
+  const endingOn = [...lastValues(state, actions.slice(next))].flatMap(([device, value]) =>
+    value === "on" ? device : [],
+  );
+  const devices = old.pause?.devices ?? endingOn.filter((device) => done.get(device) === "off");
+  const lacksOthers = actions.some(
+    (action, index) =>
+      index >= next &&
+      action.type === "set" &&
+      devices.includes(action.device) &&
+      [...lastValues(state, actions.slice(0, nextWait(actions, index)))].some(
+        ([device, value]) => value !== "off" && !devices.includes(device),
+      ),
+  );
+  if (
+    devices.length === 0 ||
+    lacksOthers ||
+    pendingOff(actions, next).some((each) => endingOn.includes(each))
+  )
+    return;
+  run.pause = { ...wait, devices, endsAtMs: waitOf(state, actions, next - 1)?.endsAtMs ?? 0 };
+}
+
+export function pauseEndOf({ clock, outputs, phase }: NodeState, { run: { pause } }: RunningRule): number {
+  if (pause === undefined || phase !== "ready" || !clock.isKnown) return Infinity;
+  if (!pause.devices.every((device) => outputs.has(device))) return Infinity;
+  return Math.min(pause.endsAtMs, pause.endsAtWallMs - clock.offsetMs);
+}
+
+/** The model follows neither the times of past stops nor all later commands, so the rule may always report the pause instead. */
+export function finishPause(state: NodeState, { run, spec }: RunningRule, either: Either): void {
+  const { actions = [], name } = spec;
+  const { pause } = run;
+  run.pause = undefined;
+  if (pause === undefined || either()) return;
+  const end = nextWait(actions, pause.next);
+  const due = lastValues(state, actions.slice(pause.next, end));
+  for (const device of pause.devices.filter((each) => due.has(each)))
+    operate(state, { type: "set", device, value: "on", rule: name }, either);
+  const wait = waitOf(state, actions, end);
+  run.pause = wait && { ...wait, devices: pause.devices.filter((each) => !due.has(each)) };
+}

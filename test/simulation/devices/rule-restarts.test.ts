@@ -164,6 +164,22 @@ describe("an interrupted pause", () => {
     expect([isOn(home, "fridge"), reports(home)]).toEqual([true, []]);
   });
 
+  it("is finished after a planned reboot, which stops the outputs first", async () => {
+    const home = await pausing();
+    await home.finish(home.mesh.peer(0).parts.pins.pause("It is about to reboot"));
+    await home.run(5_000);
+    expect((await home.state("fridge")).status).toBe("stopped");
+    await home.reboot(() => home.run(MINUTE_MS), "shutdown");
+    expect([isOn(home, "fridge"), reports(home)]).toEqual([true, []]);
+  });
+
+  it("is reported if its rule was too busy to record the wait", async () => {
+    const home = await pausing();
+    for (let index = 0; index < 30; index++) await home.setContact(DOOR, index % 2 === 0 ? "open" : "closed");
+    await home.reboot();
+    expect(reports(home)).toEqual(leftOff);
+  });
+
   it("is not finished a second time", async () => {
     const home = await pausing();
     await home.reboot(() => home.run(2 * MINUTE_MS));

@@ -184,6 +184,31 @@ it("fires once before sunrise, although the location is corrected afterwards", a
   expect(home.alerts.map(({ at }) => at)).toEqual([nextFiringAt]);
 });
 
+it("fires at the next sunset although it caught up on the last one only that morning", async () => {
+  const home = await homeWith({ when: closing, actions: [alert] });
+  const channels = [{ name: "position", type: "gauge" as const, unit: "%", decimals: 0 }];
+  const cover = { canPosition: true, canStop: true };
+  home.addDevice({ name: "shutter", displayName: "Shutter", node: HOUSE, kind: "cover", channels, cover });
+  home.report("shutter", 100);
+  const move = { type: "set", device: "shutter" } as const;
+  await home.create({
+    name: "down",
+    when: { type: "time", at: "sunset" },
+    actions: [{ ...move, value: "close" }],
+  });
+  await home.create({
+    name: "up",
+    when: { type: "time", at: "09:00" },
+    actions: [{ ...move, value: "open" }],
+  });
+  const operate = vi.spyOn(home.devices, "operate");
+  home.deny("ada", () => true);
+  await home.clock.advance(30 * HOUR);
+  home.deny("ada", () => false);
+  await home.clock.advance(12 * HOUR);
+  expect(operate.mock.calls.map(([, { value }]) => value)).toEqual(["close", "open", "close"]);
+});
+
 describe("a sequence", () => {
   const zones: Body = {
     when: closing,

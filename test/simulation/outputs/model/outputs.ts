@@ -119,6 +119,7 @@ function demandOf({ hysteresis, mode, target }: Thermostat, { input, reading }: 
 }
 
 export function notePin(state: NodeState, output: Output, isOn: boolean): void {
+  if (isOn) output.onOffsetMs = state.clock.offsetMs;
   const { nowMs } = state;
   output.isOn = isOn;
   output.switched = { earliestMs: nowMs, latestMs: nowMs };

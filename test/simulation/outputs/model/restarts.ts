@@ -117,7 +117,16 @@ function lastCommandOf(state: NodeState, output: Output, either: Either): LastCo
   const earlierMs = waitedMs > ROUNDING_MS && either() ? waitedMs : 0;
   const { onSinceMs = (output.onSinceMs ?? sinceMs) - earlierMs } = command;
   const { bootId, clock, nowMs } = state;
-  return { command: { ...command, sinceMs, onSinceMs }, bootId, endedAtMs: nowMs, offsetMs: clock.offsetMs };
+  // A repeated command is not saved again, so the card may have the clock of the first one.
+  const { onOffsetMs = command.offsetMs } = output;
+  const offsetMs =
+    Math.abs(onOffsetMs - command.offsetMs) > ROUNDING_MS && either() ? onOffsetMs : command.offsetMs;
+  return {
+    command: { ...command, offsetMs, sinceMs, onSinceMs },
+    bootId,
+    endedAtMs: nowMs,
+    offsetMs: clock.offsetMs,
+  };
 }
 
 /** The node has checked for stops. */

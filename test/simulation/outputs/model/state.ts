@@ -61,6 +61,8 @@ export interface Output {
   isOn: boolean;
   /** When it went on. `maxOnSeconds` counts from then. */
   onSinceMs?: number | undefined;
+  /** The node's `clock.offsetMs` when it went on. */
+  onOffsetMs?: number;
   /** How long the command that switched it on had to wait. */
   waitedMs?: number | undefined;
   /** When it last went off. The dead time of its interlock counts from then. */

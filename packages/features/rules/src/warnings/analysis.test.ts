@@ -127,6 +127,7 @@ it.each<[string, ...Body[]]>([
     at("23:00", [set("awning", "open")]),
     block(night, awning("close")),
   ],
+  ["two blocks that each overrule a rule", keep(open), block(open, "lamp"), block(open, "lamp")],
   ["two blocks that leave no gap", keep(night), block(open, "lamp"), block(closed, "lamp")],
   ["two blocks that disagree about a cover", block(open, awning("open")), block(night, awning("close"))],
   ["a rule that keeps the output off", keep(all(open, night)), keep(night, "lamp", "off")],

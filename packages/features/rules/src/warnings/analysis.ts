@@ -80,10 +80,17 @@ export class Analysis {
     this.#steps += others.length;
     for (const other of others.filter((each) => beats(claim, each, this.#world.deviceOf))) {
       if (warnings.length >= MAX_WARNINGS) break;
-      const defeat = await this.#defeatOf(other);
-      if (defeat?.winners.includes(claim) === true) warnings.push(winnerWarning(defeat, claim.rule.name));
+      const defeat = await this.#defeatBy(claim, other);
+      if (defeat !== undefined) warnings.push(winnerWarning(defeat, claim.rule.name));
     }
     return warnings;
+  }
+
+  /** A claim's own warning names only as many winners as it takes, but there may be others. */
+  async #defeatBy(winner: Claim, claim: Claim): Promise<Defeat | undefined> {
+    const defeat = await this.#defeatOf(claim);
+    if (defeat === undefined || defeat.winners.includes(winner)) return defeat;
+    return this.#ask([], (reasoner) => defeatOf(reasoner, claim, [winner]));
   }
 
   async #defeatOf(claim: Claim): Promise<Defeat | undefined> {

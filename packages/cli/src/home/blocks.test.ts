@@ -74,10 +74,11 @@ it("lets two blocks swap their outputs", async () => {
 
 it("holds back a rule whose output's block is refused", async () => {
   const { apply, stored } = createMesh();
-  vi.spyOn(stored.rules, "set").mockImplementation(() => {
+  const save = vi.spyOn(stored.rules, "set").mockImplementation(() => {
     throw new MeshError("FAILED_PRECONDITION", "pi-a cannot enforce a block");
   });
   await expect(apply(home(WATER, dry()))).rejects.toThrow("Did not create rule water");
+  expect(save.mock.calls.map(([name]) => name)).not.toContain("water");
 });
 
 it.each([

@@ -52,13 +52,17 @@ it.each([1, 2, 3])("never rules out results that two running conditions have (se
   }
   // No window or gap is shorter than a step, so the trackers see each one.
   for (let step = 0; step < 96; step++) {
-    home.report("air", choose(-40, 10, 15, 20, 25, 30, 85));
-    home.report("door", choose(0, 1, 1, 1));
+    const [air, door] = [choose(-40, 10, 15, 20, 25, 30, 85), choose(0, 1, 1, 1)];
+    home.report("air", air);
+    home.report("door", door);
+    const values = { time: home.clock.now(), "air/temperature": air, "door/closed": door };
+    const now = {
+      all: Object.entries(values).map(([variable, value]) => ({ variable, within: exactly(value) })),
+    };
     for (const first of running) {
       const pair = [first, choose(...running)];
       const reasoner = new Reasoner({ deviceOf: (name) => home.devices.get(name), year });
       const results = pair.map(({ spec, tracker }) => reasoner.condition(spec, tracker.evaluate() === true));
-      const now = { variable: "time", within: exactly(home.clock.now()) };
       expect(reasoner.isPossible(now, ...results), JSON.stringify(pair.map(({ spec }) => spec.while))).toBe(
         true,
       );

@@ -345,7 +345,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("shows an alarm, a block and a trip with their reasons", async () => {
-    await addDevice(a, "well", { kind: "switch", gpio: 7 });
+    await addDevice(a, "well", { kind: "switch", virtual: true });
     await addDevice(a, "empty", { kind: "switch", virtual: true });
     const rule = {
       name: "dry",

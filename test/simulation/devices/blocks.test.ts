@@ -222,6 +222,23 @@ describe("a block whose condition is unknown", () => {
     expect((await home.state("pump")).reason?.source).toBe("trip");
   });
 
+  it("does not renew the longest time on of a thermostat that has to rest", async () => {
+    const home = await homeWith({ staleAfterSeconds: 5 }, { class: "heater", maxOnSeconds: 60 });
+    const regulation = {
+      sensor: "air",
+      output: "pump",
+      target: 25,
+      minOffSeconds: 40,
+      onStale: "on",
+    } as const;
+    await home.add("climate", { kind: "thermostat", ...regulation });
+    await home.run(40_000);
+    await read(home, "unplugged");
+    await read(home, 20);
+    await home.run(40_000);
+    expect((await home.state("pump")).reason?.source).toBe("trip");
+  });
+
   it("stays if the sensor returns beyond the threshold", async () => {
     const home = await homeWith({ while: { ...hot, forSeconds: 120 } });
     await keepOn(home);

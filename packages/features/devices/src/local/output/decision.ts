@@ -106,8 +106,11 @@ export function usedBeforePause(
   decision: Decision,
 ): number {
   if (isOn(decision)) return usedMs;
-  const isPaused =
-    decision.source === "block" && lockout?.state !== "holds" && decision.overruled !== undefined;
+  // A pause lasts through the shortest time off or the dead time that follows it.
+  const isWaiting =
+    !isOn(position) && (decision.source === "shortest-time" || decision.source === "interlock");
+  const isUnchecked = decision.source === "block" && lockout?.state !== "holds";
+  const isPaused = (isUnchecked || isWaiting) && decision.overruled !== undefined;
   if (!isPaused) return 0;
   return isOn(position) ? usedMs + nowMs - position.onSinceMs : usedMs;
 }
@@ -148,7 +151,8 @@ function byLockout({ lockout, position }: Facts, wish: Decision): Decision | und
   const { by, source, state, text } = lockout;
   // A servo goes to 0°, but not merely because its node has restarted.
   const value = state === "starting" && position.value === null ? null : 0;
-  if (isOn(wish)) return { value, by, source, text, overruled: asOverruled(wish) };
+  const next = wish.source === "shortest-time" ? wish.overruled : wish;
+  if (next !== undefined && isOn(next)) return { value, by, source, text, overruled: asOverruled(next) };
   return { value, by, source, text, ...(wish.command && { command: wish.command }) };
 }
 

@@ -1,5 +1,11 @@
 import { dismissOldCard, listOldCards, restoreOldCard } from "@pi-controller/backups/contract";
-import { deleteDevice, getDevice, listDevices, updateDevice } from "@pi-controller/devices/contract";
+import {
+  deleteDevice,
+  getDevice,
+  listDevices,
+  resetDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
 import {
   clearStop,
   clearStopOfAll,
@@ -64,6 +70,33 @@ const notices = async (house: House) => (await house.call(listOldCards, {})).ite
 const deviceNames = async (house: House) => (await house.call(listDevices, {})).items.map(({ name }) => name);
 const stopReasons = async (house: House) =>
   (await house.call(listStops, {})).nodes.flatMap(({ stops }) => stops.map(({ reason }) => reason));
+
+describe("a protected output on an old card", () => {
+  async function restoredAfter(change: (house: House) => Promise<unknown>): Promise<House> {
+    const house = await House.start();
+    await house.addSwitch("pump", PUMP, { class: "pump", afterRestart: "on", maxOnSeconds: 5 });
+    await house.addSwitch("empty", LAMP);
+    const image = house.pi.image();
+    await change(house);
+    await house.reboot({ from: image });
+    return house;
+  }
+  const block = (house: House) =>
+    house.call(createRule, { name: "quiet", while: { device: "empty", is: "on" }, block: ["pump"] });
+
+  it("stays off if it has tripped since the copy", async () => {
+    const house = await restoredAfter((each) => each.set("pump", "on").then(() => each.run(6_000)));
+    expect(everHigh(house)).toEqual([]);
+  });
+
+  it("stays off until a reset if the card lacks its block", async () => {
+    const house = await restoredAfter(block);
+    expect(everHigh(house)).toEqual([]);
+    await house.call(resetDevice, { name: "pump" });
+    await house.reboot();
+    expect(everHigh(house)).toEqual([PUMP]);
+  });
+});
 
 describe("a node that starts from an old copy while another node is on", () => {
   it("never drives what has changed since the copy, and shows why", async () => {

@@ -25,7 +25,7 @@ import { Definitions } from "./definitions.ts";
 import { DeviceEditor } from "./device-editor.ts";
 import { DeviceEvents } from "./device-events.ts";
 import { deviceMetrics } from "./metrics.ts";
-import { devicesIn, isOutdated, missingDevices } from "./old-card.ts";
+import { devicesIn, isOutdated, missingDevices, protectionsIn } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
 import type { DeviceProtection } from "./protection/device-protection.ts";
 import { Protections } from "./protection/protections.ts";
@@ -269,7 +269,10 @@ export class LocalDevices implements Service {
 
   #distrustOutputs(newerCopy: NewerCopy | undefined, records = this.#active()): void {
     const newer = devicesIn(newerCopy);
+    const protections = protectionsIn(newerCopy);
     for (const record of records) {
+      const protection = protections.get(record.name);
+      if (protection !== undefined) this.#protections.distrustCard(record, protection);
       const hold =
         newerCopy !== undefined &&
         (isOutdated(record, this.#recordsAtStart, newer) ||

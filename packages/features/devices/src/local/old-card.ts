@@ -2,11 +2,16 @@
 import { isDeepStrictEqual } from "node:util";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
-import { type DeviceRecord, devicesCollection, fromPublished } from "../records.ts";
+import { type DeviceRecord, devicesCollection, fromPublished, type StoredProtection } from "../records.ts";
 import { withoutLabels } from "./edit.ts";
 
 export function devicesIn(copy: NewerCopy | undefined): readonly DeviceRecord[] {
   return copy?.all(devicesCollection).map(fromPublished) ?? [];
+}
+
+/** By device name. */
+export function protectionsIn(copy: NewerCopy | undefined): Map<string, StoredProtection | undefined> {
+  return new Map(copy?.all(devicesCollection).map(({ name, protection }) => [name, protection]));
 }
 
 /** Whether a device is still as the card had it at the start, while the newer copy lacks it or has other settings. */

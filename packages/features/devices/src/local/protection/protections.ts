@@ -96,6 +96,21 @@ export class Protections {
     } else if (trip !== undefined) this.#byId.get(id)?.trip(trip);
   }
 
+  /** Trips a device on an old card if it has tripped since the image was made, or has got a block that the card lacks. */
+  distrustCard({ id }: DeviceRecord, newer: StoredProtection): void {
+    const protection = this.#byId.get(id);
+    // The rules may not have started yet.
+    const known = [this.#components.definitions.protections.get(id), protection?.view].flatMap(
+      (each) => each?.rules ?? [],
+    );
+    const lost = newer.rules.find((rule) => !known.includes(rule));
+    if (newer.trip !== undefined) protection?.trip(newer.trip);
+    else if (lost !== undefined) {
+      const text = `tripped because its node started from an old card, on which the rule ${lost} does not protect it`;
+      protection?.trip({ cause: "lost-rule", text });
+    }
+  }
+
   /** See `RuleBlocks.saved`. */
   saved(): Promise<void> {
     return this.#saver.settled();

@@ -1,4 +1,5 @@
 import { pick, seededRandom } from "@pi-controller/runtime";
+import { BlocksAreLearnedInTime } from "./invariants/learning-time.ts";
 import { OutputsFollowModel } from "./invariants/outputs.ts";
 import { ProcessesEnd } from "./invariants/processes.ts";
 import { between } from "./outputs/house.ts";
@@ -21,7 +22,7 @@ export function outputParts(): Parts {
       for (const node of nodes) node.install();
     },
     workloads: [new Householders(nodes)],
-    invariants: [new OutputsFollowModel(nodes), new ProcessesEnd()],
+    invariants: [new OutputsFollowModel(nodes), new BlocksAreLearnedInTime(nodes), new ProcessesEnd()],
     aim(world, fault) {
       // The model cannot tell how far an interrupted hand-over has got.
       if (fault.kind === "kill" && world.machines[fault.machine]?.state === "stopping") return [];

@@ -22,6 +22,20 @@ const USUAL_SITUATIONS = [
   "pulses",
   "alarms",
   "allClears",
+  "blockHolds",
+  "blockUnknown",
+  "blockStarting",
+  "blockRemote",
+  "blockedButWanted",
+  "blockedCommands",
+  "blockedThermostat",
+  "blockedCover",
+  "onWhileLifted",
+  "trippedByLimit",
+  "trippedByBlock",
+  "trippedButWanted",
+  "trippedStarts",
+  "resets",
 ];
 
 function planFor(seed: number): Plan {

@@ -1,5 +1,6 @@
-import { effectsIn, situationsIn } from "../outputs/coverage.ts";
+import { challengesBy, effectsIn, situationsIn } from "../outputs/coverage.ts";
 import { INPUTS, nameOn, SWITCHES } from "../outputs/house.ts";
+import type { Breach } from "../outputs/model/breaches.ts";
 import { verdictOf } from "../outputs/model/outputs.ts";
 import { NodeChecker } from "../outputs/node-checker.ts";
 import type { WatchedNode } from "../outputs/watched-node.ts";
@@ -12,6 +13,9 @@ const SETTLE_MS = 35_000;
 /**
  * Each pin is what the model allows: at every change, just before every event, and every second. So an output is on only for a reason
  * that still holds, and interlocks, dead times and limits on times are kept. A device also reports the value that its pin has.
+ *
+ * The same model serves two more invariants. `blocks`: a blocked output is off from the moment in which its node can know of the
+ * block. `trips`: a tripped output stays off until it is reset.
  */
 export class OutputsFollowModel implements Invariant {
   readonly name = "outputs";
@@ -32,9 +36,10 @@ export class OutputsFollowModel implements Invariant {
 
   check(world: World): void {
     for (const [node, checker] of this.#checkers) {
-      const problem = this.#follow(node, checker) ?? wrongReport(node);
+      const breach = this.#follow(node, checker);
+      const problem = breach?.text ?? wrongReport(node);
       if (problem === undefined) continue;
-      world.violation(this.name, problem);
+      world.violation(breach?.invariant ?? this.name, problem);
       this.#checkers.delete(node);
     }
   }
@@ -51,11 +56,14 @@ export class OutputsFollowModel implements Invariant {
       world.trace.add(nowMs, `outputs checked: ${JSON.stringify({ ...this.#counts, ...this.#situations })}`);
   }
 
-  #follow(node: WatchedNode, checker: NodeChecker): string | undefined {
+  #follow(node: WatchedNode, checker: NodeChecker): Breach | undefined {
     for (const { atMs, happenings } of node.takeMoments()) {
       this.#count(effectsIn(happenings));
-      const problem = checker.follow(atMs, happenings);
-      if (problem !== undefined) return `at ${(atMs / 1_000).toFixed(3)} s, ${problem}`;
+      const [before] = checker.states;
+      if (before !== undefined) this.#count(happenings.flatMap((each) => challengesBy(before, each)));
+      const breach = checker.follow(atMs, happenings);
+      if (breach !== undefined)
+        return { ...breach, text: `at ${(atMs / 1_000).toFixed(3)} s, ${breach.text}` };
     }
     const { states } = checker;
     if (node.isReady && states[0] !== undefined) this.#count(situationsIn(states[0]));

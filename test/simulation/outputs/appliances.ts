@@ -70,7 +70,8 @@ export class Appliances {
 
   async #saveHeater(): Promise<void> {
     const name = this.#name("heater");
-    const settings = { gpio: HEATER_GPIO, afterRestart: "off" } as const;
+    const maxOnSeconds = sometimes(this.#random, 0.4, 9, 20);
+    const settings = { gpio: HEATER_GPIO, afterRestart: "off", class: "heater", maxOnSeconds } as const;
     if (await this.#client.saveDevice(name, { kind: "switch", ...settings }))
       this.#node.note({ type: "switch-saved", name, settings });
   }
@@ -94,6 +95,7 @@ export class Appliances {
       minOnSeconds: sometimes(random, 0.5, 1, 8) ?? 0,
       minOffSeconds: sometimes(random, 0.5, 1, 8) ?? 0,
       overrideSeconds: 60,
+      riseWithinSeconds: sometimes(random, 0.25, 4, 15),
       onStale: oneOf(random, ["off", "off", "on", "keep"]),
       staleAfterSeconds: sometimes(random, 0.5, 7, 15),
     };

@@ -1,8 +1,8 @@
 // Random conditions, and the rules that use them.
 import { pick, type Random, shuffle } from "@pi-controller/runtime";
-import { between } from "./house.ts";
+import { between, SWITCHES } from "./house.ts";
 import { timeOfDay } from "./model/berlin-time.ts";
-import type { Action, Condition, Keep, RuleSpec } from "./model/events.ts";
+import type { Action, BlockEntry, Condition, Keep, RuleSpec } from "./model/events.ts";
 import { oneOf, someAction, someTemperature, sometimes } from "./wishes.ts";
 
 /** The inputs of one node. */
@@ -61,6 +61,38 @@ export function someStandingRule(random: Random, name: string, keep: Keep[], aro
   };
 }
 
+/** Half of them have a single comparison, like most real protections. */
+export function someBlockingRule(
+  random: Random,
+  name: string,
+  block: BlockEntry[],
+  around: Surroundings,
+): RuleSpec {
+  return {
+    name,
+    onStale: "off",
+    staleAfterSeconds: sometimes(random, 0.5, 7, 15),
+    while: someCondition(random, around, oneOf(random, [1, 3])),
+    block,
+    reset: random.next() < 0.2 ? "manual" : undefined,
+    whileUnknown: random.next() < 0.2 ? "allow" : undefined,
+    offDelaySeconds: sometimes(random, 0.3, 1, 6),
+  };
+}
+
+/** One or two switches, a thermostat or its heater, or a cover. @param named gives a device's name on the rule's node */
+export function someBlocks(random: Random, named: (what: string) => string): BlockEntry[] {
+  const chance = random.next();
+  if (chance < 0.2) return [named(oneOf(random, ["climate", "climate", "heater"]))];
+  if (chance < 0.55) {
+    const device = named(oneOf(random, ["shutter", "shutter", "garage"]));
+    return [{ device, value: oneOf(random, ["open", "close", "close", "stop"]) }];
+  }
+  return shuffle(random, [...SWITCHES])
+    .slice(0, oneOf(random, [1, 1, 2]))
+    .map(named);
+}
+
 /** Without hysteresis, and with a duration only as a whole, as the model of alarms requires. */
 export function someAlarmRule(random: Random, name: string, node: string, around: Surroundings): RuleSpec {
   const part = (): Condition => {
@@ -85,6 +117,14 @@ export function someKeeps(random: Random, outputs: readonly string[]): Keep[] {
     .map((device) => ({ device, value: oneOf(random, ["on", "on", "on", "off"]) }));
 }
 
+function somePause(random: Random, device: string): Action[] {
+  return [
+    { type: "set", device, value: "off" },
+    { type: "wait", forSeconds: between(random, 3, 20) },
+    { type: "set", device, value: "on" },
+  ];
+}
+
 /** Sometimes gives a triggered rule an `if`, and sometimes more actions after waits. */
 export function extended(
   random: Random,
@@ -94,6 +134,7 @@ export function extended(
 ): RuleSpec {
   const { actions } = spec;
   if (actions === undefined) return spec;
+  if (random.next() < 0.1) return { ...spec, actions: somePause(random, pick(random, outputs) ?? "") };
   const later = Array.from({ length: oneOf(random, [0, 0, 0, 1, 1, 2]) }, (): Action[] => [
     { type: "wait", forSeconds: between(random, 1, 12) },
     someAction(random, pick(random, outputs) ?? ""),

@@ -28,6 +28,7 @@ export interface HomeComponents {
   readonly random: Random;
   /** Called when an alarm begins or ends. */
   readonly onAlarm: (isRaised: boolean) => void;
+  readonly onInterrupted: (rule: string) => void;
   /** Called whenever the rules ask for the time. */
   readonly onClockRead: () => void;
   /** Called when the rules are on the disk, which is when a change takes effect. */
@@ -70,6 +71,8 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
         ...context.events,
         emit(type, event) {
           if (type.startsWith("rules.alarm.")) onAlarm(type === "rules.alarm.raised");
+          if (type === "rules.rule.interrupted")
+            components.onInterrupted((event as { data: { name: string } }).data.name);
           return context.events.emit(type, event);
         },
       },

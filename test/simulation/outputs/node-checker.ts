@@ -1,9 +1,11 @@
 import { changeAlarm, lateAlarm } from "./model/alarms.ts";
+import { type Breach, breachBy, lastingBreach } from "./model/breaches.ts";
 import { changeRelay, lateCover } from "./model/covers.ts";
 import type { Effect, NodeEvent, PinChange } from "./model/events.ts";
 import { endGuarding, noteGuardedOff, wrongGuard } from "./model/guard.ts";
 import { advance, apply } from "./model/node.ts";
 import { notePin, verdictOf } from "./model/outputs.ts";
+import { forgottenPause } from "./model/pauses.ts";
 import { copyOf, type Either, initialState, type NodeState } from "./model/state.ts";
 
 /** Timers are rounded to whole milliseconds, so a pin may change this much before or after its time. */
@@ -13,7 +15,7 @@ const EPSILON_MS = 0.001;
 const MAX_STATES = 2_000;
 
 /** Changes a state, and returns what the pins contradict in it, if anything. */
-type Step = (state: NodeState, either: Either) => string | undefined;
+type Step = (state: NodeState, either: Either) => Breach | undefined;
 
 /**
  * Keeps all states that the model allows for one node, and drops those that its pins contradict. The node is wrong once none is left.
@@ -32,12 +34,21 @@ export class NodeChecker {
    *
    * @returns what is wrong, if anything
    */
-  follow(atMs: number, happenings: readonly (NodeEvent | Effect)[]): string | undefined {
+  follow(atMs: number, happenings: readonly (NodeEvent | Effect)[]): Breach | undefined {
     const steps: Step[] = [];
     if (atMs - TOLERANCE_MS > this.#lastMs + TOLERANCE_MS) {
       steps.push((state, either) => {
         advance(state, atMs - TOLERANCE_MS, either);
-        return wrongGuard(state) ?? lateOutput(state) ?? lateCover(state) ?? lateAlarm(state);
+        return (
+          lastingBreach(state) ??
+          ofOutputs(
+            wrongGuard(state) ??
+              lateOutput(state) ??
+              lateCover(state) ??
+              lateAlarm(state) ??
+              forgottenPause(state),
+          )
+        );
       });
     }
     this.#lastMs = atMs;
@@ -52,14 +63,15 @@ export class NodeChecker {
         if (!hasChangedTwice) advance(state, state.nowMs, either);
       }
       const ofGuard = wrongGuard(state);
-      if (ofGuard !== undefined) return ofGuard;
+      if (ofGuard !== undefined) return ofOutputs(ofGuard);
       endGuarding(state);
       for (const change of happenings.filter(isEffect)) {
         const problem =
           change.type === "pin"
             ? changePin(state, { ...change, mayPause: hasChangedTwice }, either)
             : explain(state, change, either);
-        if (problem !== undefined) return problem;
+        const breach = breachBy(state, change) ?? ofOutputs(problem);
+        if (breach !== undefined) return breach;
       }
       return undefined;
     });
@@ -70,18 +82,31 @@ export class NodeChecker {
     return undefined;
   }
 
-  #take(step: Step): string | undefined {
+  #take(step: Step): Breach | undefined {
     const outcomes = this.#states.flatMap((state) => everyOutcome(state, step));
     const left = outcomes.flatMap(({ problem, state }) => (problem === undefined ? [state] : []));
-    if (left.length === 0) return [...new Set(outcomes.map(({ problem }) => problem))].join("; or ");
+    if (left.length === 0) return merged(outcomes.flatMap(({ problem }) => problem ?? []));
     this.#states =
       left.length === 1 ? left : [...new Map(left.map((state) => [keyOf(state), state])).values()];
-    return this.#states.length > MAX_STATES ? `the model allows more than ${MAX_STATES} states` : undefined;
+    return this.#states.length > MAX_STATES
+      ? ofOutputs(`the model allows more than ${MAX_STATES} states`)
+      : undefined;
   }
 }
 
+function ofOutputs(text: string | undefined): Breach | undefined {
+  return text === undefined ? undefined : { invariant: "outputs", text };
+}
+
+/** A protection is breached only if that is so in every state that the node may be in. */
+function merged(breaches: readonly Breach[]): Breach {
+  const [invariant = "outputs", ...others] = new Set(breaches.map((each) => each.invariant));
+  const text = [...new Set(breaches.map((each) => each.text))].join("; or ");
+  return { invariant: others.length === 0 ? invariant : "outputs", text };
+}
+
 /** Runs a step on copies of a state, once for each sequence of answers to the model's questions. */
-function everyOutcome(before: NodeState, step: Step): { state: NodeState; problem: string | undefined }[] {
+function everyOutcome(before: NodeState, step: Step): { state: NodeState; problem: Breach | undefined }[] {
   const outcomes = [];
   const untried: boolean[][] = [[]];
   for (let answers = untried.pop(); answers !== undefined; answers = untried.pop()) {
@@ -98,8 +123,13 @@ function everyOutcome(before: NodeState, step: Step): { state: NodeState; proble
   return outcomes;
 }
 
-function keyOf(state: NodeState): string {
-  return JSON.stringify(state, (_key, value: unknown) => (value instanceof Map ? [...value] : value));
+/** Leaves out the rules' specs, which are large and the same in every state, and who switched an output off, which has no effect. */
+function keyOf({ covers, image, inputs, outputs, pauses, rules, ...others }: NodeState): string {
+  const ofRules = Array.from(rules, ([name, rule]) => ({ ...rule, spec: name }));
+  const ofOutputs = Array.from(outputs.values(), (each) =>
+    each.command?.isOn === false ? { ...each, command: each.command.sinceMs } : each,
+  );
+  return JSON.stringify([others, ofRules, ...covers, ...inputs, ofOutputs, ...pauses, image && keyOf(image)]);
 }
 
 function lateOutput(state: NodeState): string | undefined {

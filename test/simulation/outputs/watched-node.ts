@@ -165,6 +165,7 @@ export class WatchedNode {
       ...{ machine, room, parts, clock, pins },
       random: this.#world.random(`reads ${machine.name} ${machine.worldMs()}`),
       onAlarm: (isRaised) => this.note({ type: "alarm", isRaised }),
+      onInterrupted: (name) => this.note({ type: "interruption-reported", name }),
       onClockRead: () => this.note({ type: "clock-read" }),
       onRulesWritten: () => {
         this.#noteSharedRule();

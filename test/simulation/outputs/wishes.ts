@@ -37,13 +37,26 @@ export function someSwitch(
   const settings: SwitchSettings = {
     gpio: oneOf(random, gpiosOf(letter)),
     afterRestart: oneOf(random, ["off", "on", "last", "last"]),
-    maxOnSeconds: sometimes(random, 0.3, 3, 40),
+    class: oneOf(random, [undefined, undefined, undefined, "pump"]),
+    maxOnSeconds: sometimes(random, 0.35, 3, 25),
+    afterMaxOn: oneOf(random, [undefined, undefined, "trip", "trip", "off"]),
     interlock: oneOf(random, [undefined, interlock, interlock]),
     deadTimeMs: deadTimeMs && Math.round(deadTimeMs),
   };
-  const field = oneOf(random, ["gpio", "afterRestart", "maxOnSeconds", "interlock", "deadTimeMs"]);
+  const field = oneOf(random, [
+    "gpio",
+    "afterRestart",
+    "maxOnSeconds",
+    "afterMaxOn",
+    "interlock",
+    "deadTimeMs",
+  ]);
   const merged = old === undefined ? settings : { ...old, [field]: settings[field] };
-  return merged.interlock === undefined ? { ...merged, deadTimeMs: undefined } : merged;
+  return {
+    ...merged,
+    afterMaxOn: merged.maxOnSeconds === undefined ? undefined : merged.afterMaxOn,
+    deadTimeMs: merged.interlock === undefined ? undefined : merged.deadTimeMs,
+  };
 }
 
 export function someSensor(random: Random, isFahrenheit: boolean): DeviceSettings {

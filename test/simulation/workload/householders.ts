@@ -11,6 +11,8 @@ import {
   type Inputs,
   type Surroundings,
   someAlarmRule,
+  someBlockingRule,
+  someBlocks,
   someKeeps,
   someStandingRule,
 } from "../outputs/condition-wishes.ts";
@@ -18,6 +20,7 @@ import { storedRule, userNamesOf } from "../outputs/home-features.ts";
 import { between, CONTACT_GPIO, nameOn, SHARED_RULE, SWITCHES } from "../outputs/house.ts";
 import type { NodeEvent, RuleSpec, SwitchSettings } from "../outputs/model/events.ts";
 import { NodeClient } from "../outputs/node-client.ts";
+import { Protections } from "../outputs/protections.ts";
 import type { WatchedNode } from "../outputs/watched-node.ts";
 import {
   oneOf,
@@ -34,9 +37,17 @@ import type { Workload } from "./workload.ts";
 const RULES = ["r1", "r2", "r3", "r4"] as const;
 const TIME_RULES = ["t1", "t2", "t3"] as const;
 const STANDING_RULES = ["s1", "s2"] as const;
-/** Each is the only rule for its device. */
+const BLOCKING_RULES = ["b1", "b2", "b3"] as const;
+/** Each is the only rule that sets its device. */
 const APPLIANCE_RULES = ["for-climate", "for-shutter", "for-garage"] as const;
-const ALL_RULES = [...RULES, ...STANDING_RULES, ...APPLIANCE_RULES, "alarm", ...TIME_RULES] as const;
+const ALL_RULES = [
+  ...RULES,
+  ...STANDING_RULES,
+  ...BLOCKING_RULES,
+  ...APPLIANCE_RULES,
+  "alarm",
+  ...TIME_RULES,
+] as const;
 
 /** People who set up, change and operate the devices and rules of each node, stop outputs, and remove users. */
 export class Householders implements Workload {
@@ -77,6 +88,9 @@ class Householder {
   }
 
   begin(): void {
+    const protections = new Protections(this.#node, this.#client, this.#random);
+    void this.#every(10_000, () => protections.reset());
+    void this.#every(15_000, () => protections.lift());
     void this.#setUp().then(() => this.#every(4_500, () => this.#edit()));
     void this.#every(2_500, () => this.#appliances.operate());
     void this.#every(5_000, async () => this.#operate());
@@ -197,6 +211,10 @@ class Householder {
     const around = this.#surroundings();
     const outputs = SWITCHES.map((letter) => nameOn(machine, letter));
     if (what === "alarm") return someAlarmRule(random, name, machine.id, around);
+    if (what.startsWith("b")) {
+      const block = someBlocks(random, (each) => nameOn(machine, each));
+      return someBlockingRule(random, name, block, around);
+    }
     if (what.startsWith("s")) return someStandingRule(random, name, someKeeps(random, outputs), around);
     if (what.startsWith("t"))
       return extended(random, someTimeRule(random, name, outputs, around.nowMs), outputs, around);
@@ -232,10 +250,12 @@ class Householder {
     } = someRule(random, name, { outputs, ...around.someInputs() });
     const actions = outputs.map((output) => someAction(random, output));
     const keep = outputs.flatMap((output) => someKeeps(random, [output]));
+    const standing =
+      random.next() < 0.4
+        ? someBlockingRule(random, name, outputs, around)
+        : someStandingRule(random, name, keep, around);
     const spec =
-      when === undefined
-        ? someStandingRule(random, name, keep, around)
-        : extended(random, { ...common, when, actions }, outputs, around);
+      when === undefined ? standing : extended(random, { ...common, when, actions }, outputs, around);
     return (await this.#client.call(updateRule, spec)) || this.#client.call(createRule, spec);
   }
 

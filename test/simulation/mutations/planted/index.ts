@@ -8,6 +8,7 @@ import { membershipMutations } from "./membership.ts";
 import { nodesMutations } from "./nodes.ts";
 import { operationMutations } from "./operations.ts";
 import { outputMutations } from "./outputs.ts";
+import { protectionMutations } from "./protections.ts";
 import { requestMutations } from "./requests.ts";
 import { telemetryMutations } from "./telemetry.ts";
 import { trustMutations } from "./trust.ts";
@@ -25,6 +26,7 @@ export const mutations: readonly Mutation[] = [
   ...lockMutations,
   ...jobMutations,
   ...outputMutations,
+  ...protectionMutations,
 ];
 
 /** @throws RangeError when there is none of this name */

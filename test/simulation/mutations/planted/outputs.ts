@@ -3,8 +3,13 @@ import type { HuntScale, Mutation } from "../mutation.ts";
 const devices = "packages/features/devices/src";
 const rules = "packages/features/rules/src";
 /** Most of these bugs need no second node, and the workload itself brings failing sensors, stops and removed authors. */
-const alone: HuntScale = { scenario: "outputs", peers: 1, minutes: 2, faultsPerPeerMinute: 0 };
-const restarting: HuntScale = { ...alone, faultsPerPeerMinute: 4, maxFaultMs: 5_000, weights: { kill: 1 } };
+export const alone: HuntScale = { scenario: "outputs", peers: 1, minutes: 2, faultsPerPeerMinute: 0 };
+export const restarting: HuntScale = {
+  ...alone,
+  faultsPerPeerMinute: 4,
+  maxFaultMs: 5_000,
+  weights: { kill: 1 },
+};
 
 export const outputMutations: readonly Mutation[] = [
   {
@@ -51,6 +56,24 @@ export const outputMutations: readonly Mutation[] = [
     why: "A rule whose reading is still past its threshold switches its fan on again.",
     invariant: "outputs",
     hunt: restarting,
+  },
+  {
+    name: "outputs-reboot-forgets-pause",
+    file: `${rules}/engine/interrupted-pause.ts`,
+    find: "else this.#runFrom(next, dueMs);",
+    replace: "else this.end();",
+    why: "An interrupted off, wait, on is finished or reported.",
+    invariant: "outputs",
+    hunt: { ...restarting, weights: { "power-off": 1 } },
+  },
+  {
+    name: "outputs-reboot-misses-sunset",
+    file: `${rules}/engine/standing-rule.ts`,
+    find: "if (checkpoint.wasFalse === true) this.#covers.catchUp();",
+    replace: "",
+    why: "A shutter catches up on a condition that began while its node was down.",
+    invariant: "outputs",
+    hunt: { ...restarting, maxFaultMs: 15_000 },
   },
   {
     name: "outputs-guard-rules-start-afresh",
@@ -101,8 +124,8 @@ export const outputMutations: readonly Mutation[] = [
   {
     name: "outputs-old-card-not-held",
     file: `${devices}/local/output/controller.ts`,
-    find: "if (hold) saved.set(",
-    replace: "if (false) saved.set(",
+    find: "if (hold) this.#hold.begin();",
+    replace: "",
     why: "After an old card, an output that has changed since stays off until a person operates it.",
     invariant: "outputs",
     hunt: { ...alone, peers: 2, faultsPerPeerMinute: 1.5, weights: { "old-disk": 1 } },

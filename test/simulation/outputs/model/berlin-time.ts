@@ -3,6 +3,8 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const MARCH = 2;
 const OCTOBER = 9;
+/** By time and day. The model asks for them at every step. */
+const knownDueTimes = new Map<string, readonly number[]>();
 
 /** When the clocks change in the EU: on the last Sunday of March and of October, at 01:00 UTC. */
 export function clockChangesOf(year: number): { readonly springMs: number; readonly autumnMs: number } {
@@ -24,7 +26,14 @@ export function timeOfDay(timeMs: number): string {
 }
 
 /** The moments around `nearMs` at which a time of day is due, in order. A skipped one is due at the end of the gap, and a repeated one once. */
-export function dueTimes(at: string, nearMs: number): number[] {
+export function dueTimes(at: string, nearMs: number): readonly number[] {
+  const key = `${at} ${Math.floor(nearMs / DAY_MS)}`;
+  const times = knownDueTimes.get(key) ?? computeDueTimes(at, nearMs);
+  knownDueTimes.set(key, times);
+  return times;
+}
+
+function computeDueTimes(at: string, nearMs: number): number[] {
   const [hours = 0, minutes = 0] = at.split(":").map(Number);
   return [-1, 0, 1, 2].map((day) => {
     const localMs = (Math.floor(nearMs / DAY_MS) + day) * DAY_MS + hours * HOUR_MS + minutes * MINUTE_MS;

@@ -1,6 +1,6 @@
 // A thermostat device: its modes, schedule, overrides and standing rules, as in docs/reference/devices.md.
 import { dueTimes } from "./berlin-time.ts";
-import type { ClimateCommand, ClimateSettings } from "./events.ts";
+import type { ClimateCommand, ClimateSettings, Keep } from "./events.ts";
 import { awaitedFeed, feedReading, loseFeed } from "./feeds.ts";
 import { type Climate, type Either, type NodeClock, type NodeState, wallTimeOf } from "./state.ts";
 
@@ -97,19 +97,42 @@ function dropOverride(climate: Climate): void {
   climate.override = undefined;
 }
 
-/** The first that applies wins: the mode `off`, an override, a standing rule, the schedule or the manual target. */
+/** The first that applies wins: the mode `off`, a rule's `off`, an override, a rule's target, the schedule or the manual target. */
 export function targetOf(state: NodeState, climate: Climate, clock = state.clock): number | "off" {
   const wallMs = Math.round(state.nowMs + clock.offsetMs);
-  if (climate.isOff) return "off";
+  if (climate.isOff || pausingRules(state, climate, wallMs).length > 0) return "off";
   const kept = state.demands.find(({ device }) => device === climate.name)?.value;
-  const standing = typeof kept === "number" || kept === "off" ? kept : undefined;
+  const standing = typeof kept === "number" ? kept : undefined;
   return overrideAt(climate, wallMs) ?? standing ?? usualTarget(climate, wallMs, clock);
 }
 
-/** A rule that begins ends an earlier override, but one that only resumes after a restart does not. */
-export function keepOnClimate(climate: Climate, rule: string): void {
-  const { ended = [], overruled = [] } = climate.override ?? {};
-  if (!overruled.includes(rule) || ended.includes(rule)) dropOverride(climate);
+/** The rules that keep it off, unless someone has switched it on since they began. */
+function pausingRules({ demands }: NodeState, climate: Climate, wallMs: number): string[] {
+  const overruled = overrideAt(climate, wallMs) === undefined ? undefined : climate.override?.overruled;
+  return demands
+    .filter(
+      ({ device, rule, value }) =>
+        device === climate.name && value === "off" && overruled?.includes(rule) !== true,
+    )
+    .map(({ rule }) => rule);
+}
+
+/** When its override or the period of its schedule ends. Infinite if it has neither. */
+export function nextTargetChange(state: NodeState, climate: Climate): number {
+  const wallMs = Math.round(wallTimeOf(state));
+  const endsMs = [climate.override, periodOf(climate, wallMs, state.clock)].map(
+    (each) => each?.untilWallMs ?? Infinity,
+  );
+  return Math.ceil(Math.min(...endsMs.filter((endMs) => endMs > wallMs))) - state.clock.offsetMs;
+}
+
+/** A rule that begins ends an earlier override or, with `off`, pauses it. One that only resumes after a restart does neither. */
+export function keepOnClimate(climate: Climate, rule: string, value: Keep["value"]): void {
+  const { override } = climate;
+  if (override === undefined || (override.overruled.includes(rule) && !override.ended.includes(rule))) return;
+  dropOverride(climate);
+  if (value === "off")
+    climate.override = { ...override, overruled: override.overruled.filter((each) => each !== rule) };
 }
 
 export function commandClimate(state: NodeState, { forSeconds, value }: ClimateCommand): void {
@@ -123,17 +146,22 @@ export function commandClimate(state: NodeState, { forSeconds, value }: ClimateC
   const isAuto = settings.schedule !== undefined && !isManual;
   const usual = usualTarget(climate, wallMs, clock);
   const earlier = overrideAt(climate, wallMs);
+  const pausing = value === "on" ? [] : pausingRules(state, climate, wallMs);
+  const overruled = demands.map(({ rule }) => rule).filter((rule) => !pausing.includes(rule));
   const override = (target: number | "off"): void => {
     const lastingMs = periodOf(climate, wallMs, clock)?.untilWallMs ?? wallMs + OVERRIDE_MS;
     const untilWallMs = forSeconds === undefined ? lastingMs : wallMs + 1_000 * forSeconds;
-    const overruled = demands.map(({ rule }) => rule);
     climate.override = { target, sinceWallMs: wallMs, untilWallMs, overruled, ended: [] };
   };
   Object.assign(climate, { isHeld: false, savedOverride: undefined });
   if (value === "on" && targetOf(state, climate) !== "off") return;
+  if (value === "on" && !isOff && typeof earlier === "number") {
+    climate.override &&= { ...climate.override, overruled, ended: [] };
+    return;
+  }
   climate.override = undefined;
   if (typeof value === "number") {
-    if (forSeconds !== undefined || isAuto || demands.length > 0) override(value);
+    if (forSeconds !== undefined || isAuto || overruled.length > 0) override(value);
     else climate.manualTarget = value;
   } else if (value === "off" && forSeconds !== undefined) override("off");
   else climate.isOff = value === "off";

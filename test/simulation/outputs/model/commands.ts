@@ -1,5 +1,6 @@
 // How commands begin and end: "Why an output is on or off" and "Interlocks" in docs/reference/devices.md,
 // "Switch it on and off" in docs/guides/devices.md, and "When an input fails" in docs/reference/rules.md.
+import { isLockedOut, lockoutOf } from "./blocks.ts";
 import type { RuleSpec, SetAction } from "./events.ts";
 import { type Command, type Either, type NodeState, type Output, type Rule, wallTimeOf } from "./state.ts";
 
@@ -70,7 +71,7 @@ export function interrupt(output: Output): void {
 
 /** Ends the commands to be on of the other outputs in the interlock. */
 export function takeInterlock(state: NodeState, output: Output): void {
-  for (const rival of output.isHeld ? [] : rivalsOf(state, output)) {
+  for (const rival of output.isHeld || isLockedOut(state, output) ? [] : rivalsOf(state, output)) {
     endCommands(rival, ({ isOn }) => isOn);
     rival.mayRestore = false;
   }
@@ -101,8 +102,13 @@ export function operate(
   const { device, forSeconds, rule, value } = action;
   const output = state.outputs.get(device);
   if (output === undefined || (rule === undefined ? state.isStopped : output.isHeld)) return;
-  if (rule === undefined) Object.assign(output, { isHeld: false, cardSettings: undefined });
   const isOn = value === "toggle" ? !toggledFrom(state, output, either) : value === "on";
+  if (isOn && (rule === undefined ? lockoutOf(state, output) !== undefined : isLockedOut(state, output))) {
+    if (rule !== undefined && isClaimOn(device)(action) && output.trip === undefined)
+      defer(state, output, rule);
+    return;
+  }
+  if (rule === undefined) Object.assign(output, { isHeld: false, cardSettings: undefined });
   const command = issue(state, output, { isOn, rule, forMs: forSeconds && forSeconds * 1_000 });
   output.command = command;
   output.fallbacks = [];
@@ -112,6 +118,15 @@ export function operate(
     output.claims = [...output.claims.filter((claim) => claim.rule !== rule), command];
   }
   if (state.isStopped) interrupt(output);
+}
+
+/** A rule's "on" that a block has refused applies afterwards, if the rule's condition still holds. */
+function defer(state: NodeState, output: Output, rule: string): void {
+  if (output.command?.isOn === false) output.command = undefined;
+  output.claims = [
+    ...output.claims.filter((claim) => claim.rule !== rule),
+    issue(state, output, { isOn: true, rule }),
+  ];
 }
 
 /** While a command waits, a toggle may reverse either that or the pin. */

@@ -4,6 +4,8 @@ import type { Condition, RuleSpec } from "./events.ts";
 import { awaitedFeed, feedReading } from "./feeds.ts";
 import { type Judgement, type NodeState, type Rule, type Truth, wallTimeOf } from "./state.ts";
 
+const ALARM_GAP_MS = 5 * 60_000;
+
 function childrenOf({ all = [], any = [], not }: Condition): Condition[] {
   return [...all, ...any, ...(not === undefined ? [] : [not])];
 }
@@ -22,10 +24,14 @@ export function hasWindow(spec: RuleSpec): boolean {
   return partsOf(spec.while ?? spec.if).some(({ after }) => after !== undefined);
 }
 
+export function dependsOnPast(spec: RuleSpec): boolean {
+  return partsOf(spec.while).some(({ forSeconds, hysteresis }) => (forSeconds ?? hysteresis) !== undefined);
+}
+
 /** What a rule that starts now makes of its condition. Undefined if it has none. */
 export function firstJudgement(
   state: NodeState,
-  { spec, units }: Rule,
+  { isBlocking, spec, units }: Rule,
   parts: Judgement["parts"] = [],
 ): Judgement | undefined {
   if ((spec.while ?? spec.if) === undefined) return undefined;
@@ -36,7 +42,16 @@ export function firstJudgement(
     if (input !== undefined) feedReading(state, feed, input, expected);
     return [name, feed] as const;
   });
-  return judge(state, spec, { feeds: Object.fromEntries(feeds), parts });
+  const known = isBlocking && parts.length === 0 ? heldParts(spec.while ?? {}, true) : parts;
+  return judge(state, spec, { feeds: Object.fromEntries(feeds), parts: known });
+}
+
+/** The parts of a condition that is known to have held, so that its hysteresis applies from the first reading. */
+function heldParts(condition: Condition, hasHeld: boolean): Judgement["parts"] {
+  const inner = childrenOf(condition).flatMap((child) =>
+    heldParts(child, hasHeld === (condition.not === undefined)),
+  );
+  return [...inner, { hasHeld, wasFalse: false }];
 }
 
 /** Whether an input has neither reported nor run out of time. */
@@ -56,6 +71,7 @@ export function judge(
   let durationEndsAtMs = Infinity;
   let edgeWallMs = Infinity;
   let mayBeOverdue = false;
+  const findings = new Map<Condition, Finding>();
   const valueOf = (source: string | number | undefined): number | undefined => {
     if (typeof source !== "string") return source;
     return feeds[source]?.input === "present" ? feeds[source].reading?.value : undefined;
@@ -88,17 +104,48 @@ export function judge(
         : {
             hasHeld: truth ?? hasHeld,
             wasFalse: truth === false,
-            resumed: truth === false ? undefined : resumed,
+            resumed: truth === false ? undefined : (alarmGapOf(state, spec, part?.sinceMs) ?? resumed),
           },
     );
     const endsAtMs = sinceMs + 1_000 * (condition.forSeconds ?? 0);
+    findings.set(condition, truth);
     if (truth !== true || endsAtMs <= state.nowMs) return truth;
+    findings.set(condition, wasFalse ? "counting" : "counting-again");
     durationEndsAtMs = Math.min(durationEndsAtMs, endsAtMs);
     mayBeOverdue ||= !wasFalse;
     return false;
   };
-  const truth = visit(spec.while ?? spec.if ?? {});
-  return { feeds, parts, truth, durationEndsAtMs, edgeWallMs, mayBeOverdue };
+  const root = spec.while ?? spec.if ?? {};
+  const truth = visit(root);
+  const hasBegun = truthAssuming(root, findings, false) === true;
+  const hasEnded = truthAssuming(root, findings, undefined) === false;
+  return { feeds, parts, truth, durationEndsAtMs, edgeWallMs, mayBeOverdue, hasBegun, hasEnded };
+}
+
+/** The durations of an alarm continue through a short gap in its inputs. */
+function alarmGapOf(
+  { nowMs }: NodeState,
+  { alert }: RuleSpec,
+  sinceMs: number | undefined,
+): Judgement["parts"][number]["resumed"] {
+  return alert === undefined || sinceMs === undefined
+    ? undefined
+    : { sinceMs, untilMs: nowMs + ALARM_GAP_MS };
+}
+
+/** A part's truth, unless its duration runs. That counts again after a start or a gap. */
+type Finding = Truth | "counting" | "counting-again";
+
+/** Takes durations that count again as unknown. @param counting what to take the other running durations as */
+function truthAssuming(
+  condition: Condition,
+  findings: ReadonlyMap<Condition, Finding>,
+  counting: Truth,
+): Truth {
+  const finding = findings.get(condition);
+  if (typeof finding === "string") return finding === "counting" ? counting : undefined;
+  const inner = childrenOf(condition).map((child) => truthAssuming(child, findings, counting));
+  return inner.length > 0 ? combine(condition, inner) : finding;
 }
 
 /** `any` with a true part and `all` with a false one are known, whatever their other parts are. */

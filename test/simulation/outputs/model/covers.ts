@@ -1,11 +1,14 @@
 // Shutters and doors, as in docs/reference/devices.md. The model does not follow a shutter's position, so a command for one
 // between the ends allows any run that could lead there.
+import { lockoutOf } from "./blocks.ts";
 import type { CoverSettings, Keep, RelayChange, SetAction } from "./events.ts";
 import type { Cover, NodeState, Onset, Order } from "./state.ts";
 
 /** A run to an end takes a tenth more than the travel time. */
 const FULL_RUN = 1.1;
 const PULSE_MS = 500;
+/** A door follows a block within this time, or not at all. */
+const ONSET_MS = 1_000;
 /** For the rounding of several timers in a row. */
 const SLACK_MS = 10;
 /** Longer than a contact's debounce time. */
@@ -16,7 +19,18 @@ export function saveCover(state: NodeState, name: string, settings: CoverSetting
   const old = state.covers.get(name);
   const { nowMs } = state;
   const run = old?.run && { ...old.run, earliestEndMs: nowMs, latestEndMs: nowMs };
-  state.covers.set(name, { offAtMs: {}, ...old, settings, run, order: undefined, startedAtMs: nowMs });
+  const lock = old?.lock && { ...old.lock, isSent: false };
+  state.covers.set(name, {
+    name,
+    lifts: [],
+    offAtMs: {},
+    ...old,
+    settings,
+    run,
+    lock,
+    order: undefined,
+    startedAtMs: nowMs,
+  });
 }
 
 /** After an emergency stop or the end of a process, nothing that was ordered before is made up for. */
@@ -32,14 +46,20 @@ export function moveByRule(state: NodeState, given: Keep | SetAction, onset: Ons
   const { device, value } = given;
   const cover = state.covers.get(device);
   if (cover === undefined || onset === "resumed" || (onset === "late" && isDoor(cover))) return;
+  if (value !== "open" && value !== "close") return;
+  const lockout = lockoutOf(state, cover);
+  if (lockout?.status === "starting" && !isDoor(cover)) cover.waiting = value;
   // The model is not told of every edit of an input, after which a trigger counts as resumed.
-  if (value === "open" || value === "close")
-    order(state, cover, value, !cover.mayBeHeld && !("type" in given));
+  else if (lockout === undefined) order(state, cover, value, !cover.mayBeHeld && !("type" in given));
+  else if (lockout.hold === value) order(state, cover, value, false);
 }
 
 export function moveByPerson(state: NodeState, device: string, value: Order["value"]): void {
   const cover = state.covers.get(device);
   if (cover === undefined) return;
+  const { hold = value, status } = lockoutOf(state, cover) ?? {};
+  if (value !== hold && !(value === "stop" && status === "starting")) return;
+  if (value === "stop") cover.waiting = undefined;
   if (!state.isStopped && value !== "stop" && state.nowMs >= state.graceEndsAtMs) cover.mayBeHeld = false;
   for (const { run, spec } of state.phase === "ready" && (!state.isStopped || value === "stop")
     ? state.rules.values()
@@ -47,6 +67,37 @@ export function moveByPerson(state: NodeState, device: string, value: Order["val
     if (run?.isCatchingUp === true && spec.keep?.some((each) => each.device === device))
       run.isOvertaken = true;
   order(state, cover, value, true);
+}
+
+/** A shutter goes to the position of a block or trip whenever it can. A door does so only as the condition begins. */
+export function followLockout(state: NodeState, cover: Cover): void {
+  if (state.phase === "down") Object.assign(cover, { lock: undefined, waiting: undefined });
+  const { hold, onsetMs, status } = lockoutOf(state, cover) ?? {};
+  if (state.phase === "down" || status === "starting") return;
+  const { lock, waiting } = cover;
+  const canMove = state.phase === "ready" && !state.isStopped;
+  cover.lock = hold && { hold, isSent: canMove };
+  if (hold === undefined) {
+    if (lock !== undefined) release(state, cover);
+  } else if (isDoor(cover)) {
+    const hasBegun = onsetMs !== undefined && onsetMs !== cover.onsetMs && state.nowMs < onsetMs + ONSET_MS;
+    if (hasBegun && hold !== "stop") order(state, cover, hold, false);
+    cover.onsetMs = onsetMs;
+  } else if (canMove && (hold !== lock?.hold || !lock.isSent)) {
+    order(state, cover, hold, !cover.mayBeHeld);
+    cover.order &&= { ...cover.order, isCertain: !cover.mayBeHeld };
+  }
+  if (waiting === undefined || state.phase !== "ready") return;
+  cover.waiting = undefined;
+  if (hold === undefined) order(state, cover, waiting, false);
+}
+
+/** After a block, a shutter goes where a standing rule wants it. */
+function release(state: NodeState, cover: Cover): void {
+  // In the second after an emergency stop, the block's order may not have been given yet.
+  if (state.nowMs < state.graceEndsAtMs) cover.order &&= { ...cover.order, isCertain: false };
+  const kept = state.demands.find(({ device }) => device === cover.name);
+  if (kept !== undefined) moveByRule(state, kept, "late");
 }
 
 function isDoor({ settings }: Cover): boolean {
@@ -71,7 +122,7 @@ function order(state: NodeState, cover: Cover, value: Order["value"], isAccepted
   if (before?.isCertain === true && before.value === value && run?.relay === value) return;
   const runsLeft = value === "stop" ? 0 : typeof value === "number" ? 2 : 1;
   const byMs = state.phase === "ready" ? nowMs + (cover.settings.deadTimeMs ?? 0) : Infinity;
-  const goesOn = run?.relay === value;
+  const goesOn = run?.relay === value && run.latestEndMs > nowMs;
   cover.order = {
     value,
     runsLeft: goesOn ? 0 : runsLeft,

@@ -45,6 +45,7 @@ function addSwitch(state: NodeState, name: string, settings: SwitchSettings): vo
     switched: { earliestMs: -Infinity, latestMs: -Infinity },
     fallbacks: [],
     claims: [],
+    lifts: [],
     isHeld: false,
     mayRestore: false,
     mustGoOff: false,
@@ -90,6 +91,7 @@ export function replaceRule(
   if (old !== undefined) deactivate(state, old, either);
   state.rules.delete(name);
   if (rule === undefined) return;
+  if (old === undefined) state.ruleOrder = [...state.ruleOrder.filter((each) => each !== name), name];
   const { author, isEnabled, spec } = rule;
   state.rules.set(name, {
     spec,
@@ -98,6 +100,8 @@ export function replaceRule(
     status: "inactive",
     isFromCard: false,
     isOutdated: false,
+    isBlocking:
+      old?.isBlocking === true && old.isEnabled && isDeepStrictEqual(inputsOf(old.spec), inputsOf(spec)),
     isJustSaved: true,
     units: Object.fromEntries(inputsOf(spec).map((each) => [each, state.inputs.get(each)?.settings.unit])),
     savedAtWallMs: wallTimeOf(state),

@@ -3,7 +3,9 @@
 export interface SwitchSettings {
   readonly gpio: number;
   readonly afterRestart: "off" | "on" | "last";
+  readonly class?: "heater" | "pump" | undefined;
   readonly maxOnSeconds?: number | undefined;
+  readonly afterMaxOn?: "trip" | "off" | undefined;
   readonly interlock?: string | undefined;
   readonly deadTimeMs?: number | undefined;
 }
@@ -22,6 +24,12 @@ export interface Keep {
   readonly device: string;
   readonly value: "on" | "off" | "open" | "close" | number;
 }
+
+/** Where a block holds a cover. */
+export type Hold = "open" | "close" | "stop";
+
+/** A switch or thermostat by its name, or a cover. */
+export type BlockEntry = string | { readonly device: string; readonly value: Hold };
 
 /** A group, a comparison of a device, or a window with both edges. */
 export interface Condition {
@@ -50,6 +58,7 @@ export type CoverCommand = "open" | "close" | "stop" | "toggle" | number;
 /** The settings of a thermostat device. */
 export interface ClimateSettings extends Thermostat, Pick<RuleSpec, "onStale" | "staleAfterSeconds"> {
   readonly schedule?: { readonly at: string; readonly target: number }[] | undefined;
+  readonly riseWithinSeconds?: number | undefined;
 }
 
 export interface ClimateCommand {
@@ -94,6 +103,9 @@ export interface RuleSpec {
   readonly actions?: Action[];
   readonly while?: Condition;
   readonly keep?: Keep[];
+  readonly block?: BlockEntry[];
+  readonly reset?: "manual" | undefined;
+  readonly whileUnknown?: "allow" | undefined;
   readonly alert?: { readonly title: string; readonly severity: "warning" };
   /** The id of the node that runs a rule without outputs. */
   readonly node?: string;
@@ -125,6 +137,13 @@ export interface End {
   readonly stopped: readonly string[];
 }
 
+/** What other nodes know of a device: the rules that can block it, and its trip. */
+export interface CopiedProtection {
+  readonly name: string;
+  readonly rules: readonly string[];
+  readonly trip?: { readonly rule?: string | undefined; readonly position?: number | undefined } | undefined;
+}
+
 export type NodeEvent =
   | {
       readonly type: "started";
@@ -141,6 +160,7 @@ export type NodeEvent =
       readonly type: "newer-copy";
       readonly switches: Readonly<Record<string, object>>;
       readonly rules: readonly object[];
+      readonly protections: readonly CopiedProtection[];
     }
   /** The node has checked for emergency stops. */
   | { readonly type: "ready"; readonly hasMissedStop: boolean }
@@ -160,6 +180,10 @@ export type NodeEvent =
   | { readonly type: "rule-disabled" | "rule-deleted"; readonly name: string }
   | { readonly type: "users"; readonly names: readonly string[] }
   | { readonly type: "command"; readonly action: SetAction }
+  /** A rule has reported what its interrupted sequence left off. */
+  | { readonly type: "interruption-reported"; readonly name: string }
+  | { readonly type: "reset"; readonly name: string }
+  | { readonly type: "lift"; readonly name: string; readonly forSeconds: number }
   | { readonly type: "cover-saved"; readonly name: string; readonly settings: CoverSettings }
   | { readonly type: "cover-command"; readonly name: string; readonly value: CoverCommand }
   /** The wire of a garage door's contact has changed. */

@@ -1,4 +1,5 @@
 // Outputs without a peer: "What happens to an output" in docs/reference/output-guard.md.
+import { blocksOn } from "./blocks.ts";
 import { currentCommand, endCommands, thermostatOf } from "./commands.ts";
 import type { End, Ending } from "./events.ts";
 import { limitOf, notePin, verdictOf } from "./outputs.ts";
@@ -30,7 +31,8 @@ function isHarmless(state: NodeState, output: Output): boolean {
   const { interlock, maxOnSeconds } = output.settings;
   const isRegulated =
     thermostatOf(state, output) !== undefined || state.climate?.settings.output === output.name;
-  return !isRegulated && interlock === undefined && maxOnSeconds === undefined;
+  const isHazardous = output.settings.class !== undefined || blocksOn(state, output).length > 0;
+  return !isRegulated && !isHazardous && interlock === undefined && maxOnSeconds === undefined;
 }
 
 /** Gives up the outputs that do not outlast this end of a process. One whose time has run out is safe already. */
@@ -64,6 +66,7 @@ function release(output: Output): void {
     kept: undefined,
     onSinceMs: undefined,
     waitedMs: undefined,
+    usedMs: undefined,
     mustGoOff: false,
     mayRestore: true,
   });
@@ -78,7 +81,7 @@ export function adoptOutputs(state: NodeState, wasStopped: boolean, either: Eith
     const isOverdue =
       !hasRunOut(kept, nowMs) && nowMs >= kept.until.earliestMs && (nowMs >= kept.until.latestMs || either());
     if (wasStopped || isOverdue) release(output);
-    else output.last = undefined;
+    else Object.assign(output, { last: undefined, usedMs: undefined });
   }
 }
 

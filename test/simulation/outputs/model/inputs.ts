@@ -4,6 +4,7 @@ import { judge } from "./conditions.ts";
 import type { NodeEvent } from "./events.ts";
 import { feedGap, feedReading, loseFeed } from "./feeds.ts";
 import {
+  blocksAnyOf,
   changeFeed,
   fire,
   inputOf,
@@ -14,7 +15,7 @@ import {
   runningRules,
   takeReading,
 } from "./rules.ts";
-import { type Either, type Input, inAnyOrder, type NodeState, type RunningRule } from "./state.ts";
+import { type Either, type Feed, type Input, inAnyOrder, type NodeState, type RunningRule } from "./state.ts";
 
 /** What one rule does about the news. */
 interface Reaction {
@@ -67,7 +68,14 @@ function onValue(state: NodeState, name: string, input: Input, either: Either): 
     };
     return isNews || fires ? [{ rule, happen, isActive: fires || isLate || changesTruth(state, rule) }] : [];
   });
-  react(state, reactions, either);
+  // Blocks hear of a value before other rules do.
+  const ofBlocks = reactions.filter(({ rule }) => rule.spec.block !== undefined);
+  for (const each of ofBlocks) each.happen();
+  react(
+    state,
+    reactions.filter((each) => !ofBlocks.includes(each)),
+    either,
+  );
 }
 
 function changesTruth(state: NodeState, { run: { judgement, phase }, spec }: RunningRule): boolean {
@@ -85,7 +93,8 @@ function onDeleted(state: NodeState, name: string, either: Either): void {
   if (climate?.settings.sensor === name && (climate.feed.reading !== undefined || either()))
     loseFeed(climate.feed);
   const reactions = runningRules(state).flatMap((rule) => {
-    const isNews = changeFeed(rule, name, (feed) => (feed.input !== "awaited" || either()) && loseFeed(feed));
+    const losesFeed = (feed: Feed) => feed.input !== "awaited" || (rules.includes(rule) && either());
+    const isNews = changeFeed(rule, name, (feed) => losesFeed(feed) && loseFeed(feed));
     const isTrigger = rules.includes(rule) && inputOf(rule.spec) === name;
     const isLost = isTrigger && (rule.run.input !== "awaited" || either());
     const happen = (): void => {
@@ -99,6 +108,8 @@ function onDeleted(state: NodeState, name: string, either: Either): void {
 
 function react(state: NodeState, reactions: readonly Reaction[], either: Either): void {
   const active = reactions.filter(({ isActive, rule }) => isActive && outputsOf(state, rule.spec).length > 0);
-  for (const each of [...reactions.filter((one) => !active.includes(one)), ...inAnyOrder(active, either)])
-    each.happen();
+  const rules = active.map(({ rule }) => rule);
+  const late = reactions.filter(({ rule }) => blocksAnyOf(state, rule, rules) && either());
+  const early = reactions.filter((each) => !active.includes(each) && !late.includes(each));
+  for (const each of [...early, ...inAnyOrder(active, either), ...late]) each.happen();
 }

@@ -1,4 +1,5 @@
 // How a node's state follows time and events.
+import { enterBlock, recallBlocks } from "./blocks.ts";
 import { commandClimate, forgetEndedOverride, noteLastTarget, saveClimate } from "./climate.ts";
 import { currentCommand, endCommands, interrupt, noteEffects, operate, thermostatOf } from "./commands.ts";
 import { haltCovers, moveByPerson, saveCover } from "./covers.ts";
@@ -8,7 +9,9 @@ import { loseFeed } from "./feeds.ts";
 import { applyToInput } from "./inputs.ts";
 import { limitOf, reachLimit } from "./outputs.ts";
 import { finishPause, pauseEndOf } from "./pauses.ts";
+import { enforceProtections, lift, protectedDevices, reset, tripOnOldCard } from "./protections.ts";
 import { becomeReady, copyCard, distrustCard, end, restoreCard, resume, start } from "./restarts.ts";
+import { riseDeadlineOf, tripWithoutRise } from "./rise.ts";
 import { changeFeed, fire, loseInput, outputsOf, rejudge, reviewRules, runningRules } from "./rules.ts";
 import { abortSequence, runFrom } from "./sequences.ts";
 import { enterPhase } from "./standing.ts";
@@ -42,6 +45,7 @@ export function advance(state: NodeState, toMs: number, either: Either, mayPause
     if (next === undefined) break;
     state.nowMs = Math.max(state.nowMs, next.atMs);
     next.happen();
+    enforceProtections(state);
     noteEffects(state);
     if (mayPause && either()) break;
   }
@@ -56,15 +60,30 @@ function deadlinesOf(state: NodeState, either: Either): Deadline[] {
       { atMs: limitOf(output, currentCommand(state, output)), happen: () => reachLimit(state, output) },
       ...overrideEndsOf(state, output),
     ]),
+    ...protectionDeadlinesOf(state),
     ...runningRules(state).flatMap((rule) => {
       const due = ruleDeadlinesOf(state, rule, either).filter(({ atMs }) => atMs < Infinity);
-      const setsNothing = due.length > 0 && outputsOf(state, rule.spec).length === 0;
+      const setsNothing =
+        due.length > 0 && rule.spec.block === undefined && outputsOf(state, rule.spec).length === 0;
       return setsNothing ? due.map((each) => ({ ...each, isPassive: true })) : due;
     }),
     ...(feed === undefined
       ? []
       : [{ atMs: feed.lostAtMs ?? Infinity, isPassive: true, happen: () => void loseFeed(feed) }]),
   ];
+}
+
+function protectionDeadlinesOf(state: NodeState): Deadline[] {
+  const { climate } = state;
+  const look = (atMs: number): Deadline => ({
+    atMs,
+    isPassive: true,
+    happen: () => enforceProtections(state),
+  });
+  const ofLifts = protectedDevices(state).flatMap(({ lifts }) => lifts.map(({ untilMs }) => look(untilMs)));
+  if (climate?.rise === undefined) return ofLifts;
+  const trip = { atMs: riseDeadlineOf(climate), happen: () => tripWithoutRise(state, climate) };
+  return [...ofLifts, look(climate.rise.looksAtMs), trip];
 }
 
 function ruleDeadlinesOf(state: NodeState, rule: RunningRule, either: Either): Deadline[] {
@@ -75,6 +94,7 @@ function ruleDeadlinesOf(state: NodeState, rule: RunningRule, either: Either): D
     { atMs: wait?.endsAtMs ?? Infinity, happen: () => runFrom(state, rule, wait?.next ?? 0, either) },
     { atMs: pauseEndOf(state, rule), happen: () => finishPause(state, rule, either) },
     { atMs: delayEndsAtMs, happen: () => enterPhase(state, rule, "idle") },
+    { atMs: rule.run.block?.endsAtMs ?? Infinity, happen: () => enterBlock(state, rule, "clear") },
     { atMs: judgement?.durationEndsAtMs ?? Infinity, happen: () => rejudge(state, rule, either) },
     ...Object.entries(judgement?.feeds ?? {}).map(([name, feed]) => ({
       atMs: feed.lostAtMs ?? Infinity,
@@ -106,6 +126,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       state.namePrefix = event.namePrefix;
       state.ruleOrder = event.ruleOrder;
       for (const [name, rule] of state.rules) rule.onCard = event.checkpoints[name];
+      recallBlocks(state, either);
       start(state, event.bootId, either);
       break;
     case "ended":
@@ -122,6 +143,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       break;
     case "newer-copy":
       distrustCard(state, event, either);
+      for (const protection of event.protections) tripOnOldCard(state, protection);
       break;
     case "past-stop":
       state.mayRecallStop = true;
@@ -148,6 +170,17 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       break;
     case "command":
       operate(state, event.action, either);
+      break;
+    case "interruption-reported": {
+      const rule = state.rules.get(event.name);
+      if (rule !== undefined) rule.hasReported = true;
+      break;
+    }
+    case "reset":
+      reset(state, event.name);
+      break;
+    case "lift":
+      lift(state, event.name, event.forSeconds);
       break;
     case "switch-saved":
       saveSwitch(state, event.name, event.settings, either);
@@ -184,6 +217,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       applyToInput(state, event, either);
   }
   reviewRules(state, either);
+  enforceProtections(state);
   noteEffects(state);
 }
 

@@ -1,11 +1,14 @@
 // "Why an output is on or off" and "Interlocks" in docs/reference/devices.md, and "Thermostats" in docs/reference/rules.md.
+import { isLockedOut, lockoutOf } from "./blocks.ts";
 import { isSuspended, targetOf } from "./climate.ts";
 import { currentCommand, endCommands, noteEffects, rivalsOf, thermostatOf } from "./commands.ts";
 import type { RuleSpec, Thermostat } from "./events.ts";
+import { followRise } from "./rise.ts";
 import { keptValueOf, setExpired } from "./standing.ts";
 import type { Climate, Command, Feed, NodeState, Output } from "./state.ts";
 
 const DEFAULT_DEAD_TIME_MS = 500;
+const SAME_END_MS = 100;
 
 export interface Verdict {
   /** Undefined if both values are allowed. */
@@ -25,6 +28,8 @@ export function verdictOf(state: NodeState, output: Output): Verdict {
   if (state.phase !== "ready") return { isOn: false, why: "its node has not checked for stops yet" };
   if (state.isStopped) return { isOn: false, why: "an emergency stop holds it" };
   if (output.isHeld) return { isOn: false, why: "it is held after an old card" };
+  const lockout = lockoutOf(state, output);
+  if (lockout !== undefined) return { isOn: false, why: lockout.why };
   if (output.mustGoOff) return { isOn: false, why: "it was rewired, or has reached a time limit" };
   const command = currentCommand(state, output);
   const wish =
@@ -35,7 +40,9 @@ export function verdictOf(state: NodeState, output: Output): Verdict {
   if (wish.isOn === false || interlock === undefined) return wish;
   const rivals = rivalsOf(state, output);
   const rival = rivals.find(
-    (other) => other.isOn || (command === undefined && currentCommand(state, other)?.isOn),
+    (other) =>
+      other.isOn ||
+      (command === undefined && currentCommand(state, other)?.isOn && !isLockedOut(state, other)),
   );
   if (rival !== undefined) return { isOn: false, why: `its interlock belongs to ${rival.name}` };
   if (output.isOn) return wish;
@@ -118,9 +125,21 @@ function demandOf({ hysteresis, mode, target }: Thermostat, { input, reading }: 
   return reading.value < target === (mode === "heat");
 }
 
+/** Whether it is still wanted on, and only waits for a block that cannot be checked, its interlock or its shortest time off. */
+export function isPaused(state: NodeState, output: Output): boolean {
+  const { status } = lockoutOf(state, output) ?? {};
+  if (state.phase !== "ready" || state.isStopped || status === "holds" || status === "tripped") return false;
+  const rested = { ...output, switched: { earliestMs: -Infinity, latestMs: -Infinity } };
+  return (currentCommand(state, output) ?? withoutCommand(state, rested)).isOn !== false;
+}
+
 export function notePin(state: NodeState, output: Output, isOn: boolean): void {
   if (isOn) output.onOffsetMs = state.clock.offsetMs;
   const { nowMs } = state;
+  if (!isOn) {
+    const goesOn = lockoutOf(state, output) !== undefined && !output.mustGoOff && isPaused(state, output);
+    output.usedMs = goesOn ? (output.usedMs ?? 0) + nowMs - (output.onSinceMs ?? nowMs) : undefined;
+  }
   output.isOn = isOn;
   output.switched = { earliestMs: nowMs, latestMs: nowMs };
   output.mustGoOff = false;
@@ -128,13 +147,27 @@ export function notePin(state: NodeState, output: Output, isOn: boolean): void {
   output.waitedMs = isOn ? nowMs - (output.command?.givenAtMs ?? nowMs) : undefined;
   if (!isOn) output.wentOff = output.switched;
   noteEffects(state);
+  followRise(state);
 }
 
 /** When a timed command or the longest time on runs out. */
 export function limitOf(output: Output, command: Partial<Command> | undefined): number {
   const { forMs = Infinity, sinceMs = Infinity } = command ?? {};
   const onSinceMs = output.onSinceMs ?? command?.onSinceMs ?? Infinity;
-  return Math.min(sinceMs + forMs, onSinceMs + (output.settings.maxOnSeconds ?? Infinity) * 1_000);
+  return Math.min(
+    sinceMs + forMs,
+    onSinceMs - (output.usedMs ?? 0) + (output.settings.maxOnSeconds ?? Infinity) * 1_000,
+  );
+}
+
+/** A timed command that ends with the longest time on was not cut off by it. */
+function tripsAtLimit(state: NodeState, output: Output): boolean {
+  const { afterMaxOn = output.settings.class === undefined ? "off" : "trip" } = output.settings;
+  if (afterMaxOn !== "trip") return false;
+  const command = currentCommand(state, output);
+  const { forMs = Infinity, sinceMs = Infinity } = command ?? {};
+  if (sinceMs + forMs <= limitOf(output, undefined) + SAME_END_MS) return keptValueOf(state, output) === "on";
+  return (command ?? withoutCommand(state, output)).isOn !== false;
 }
 
 export function reachLimit(state: NodeState, output: Output): void {
@@ -144,7 +177,8 @@ export function reachLimit(state: NodeState, output: Output): void {
     endCommands(output, ({ forMs }) => forMs !== undefined);
     return;
   }
-  if (isLongestTime) setExpired(state, output, true);
+  if (isLongestTime && tripsAtLimit(state, output)) output.trip ??= { cause: "limit" };
+  else if (isLongestTime) setExpired(state, output, true);
   endCommands(output, ({ isOn }) => isOn);
   output.onSinceMs = undefined;
   output.mustGoOff = output.isOn;

@@ -52,12 +52,35 @@ export function pauseEndOf({ clock, outputs, phase }: NodeState, { run: { pause 
   return Math.min(pause.endsAtMs, pause.endsAtWallMs - clock.offsetMs);
 }
 
-/** The model follows neither the times of past stops nor all later commands, so the rule may always report the pause instead. */
-export function finishPause(state: NodeState, { run, spec }: RunningRule, either: Either): void {
+/** @returns the first pause that was neither finished nor reported, if any */
+export function forgottenPause({ rules }: NodeState): string | undefined {
+  const rule = [...rules.values()].find(
+    ({ hasReported, run }) => run?.owesReport === true && hasReported !== true,
+  );
+  return rule && `${rule.spec.name} has left an output off without a report`;
+}
+
+/** Whether nothing else can have set an output since the start. */
+function isUntouched(state: NodeState, device: string): boolean {
+  const { command, mayRestore, settings, switched } = state.outputs.get(device) ?? {};
+  const hasStayedOff = switched?.earliestMs === state.startedAtMs;
+  return hasStayedOff && mayRestore === true && command === undefined && settings?.afterRestart === "off";
+}
+
+/** The model does not follow the times of past stops, so the rule may always report the pause instead. */
+export function finishPause(state: NodeState, { onCard, run, spec }: RunningRule, either: Either): void {
   const { actions = [], name } = spec;
   const { pause } = run;
   run.pause = undefined;
-  if (pause === undefined || either()) return;
+  if (pause === undefined) return;
+  if (either()) {
+    const isSaved = onCard?.includes("pause") === true && !onCard.includes("overridden");
+    run.owesReport =
+      isSaved &&
+      nextWait(actions, pause.next) === actions.length &&
+      pause.devices.every((device) => isUntouched(state, device));
+    return;
+  }
   const end = nextWait(actions, pause.next);
   const due = lastValues(state, actions.slice(pause.next, end));
   for (const device of pause.devices.filter((each) => due.has(each)))

@@ -35,7 +35,7 @@ export function start(state: NodeState, bootId: string, either: Either): void {
   state.isHandingOver &&= [...state.outputs.values()].some(({ kept }) => kept !== undefined) || either();
   if (!state.isHandingOver) forgetRules(state);
   startClimate(state);
-  reviewRules(state, either, state.ruleOrder);
+  reviewRules(state, either);
   checkTimes(state, either);
 }
 
@@ -102,7 +102,7 @@ function takeOver(state: NodeState, wasStopped: boolean, either: Either): void {
   if (climate?.wasBlind === true && climate.feed.input === "awaited" && isKept(climate.settings.output))
     loseFeed(climate.feed);
   state.isHandingOver = false;
-  reviewRules(state, either, state.ruleOrder);
+  reviewRules(state, either);
   checkTimes(state, either);
   forgetRules(state);
 }

@@ -4,12 +4,13 @@ import { FIRST_REPORT_MS, loseFeed } from "./feeds.ts";
 import { demand } from "./standing.ts";
 import type { Either, Judgement, NodeState, Rule, RuleRun, RunningRule } from "./state.ts";
 
-/** For each device that a rule sets on this node, whether it is as the previous process left it. */
+/** For each device that a rule sets or blocks on this node, whether it is as the previous process left it. */
 export function keptDevicesOf(
   state: NodeState,
-  { spec: { actions = [], keep = [], thermostat } }: Rule,
+  { spec: { actions = [], block = [], keep = [], thermostat } }: Rule,
 ): boolean[] {
   const names = [...actions.filter((action) => action.type === "set"), ...keep].map(({ device }) => device);
+  names.push(...block.map((entry) => (typeof entry === "string" ? entry : entry.device)));
   const isLocal = (name: string) => name.startsWith(state.namePrefix);
   return (thermostat === undefined ? names : [thermostat.output])
     .filter(isLocal)

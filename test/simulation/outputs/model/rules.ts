@@ -11,7 +11,6 @@ import {
   type Either,
   type Feed,
   type Input,
-  inAnyOrder,
   type NodeState,
   type Onset,
   type Output,
@@ -44,18 +43,21 @@ export function outputsOf(
   );
 }
 
-/** Starts the rules that may run, and suspends the others. @param order by default, any */
-export function reviewRules(state: NodeState, either: Either, order?: readonly string[]): void {
+/** Whether a rule can block a switch that the others set. It is then tried both before and after them. */
+export function blocksAnyOf(state: NodeState, { spec: { block } }: Rule, others: readonly Rule[]): boolean {
+  return (
+    block !== undefined &&
+    others.some(({ spec }) => outputsOf(state, spec).some(({ name }) => block.includes(name)))
+  );
+}
+
+/** Starts the rules that may run, and suspends the others. */
+export function reviewRules(state: NodeState, either: Either): void {
   const changing = [...state.rules.values()].filter((rule) => statusOf(state, rule) !== rule.status);
   const thermostats = changing.filter(({ spec }) => spec.thermostat !== undefined);
   const others = changing.filter((each) => !thermostats.includes(each));
-  // Every order costs a run, so only rules that can get in each other's way are tried in each.
-  const quiet = others.filter((rule) => isQuiet(state, rule));
-  const active = others.filter((each) => !quiet.includes(each));
-  const ordered =
-    order === undefined
-      ? [...quiet, ...inAnyOrder(active, either)]
-      : others.toSorted((one, other) => order.indexOf(one.spec.name) - order.indexOf(other.spec.name));
+  const placeOf = ({ spec }: Rule): number => state.ruleOrder.indexOf(spec.name);
+  const ordered = others.toSorted((one, other) => placeOf(one) - placeOf(other));
   for (const rule of [...thermostats, ...ordered]) {
     const status = statusOf(state, rule);
     deactivate(state, rule, either);
@@ -81,22 +83,6 @@ function dropUnrepeated(state: NodeState, rule: Rule): void {
   if (!isSame) withdraw(state, rule.spec.name);
   if (!isSame || (rule.status === "running" && keptDevicesOf(state, rule).includes(false)))
     endFallbacks(state, rule);
-}
-
-/** Whether a rule's new status cannot interfere with what other rules do. */
-function isQuiet(state: NodeState, rule: Rule): boolean {
-  const { run, spec, status, unfinished } = rule;
-  if (outputsOf(state, spec).length === 0) return true;
-  if (unfinished !== undefined) return false;
-  if (spec.when?.type === "time") return true;
-  const next = statusOf(state, rule);
-  // A suspension without a fallback only ends what the rule itself has asked for.
-  const fallsBack = next === "other-unit" && spec.onStale !== "keep";
-  if (next !== "running") return !fallsBack && run?.wait === undefined;
-  if (status !== "inactive") return false;
-  if (spec.while !== undefined) return firstJudgement(state, rule)?.truth !== true;
-  const input = state.inputs.get(inputOf(spec) ?? "");
-  return input !== undefined && input.reading === undefined;
 }
 
 function hasOtherUnit({ inputs }: NodeState, { units }: Rule, name = ""): boolean {

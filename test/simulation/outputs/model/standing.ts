@@ -1,4 +1,5 @@
 // Rules with `while`, as in docs/reference/rules.md.
+import { followBlock } from "./blocks.ts";
 import { keepOnClimate } from "./climate.ts";
 import { endCommands, takeInterlock } from "./commands.ts";
 import { isAwaiting } from "./conditions.ts";
@@ -9,7 +10,8 @@ import type { NodeState, Output, Rule, RuleRun, RunningRule } from "./state.ts";
 /** Lets a standing rule follow the latest judgement of its condition. */
 export function followWhile(state: NodeState, rule: RunningRule): void {
   const { run, spec } = rule;
-  if (run.judgement === undefined) return;
+  if (spec.block !== undefined) followBlock(state, rule);
+  if (run.judgement === undefined || spec.block !== undefined) return;
   const { mayBeOverdue, truth } = run.judgement;
   if (truth === true) {
     enterPhase(state, rule, "holding");
@@ -58,7 +60,7 @@ export function demand(state: NodeState, rule: string, { device, value }: Keep):
   state.demands = [...state.demands, { rule, device, value, isExpired: false }];
   const output = state.outputs.get(device);
   if (output !== undefined) beginDemand(state, output, value);
-  if (device === state.climate?.name) keepOnClimate(state.climate, rule);
+  if (device === state.climate?.name) keepOnClimate(state.climate, rule, value);
 }
 
 /** A demand that begins ends an earlier command for the opposite state. */

@@ -2,6 +2,7 @@ import type {
   ClimateSettings,
   CoverCommand,
   CoverSettings,
+  Hold,
   InputSettings,
   Keep,
   Reading,
@@ -54,8 +55,24 @@ export interface Kept {
   readonly offAtMs?: number;
 }
 
-export interface Output {
+/** All but `clear` block. `starting`: the rule waits for its first readings. */
+export type BlockStatus = "clear" | "starting" | "unknown" | "holds";
+
+export interface Trip {
+  readonly cause: "limit" | "block" | "no-rise" | "old-card";
+  /** The rule and position of a latching block. */
+  readonly rule?: string | undefined;
+  readonly hold?: Hold | undefined;
+}
+
+/** A device that can be blocked and can trip. */
+export interface Protected {
   readonly name: string;
+  lifts: readonly { readonly rule: string; readonly untilMs: number }[];
+  trip?: Trip | undefined;
+}
+
+export interface Output extends Protected {
   settings: SwitchSettings;
   /** As observed at the pin. */
   isOn: boolean;
@@ -63,6 +80,8 @@ export interface Output {
   onSinceMs?: number | undefined;
   /** The node's `clock.offsetMs` when it went on. */
   onOffsetMs?: number;
+  /** How much of `maxOnSeconds` it had used when a block that cannot be checked paused it. */
+  usedMs?: number | undefined;
   /** How long the command that switched it on had to wait. */
   waitedMs?: number | undefined;
   /** When it last went off. The dead time of its interlock counts from then. */
@@ -98,6 +117,8 @@ export interface Rule {
   /** Whether nobody has saved it since the start. */
   isFromCard: boolean;
   isOutdated: boolean;
+  /** Whether its block has held, and is not known to have ended. That outlasts a restart. */
+  isBlocking: boolean;
   /** Only in the moment in which it is saved. */
   isJustSaved: boolean;
   /** Only while it is running. */
@@ -108,6 +129,8 @@ export interface Rule {
   memory?: RuleRun | undefined;
   /** The fields of its checkpoint at the start. A rule that has changed too often has none. */
   onCard?: readonly string[] | undefined;
+  /** Whether it has ever reported an interrupted sequence. */
+  hasReported?: boolean;
   readonly savedAtWallMs: number;
   firedAtWallMs?: number | undefined;
   /** Whether its card says that a sequence was waiting. */
@@ -143,6 +166,10 @@ export interface Judgement {
   readonly edgeWallMs: number;
   /** Whether a duration runs whose true beginning the rule has not seen. */
   readonly mayBeOverdue: boolean;
+  /** Whether it holds however long those durations have really run. */
+  readonly hasBegun: boolean;
+  /** Whether it would be false even if the durations that run were over. */
+  readonly hasEnded: boolean;
 }
 
 /** How a condition came to hold: while the rule watched, unseen but recently, or perhaps long ago. */
@@ -164,6 +191,8 @@ export interface RuleRun extends Feed {
   wait?: Wait | undefined;
   /** An "off, wait, on" from before the restart. `endsAtMs` is the latest that its wait can end. */
   pause?: (Wait & { readonly devices: readonly string[] }) | undefined;
+  /** It has not finished that pause. */
+  owesReport?: boolean;
   /** It held before the restart, so its next firing only gives its outputs their states back. */
   restores?: "awaited" | "due" | undefined;
   /** The outputs that its current actions are limited to. */
@@ -175,6 +204,13 @@ export interface RuleRun extends Feed {
   /** Of a standing rule. `delayed`: its off delay runs. `stale`: `onStale` applies. */
   phase: "idle" | "holding" | "delayed" | "stale";
   delayEndsAtMs?: number | undefined;
+  block?: {
+    readonly status: BlockStatus;
+    readonly sawFalse: boolean;
+    readonly onsetMs: number | undefined;
+    /** The end of its off delay. */
+    readonly endsAtMs: number | undefined;
+  };
   /** When it began to wait for first readings, which may have been in an earlier process. */
   waitingSinceMs: number;
   /** Whether the time for those was already over when it started. */
@@ -210,7 +246,7 @@ export interface Order {
   readonly isCertain: boolean;
 }
 
-export interface Cover {
+export interface Cover extends Protected {
   readonly settings: CoverSettings;
   startedAtMs: number;
   order?: Order | undefined;
@@ -222,15 +258,34 @@ export interface Cover {
   contact?: { readonly isClosed: boolean; readonly sinceMs: number } | undefined;
   /** After an old card, rules may be unable to move it until a person has. */
   mayBeHeld?: boolean;
+  /** Where a block or trip holds it, and whether it has been sent there since its relays last began to work. */
+  lock?: { readonly hold: Hold; readonly isSent: boolean } | undefined;
+  /** Of a door: the beginning of the last block that it has followed. */
+  onsetMs?: number | undefined;
+  /** A rule's order that waits for the first readings of a block. */
+  waiting?: "open" | "close" | undefined;
 }
 
 interface Override {
   readonly target: number | "off";
   readonly sinceWallMs: number;
   readonly untilWallMs: number;
-  /** The standing rules that held when it was set, and those that have ended since the node started. */
+  /** The standing rules that it overrules, and those that have ended since the node started. */
   readonly overruled: readonly string[];
   readonly ended: readonly string[];
+}
+
+/** How long a thermostat has heated without a rise. */
+export interface Rise {
+  readonly lowest: number;
+  readonly hasRisen: boolean;
+  readonly heatedMs: number;
+  /** Set while more time is being added. */
+  readonly sinceMs?: number | undefined;
+  /** What it last saw, by which clock, and when its target changes next. */
+  readonly facts: string;
+  readonly clock: NodeClock;
+  readonly looksAtMs: number;
 }
 
 /** A thermostat device. Nothing else sets its output. */
@@ -240,6 +295,7 @@ export interface Climate {
   feed: Feed;
   /** Whether it had lost its sensor when the last process ended. */
   wasBlind?: boolean;
+  rise?: Rise | undefined;
   isOff: boolean;
   isManual: boolean;
   /** The last target of its schedule while the time was known. */
@@ -272,7 +328,7 @@ export interface NodeState {
   nowMs: number;
   /** How the names of its own devices begin. */
   namePrefix: string;
-  /** Its rules as its card lists them. Trying every order at each start would take too long. */
+  /** Its rules as its card listed them, and then the new ones. Starting them in every order would take too long. */
   ruleOrder: readonly string[];
   phase: "down" | "starting" | "ready";
   bootId: string;

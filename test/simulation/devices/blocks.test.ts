@@ -372,6 +372,15 @@ describe.each<[string, Body]>([
     return home;
   }
 
+  it("ends a boost on time, even if someone switches it on meanwhile", async () => {
+    const home = await airedHome();
+    await home.set("climate", 24, 60);
+    await home.set("climate", "on");
+    await home.set("window", "off");
+    await home.run(61_000);
+    expect((await home.state("climate")).values["target"]).toBe(20);
+  });
+
   it("returns to a person's target", async () => {
     const home = await airedHome();
     await home.set("window", "off");

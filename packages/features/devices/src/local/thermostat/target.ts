@@ -200,6 +200,9 @@ export function afterCommand(facts: Facts, command: DeviceCommand, by: Actor): R
   if (runtime.isOff !== true && !decideTarget(facts).isOff) return runtime;
   // Home Assistant and people expect "on" to have an effect, even while a rule keeps it off.
   const isKeptOff = [...standing.values()].includes("off");
+  // A paused boost resumes, and still ends when it was going to.
+  if (isKeptOff && runtime.isOff !== true && typeof override?.target === "number" && !hasOverrideEnded(facts))
+    return { ...runtime, override: { ...override, overrules } };
   return { ...(isKeptOff ? overriding(decideTarget(facts).value) : changed), isOff: false };
 }
 

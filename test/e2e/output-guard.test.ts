@@ -188,7 +188,7 @@ function describePackageChanges(): void {
     expectNoEdgeDuring(() => expectNewGuardAfter(() => install(laterPackage()))));
 
   it("switches everything off if the upgraded peer never starts", async ({ onTestFinished }) => {
-    onTestFinished(() => install(mesh.packageFile));
+    onTestFinished(async () => void (await install(mesh.packageFile)));
     await install(laterPackage({ "peer.mjs": "process.exit(2);" }));
     expect(pins.isHigh(GPIO.light)).toBe(true);
     await Promise.all([goesOff("heater"), goesOff("light")]);

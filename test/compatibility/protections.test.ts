@@ -91,6 +91,12 @@ async function addDevices(): Promise<void> {
   await devices.create({ ...relay, name: "lamp", gpio: 24 });
   await devices.create({ ...relay, node: oldNode, name: "fan", gpio: 27 });
   await rules.create(dryRun);
+  await rules.create({
+    name: "full",
+    while: { device: "tank", above: 90 },
+    alert: { title: "Full" },
+    remindEverySeconds: 600,
+  });
   await rules.create({ name: "signal", while: dryRun.while, keep: [{ device: "lamp", value: "on" }] });
   await devices.set({ name: "heater", value: "on" });
   await waitFor("the heater trips", async () => (await device("heater")).state.reason?.source === "trip");
@@ -159,7 +165,7 @@ function describeOldNode(): void {
     expect(sources).toMatchObject({ heater: "trip", pump: "block" });
   });
 
-  it("lists the rules that do not block", async () => {
+  it("lists the rules that neither block nor remind", async () => {
     expect((await oldSdkAt(b).rules.list({})).items).toMatchObject([{ name: "signal", status: "active" }]);
   });
 
@@ -253,6 +259,11 @@ function describeDowngrade(): void {
     await expectPumpPin("low");
   });
 
+  it("raises an alarm that has reminders", async () => {
+    await oldSdkAt(a).devices.set({ name: "tank", value: 95 });
+    await expect.poll(() => oldSdkAt(a).rules.get({ name: "full" })).toHaveProperty("alarm");
+  });
+
   it.each(["heater", "pump", "valve"])("sends an alert that the %s is off", async (name) => {
     await expect
       .poll(async () => JSON.stringify((await a.request("/api/v1/alerts")).body), { timeout: TIMEOUT_MS / 2 })
@@ -266,6 +277,7 @@ function describeUpgrade(): void {
     await oldSdkAt(a).devices.delete({ name: "valve-needs-upgrade" });
     await oldSdkAt(a).devices.set({ name: "tank", value: 5 });
     await oldSdkAt(a).rules.delete({ name: "signal" });
+    await oldSdkAt(a).rules.create({ name: "dry-run", while: dryRun.while, alert: dryRun.alert });
     a = await restart(a, b, "current");
     await waitFor("the heater runs", async () => (await device("heater")).state.status === "ok");
   }, TIMEOUT_MS);
@@ -274,7 +286,11 @@ function describeUpgrade(): void {
     expect(namesIn(await at(a).devices.list({}))).toEqual(["fan", "heater", "lamp", "pump", "tank", "valve"]);
   });
 
-  it("enforces the block", async () => {
+  it("has an alarm's reminders back", async () => {
+    expect(await at(a).rules.get({ name: "full" })).toMatchObject({ remindEverySeconds: 600 });
+  });
+
+  it("enforces the block, although its name was reused", async () => {
     await expect(at(a).devices.set({ name: "pump", value: "on" })).rejects.toThrow("blocked by rule dry-run");
   });
 

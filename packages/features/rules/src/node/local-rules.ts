@@ -429,7 +429,10 @@ export class LocalRules implements Service {
     // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
     const signed = spec.enabled ? { text, signature, jobGrants } : undefined;
     const published = this.#records.get(spec.name);
-    if (published?.revision === revision && published.signed?.signature === signed?.signature) return;
+    // Release 0.2.0 publishes the same revision without its reminders.
+    const isSame =
+      published?.revision === revision && published.spec.remindEverySeconds === spec.remindEverySeconds;
+    if (isSame && published.signed?.signature === signed?.signature) return;
     await this.#records.put(spec.name, { author, revision, spec, updatedAt, ...(signed && { signed }) });
   }
 

@@ -45,3 +45,17 @@ it("sets a damaged file aside", async () => {
   expect(await new RuleFile(path, silentLogger).read()).toEqual([]);
   expect(await readdir(directory)).toEqual([expect.stringMatching(/^rules\.json\.damaged-[0-9TZ-]+$/)]);
 });
+
+it.each([
+  ["keeps an enabled", true],
+  ["drops a disabled", false],
+])("%s block whose name was reused under an earlier release", async (_claim, enabled) => {
+  const spec = ruleSpecSchema.parse({
+    name: "warm",
+    enabled,
+    while: { device: "air", above: 40 },
+    block: ["heater"],
+  });
+  await writeFile(path, JSON.stringify({ rules: [{ ...rule, spec }, rule] }));
+  expect(await new RuleFile(path, silentLogger).read()).toEqual([enabled ? { ...rule, spec } : rule]);
+});

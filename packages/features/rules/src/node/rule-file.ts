@@ -2,7 +2,7 @@ import { readFile, rename, rm } from "node:fs/promises";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { outcomeSchema } from "../contract/index.ts";
+import { outcomeSchema, ruleSpecSchema } from "../contract/index.ts";
 import { checkpointSchema } from "../engine/checkpoint.ts";
 import { pausedSchema } from "../engine/pauses.ts";
 import { ruleRecordSchema } from "../published.ts";
@@ -41,6 +41,7 @@ const storedRuleSchema = ruleRecordSchema.extend({
 export type StoredRule = z.infer<typeof storedRuleSchema>;
 
 const fileSchema = z.object({ rules: z.array(z.unknown()) });
+const remindersSchema = z.object({ remindEverySeconds: ruleSpecSchema.shape.remindEverySeconds });
 
 /** Where a node keeps its rules. */
 export interface RuleStorage {
@@ -100,12 +101,12 @@ export class RuleFile implements RuleStorage {
         { count: this.#unreadable.length },
         "Some rules need a newer version, and do not run",
       );
-    return rules.filter((rule) => rule !== undefined);
+    return withoutNamesakes(rules.filter((rule) => rule !== undefined)).map(withReminders);
   }
 
   /** @throws MeshError UNAVAILABLE */
   async write(rules: readonly StoredRule[], { maySpill }: WriteOptions = {}): Promise<void> {
-    const entries = [...this.#unreadable, ...rules];
+    const entries = [...this.#unreadable, ...rules.map(withoutReminders)];
     const text = JSON.stringify({ rules: entries });
     try {
       // An empty list is synced first, so that a power cut cannot bring the last rule back.
@@ -115,4 +116,22 @@ export class RuleFile implements RuleStorage {
       throw new MeshError("UNAVAILABLE", "The node could not write its rules to the disk", { cause: error });
     }
   }
+}
+
+/** Release 0.2.0 would not run an alarm with this field, so it is stored only in the signed text, which that release keeps. */
+function withoutReminders(rule: StoredRule): StoredRule {
+  const { remindEverySeconds: _seconds, ...spec } = rule.spec;
+  return { ...rule, spec };
+}
+
+function withReminders(rule: StoredRule): StoredRule {
+  return { ...rule, spec: { ...rule.spec, ...remindersSchema.safeParse(parseJson(rule.text ?? "{}")).data } };
+}
+
+/** An earlier release lets a user reuse the name of a rule that it cannot read. The newer rule wins, but not against a block. */
+function withoutNamesakes(rules: readonly StoredRule[]): StoredRule[] {
+  return [...Map.groupBy(rules, ({ spec }) => spec.name).values()].flatMap(
+    (namesakes) =>
+      namesakes.find(({ spec }) => spec.enabled && spec.block !== undefined) ?? namesakes.slice(-1),
+  );
 }

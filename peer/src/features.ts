@@ -139,6 +139,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     signaturesFeature(context(manifests.signatures), {
       sources: () => features.flatMap(({ signedRecords = [] }) => signedRecords),
     }),
+    { services: [member.security.witness] },
   ];
   return features;
 }

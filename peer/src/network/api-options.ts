@@ -1,5 +1,6 @@
 import type { ApiOptions } from "@pi-controller/http";
 import type { Config } from "../config/config.ts";
+import { configuredNames } from "./configured-names.ts";
 import { apiHosts } from "./reachable-names.ts";
 
 /** The HTTP server's options, which are the same for both stages. */
@@ -13,7 +14,7 @@ export function apiOptions(
     moreHosts,
     port: config.port,
     version,
-    hostNames: () => [...hostNames(), ...config.hostName],
+    hostNames: () => [...hostNames(), ...configuredNames(config)],
     hsts: config.hsts,
     ...(config.allowFrom.length === 0 ? {} : { allowedNetworks: config.allowFrom }),
     trustedProxies: config.trustedProxy,

@@ -3,9 +3,10 @@ import { networkInterfaces } from "node:os";
 import type { MachineNames } from "@pi-controller/hardware/names";
 import { isLoopback, urlHost } from "@pi-controller/runtime";
 import type { Config } from "../config/config.ts";
+import { configuredNames, type NameSettings } from "./configured-names.ts";
 
 /** The settings that determine a peer's addresses and host names. */
-export type ReachableConfig = Pick<Config, "listen" | "hostName" | "allowFrom">;
+export type ReachableConfig = Pick<Config, "listen" | "allowFrom"> & NameSettings;
 
 /**
  * The addresses on which to listen for peers. A wildcard of one IP family implies that of the other, unless the other
@@ -44,11 +45,11 @@ export interface ReachableNames {
  * header. Only the configured names if the peer listens on loopback alone.
  */
 export function reachableNames(config: ReachableConfig, machine: MachineNames): ReachableNames {
-  const { listen, hostName } = config;
+  const { listen } = config;
   const ownNames = listen.every(isLoopback) ? [] : [...machine.answered, ...machine.likely];
   const ipAddresses = [...machine.addresses, ...machine.innerAddresses];
   return {
-    dnsNames: [...new Set([...hostName, ...ownNames])],
+    dnsNames: [...new Set([...configuredNames(config), ...ownNames])],
     // Global IPv6 addresses change daily in many homes, so they are left out of certificates.
     ipAddresses: ipAddresses.filter(
       (address) => listensOn(config, address) && (!isIPv6(address) || /^f[cd]/i.test(address)),

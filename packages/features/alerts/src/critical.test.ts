@@ -133,3 +133,12 @@ it("does not let a returning alarm overtake its earlier all-clear", async () => 
     await step().then(() => mesh.clock.advance(500));
   expect(mesh.receiver.titles).toEqual([["Smoke"], ["All clear: Smoke", "Smoke"]]);
 });
+
+it("repeats a returning alarm after a slow all-clear that it has overtaken", async () => {
+  const mesh = await start();
+  const { alerting } = mesh.pi("a");
+  mesh.receiver.answer = ({ severity }) => sleep(mesh.clock, severity === "info" ? 60_000 : 0).then(() => []);
+  const raise = () => alerting.raise({ key: "fire", severity: "critical", title: "Smoke", text: "" });
+  for (const step of [raise, () => alerting.clear("fire"), raise]) await step().then(() => mesh.minutes(0.9));
+  expect(mesh.receiver.titles.slice(-2)).toEqual([["All clear: Smoke"], ["Smoke"]]);
+});

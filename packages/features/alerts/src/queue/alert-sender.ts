@@ -1,6 +1,7 @@
 import { type BackoffOptions, backoffMs, errorMessage, jitter, SingleTimer } from "@pi-controller/runtime";
 import type { StoredChannel } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
+import type { Alert } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { ChannelRecord } from "../records.ts";
 import { SERVICES } from "../transports/services.ts";
@@ -8,6 +9,7 @@ import { type Batch, BatchPlan } from "./batch-plan.ts";
 import { Deferrals, withReceipt } from "./deferrals.ts";
 import { ExpressList } from "./express-list.ts";
 import {
+  enqueue,
   type Journal,
   plainAlert,
   type QueuedAlert,
@@ -25,7 +27,7 @@ import {
   testMessage,
 } from "./message.ts";
 import { OutageReview } from "./outage-review.ts";
-import { isCritical, threadOf } from "./threads.ts";
+import { isCritical, lastWords, threadOf } from "./threads.ts";
 import { DENIED_RETRY, DeliveryError, type Transport } from "./transport.ts";
 import { Turns } from "./turns.ts";
 
@@ -66,6 +68,8 @@ export class AlertSender {
   #isRegularUnderWay = false;
   #channel: StoredChannel | undefined;
   #expressUnderWay = 0;
+  /** While a regular message is being delivered: the alerts that express messages have carried past it. */
+  #overtaking: Alert[] | undefined;
   #nextAttemptMs = 0;
   #wasEmpty = true;
   #failures = 0;
@@ -209,6 +213,7 @@ export class AlertSender {
       .journal(record.id)
       .waiting.filter((alert) => !alert.deferred && threads.has(threadOf(alert)));
     const alerts = nextBatch(related.map(plainAlert), limitOf(destination), timeZone());
+    this.#overtaking?.push(...alerts);
     this.#expressUnderWay++;
     const failure = await this.#attempt(record, destination, { alerts, form: "full" });
     this.#expressUnderWay--;
@@ -246,7 +251,11 @@ export class AlertSender {
         : this.#backOff(record, new DeliveryError("temporary", problem));
     }
     this.#rebuffs = 0;
+    const overtaking: Alert[] = [];
+    this.#overtaking = overtaking;
     const failure = await this.#attempt(record, destination, batch);
+    this.#overtaking = undefined;
+    state.updateJournal(record.id, (journal) => enqueue(journal, lastWords(batch.alerts, overtaking)));
     if (failure !== undefined) {
       if (this.#plan.failed(failure.kind)) this.#refusal = failure.message;
       else this.#backOff(record, failure);

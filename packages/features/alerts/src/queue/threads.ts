@@ -1,5 +1,6 @@
 // A critical alert overtakes all others, except older ones about the same problem: an old all-clear must not be the last word.
 import type { Alert } from "../contract/index.ts";
+import { alertId } from "../sources/new-alert.ts";
 
 export function isCritical({ severity }: Alert): boolean {
   return severity === "critical";
@@ -23,4 +24,11 @@ export function criticalFirst<T extends Alert>(waiting: readonly T[]): T[] {
   );
   const whole = [...threads.values()].filter((thread) => thread.some(isCritical));
   return [...new Set([...distinct.flatMap(upTo), ...whole.flat()])];
+}
+
+/** Copies of the alerts to send again, because a slow message about the same problems may have arrived after them. */
+export function lastWords(slow: readonly Alert[], overtaking: readonly Alert[]): Alert[] {
+  return [...new Set(slow.map(threadOf))]
+    .flatMap((thread) => overtaking.findLast((alert) => threadOf(alert) === thread) ?? [])
+    .map((alert) => ({ ...alert, id: alertId("again", alert.id) }));
 }

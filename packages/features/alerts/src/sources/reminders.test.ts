@@ -54,7 +54,7 @@ it("queues only one reminder while the receiver is down", async () => {
 it("goes on reminding after the clock is set back", async () => {
   const { later, mesh } = await start();
   mesh.setTime(0);
-  await mesh.minutes(11);
+  await mesh.minutes(31);
   expect(later()).toEqual([REMINDER, REMINDER]);
 });
 
@@ -63,4 +63,10 @@ it("stops reminding when the alarm no longer asks for it", async () => {
   await mesh.pi("a").alerting.raise(alarm);
   await mesh.minutes(15);
   expect(later()).toEqual([]);
+});
+
+it("reminds only every half hour after ten intervals", async () => {
+  const { later, mesh } = await start();
+  await mesh.minutes(135);
+  expect(later()).toHaveLength(11);
 });

@@ -7,6 +7,8 @@ import { alertId, newAlert } from "./new-alert.ts";
 
 /** After a start, rules get this long to end the alarms whose causes went away meanwhile. */
 const SETTLE_MS = 30_000;
+/** Later reminders are spaced out, or one alarm would use up a quota such as ntfy.sh's 250 messages a day. */
+const SLOW_DOWN = { afterIntervals: 10, intervalMs: 30 * 60_000 };
 
 export interface RemindersComponents extends Pick<AlertsContext, "clock" | "newId" | "nodes" | "now"> {
   readonly state: Pick<AlertState, "alarms" | "setAlarms" | "updateJournal">;
@@ -67,6 +69,8 @@ function isDue(
   nowMs: number,
 ): boolean {
   if (cleared !== undefined || remindEverySeconds === undefined) return false;
+  const intervalMs = remindEverySeconds * 1_000;
+  const isOld = Math.abs(remindedMs - raisedMs) >= SLOW_DOWN.afterIntervals * intervalMs;
   // A clock that was set back must not silence it until the old time returns.
-  return Math.abs(nowMs - remindedMs) >= remindEverySeconds * 1_000;
+  return Math.abs(nowMs - remindedMs) >= Math.max(intervalMs, isOld ? SLOW_DOWN.intervalMs : 0);
 }

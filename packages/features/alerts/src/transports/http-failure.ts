@@ -24,6 +24,8 @@ const KINDS: Readonly<Record<number, FailureKind>> = {
 };
 /** So that one odd answer cannot silence a channel for days. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
+/** ntfy names no pause with a 429, and bans clients that keep trying. */
+const DEFAULT_PAUSE_MS = 60_000;
 
 /** Where Gotify, Telegram, Pushover and ntfy put their reasons. Any other body is shown whole. */
 const reasonSchema = z.union([
@@ -79,7 +81,7 @@ export function failureOf(answer: HttpAnswer, nowMs: number, service?: Service):
   return new DeliveryError(
     [400, 404].includes(status) && service?.denial?.test(reason) ? "denied" : (KINDS[status] ?? "temporary"),
     reason === "" ? answered : `${answered}: ${reason}`,
-    pauseMsOf(answer.retryAfter ?? "", json, nowMs),
+    pauseMsOf(answer.retryAfter ?? "", json, nowMs) ?? (status === 429 ? DEFAULT_PAUSE_MS : undefined),
   );
 }
 

@@ -100,6 +100,7 @@ it.each([
     { kind: "refused", message: /: too long$/ },
   ],
   ["discord", 400, { message: "Invalid Form Body", errors: { content: "long" } }, { message: /Body.*long/ }],
+  ["gotify", 429, {}, { retryAfterMs: 60_000 }],
   ["discord", 429, { retry_after: 1.5 }, { kind: "temporary", retryAfterMs: 1_500 }],
   ["telegram", 200, { ok: false, error_code: 429, parameters: { retry_after: 7 } }, { retryAfterMs: 7_000 }],
   ["telegram", 400, { ok: false, description: "Bad Request: chat not found" }, { kind: "denied" }],

@@ -2,6 +2,7 @@ import { type DeviceInfo } from "@pi-controller/device-model";
 import { type RuleInput, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { expect, it } from "vitest";
 import { device } from "../devices/devices.fixture.ts";
+import { carriedState } from "./channel-choice.ts";
 import { conditionDraft, conditionRequest, withType } from "./condition-draft.ts";
 import { draftOf, newAction, newDraft, protectionDraft, requestOf, usesSun, withRuleType } from "./draft.ts";
 import { templates, withTemplate } from "./templates.ts";
@@ -187,4 +188,10 @@ it("times the pump itself in the template for a stuck float", () => {
     block: ["pump"],
     reset: "manual",
   });
+});
+
+it("blocks while a water detector is dry in the template for dry running", () => {
+  const { condition } = withTemplate(protectionDraft(), "Dry-run protection (float switch)");
+  const detector = { name: "closed", type: "binary" as const, unit: "", decimals: 0, words: ["dry", "wet"] };
+  expect(carriedState(condition?.is ?? "", undefined, detector)).toBe("off");
 });

@@ -17,7 +17,8 @@ export const protectionTemplates: Readonly<Record<string, Template>> = {
   "Dry-run protection (float switch)": {
     advice:
       "Choose the float switch, the state that it has when the tank is empty, and the pump. The off delay keeps waves from restarting the pump.",
-    while: { device, is: "open" },
+    // Open for a contact, and dry for a water detector.
+    while: { device, is: "off" },
     block: [device],
     offDelaySeconds: 30,
   },

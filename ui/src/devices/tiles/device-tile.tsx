@@ -66,6 +66,8 @@ export function Tile({ control, device, href, note, state }: TileProperties) {
   // A blocked device keeps its controls, so that a tap is answered with the reason.
   const operable = control.allowed && (isOn || look === "idle" || look === "blocked" || look === "tripped");
   const toggles = operable && (kind === "switch" || kind === "dimmer");
+  const lockout = lockoutOf(state);
+  const refusalHasCause = lockout !== undefined && control.problem?.includes(lockout.cause) === true;
   const isWide = hasWideTile(device);
   const ref = useMoveGuard();
   const icon = <DeviceIcon device={device} look={look} />;
@@ -97,7 +99,7 @@ export function Tile({ control, device, href, note, state }: TileProperties) {
       )}
       <div class="device-text">
         {!(operable && kind === "number") && <Readings summary={summary} state={state} />}
-        <p class="device-note">{note(operable)}</p>
+        <p class="device-note">{!refusalHasCause && note(operable)}</p>
       </div>
       {operable && isWide && (
         <div class="device-controls">

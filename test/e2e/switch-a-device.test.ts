@@ -17,6 +17,30 @@ const BUDGET = { requests: 28, bytes: 180_000 };
 const BEFORE_FIRST_TILE =
   /^\/(assets\/(start|page|rolldown-runtime)-[\w-]{8}\.(js|css)|api\/v1\/(session|devices))?$/;
 
+/** Preact runs effects after a frame, and an effect may render something that has effects of its own. */
+const AFTER_EFFECTS = `(async () => {
+  for (let round = 0; round < 5; round++) {
+    await new Promise(requestAnimationFrame);
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+})()`;
+
+/**
+ * Follows a page's requests from now on. The browser lists a request only once it has ended, and an answer can cause another request.
+ *
+ * @returns a function that lists what the page still waits for. A URL that is polled counts only until its first answer.
+ */
+function watchLoading(page: Page): () => Promise<string[]> {
+  const requested = new Set<string>();
+  page.on("request", (request) => requested.add(request.url()));
+  return async () => {
+    if ((await page.locator("[data-loading]").count()) > 0) return ["a lazy part"];
+    const ended = await page.evaluate<string[]>("performance.getEntries().map((entry) => entry.name)");
+    await page.evaluate(AFTER_EFFECTS);
+    return [...requested].filter((url) => !ended.includes(url));
+  };
+}
+
 describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => {
   let page: Page;
   let complaints: string[];
@@ -70,6 +94,10 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
 
   it("loads the first page within its budget of round trips, requests and bytes", async () => {
     const [askedEarly, tileShown] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const url = page.url();
+    // A request of the previous page would never be listed as ended.
+    await page.goto("about:blank");
+    const outstanding = watchLoading(page);
     // Routing also disables the cache.
     await page.route("**", async (route) => {
       const { pathname } = new URL(route.request().url());
@@ -79,11 +107,11 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
       if (!BEFORE_FIRST_TILE.test(pathname)) await tileShown.promise;
       await route.continue();
     });
-    await page.reload({ waitUntil: "commit" });
+    await page.goto(url, { waitUntil: "commit" });
     await toggle(false).waitFor();
     tileShown.resolve();
     await page.getByRole("main").getByRole("link", { name: "pi-b" }).first().waitFor();
-    await page.locator("[data-loading]").first().waitFor({ state: "detached" });
+    await expect.poll(outstanding).toEqual([]);
 
     const sizes = await page.evaluate<Record<string, number>>(`Object.fromEntries(
       performance.getEntries().filter((entry) => "transferSize" in entry).map((entry) => [entry.name, entry.transferSize]))`);

@@ -22,12 +22,12 @@ export function DeviceRules({ device }: { readonly device: DeviceInfo }) {
       }
       actions={
         may("create", "rules") && (
-          <div class="rule-actions">
+          <span class="rule-actions">
             <Button text="Add rule" icon="plus" onClick={() => setDraft(draftFor(device))} />
             {canBeBlocked(device) && (
               <Button text="Add protection" icon="lock" onClick={() => setDraft(protectionDraft(device))} />
             )}
-          </div>
+          </span>
         )
       }
     >

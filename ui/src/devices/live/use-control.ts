@@ -66,7 +66,8 @@ export function useControlThrough(store: Operator, device: Device, rules: readon
   return {
     allowed: commandsOf(device) !== undefined && rulesAllow(rules, operating(name)),
     busy,
-    problem,
+    // The node starts a refusal with the device's name, which a family member has never seen.
+    problem: problem?.startsWith(`${name} `) ? device.displayName + problem.slice(name.length) : problem,
     confirmation,
     send,
   };

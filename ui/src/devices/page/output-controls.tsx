@@ -68,6 +68,7 @@ export function OutputControls({ device, status, value }: Properties) {
       )}
       {switches && (
         <TimerForm
+          key={settings.maxOnSeconds}
           maxSeconds={settings.maxOnSeconds ?? MAX_DURATION_SECONDS}
           disabled={disabled}
           onStart={(forSeconds) => void send({ value: "on", forSeconds })}

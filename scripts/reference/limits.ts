@@ -130,6 +130,7 @@ const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, value: 
   "Devices and rules": [
     ["Devices on a node", count(devices.MAX_DEVICES_PER_NODE)],
     ["A timed command, or an output's time limit", duration(devices.MAX_DURATION_SECONDS * 1_000)],
+    ["Lifting a block", duration(devices.MAX_LIFT_SECONDS * 1_000)],
     ["MQTT commands for one device", rate(mqtt.COMMAND_RATE.perSecond, mqtt.COMMAND_RATE.burst)],
     ["Age of an MQTT command", duration(mqttHeartbeat.MAX_COMMAND_AGE_MS)],
     ["Rules on a node", count(rules.MAX_RULES_PER_NODE)],

@@ -244,8 +244,8 @@ describe.skipIf(skipWithout(capabilities.browser))("protections in the web UI", 
     await expectFits(admin, "never-acts");
   });
 
-  it("has an accessible editor for protections", async () => {
-    await visit("rules");
+  it.each(["rules", "devices/awning"])("has an accessible editor for protections on %s", async (path) => {
+    await visit(path);
     await button("Add protection").click();
     await field("Template").selectOption("Wind protection");
     await field("Device to block").selectOption("Awning");

@@ -88,13 +88,16 @@ function describeStandingFallback(spec: RuleSpec, names: Names): string | undefi
   return `If the condition is unknown, ${outcomes.join("; ") || otherwise}.`;
 }
 
-/** Such as "block Pump and lock Awning closed". Empty for a rule without a block. */
+/** Such as "block Pump and hold Awning closed". Empty for a rule without a block. */
 function describeBlocks(spec: RuleSpec, names: Names): string[] {
-  const parts = blocksOf(spec).map(({ device, value = "off" }) => {
-    if (isOff(value) && !isCover(device, names)) return `block ${labelOf(device, names)}`;
-    return `lock ${value === "stop" ? `${labelOf(device, names)} where it is` : describeKeep({ device, value }, names)}`;
-  });
-  const latch = spec.reset === "manual" ? ` until someone resets ${parts.length > 1 ? "them" : "it"}` : "";
+  const entries = blocksOf(spec).map(({ device, value = "off" }) => ({ device, value }));
+  const outputs = entries.filter(({ device, value }) => isOff(value) && !isCover(device, names));
+  const covers = entries.filter((entry) => !outputs.includes(entry));
+  const parts = [
+    ...(outputs.length === 0 ? [] : [`block ${list(outputs.map(({ device }) => labelOf(device, names)))}`]),
+    ...(covers.length === 0 ? [] : [`hold ${list(covers.map((cover) => describeKeep(cover, names)))}`]),
+  ];
+  const latch = spec.reset === "manual" ? ` until someone resets ${entries.length > 1 ? "them" : "it"}` : "";
   return parts.length === 0 ? [] : [list(parts) + latch];
 }
 
@@ -158,6 +161,7 @@ function describeAction(action: Action, names: Names): string {
 function describeKeep({ device, value }: Keep, names: Names): string {
   const label = labelOf(device, names);
   if (value === "close") return `${label} closed`;
+  if (value === "stop") return `${label} where it is`;
   return value === "on" || value === "off" || value === "open"
     ? `${label} ${value}`
     : `${label} at ${describeValue(device, value, names)}`;

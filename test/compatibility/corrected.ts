@@ -34,8 +34,8 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     why: "In the document alone: rules about later resources are told apart, in `laterRules` and `laterScope`.",
   },
   {
-    at: /\.extraRules\[0\]\.resources: was (\[.*"device-controls"),(.*\]), is \1,"device-readings",\2$/,
-    why: "Operators may report a sensor's values. The released API says that this list gains names, and it has lost none.",
+    at: /\.extraRules\[0\]\.resources: was (\[.*"device-controls"),(?:"device-readings",)?(.*\]), is \1,"device-readings","device-trips",\2$/,
+    why: "Operators may report a sensor's values, and reset trips. The released API says that this list gains names, and it has lost none.",
   },
   {
     at: /\.extraRules\[\d\]\.resources: was \["alerts",(.*)\], is \["alerts","apps",\1,"service-offers"\]$/,

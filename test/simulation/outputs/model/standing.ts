@@ -44,9 +44,10 @@ export function enterPhase(state: NodeState, { run, spec }: RunningRule, phase: 
   }
 }
 
-/** A suspended rule that only keeps outputs off goes on doing so. @returns whether it is one */
+/** A suspended rule that only keeps this node's outputs off goes on doing so. @returns whether it is one */
 export function keepOffWhileSuspended(state: NodeState, { before, spec, status }: Rule): boolean {
-  const { keep = [], name, onStale } = spec;
+  const { name, onStale } = spec;
+  const keep = spec.keep?.filter(({ device }) => device.startsWith(state.namePrefix)) ?? [];
   const isGuard = keep.length > 0 && onStale === "off" && keep.every(({ value }) => value === "off");
   if (status !== "other-unit" || !isGuard) return false;
   const isRepeated = ({ device }: Keep) =>

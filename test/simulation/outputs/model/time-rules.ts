@@ -43,12 +43,23 @@ export function checkTimes(state: NodeState, either: Either): void {
   if (!state.clock.isKnown) return;
   state.clockCheckAtMs = undefined;
   const windowed = runningRules(state).filter(({ spec }) => hasWindow(spec));
-  const changing = windowed.filter(
-    ({ run, spec }) => run.judgement && judge(state, spec, run.judgement).truth !== run.judgement.truth,
-  );
+  const changing = windowed.filter((rule) => actsOnWindow(state, rule));
   for (const rule of windowed) if (!changing.includes(rule)) rejudge(state, rule, either);
   const steps = changing.map((rule) => () => rejudge(state, rule, either));
   for (const step of inAnyOrder([...steps, () => fireDueRules(state, either)], either)) step();
+}
+
+/** Whether its window changes what a rule asks of devices. Every order of such rules costs a run. */
+function actsOnWindow(
+  state: NodeState,
+  { run: { isDeferred, judgement, phase }, spec }: RunningRule,
+): boolean {
+  if (judgement === undefined) return false;
+  const { truth } = judge(state, spec, judgement);
+  if (truth === judgement.truth) return false;
+  return spec.keep === undefined
+    ? isDeferred || spec.block !== undefined
+    : truth !== false || phase !== "idle";
 }
 
 /** Fires the time rules that are due or overdue, in the order of their times and then of their names. */

@@ -139,7 +139,6 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     signaturesFeature(context(manifests.signatures), {
       sources: () => features.flatMap(({ signedRecords = [] }) => signedRecords),
     }),
-    { services: [member.security.witness] },
   ];
   return features;
 }

@@ -6,14 +6,12 @@ import {
   createEvidence,
   createOidcLogins,
   defaultSessionOptions,
-  ExpiryWarnings,
   Intents,
   type OidcOptions,
   parseOidcOptions,
   type SecurityUseCases,
   SessionStore,
   Sessions,
-  type SignatureWitness,
   TerminalLogins,
   TrustedProviders,
   Users,
@@ -71,7 +69,6 @@ export interface AuthenticationComponents {
   readonly nameOf: (node: NodeId) => string;
   readonly events: Pick<Events, "emit">;
   readonly validSignatures: ValidSignatures;
-  readonly witness: SignatureWitness;
   readonly jobRuns: JobRuns;
   /** Called while an admin's login has the mesh's authority key unsealed. */
   readonly onAuthorityUnlocked: (key: AuthorityKey) => Promise<void>;
@@ -96,7 +93,9 @@ export interface Authentication {
   /** Checks passwords, with a limit on wrong attempts. */
   readonly keyring: Keyring;
   readonly sessionStore: Service;
-  readonly lateServices: readonly Service[];
+  readonly sessions: Service;
+  /** Withdraws the failover passes of sessions that ended while the peer was not running. */
+  readonly failoverCleanup: Service;
   /** Tells other nodes which one-time codes have been used. */
   readonly codeClaims: Service;
   /** The name of the single sign-on provider, if one is configured. */
@@ -107,7 +106,7 @@ export interface Authentication {
 export function createAuthentication(config: Config, components: AuthenticationComponents): Authentication {
   const { component, events, membership, network, nodeKey, onAuthorityUnlocked, trust, validSignatures } =
     components;
-  const { jobRuns, witness } = components;
+  const { jobRuns } = components;
   const { node } = nodeKey;
   const common = { ...component("sessions"), trust };
   const hasher = new PasswordHasher(component("users"));
@@ -144,18 +143,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
   const provider = oidcProvider(config);
   let passes: Promise<FailoverPasses> | undefined;
   const failover = () => (passes ??= loadFailover(components, store));
-  const expiryWarnings = new ExpiryWarnings({
-    ...common,
-    onExpiring: (data) => events.emit("security.token.expiring", { node, data }),
-  });
-  const authenticator = new CredentialAuthenticator({
-    ...common,
-    sessions: store,
-    node,
-    jobRuns,
-    failover,
-    onTokenUsed: (id) => expiryWarnings.noteUse(id),
-  });
+  const authenticator = new CredentialAuthenticator({ ...common, sessions: store, node, jobRuns, failover });
   const apiTokens = new ApiTokens({ trust, keyring }, { node });
   return {
     useCases: {
@@ -164,7 +152,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
       secondFactors,
       failover,
       evidence: createEvidence({ ...common, store, nodeKey, authenticator, jobRuns, failover }),
-      intents: new Intents({ trust, store, nodeKey, witness }),
+      intents: new Intents({ trust, store, nodeKey }),
       oidc: createOidcLogins({ ...common, store }, { node, provider }),
       oidcProviders: new TrustedProviders({ ...common, keyring, store }, { provider }),
       users: new Users({
@@ -181,12 +169,8 @@ export function createAuthentication(config: Config, components: AuthenticationC
     },
     keyring,
     sessionStore: store,
-    lateServices: [
-      sessions,
-      // Withdraws the failover passes of sessions that ended while the peer was not running.
-      backgroundService("failover passes", onEnded),
-      expiryWarnings,
-    ],
+    sessions,
+    failoverCleanup: backgroundService("failover passes", onEnded),
     codeClaims: backgroundService("code claims", (subscriptions) => {
       subscriptions.add(
         network.handle(CLAIM_METHOD, async (request) => (await secondFactors()).answerClaim(request)),

@@ -59,7 +59,6 @@ export async function loadLocalNode(
   const trust = Trust.load(
     { ...component("trust"), store },
     {
-      witness: self,
       buildDateMs: buildDateMs(),
       isSynchronised: () => existsSync(SYNCHRONISED_FILE),
       accessModel: accessModelOf(Object.values(manifests)),

@@ -4,7 +4,6 @@ import {
   authorize,
   CertificateUseCases,
   type SecurityUseCases,
-  SignatureWitness,
   sessionStatus,
 } from "@pi-controller/access";
 import type { Feature, UserSignatures } from "@pi-controller/feature";
@@ -43,7 +42,7 @@ import { entryNodes } from "./entry-nodes.ts";
 import { createMemberNames, type MemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
 import { callAudit, jobRunsOf, userEvidence } from "./user-evidence.ts";
-import { allSignedRecords, userSignatures, validSignatures } from "./user-signatures.ts";
+import { signedDigests, userSignatures, validSignatures } from "./user-signatures.ts";
 import { observeWitnesses, witnessesOf } from "./witnesses.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -66,8 +65,6 @@ export interface MemberSecurityComponents
 export interface MemberSecurity extends CoreSecurity {
   readonly useCases: SecurityUseCases;
   readonly signatures: UserSignatures;
-  /** Start it after all features, whose records it lists. */
-  readonly witness: SignatureWitness;
   readonly names: MemberNames;
   /** Every host name that this node answers for. */
   hostNames(): readonly string[];
@@ -105,12 +102,10 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const certificates = createCertificates(config, components, names);
   const certifier = { ...component("certificates"), ...names, trust, nodeName: nameOf };
   const signCertificates = (key: AuthorityKey) => certifyWaiting(certifier, key);
-  const { accepted, witness } = createSignatureMemory(config, components);
   const authentication = createAuthentication(config, {
     ...components,
     component,
     nameOf: (id) => nameOf(id) ?? id,
-    witness,
     jobRuns: jobRunsOf(features),
     validSignatures: () => validSignatures(features(), component("users").logger),
     // Signs what has been waiting for the authority key; usually nothing.
@@ -152,10 +147,13 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       ...(principal !== undefined && { nodes: entryNodes(components) }),
     }),
   };
+  const accepted = new AcceptedSignatures(
+    { ...component("peer"), digestsInUse: () => signedDigests(features()) },
+    { directory: config.dataDir },
+  );
   return {
     useCases,
     signatures: userSignatures(useCases, accepted),
-    witness,
     evidence: userEvidence(useCases, features),
     callAudit: callAudit(useCases),
     names,
@@ -190,29 +188,8 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
       authentication.codeClaims,
       certificates,
     ],
-    late: [...authentication.lateServices, enrolment, inquiry],
+    late: [authentication.sessions, authentication.failoverCleanup, enrolment, inquiry],
   };
-}
-
-/** Creates the services that remember which signatures this node has seen while they were valid. */
-function createSignatureMemory(
-  config: Config,
-  { context, features, nodeKey, trust }: MemberSecurityComponents,
-): { readonly accepted: AcceptedSignatures; readonly witness: SignatureWitness } {
-  const records = () => allSignedRecords(features());
-  const accepted = new AcceptedSignatures(
-    { ...context.component("peer"), digestsInUse: async () => (await records()).map(({ digest }) => digest) },
-    { directory: config.dataDir },
-  );
-  const wasAccepted = (digest: string) => accepted.has(digest);
-  const witness = new SignatureWitness({
-    ...context.component("trust"),
-    trust,
-    nodeKey,
-    records,
-    wasAccepted,
-  });
-  return { accepted, witness };
 }
 
 const certifyAppHost: typeof createAppAuthority = async (...args) =>

@@ -1,5 +1,5 @@
 import type { SecurityUseCases } from "@pi-controller/access";
-import type { Feature, SignedRecord, UserSignatures } from "@pi-controller/feature";
+import type { Feature, UserSignatures } from "@pi-controller/feature";
 import { refusalOf } from "@pi-controller/feature/signing";
 import type { Logger } from "@pi-controller/runtime";
 import type { AcceptedSignatures } from "./accepted-signatures.ts";
@@ -37,9 +37,9 @@ export async function validSignatures(features: readonly Feature[], logger: Logg
   return valid;
 }
 
-/** The signed records of all features. Rejects if any feature fails. */
-export async function allSignedRecords(features: readonly Feature[]): Promise<SignedRecord[]> {
+/** The digests of all features' signed records. */
+export async function signedDigests(features: readonly Feature[]): Promise<string[]> {
   const sources = features.flatMap(({ signedRecords = [] }) => signedRecords);
   const records = await Promise.all(sources.map((source) => source.list()));
-  return records.flat();
+  return records.flat().map(({ digest }) => digest);
 }

@@ -10,7 +10,7 @@ export const signatureProblemSchema = z.enum([
   "right-lost",
   /** It is authentic, but the API token, client certificate or OpenID provider behind it was revoked. */
   "credential-revoked",
-  /** Its API token or client certificate no longer exists, or had expired when this node first saw the signature. */
+  /** Its API token or client certificate no longer exists, so it cannot be checked. */
   "credential-unknown",
   /** The signer's password was changed without carrying it over, or they were disabled for a while. */
   "login-ended",

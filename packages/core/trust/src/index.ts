@@ -75,11 +75,4 @@ export { createTrustNews, type TrustNews } from "./statements/trust-news.ts";
 export { TrustReplicator, trustCollection } from "./statements/trust-replicator.ts";
 export { TrustStore } from "./statements/trust-store.ts";
 export type { TrustView } from "./statements/view.ts";
-export {
-  credentialId,
-  type ExpiringCredential,
-  hasWitnessed,
-  isWitnessedByMajority,
-  witnessedBy,
-} from "./statements/witnesses.ts";
 export { type ClockMachine, TimeConfirmation } from "./time/time-confirmation.ts";

@@ -43,13 +43,6 @@ it("keeps a paused job paused when it is renewed", async () => {
   expect(await mesh.call(getJob, { id }, { user: "bob" })).toMatchObject({ state: "paused" });
 });
 
-it("says that a job with a lapsed signature can no longer use its role", async () => {
-  const { list, mesh } = await createMesh();
-  await mesh.submit({ name: id, role: "operator", command: ["true"], schedule: { cron: "@daily" } });
-  mesh.removeUser("ada");
-  expect((await list())[0]?.description).toMatch(/with the role operator; its API calls are refused$/);
-});
-
 it("does not bring back a job that was deleted before its renewal", async () => {
   const { admin, list, mesh } = await createMesh();
   const [listed] = await list();

@@ -40,13 +40,8 @@ export class SignedJobs {
 
   async #ofStored(job: AcceptedJob): Promise<SignedRecord> {
     const { calls } = this.#components;
-    const examined = await this.#examine(job);
-    const hasLostRole =
-      job.spec.role !== undefined && examined.problem !== undefined && examined.problem !== "right-lost";
     return {
-      ...examined,
-      // Its command still runs, so it stays in effect.
-      ...(hasLostRole && { description: `${examined.description}; its API calls are refused` }),
+      ...(await this.#examine(job)),
       key: job.id,
       isInEffect: job.state !== "active" || !isRevoked(this.#components, job),
       wasVerified: true,

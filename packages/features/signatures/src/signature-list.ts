@@ -11,8 +11,7 @@ const reasons: Readonly<Record<SignatureProblem, string>> = {
   "user-removed": "The user who signed it was disabled or removed",
   "right-lost": "The user who signed it no longer has the necessary rights",
   "credential-revoked": "The API token, certificate or OpenID provider that it was signed with was revoked",
-  "credential-unknown":
-    "The API token or certificate that it was signed with no longer exists, or expired before this node saw the record",
+  "credential-unknown": "The API token or certificate that it was signed with no longer exists",
   "login-ended": "It was signed with an earlier password, or before its user was disabled",
   invalid: "Its signature is not valid",
 };

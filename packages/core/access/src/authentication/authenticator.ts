@@ -27,8 +27,6 @@ export interface AuthenticatorComponents {
   readonly jobRuns?: Pick<JobRuns, "ofToken"> | undefined;
   /** Without it, failover passes are refused. */
   readonly failover?: LoadFailover;
-  /** Called with an API token's id for each request, and for each check of an open stream. */
-  readonly onTokenUsed?: (id: string) => void;
 }
 
 /** Size of the cache of principals, for each kind of credential. */
@@ -80,7 +78,7 @@ export class CredentialAuthenticator {
       );
     }
     if (session !== undefined) return this.#ofSession(session);
-    if (bearer !== undefined) return this.#noteUse(await this.#ofBearer(bearer, origin.address));
+    if (bearer !== undefined) return this.#ofBearer(bearer, origin.address);
     if (clientCertificate !== undefined) return this.#ofCertificate(clientCertificate, origin.address);
     const { node, trust } = this.#components;
     return unixUser === undefined ? undefined : principalOfUnixUser(unixUser, node, trust.view.accessModel);
@@ -88,13 +86,8 @@ export class CredentialAuthenticator {
 
   /** Whether a principal's credential is still valid. Streams check this periodically. */
   stillValid(principal: Principal): boolean {
-    const now = this.#renewed(this.#noteUse(principal));
+    const now = this.#renewed(principal);
     return now !== undefined && JSON.stringify(now.rules) === JSON.stringify(principal.rules);
-  }
-
-  #noteUse(principal: Principal): Principal {
-    if (principal.via === "api-token") this.#components.onTokenUsed?.(principal.credentialId);
-    return principal;
   }
 
   #ofSession(secret: string): Principal {

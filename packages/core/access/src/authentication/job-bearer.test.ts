@@ -16,7 +16,7 @@ async function signedJob(role: string) {
   const here = await testLogins(trust, mesh.clock, mesh.node.key);
   onTestFinished(() => here.dispose().then(() => mesh.dispose()));
   await addAdmin(mesh);
-  const intents = new Intents({ trust, store: here.store, witness: here.witness, nodeKey: mesh.node.key });
+  const intents = new Intents({ trust, store: here.store, nodeKey: mesh.node.key });
   const { principal, secret } = await here.sessions.login(
     { userName: "ada", password: TEST_PASSWORD },
     origin(),

@@ -1,4 +1,4 @@
-import { type Clock, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { type Clock, silentLogger } from "@pi-controller/runtime";
 import {
   AddressLimit,
   type AuthorityKey,
@@ -20,7 +20,6 @@ import type { Acting, Principal } from "../caller.ts";
 import { defaultSessionOptions, SessionStore } from "../sessions/session-store.ts";
 import { Sessions, type SessionsComponents } from "../sessions/sessions.ts";
 import { ApiTokens } from "../tokens/api-tokens.ts";
-import { SignatureWitness } from "../tokens/signature-witness.ts";
 
 export interface TestLogins {
   readonly trust: Trust;
@@ -30,8 +29,6 @@ export interface TestLogins {
   readonly sessions: Sessions;
   readonly authenticator: CredentialAuthenticator;
   readonly apiTokens: ApiTokens;
-  /** Not started, and without any accepted record. */
-  readonly witness: SignatureWitness;
   readonly limit: AddressLimit;
   /** User names of logins that were locked. */
   readonly locked: string[];
@@ -83,15 +80,6 @@ export async function testLogins(
     sessions,
     authenticator: new CredentialAuthenticator({ clock, trust, sessions: store, limit, node: nodeKey.node }),
     apiTokens: new ApiTokens({ trust, keyring }, { node: nodeKey.node }),
-    witness: new SignatureWitness({
-      clock,
-      logger,
-      trust,
-      nodeKey,
-      random: seededRandom(1),
-      records: async () => [],
-      wasAccepted: async () => false,
-    }),
     limit,
     locked,
     unlocked,

@@ -16,12 +16,7 @@ async function setUp() {
   await addAdmin(mesh);
   const side = await startSide(mesh, mesh.trust);
   const { logins, users } = side;
-  const intents = new Intents({
-    trust: mesh.trust,
-    store: logins.store,
-    witness: logins.witness,
-    nodeKey: mesh.node.key,
-  });
+  const intents = new Intents({ trust: mesh.trust, store: logins.store, nodeKey: mesh.node.key });
   const { principal, secret } = await logins.sessions.login(
     { userName: "ada", password: TEST_PASSWORD },
     origin(),
@@ -95,12 +90,7 @@ describe("a signature on a record", () => {
     const { changePassword, logins, mesh, signature } = await setUp();
     await changePassword();
     const trust = { view: { ...mesh.trust.view, members: new Map() }, now: () => mesh.trust.now() };
-    const later = new Intents({
-      trust,
-      store: logins.store,
-      witness: logins.witness,
-      nodeKey: mesh.node.key,
-    });
+    const later = new Intents({ trust, store: logins.store, nodeKey: mesh.node.key });
     expect((await later.examine(signature, digest)).problem).toBe("node-removed");
   });
 

@@ -33,7 +33,7 @@ export function hashesToCarry(
     .map((signature) => ({ signature, claims: readClaims(signature) }))
     .filter(({ claims }) => claims !== undefined && isEndedBy(change, claims, view))
     .sort((a, b) => (b.claims?.iat ?? 0) - (a.claims?.iat ?? 0))
-    .map(({ signature }) => signatureHash(signature));
+    .map(({ signature }) => hashOf(signature));
   // This node may not have every record. A reset is also the cure for a stolen key, with which a thief can write that list.
   const earlier = change.isReset ? [] : carriedHashes(change.userId, view);
   return [...new Set([...current, ...earlier])].slice(0, MAX_CARRIED_SIGNATURES);
@@ -52,7 +52,7 @@ export function carriedSigner(signature: string, digest: string, view: TrustView
   const user = view.users.get(sub);
   if (user === undefined || user.disabled || view.apiTokens.has(cred)) return undefined;
   if (provider !== undefined && view.oidcProviders.get(provider)?.revoked !== false) return undefined;
-  if (!carriedHashes(sub, view).includes(signatureHash(signature))) return undefined;
+  if (!carriedHashes(sub, view).includes(hashOf(signature))) return undefined;
   return principalOf(user, view, { via: "jwt", credentialId: cred, expiresAtMs: Number.POSITIVE_INFINITY });
 }
 
@@ -77,7 +77,7 @@ function carriedHashes(userId: string, view: TrustView): readonly string[] {
 }
 
 /** Covers only the signed text, because anybody can vary the encoding of the rest in search of a collision. */
-export function signatureHash(signature: string): string {
+function hashOf(signature: string): string {
   const signedText = signature.split(".", 2).join(".");
   return hash("sha256", signedText, "buffer").subarray(0, HASH_BYTES).toString("base64url");
 }

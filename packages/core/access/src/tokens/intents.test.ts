@@ -16,12 +16,7 @@ let intents: Intents;
 beforeEach(async () => {
   mesh = await testMesh();
   here = await testLogins(mesh.trust, mesh.clock, mesh.node.key);
-  intents = new Intents({
-    trust: mesh.trust,
-    store: here.store,
-    witness: here.witness,
-    nodeKey: mesh.node.key,
-  });
+  intents = new Intents({ trust: mesh.trust, store: here.store, nodeKey: mesh.node.key });
 });
 afterEach(async () => {
   await here.dispose();
@@ -62,12 +57,7 @@ describe("an intent", () => {
   it("identifies its signer on every node, with their current roles", async () => {
     await addAdmin(mesh);
     const { text } = await signed();
-    const there = new Intents({
-      trust: mesh.another(),
-      store: here.store,
-      witness: here.witness,
-      nodeKey: testNode(1).key,
-    });
+    const there = new Intents({ trust: mesh.another(), store: here.store, nodeKey: testNode(1).key });
     expect(await there.verify(text, digest)).toMatchObject({ userName: "ada", roles: ["admin"] });
     await changeAda({ roles: ["monitor"] });
     expect((await intents.verify(text, digest)).roles).toEqual(["monitor"]);
@@ -159,10 +149,9 @@ describe("an intent", () => {
   it("is recalled as coming from a non-member once its node has left the mesh", async () => {
     const { text } = await signed();
     const trust = { view: { ...mesh.trust.view, members: new Map() }, now: () => mesh.trust.now() };
-    expect(
-      new Intents({ trust, store: here.store, witness: here.witness, nodeKey: mesh.node.key }).recall(text)
-        .isNodeMember,
-    ).toBe(false);
+    expect(new Intents({ trust, store: here.store, nodeKey: mesh.node.key }).recall(text).isNodeMember).toBe(
+      false,
+    );
   });
 
   it("stays valid after its session ends", async () => {

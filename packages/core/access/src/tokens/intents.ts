@@ -7,7 +7,6 @@ import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import { carriedSigner, dependsOnPassword } from "./carry-over.ts";
 import { type IntentClaims, readClaims } from "./intent-claims.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
-import type { SignatureWitness } from "./signature-witness.ts";
 import {
   type JwtFacts,
   type JwtSource,
@@ -54,22 +53,15 @@ export type Examination =
   | { readonly signer: Principal; readonly problem: "credential-revoked" | undefined }
   | { readonly signer: undefined; readonly problem: SignatureProblem };
 
-/** For a signature that may be backdated. Released clients would refuse a code of its own. */
-const TOO_LATE: Examination = { signer: undefined, problem: "credential-unknown" };
-
-export interface IntentsComponents extends JwtSourceComponents {
-  readonly witness: Pick<SignatureWitness, "predatesExpiry">;
-}
-
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
  * node knows. It does not outlive its user, their rights, the API token, certificate or OpenID provider behind it, or the
  * membership of the node that signed it. Only one that signs a lasting record outlives a change of password; see `carry-over.ts`.
  */
 export class Intents {
-  readonly #components: IntentsComponents;
+  readonly #components: JwtSourceComponents;
 
-  constructor(components: IntentsComponents) {
+  constructor(components: JwtSourceComponents) {
     this.#components = components;
   }
 
@@ -121,34 +113,26 @@ export class Intents {
   }
 
   /**
-   * Like `verify`, for settings that last for years: it accepts an expired signature, one whose login has ended, one that
-   * was seen before its API token or certificate expired, and one that was carried over to a new password. All other checks apply.
+   * Like `verify`, for settings that last for years: it accepts an expired signature, and one whose login or API token has
+   * ended, and one that was carried over to a new password. All other checks apply.
    */
   async verifyLasting(text: string, digest: string): Promise<Principal> {
-    const { view } = this.#components.trust;
-    if (await this.#components.witness.predatesExpiry({ signature: text, digest }))
-      return lastingSignerOf(text, digest, view);
-    throw new MeshError(
-      "UNAUTHENTICATED",
-      "The signature is not valid: its API token or certificate had expired when this node first saw it",
-      { manual: "concepts/signatures" },
-    );
+    return lastingSignerOf(text, digest, this.#components.trust.view);
   }
 
   /** Like `verifyLasting`, but says what is wrong instead of throwing. */
   async examine(text: string, digest: string): Promise<Examination> {
     const { view } = this.#components.trust;
-    const isInTime = await this.#components.witness.predatesExpiry({ signature: text, digest });
     const signerIn = (each: TrustView) => lastingSignerOf(text, digest, each).catch(() => undefined);
     const signer = await signerIn(view);
-    if (signer !== undefined) return isInTime ? { signer, problem: undefined } : TOO_LATE;
+    if (signer !== undefined) return { signer, problem: undefined };
     const former = await signerIn({
       ...view,
       apiTokens: unrevoked(view.apiTokens),
       clientCertificates: unrevoked(view.clientCertificates),
       oidcProviders: unrevoked(view.oidcProviders),
     });
-    if (former !== undefined) return isInTime ? { signer: former, problem: "credential-revoked" } : TOO_LATE;
+    if (former !== undefined) return { signer: former, problem: "credential-revoked" };
     return { signer: undefined, problem: likelyProblem(readClaims(text), digest, view) };
   }
 
@@ -177,8 +161,7 @@ export class Intents {
 }
 
 /**
- * Verifies a lasting signature once, for a caller that has to follow its signer's rights without waiting. It believes the
- * signature's date, so the signature must have passed `Intents.verify` or `Intents.verifyLasting` on this node.
+ * Verifies a lasting signature once, for a caller that has to follow its signer's rights without waiting.
  *
  * @returns a function that gives the signer in a later view, or undefined if the signature has lapsed by then
  * @throws MeshError UNAUTHENTICATED

@@ -60,19 +60,6 @@ export const coreManifest = defineManifest({
     "security.second-factor.required": meshEvent({ requiredOf: z.string() }, ({ requiredOf }) =>
       info(`now requires a second factor of ${requiredOf}`),
     ),
-    "security.token.expiring": meshEvent(
-      {
-        token: z.string(),
-        name: z.string(),
-        userName: z.string(),
-        expiresAt: z.string(),
-        within: z.string(),
-      },
-      ({ expiresAt, name, userName }, format) =>
-        warning(
-          `reports that the API token ${name} of ${userName} is in use, and valid only until ${format.moment(expiresAt)}`,
-        ),
-    ),
     "security.certificate.renewed": meshEvent({ expiresAt: z.string() }, ({ expiresAt }, format) =>
       good(`renewed its certificate, valid until ${format.moment(expiresAt)}`),
     ),

@@ -1,10 +1,6 @@
-import type { NodeId } from "@pi-controller/schema";
 import { dated, isToken, type Lookup } from "./dating.ts";
-import type { Resolution } from "./resolve.ts";
 import type { SignedStatement } from "./signed-statement.ts";
-import { keyOf, type Statement } from "./statements.ts";
-import { type TrustView, viewOf } from "./view.ts";
-import { type ExpiringCredential, hasWitnessed, isWitnessedByMajority, witnessedBy } from "./witnesses.ts";
+import type { Statement } from "./statements.ts";
 
 const DAY_MS = 86_400_000;
 /** Expired statements are kept this long, so that users can see them and differing clocks do no harm. */
@@ -20,55 +16,24 @@ function expiryMs(statement: Statement): number | undefined {
 /** Whether a statement is too old to propagate. @param find looks up a token's date correction */
 export function isOutdated(statement: Statement, nowMs: number, find: Lookup): boolean {
   const endMs = expiryMs(isToken(statement) ? dated(statement, find) : statement);
-  if (endMs === undefined) return false;
-  // A credential can be revoked years after it has expired, to end its signatures.
-  const revokedMs = isExpiringCredential(statement) && statement.revoked ? Date.parse(statement.issuedAt) : 0;
-  return nowMs > Math.max(endMs, revokedMs) + (KEPT_DAYS - MARGIN_DAYS) * DAY_MS;
-}
-
-export interface RetentionFacts {
-  readonly meshId: string;
-  readonly nowMs: number;
-  /** This node, if it publishes `witness` statements. */
-  readonly witness?: NodeId | undefined;
-  /** The statements that this node already had, by key. */
-  readonly held: ReadonlyMap<string, SignedStatement>;
+  return endMs !== undefined && nowMs > endMs + (KEPT_DAYS - MARGIN_DAYS) * DAY_MS;
 }
 
 /**
- * Keys of the statements to drop and no longer accept. Those that are needed for verification are kept: a join token while
- * a member entry refers to it, and an API token or client certificate while a signed record does.
+ * Keys of the statements to drop and no longer accept. A join token is kept while a member entry refers to it, because
+ * verifying the entry needs it.
  */
-export function forgettable(resolution: Resolution, facts: RetentionFacts): Set<string> {
-  const all = [...resolution.standing.values()];
-  const find = (key: string) => resolution.standing.get(key);
+export function forgettable(standing: ReadonlyMap<string, SignedStatement>, nowMs: number): Set<string> {
+  const all = [...standing.values()];
+  const find = (key: string) => standing.get(key);
   const inUse = new Set(
     all.map(({ statement }) => (statement.kind === "member" ? statement.admittedBy.token : undefined)),
   );
-  let view: TrustView | undefined;
-  function isForgettable(signed: SignedStatement | undefined): boolean {
-    if (signed === undefined) return true;
-    const statement = isToken(signed.statement) ? dated(signed.statement, find) : signed.statement;
-    if (!isOld(statement, facts.nowMs)) return false;
-    if (statement.kind === "join-token") return !inUse.has(statement.id);
-    if (statement.kind === "dating") return isForgettable(find(`api-token/${statement.token}`));
-    if (!isExpiringCredential(statement)) return true;
-    view ??= viewOf(resolution, facts.meshId);
-    return !isNeeded(statement, view, facts);
-  }
-  return new Set(all.filter(isForgettable).map(({ key }) => key));
-}
-
-/** Only a majority can bring back a forgotten credential, because its revocation would have been forgotten with it. */
-function isNeeded(credential: ExpiringCredential, view: TrustView, facts: RetentionFacts): boolean {
-  const { held, nowMs, witness } = facts;
-  if (isWitnessedByMajority(view, { credential }, nowMs)) return true;
-  if (witness === undefined || !held.has(keyOf(credential))) return false;
-  return !hasWitnessed(view, witness, credential) || witnessedBy(view, witness, credential).length > 0;
-}
-
-function isExpiringCredential(statement: Statement): statement is ExpiringCredential {
-  return statement.kind === "api-token" || statement.kind === "client-certificate";
+  const keys = all.filter(({ statement }) => {
+    if (!isOld(isToken(statement) ? dated(statement, find) : statement, nowMs)) return false;
+    return statement.kind !== "join-token" || !inUse.has(statement.id);
+  });
+  return new Set(keys.map(({ key }) => key));
 }
 
 /**

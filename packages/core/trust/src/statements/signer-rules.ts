@@ -61,7 +61,6 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
       return byAuthority ? undefined : whyNoSponsoredSecret(signed as Signed<"mesh-secret">, foundation);
     case "certificate-request":
     case "root-report":
-    case "witness":
       return whyNotOfNode(signed, statement.node, foundation);
     case "dating":
       return whyNoDating(signed as Signed<"dating">, foundation);

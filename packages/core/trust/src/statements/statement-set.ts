@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { isByAuthority } from "./precedence.ts";
 import { type Resolution, resolve } from "./resolve.ts";
-import { forgettable, type RetentionFacts } from "./retention.ts";
+import { forgettable } from "./retention.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 
 /** The current statements among all that this node has received. Immutable. */
@@ -29,7 +29,7 @@ export function statementSet(statements: Iterable<SignedStatement>, meshId: stri
 export function addTo(
   before: StatementSet,
   incoming: readonly SignedStatement[],
-  { meshId, nowMs, limits, witness }: Omit<RetentionFacts, "held"> & { readonly limits: SetLimits },
+  { meshId, nowMs, limits }: { readonly meshId: string; readonly nowMs: number; readonly limits: SetLimits },
 ): Addition {
   const standing = before.resolution.standing;
   const resolveWith = (more: readonly SignedStatement[]) => resolve([...standing.values(), ...more], meshId);
@@ -44,7 +44,7 @@ export function addTo(
     if (full.has(signed.key) && !refused.has(signed))
       refused.set(signed, "there is no space left for its key");
   }
-  const over = forgettable(resolved, { meshId, nowMs, witness, held: standing });
+  const over = forgettable(resolved.standing, nowMs);
   const resolution =
     over.size === 0
       ? resolved

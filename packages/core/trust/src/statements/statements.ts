@@ -307,13 +307,6 @@ export const clientCertificateSchema = statement("client-certificate", {
   revoked: z.boolean(),
 });
 
-/** What a node vouches for as signed in time, for the API tokens and client certificates that had expired by `issuedAt`. */
-export const witnessSchema = statement("witness", {
-  node: nodeIdSchema,
-  /** Hashes of signatures, by the token's id or the certificate's fingerprint. */
-  signatures: z.record(z.string().max(64), z.array(bytes(16))),
-});
-
 const jwkField = z.string().max(255).exactOptional();
 /** The public parts of a JSON Web Key (RFC 7517). */
 export const providerKeySchema = z.object({
@@ -365,7 +358,6 @@ export const statementSchema = z.discriminatedUnion("kind", [
   apiTokenSchema,
   datingSchema,
   clientCertificateSchema,
-  witnessSchema,
   oidcProviderSchema,
 ]);
 export type Statement = z.infer<typeof statementSchema>;
@@ -410,7 +402,6 @@ export function keyOf(statement: Statement): string {
     case "certificate-request":
     case "certificate":
     case "root-report":
-    case "witness":
       return `${statement.kind}/${statement.node}`;
     case "join-token":
     case "user":

@@ -7,7 +7,7 @@ import {
   RecentMap,
   type Unsubscribe,
 } from "@pi-controller/runtime";
-import { type AccessModel, MeshError, type NodeId } from "@pi-controller/schema";
+import { type AccessModel, MeshError } from "@pi-controller/schema";
 import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
 import { readEnvelope, type SignedStatement, sameEnvelope, signStatement } from "./signed-statement.ts";
 import { checkSignatures, MAX_VERSION_OF_OTHERS } from "./signer-rules.ts";
@@ -48,8 +48,6 @@ export interface TrustComponents {
 
 export interface TrustOptions extends MajorityClockOptions {
   readonly limits?: SetLimits;
-  /** This node. Expired credentials are then kept until its `witness` statement shows that no record needs them. */
-  readonly witness?: NodeId;
   /** By default, only the resources of core exist. */
   readonly accessModel?: AccessModel;
 }
@@ -61,7 +59,6 @@ export interface TrustOptions extends MajorityClockOptions {
 export class Trust {
   readonly #components: TrustComponents;
   readonly #limits: SetLimits;
-  readonly #witness: NodeId | undefined;
   readonly #changed: Emitter<TrustView>;
   readonly #publishers = new Set<(keys: readonly string[]) => Promise<void>>();
   /** Recently refused statements by envelope JSON, so that resending one does not repeat its signature checks. */
@@ -78,7 +75,6 @@ export class Trust {
     const { clock, logger, store } = components;
     this.#components = components;
     this.#limits = options.limits ?? defaultSetLimits;
-    this.#witness = options.witness;
     this.#limitedLogger = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
     this.#changed = new Emitter((error) => logger.error({ error }, "A trust listener failed"));
     this.#set = set;
@@ -270,8 +266,7 @@ export class Trust {
 
   #add(incoming: readonly SignedStatement[]): Addition {
     const { meshId } = this.#view;
-    const nowMs = this.clock.retentionNow();
-    return addTo(this.#set, incoming, { meshId, nowMs, limits: this.#limits, witness: this.#witness });
+    return addTo(this.#set, incoming, { meshId, nowMs: this.clock.retentionNow(), limits: this.#limits });
   }
 
   /**

@@ -65,7 +65,6 @@ export interface TrustView {
   readonly joinTokens: ReadonlyMap<string, StatementOf<"join-token">>;
   readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
   readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
-  readonly witnesses: ReadonlyMap<NodeId, StatementOf<"witness">>;
   /** Includes revoked ones. */
   readonly oidcProviders: ReadonlyMap<string, StatementOf<"oidc-provider">>;
   /** How many valid members a join token has admitted. */
@@ -147,7 +146,6 @@ export function viewOf(
     joinTokens: indexed(joinTokens, "id"),
     apiTokens: indexed(apiTokens, "id"),
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
-    witnesses: indexed(all("witness"), "node", isOfMember),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
   };

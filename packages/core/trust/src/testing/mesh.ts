@@ -8,7 +8,7 @@ import { PasswordHasher } from "../crypto/password.ts";
 import type { AuthorityKey, Keyring } from "../keys.ts";
 import { type FoundedMesh, newMesh } from "../statements/building/mesh.ts";
 import { passwordKeyring } from "../statements/keyring.ts";
-import { Trust, type TrustOptions } from "../statements/trust.ts";
+import { Trust } from "../statements/trust.ts";
 import { type TestNode, testNode } from "./nodes.ts";
 import { SimulatedTrustDisk } from "./simulated-trust.ts";
 
@@ -42,7 +42,7 @@ export interface TestMesh {
   /** Unsealed, by the first admin. */
   readonly authority: AuthorityKey;
   /** Creates another node's `Trust` with all of this one's statements. */
-  another(clock?: Clock, options?: Partial<TrustOptions>): Trust;
+  another(clock?: Clock): Trust;
   /** Closes all stores. */
   dispose(): void;
 }
@@ -65,15 +65,11 @@ export async function testMesh(index: number | string = 0): Promise<TestMesh> {
     },
   );
   const opened: Trust[] = [];
-  const open = (
-    envelopes: FoundedMesh["envelopes"],
-    with_: Clock,
-    options: Partial<TrustOptions> = {},
-  ): Trust => {
+  const open = (envelopes: FoundedMesh["envelopes"], with_: Clock): Trust => {
     const store = new SimulatedTrustDisk().create(founded.meshId, envelopes);
     const trust = Trust.load(
       { store, clock: with_, logger: silentLogger },
-      { buildDateMs: TEST_BUILD_MS, accessModel, ...options },
+      { buildDateMs: TEST_BUILD_MS, accessModel },
     );
     opened.push(trust);
     return trust;
@@ -87,7 +83,7 @@ export async function testMesh(index: number | string = 0): Promise<TestMesh> {
     trust,
     keyring: passwordKeyring({ trust, hasher }),
     authority: founded.authority,
-    another: (other = clock, options = {}) => open(trust.envelopes(), other, options),
+    another: (other = clock) => open(trust.envelopes(), other),
     dispose() {
       for (const used of opened) void used.close();
     },

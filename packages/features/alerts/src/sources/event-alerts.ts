@@ -184,17 +184,6 @@ const DESCRIPTIONS: ReadonlyMap<string, Describe> = new Map<string, Describe>([
     }),
   ],
   [
-    "security.token.expiring",
-    ({ field }) => ({
-      topic: "nodes",
-      severity: "warning",
-      title: `The API token ${field("name")} of ${field("userName")} expires within ${field("within")}`,
-      text: "It is still in use. Give its program a new token, or run pictl login again. What it has set up keeps working.",
-      page: "security",
-      subject: [field("token"), field("within")],
-    }),
-  ],
-  [
     "security.clock.unconfirmed",
     ({ node }) => ({
       topic: "nodes",

@@ -136,17 +136,6 @@ describe("a call that a job's node forwards", () => {
     await expect(mesh.run(forwarded)).rejects.toThrow("has ended or changed");
   });
 
-  it("is refused from a node that presents a job with a signature that this node would not admit", async () => {
-    const { mesh } = await meshWithJob({ service: true });
-    const signed = mesh.records.get("heat") ?? expect.fail("No record");
-    mesh.scheduler("pi-b").roles.signedJobFor = () => ({
-      ...signed,
-      text: signed.text.replaceAll("heat", "cool"),
-    });
-    const forwarded = mesh.scheduler("pi-c").roles.ofEvidence("job-run:x", mesh.node("pi-b").id);
-    await expect(mesh.run(forwarded)).rejects.toThrow(/signature/);
-  });
-
   it("is refused a day after a one-off job should have started", async () => {
     const { forward, mesh } = await meshWithJob({ command: ["sleep", "infinity"] });
     await mesh.clock.advance(86_400_000 + 60_000);

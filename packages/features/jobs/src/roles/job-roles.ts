@@ -1,5 +1,4 @@
 import { hash } from "node:crypto";
-import { isDeepStrictEqual } from "node:util";
 import type { JobRun } from "@pi-controller/procedures";
 import { RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -80,16 +79,7 @@ export class JobRoles {
     if (!isPlaced) throw refused("its job does not run on the node that sent it");
     const isCurrent = (): boolean => !this.#isReplaced(job) && now() <= latestEndOf(job);
     if (!isCurrent()) throw refused("its job has ended or changed");
-    const run = this.#describe(runOfEvidence(evidence) ?? "", job, isCurrent);
-    await this.#demandNotBackdated(job);
-    return run;
-  }
-
-  /** A job that this node has not admitted could have been signed with the key of an expired API token. */
-  async #demandNotBackdated(job: AcceptedJob): Promise<void> {
-    if (this.#inEffect(job.id).some(({ signed }) => isDeepStrictEqual(signed, job.signed))) return;
-    const { digest, signature } = this.#intentOf(job);
-    await this.#components.evidence.verifyIntent(signature, digest, { isLasting: true });
+    return this.#describe(runOfEvidence(evidence) ?? "", job, isCurrent);
   }
 
   /** The revisions for which a run on this node may hold a token; none once it has ended. */

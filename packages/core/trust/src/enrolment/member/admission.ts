@@ -164,7 +164,6 @@ function isNeeded(node: NodeId, statement: Statement): boolean {
     case "api-token":
     case "dating":
     case "root-report":
-    case "witness":
     case "client-certificate":
     case "oidc-provider":
       return false;

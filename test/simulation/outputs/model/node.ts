@@ -8,7 +8,7 @@ import type { NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { applyToInput } from "./inputs.ts";
 import { limitOf, reachLimit } from "./outputs.ts";
-import { finishPause, pauseEndOf } from "./pauses.ts";
+import { finishPause, noteReport, pauseEndOf } from "./pauses.ts";
 import { enforceProtections, lift, protectedDevices, reset, tripOnOldCard } from "./protections.ts";
 import { becomeReady, copyCard, distrustCard, end, restoreCard, resume, start } from "./restarts.ts";
 import { riseDeadlineOf, tripWithoutRise } from "./rise.ts";
@@ -171,11 +171,9 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
     case "command":
       operate(state, event.action, either);
       break;
-    case "interruption-reported": {
-      const rule = state.rules.get(event.name);
-      if (rule !== undefined) rule.hasReported = true;
+    case "interruption-reported":
+      noteReport(state, event.name);
       break;
-    }
     case "reset":
       reset(state, event.name);
       break;
@@ -195,6 +193,28 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       applyToRule(state, event, either);
       break;
     case "cover-saved":
+    case "cover-command":
+    case "cover-contact":
+    case "climate-saved":
+    case "climate-command":
+      applyToAppliance(state, event);
+      break;
+    case "input-saved":
+    case "input-unknown":
+    case "input-value":
+      applyToInput(state, event, either);
+  }
+  reviewRules(state, either);
+  enforceProtections(state);
+  noteEffects(state);
+}
+
+function applyToAppliance(
+  state: NodeState,
+  event: NodeEvent & { type: `${"cover" | "climate"}-${string}` },
+): void {
+  switch (event.type) {
+    case "cover-saved":
       saveCover(state, event.name, event.settings);
       break;
     case "cover-command":
@@ -211,14 +231,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
     case "climate-command":
       commandClimate(state, event.command);
       break;
-    case "input-saved":
-    case "input-unknown":
-    case "input-value":
-      applyToInput(state, event, either);
   }
-  reviewRules(state, either);
-  enforceProtections(state);
-  noteEffects(state);
 }
 
 function applyToRule(state: NodeState, event: NodeEvent & { type: `rule-${string}` }, either: Either): void {

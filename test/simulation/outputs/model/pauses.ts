@@ -52,6 +52,11 @@ export function pauseEndOf({ clock, outputs, phase }: NodeState, { run: { pause 
   return Math.min(pause.endsAtMs, pause.endsAtWallMs - clock.offsetMs);
 }
 
+export function noteReport({ rules }: NodeState, name: string): void {
+  const rule = rules.get(name);
+  if (rule !== undefined) rule.hasReported = true;
+}
+
 /** @returns the first pause that was neither finished nor reported, if any */
 export function forgottenPause({ rules }: NodeState): string | undefined {
   const rule = [...rules.values()].find(

@@ -3,6 +3,7 @@ import {
   type DeviceSettings,
   describeCover,
   liftBlocks,
+  reportValues,
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { clearStop, stopPins } from "@pi-controller/pins/contract";
@@ -244,6 +245,19 @@ describe("a block whose condition is unknown", () => {
     await keepOn(home);
     await read(home, "unplugged");
     await read(home, 30);
+    expect(isOn(home)).toBe(false);
+  });
+
+  it("applies within its sensor's own limit once that sensor's node is gone", async () => {
+    const home = await homeWith({ whileUnknown: "allow" }, {}, 2);
+    await home.add("probe", { kind: "sensor", source: "api", staleAfterSeconds: 20 }, 1);
+    await home.run(1_000);
+    await home.call(reportValues, { name: "probe", values: { value: 70 } });
+    await home.addRule("overheat", { while: { device: "probe", above: 110 }, block: ["pump"] });
+    await home.run(1_000);
+    await home.set("pump", "on");
+    home.kill(1);
+    await home.run(60_000);
     expect(isOn(home)).toBe(false);
   });
 

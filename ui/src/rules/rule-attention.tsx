@@ -38,9 +38,7 @@ function BrokenRules({ rules }: { readonly rules: readonly Rule[] }) {
   return (
     <AttentionItem
       severity="warning"
-      title={
-        broken.length === 1 ? `The rule ${name} is not working` : `${broken.length} rules are not working`
-      }
+      title={broken.length === 1 ? `The rule ${name} has a problem` : `${broken.length} rules have problems`}
       link={link}
     >
       {broken.length === 1 ? first.problem : `${name}: ${first.problem}`}

@@ -79,6 +79,8 @@ export const deviceInfoSchema = z.object({
   source: z.enum(["api", "command"]).optional(),
   /** Whether a reported value stays until the next one, however old it is. */
   neverStale: z.boolean().optional(),
+  /** How long a reported value counts, if its sensor sets that. */
+  freshForSeconds: z.number().optional(),
   /** How often a sensor is read. */
   intervalSeconds: z.number().optional(),
   /** Whether it is a virtual switch or a number, which only stores a value. */

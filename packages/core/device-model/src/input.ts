@@ -15,7 +15,7 @@ const UNKNOWN_FOR_MS = 10_000;
 /** How long a working cover may lack its position. A door's returns at once after an edit; a shutter's only when it is moved. */
 const NO_POSITION_FOR_MS = 2_000;
 
-/** How long a reported value is used while its node is out of reach: as long as a chip's, at the default interval. */
+/** The longest that a reported value is used while its node is out of reach: as long as a chip's, at the default interval. */
 const REPORTED_UNKNOWN_FOR_MS = 100_000;
 
 /** How long a thermostat uses a value that its sensor keeps forever. Otherwise a client that dies would leave a heater on. */
@@ -135,9 +135,10 @@ export class Input {
     const isGone = this.#hasHadValue && this.#channel === undefined;
     const isReported = this.#info?.source === "api";
     const hasFailed = isReported ? status !== "unknown" : status === "failed" && !isSensor;
+    const freshForMs = (this.#info?.freshForSeconds ?? Infinity) * 1_000;
     if (isGone || this.problem !== undefined || hasFailed) this.#lose(this.#gap);
     else if (hasLostPosition) this.#deadline.set(Math.min(NO_POSITION_FOR_MS, staleAfterSeconds * 1_000));
-    else if (isReported) this.#deadline.ensure(REPORTED_UNKNOWN_FOR_MS);
+    else if (isReported) this.#deadline.ensure(Math.min(REPORTED_UNKNOWN_FOR_MS, freshForMs));
     else if (!isSensor) this.#deadline.ensure(Math.min(UNKNOWN_FOR_MS, staleAfterSeconds * 1_000));
   }
 

@@ -24,6 +24,8 @@ export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: Node
     ...(meter !== undefined && { meter }),
     ...(settings.source !== undefined && { source: settings.source }),
     ...(settings.staleAfterSeconds === null && { neverStale: true }),
+    ...(kind === "sensor" &&
+      typeof settings.staleAfterSeconds === "number" && { freshForSeconds: settings.staleAfterSeconds }),
     ...(intervalSeconds !== undefined && { intervalSeconds }),
     ...((virtual === true || kind === "number") && { virtual: true }),
     ...(kind === "thermostat" && {

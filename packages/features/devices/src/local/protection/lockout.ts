@@ -44,8 +44,9 @@ function byBlocks(blocks: readonly Block[]): Lockout | undefined {
   return { source: "block", state, by, text: describeBlock("blocked", block), position, onsetMs };
 }
 
-function byTrip({ cause, position, text }: DeviceTrip): Lockout {
-  const by = { type: cause === "time-limit" ? "timer" : "stop" } as const;
+function byTrip({ cause, position, rule, text }: DeviceTrip): Lockout {
+  const by: Actor =
+    rule === undefined ? { type: cause === "time-limit" ? "timer" : "stop" } : { type: "rule", name: rule };
   return { source: "trip", state: "holds", by, text, position };
 }
 

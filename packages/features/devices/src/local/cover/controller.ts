@@ -82,6 +82,8 @@ export class CoverController implements Controller {
   /** Tells the orders that wait for the parts, or for the first readings of a block, whether to go ahead. */
   #nextStart: PromiseWithResolvers<boolean> | undefined;
   #wasMoved = false;
+  /** How many probes are under way. They switch the relays off, which would end a block's movement. */
+  #probes = 0;
   #unfollow: Unsubscribe | undefined;
   #state: DeviceState = UNKNOWN;
   #changedAt: string | undefined;
@@ -235,7 +237,8 @@ export class CoverController implements Controller {
     await Promise.resolve();
     const { name, settings } = this.#record;
     const { lockout } = this.#protection;
-    const canMove = this.#isReady && this.#health().status === "ok" && !this.#store.isHeld;
+    const canMove =
+      this.#isReady && this.#probes === 0 && this.#health().status === "ok" && !this.#store.isHeld;
     const order = isShutter(settings)
       ? this.#lock.forShutter(lockout, canMove)
       : this.#lock.forDoor(lockout, canMove, this.#components.clock.monotonic());
@@ -262,7 +265,10 @@ export class CoverController implements Controller {
   /** A stop may have been cleared since the relays last tried to write. */
   async #probeRelays(): Promise<void> {
     const stopped = this.#parts?.filter(({ state }) => state.status === "stopped") ?? [];
+    this.#probes++;
     await Promise.allSettled(stopped.map((relay) => relay.operate({ value: "off" }, RELAY_ACTOR)));
+    this.#probes--;
+    await this.#enforceLockout();
   }
 
   #demandReady(): void {

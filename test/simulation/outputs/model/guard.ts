@@ -82,6 +82,7 @@ export function adoptOutputs(state: NodeState, wasStopped: boolean, either: Eith
       !hasRunOut(kept, nowMs) && nowMs >= kept.until.earliestMs && (nowMs >= kept.until.latestMs || either());
     if (wasStopped || isOverdue) release(output);
     else Object.assign(output, { last: undefined, usedMs: undefined });
+    if (wasStopped) output.mustGoOff = output.isOn;
   }
 }
 

@@ -88,12 +88,14 @@ function onDeleted(state: NodeState, name: string, either: Either): void {
   const rules = runningRules(state);
   // Rules that its unit had suspended start first.
   reviewRules(state, either);
+  const isLostAtStart = runningRules(state).length > rules.length && either();
   const { climate } = state;
   // An input that has not reported yet may still get its time to do so.
   if (climate?.settings.sensor === name && (climate.feed.reading !== undefined || either()))
     loseFeed(climate.feed);
   const reactions = runningRules(state).flatMap((rule) => {
-    const losesFeed = (feed: Feed) => feed.input !== "awaited" || (rules.includes(rule) && either());
+    const losesFeed = (feed: Feed) =>
+      feed.input !== "awaited" || (rules.includes(rule) ? either() : isLostAtStart);
     const isNews = changeFeed(rule, name, (feed) => losesFeed(feed) && loseFeed(feed));
     const isTrigger = rules.includes(rule) && inputOf(rule.spec) === name;
     const isLost = isTrigger && (rule.run.input !== "awaited" || either());

@@ -94,6 +94,7 @@ function statusOf(state: NodeState, rule: Rule): Rule["status"] {
   if (state.phase === "down" || state.isHandingOver || !isEnabled) return "inactive";
   if (isOutdated) return "old-card";
   if (!state.users.includes(author)) return "no-author";
+  if (hasOtherUnit(state, rule, inputOf(rule.spec))) return "trigger-unit";
   return Object.keys(units).some((name) => hasOtherUnit(state, rule, name)) ? "other-unit" : "running";
 }
 
@@ -104,7 +105,7 @@ export function takeControl(state: NodeState, rule: Rule, output: Output): void 
   if (status === "inactive") return;
   if (thermostat !== undefined) endCommands(output);
   else if (onStale === "keep" && status !== "old-card") return;
-  else if ((status === "other-unit" && hasOtherUnit(state, rule, inputOf(spec))) || run?.input === "lost")
+  else if (status === "trigger-unit" || run?.input === "lost")
     fallBack(state, output, name, onStale === "on");
   else if (status !== "running") {
     endCommands(output, (command) => command.isOn && command.rule === name);

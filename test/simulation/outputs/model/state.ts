@@ -113,7 +113,8 @@ export interface Rule {
   readonly isEnabled: boolean;
   /** The units of its inputs when it was saved or enabled. */
   readonly units: Readonly<Record<string, string | undefined>>;
-  status: "inactive" | "running" | "no-author" | "other-unit" | "old-card";
+  /** `other-unit`: an input of its condition has changed its unit. `trigger-unit`: that of its trigger or thermostat has. */
+  status: "inactive" | "running" | "no-author" | "other-unit" | "trigger-unit" | "old-card";
   /** Whether nobody has saved it since the start. */
   isFromCard: boolean;
   isOutdated: boolean;

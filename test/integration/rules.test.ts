@@ -62,7 +62,12 @@ it("follows a device of another node, and runs a job there without its user", as
   const back = {
     name: "back",
     when: { ...when, device: "pump" },
-    actions: [{ type: "set", device: "watering", value: "on" } as const],
+    actions: [
+      { type: "set", device: "pump", value: "off" } as const,
+      { type: "set", device: "watering", value: "off" } as const,
+      { type: "wait", forSeconds: 0.1 } as const,
+      { type: "set", device: "watering", value: "on" } as const,
+    ],
   };
   await expect(client.call(createRule, back)).rejects.toThrow("back → water → back");
 });

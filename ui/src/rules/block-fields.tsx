@@ -13,7 +13,8 @@ const holdLabels: Partial<Record<BlockDraft["hold"], string>> = {
   stop: "Where it is",
   position: "At a position",
 };
-const resets = { auto: "Unblock automatically", manual: "Wait for a person to reset it" } as const;
+const WAIT_FOR_RESET = "Wait for a person to reset it";
+const resets = { auto: "Unblock automatically", manual: WAIT_FOR_RESET } as const;
 const fallbacks = { block: "Block", allow: "Don’t block" } as const;
 
 /** What a standing rule blocks, or the button that adds a block. */

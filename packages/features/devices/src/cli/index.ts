@@ -84,14 +84,14 @@ export const cli: FeatureCli = {
     command(createDevice, { example: "pump kitchen switch --gpio 17 --room Garden --max-on 10m" }),
     command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds" }),
     command(deleteDevice, { example: "pump" }),
-    command(setDevice, { example: "pump on --for 5m" }),
-    command(resetDevice, { example: "heater" }),
-    command(liftBlocks, { example: "pump --for 5m" }),
     command([setDevice, resetDevice, liftBlocks], {
       text: async (state) => `${stateText(state)}\n`,
       hasTimes,
       note: (state, timeZone) => reasonNote(state.thermostat?.activity ?? valueText(state), state, timeZone),
     }),
+    command(setDevice, { example: "pump on --for 5m" }),
+    command(resetDevice, { example: "heater" }),
+    command(liftBlocks, { example: "pump --for 5m" }),
     command(reportValues, {
       example: "solar power=350 energy=1204.5",
       text: async ({ values }) =>

@@ -144,6 +144,8 @@ export function notePin(state: NodeState, output: Output, isOn: boolean): void {
   output.switched = { earliestMs: nowMs, latestMs: nowMs };
   output.mustGoOff = false;
   output.onSinceMs = isOn ? (currentCommand(state, output)?.onSinceMs ?? nowMs) : undefined;
+  const command = isOn ? currentCommand(state, output) : undefined;
+  output.onBy = command && { rule: command.rule };
   output.waitedMs = isOn ? nowMs - (output.command?.givenAtMs ?? nowMs) : undefined;
   if (!isOn) output.wentOff = output.switched;
   noteEffects(state);

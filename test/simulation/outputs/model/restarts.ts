@@ -117,12 +117,13 @@ function lastCommandOf(state: NodeState, output: Output, either: Either): LastCo
   const earlierMs = waitedMs > ROUNDING_MS && either() ? waitedMs : 0;
   const { onSinceMs = (output.onSinceMs ?? sinceMs) - earlierMs } = command;
   const { bootId, clock, nowMs } = state;
-  // A repeated command is not saved again, so the card may have the clock of the first one.
-  const { onOffsetMs = command.offsetMs } = output;
+  // A repeated command is not saved again, so the card may have the clock and the rule of the first one.
+  const { onBy = command, onOffsetMs = command.offsetMs } = output;
+  const { rule } = onBy.rule !== command.rule && either() ? onBy : command;
   const offsetMs =
     Math.abs(onOffsetMs - command.offsetMs) > ROUNDING_MS && either() ? onOffsetMs : command.offsetMs;
   return {
-    command: { ...command, offsetMs, sinceMs, onSinceMs },
+    command: { ...command, offsetMs, rule, sinceMs, onSinceMs },
     bootId,
     endedAtMs: nowMs,
     offsetMs: clock.offsetMs,

@@ -80,6 +80,8 @@ export interface Output extends Protected {
   onSinceMs?: number | undefined;
   /** The node's `clock.offsetMs` when it went on. */
   onOffsetMs?: number;
+  /** The command that switched it on, if one did. */
+  onBy?: Pick<Command, "rule"> | undefined;
   /** How much of `maxOnSeconds` it had used when a block that cannot be checked paused it. */
   usedMs?: number | undefined;
   /** How long the command that switched it on had to wait. */

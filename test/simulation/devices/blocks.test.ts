@@ -291,6 +291,13 @@ describe("a block after a start", () => {
     expect(isOn(home)).toBe(false);
   });
 
+  it("does not interrupt a kept output to learn the state of a switch on its node", async () => {
+    const home = await homeWith({ while: { device: "timer", is: "on" } });
+    const { changedAt } = await home.set("pump", "on");
+    await home.restart();
+    expect(await home.state("pump")).toMatchObject({ values: { on: 1 }, changedAt });
+  });
+
   it("lets the output come on once its condition is known to be false", async () => {
     const home = await homeWith({}, { afterRestart: "on" });
     home.setTemperature("unplugged");

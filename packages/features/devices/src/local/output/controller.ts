@@ -1,7 +1,7 @@
 import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
 import type { TripCause } from "@pi-controller/hardware";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
-import { abortable, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
+import { abortable, SingleTimer, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Demands } from "../../demands.ts";
 import type { HandOver } from "../../hand-over.ts";
@@ -297,7 +297,7 @@ export class OutputController implements Controller {
   }
 
   /** Carries on from the previous peer. */
-  #takeOver(held: HeldPin): void {
+  async #takeOver(held: HeldPin): Promise<void> {
     const facts = { ...this.#facts(), lockout: undefined };
     // A stop or the guard's deadline may have come while the rules started.
     if (!held.isInherited() && this.#record.settings.virtual !== true) {
@@ -305,8 +305,9 @@ export class OutputController implements Controller {
       this.#pin.reset({ type: "stop" });
       this.#interrupt();
     } else if (this.#protection.lockout?.state === "starting") {
-      // A block whose condition reads this output would otherwise switch it off to learn its state.
+      // Lets this node's outputs report first. A block whose condition reads one would otherwise switch this one off.
       this.#report(facts, decide(facts));
+      await sleep(this.#components.clock, 0);
     }
   }
 

@@ -57,6 +57,10 @@ export class NodeChecker {
     const hasChangedTwice = new Set(changed).size < changed.length;
     steps.push((state, either) => {
       advance(state, atMs + EPSILON_MS, either, hasChangedTwice);
+      // So are a timer and an event, if the pin has changed before that event.
+      const early = hasChangedTwice && happenings[0]?.type === "pin" && either() ? happenings[0] : undefined;
+      const earlyBreach = early && followEffect(state, early, hasChangedTwice, either);
+      if (earlyBreach !== undefined) return earlyBreach;
       for (const event of happenings) {
         if (isEffect(event)) continue;
         apply(state, event, either);
@@ -66,11 +70,7 @@ export class NodeChecker {
       if (ofGuard !== undefined) return ofOutputs(ofGuard);
       endGuarding(state);
       for (const change of happenings.filter(isEffect)) {
-        const problem =
-          change.type === "pin"
-            ? changePin(state, { ...change, mayPause: hasChangedTwice }, either)
-            : explain(state, change, either);
-        const breach = breachBy(state, change) ?? ofOutputs(problem);
+        const breach = change === early ? undefined : followEffect(state, change, hasChangedTwice, either);
         if (breach !== undefined) return breach;
       }
       return undefined;
@@ -92,6 +92,19 @@ export class NodeChecker {
       ? ofOutputs(`the model allows more than ${MAX_STATES} states`)
       : undefined;
   }
+}
+
+function followEffect(
+  state: NodeState,
+  change: Effect,
+  mayPause: boolean,
+  either: Either,
+): Breach | undefined {
+  const problem =
+    change.type === "pin"
+      ? changePin(state, { ...change, mayPause }, either)
+      : explain(state, change, either);
+  return breachBy(state, change) ?? ofOutputs(problem);
 }
 
 function ofOutputs(text: string | undefined): Breach | undefined {

@@ -52,6 +52,11 @@ function forgetRules(state: NodeState): void {
 function endProcess(state: NodeState, ended: End, either: Either): void {
   for (const rule of state.rules.values()) if (rule.run !== undefined) rule.memory = { ...rule.run };
   const waiting = [...state.rules.values()].filter(({ run }) => run?.wait !== undefined);
+  // A starting node's writes can queue, and a power cut before the write repeats the firing; see "Card writes".
+  for (const { memory } of ended.how === "off" && state.phase === "starting" ? waiting : []) {
+    if (memory?.condition === "fired" && either())
+      Object.assign(memory, { condition: "unmet", wait: undefined });
+  }
   // Only a clean stop has the time to end sequences. The next start does so in any case.
   for (const rule of ended.how === "off" && waiting.length > 0 && either() ? waiting : []) {
     abortSequence(state, rule, either);

@@ -270,6 +270,17 @@ describe("an interrupted pause", () => {
     expect([isOn(home, "fridge"), reports(home)]).toEqual([false, leftOff]);
   });
 
+  it("is not finished by a later reboot if it began during an emergency stop", async () => {
+    const home = await house();
+    await home.addRule("pause", { when: closing, actions: pause });
+    await home.call(stopPins, node);
+    await home.setContact(DOOR, "closed");
+    await home.call(clearStop, node);
+    await home.run(2_000);
+    await home.reboot(() => home.run(2 * MINUTE_MS));
+    expect([isOn(home, "fridge"), reports(home)]).toEqual([false, leftOff]);
+  });
+
   it("is the rule's problem, across restarts, until someone sets the output", async () => {
     const home = await pausing();
     await home.call(disableRule, { name: "pause" });

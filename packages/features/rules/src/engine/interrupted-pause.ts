@@ -34,6 +34,7 @@ export class InterruptedPause {
   /** The latest that the current wait can have begun, on the monotonic clock. */
   #sinceMs = 0;
   #hasSeenStop = false;
+  #wasOutputStopped = false;
   /** Whether it has run a step, so that the outputs which that has switched on really are on. */
   #isUnderWay = false;
 
@@ -103,7 +104,7 @@ export class InterruptedPause {
     const lastStopMs = await devices.handOver.lastStopMs().catch(() => 0);
     const pause = this.#pause;
     if (pause === undefined) return;
-    if (pause !== "unknown" && lastStopMs >= pause.startedAtMs) {
+    if (this.#hasOutlivedStop() || (pause !== "unknown" && lastStopMs >= pause.startedAtMs)) {
       this.giveUp(STOPPED);
       return;
     }
@@ -116,6 +117,13 @@ export class InterruptedPause {
     )
       this.#continue(pause);
     else this.giveUp(RESTARTED);
+  }
+
+  /** A stop that is cleared was not the start of a reboot, so no later one may finish a pause that began during it. */
+  #hasOutlivedStop(): boolean {
+    const statuses = namesOf(this.#paused).map((device) => this.#components.devices.stateOf(device).status);
+    this.#wasOutputStopped ||= statuses.includes("stopped");
+    return this.#hasSeenStop && this.#wasOutputStopped && statuses.every((status) => status === "ok");
   }
 
   #continue({ next, startedAtMs, wasTimeKnown }: Pause): void {

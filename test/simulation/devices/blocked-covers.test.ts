@@ -104,6 +104,19 @@ describe("a blocked cover", () => {
     });
   });
 
+  it("halts while a rule that was just saved waits for its first reading", async () => {
+    const home = await openAwning();
+    home.readers.set("28-0316a279b1ff", () => new Promise(() => {}));
+    await home.add("frost", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+    await home.set("awning", "close");
+    await home.run(2_000);
+    await home.addRule("ice", {
+      while: { device: "frost", below: 0 },
+      block: [{ device: "awning", value: "stop" }],
+    });
+    expect(position(home)).toMatch(/% open/);
+  });
+
   it("halts if it is to stay where it is", async () => {
     const home = await openAwning("stop");
     await home.set("awning", "close");

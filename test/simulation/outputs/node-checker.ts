@@ -57,12 +57,14 @@ export class NodeChecker {
     const hasChangedTwice = new Set(changed).size < changed.length;
     steps.push((state, either) => {
       advance(state, atMs + EPSILON_MS, either, hasChangedTwice);
-      // So are a timer and an event, if the pin has changed before that event.
-      const early = hasChangedTwice && happenings[0]?.type === "pin" && either() ? happenings[0] : undefined;
-      const earlyBreach = early && followEffect(state, early, hasChangedTwice, either);
-      if (earlyBreach !== undefined) return earlyBreach;
+      // So are two events, or a timer and an event, if a pin has changed in between.
+      const early = hasChangedTwice && either() ? happenings.find(({ type }) => type === "pin") : undefined;
       for (const event of happenings) {
-        if (isEffect(event)) continue;
+        if (isEffect(event)) {
+          const breach = event === early ? followEffect(state, event, hasChangedTwice, either) : undefined;
+          if (breach !== undefined) return breach;
+          continue;
+        }
         apply(state, event, either);
         if (!hasChangedTwice) advance(state, state.nowMs, either);
       }

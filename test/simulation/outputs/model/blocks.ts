@@ -111,12 +111,16 @@ export function blocksInForce(state: NodeState, device: Protected): Block[] {
   );
 }
 
+export function lowestFirst(one: Pick<Lockout, "hold">, other: Pick<Lockout, "hold">): number {
+  return HOLDS.indexOf(one.hold) - HOLDS.indexOf(other.hold);
+}
+
 /** A block that holds comes first, then a trip, and then a block that cannot be checked. */
 export function lockoutOf(state: NodeState, device: Protected): Lockout | undefined {
   const { trip } = device;
   const blocks = blocksInForce(state, device);
   if (blocks.length === 0 && trip === undefined) return undefined;
-  blocks.sort((one, other) => HOLDS.indexOf(one.hold) - HOLDS.indexOf(other.hold));
+  blocks.sort(lowestFirst);
   const byBlock = (status: BlockStatus): Lockout | undefined => {
     const block = blocks.find((each) => each.status === status);
     return block && { ...block, why: `${block.rule} blocks it (${status})` };

@@ -1,5 +1,5 @@
 // What blocks and trips do to commands, and how people end them: docs/guides/protections.md.
-import { blocksInForce, blocksOn, lockoutOf, protectedNameOf } from "./blocks.ts";
+import { blocksInForce, blocksOn, lockoutOf, lowestFirst, protectedNameOf } from "./blocks.ts";
 import { endCommands, interrupt } from "./commands.ts";
 import { followLockout } from "./covers.ts";
 import type { CopiedProtection } from "./events.ts";
@@ -24,7 +24,9 @@ export function enforceProtections(state: NodeState): void {
         state.nowMs < untilMs &&
         blocksOn(state, device).some((block) => block.rule === rule),
     );
-    const latching = blocksInForce(state, device).find(({ latches }) => latches);
+    const latching = blocksInForce(state, device)
+      .toSorted(lowestFirst)
+      .find(({ latches }) => latches);
     if (latching !== undefined) device.trip ??= { cause: "block", rule: latching.rule, hold: latching.hold };
   }
   for (const cover of state.covers.values()) followLockout(state, cover);

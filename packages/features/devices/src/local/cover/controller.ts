@@ -240,7 +240,7 @@ export class CoverController implements Controller {
     const canMove =
       this.#isReady && this.#probes === 0 && this.#health().status === "ok" && !this.#store.isHeld;
     const order = isShutter(settings)
-      ? this.#lock.forShutter(lockout, canMove)
+      ? this.#lock.forShutter(lockout, canMove, this.#drive.status.target)
       : this.#lock.forDoor(lockout, canMove, this.#components.clock.monotonic());
     if (order === "released") {
       if (this.#kept.current !== undefined) this.#moveTo(this.#kept.current);

@@ -31,11 +31,19 @@ export class CoverLock {
   /**
    * A shutter gets its order again after each stop or fault.
    *
+   * @param target the position that it is moving to, if any
    * @returns the order to give now, or `released` if a lockout has just ended
    */
-  forShutter(lockout: Lockout | undefined, canMove: boolean): Order | "released" | undefined {
-    // Otherwise each restart would retract an awning.
-    if (lockout?.state === "starting") return undefined;
+  forShutter(
+    lockout: Lockout | undefined,
+    canMove: boolean,
+    target: number | undefined,
+  ): Order | "released" | undefined {
+    // It only halts, because otherwise each restart would retract an awning.
+    if (lockout?.state === "starting")
+      return target === undefined || target === lockout.position || target === this.#order
+        ? undefined
+        : "stop";
     const before = this.#order;
     this.#order = lockout && allowedOrder(lockout);
     if (lockout === undefined) return before === undefined ? undefined : "released";

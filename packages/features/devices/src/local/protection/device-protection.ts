@@ -8,7 +8,7 @@ import type { DeviceRecord } from "../../records.ts";
 import type { DeviceEvents } from "../device-events.ts";
 import { timestamp } from "../driver.ts";
 import type { SavedStates } from "../saved-states.ts";
-import { type Block, describeBlock, type Lockout, lockoutOf } from "./lockout.ts";
+import { type Block, describeBlock, type Lockout, lockoutOf, winnerOf } from "./lockout.ts";
 
 export interface ProtectionComponents extends Pick<DevicesContext, "clock" | "now"> {
   readonly deviceEvents: Pick<DeviceEvents, "emitSoon" | "timedOut">;
@@ -171,7 +171,7 @@ export class DeviceProtection {
   }
 
   #latchingBlock(): Block | undefined {
-    return this.#unliftedBlocks().find(({ latches, state }) => latches && state === "holds");
+    return winnerOf(this.#unliftedBlocks().filter(({ latches, state }) => latches && state === "holds"));
   }
 
   #update(): void {

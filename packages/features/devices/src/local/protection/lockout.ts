@@ -35,9 +35,13 @@ export function lockoutOf(blocks: readonly Block[], trip: DeviceTrip | undefined
 }
 
 /** The lowest position wins. Standing still comes last, so that a storm retracts an awning even in frost. */
-function byBlocks(blocks: readonly Block[]): Lockout | undefined {
+export function winnerOf(blocks: readonly Block[]): Block | undefined {
   const rankOf = ({ position }: Block) => position ?? Number.MAX_VALUE;
-  const [block] = blocks.toSorted((one, other) => rankOf(one) - rankOf(other));
+  return blocks.toSorted((one, other) => rankOf(one) - rankOf(other))[0];
+}
+
+function byBlocks(blocks: readonly Block[]): Lockout | undefined {
+  const block = winnerOf(blocks);
   if (block === undefined) return undefined;
   const { onsetMs, position, rule, state } = block;
   const by = { type: "rule", name: rule } as const;

@@ -22,10 +22,9 @@ export const shutter: Project<number[]> = {
     return pauses;
   },
   claims: {
-    "closes at each sunset, unless its Pi is off for long"({ boards, calendar }) {
-      const sunsets = DAYS.filter((day) => day !== "Mon").map((day) =>
-        calendar.sunset(day, day === "Tue" ? 2 : 0),
-      );
+    "closes at each sunset, or as soon as its Pi is back"({ boards, calendar }) {
+      const minutesLate: Record<string, number> = { Mon: 20, Tue: 2 };
+      const sunsets = DAYS.map((day) => calendar.sunset(day, minutesLate[day] ?? 0));
       const expected = [...sunsets, calendar.at("Sat", "07:30:10")].toSorted((a, b) => a - b);
       expectTimes(startsOf(boards["pi-b"].edgesOf(DOWN)), expected, MINUTE_MS / 2);
     },

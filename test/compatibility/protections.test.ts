@@ -150,7 +150,7 @@ function describeOldNode(): void {
     );
   });
 
-  it("takes an unprotected device from an upgraded node, and gives it back", async () => {
+  it("lets an unprotected device move to and from an upgraded node", async () => {
     const [name, node] = ["spare", await nodeOf(a)];
     await at(a).devices.create({ name, node, kind: "switch", gpio: 25 });
     await at(a).devices.update({ name, node: oldNode });

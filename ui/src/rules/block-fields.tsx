@@ -17,7 +17,7 @@ const WAIT_FOR_RESET = "Wait for a person to reset it";
 const resets = { auto: "Unblock automatically", manual: WAIT_FOR_RESET } as const;
 const fallbacks = { block: "Block", allow: "Don’t block" } as const;
 
-/** What a standing rule blocks, or the button that adds a block. */
+/** The form fields for a standing rule's block, or a button to add one. */
 export function BlockFields({ devices, draft, onChange }: EditorProperties) {
   const { actions, blocks } = draft;
   const setBlocks = (changed: readonly BlockDraft[]) => onChange(withEffect({ ...draft, blocks: changed }));

@@ -72,7 +72,7 @@ export const deviceInfoSchema = z.object({
   momentary: z.boolean().optional(),
   /** After how long an output goes off by itself, because of its time limit or the length of its pulse. */
   longestOnSeconds: z.number().optional(),
-  /** Of a node's outputs with the same interlock, only one is on at a time. */
+  /** The name of its interlock: a group of outputs on one node, of which at most one is on. */
   interlock: z.string().optional(),
   meter: meterSchema.optional(),
   /** Where a sensor without a chip gets its values from. With `api`, its state has a value for as long as that is fresh. */

@@ -1,4 +1,4 @@
-// Blocks and trips keep an output off, or a cover in place, whoever asks for something else.
+// Blocks and trips keep an output off, or a cover in place. No command or rule overrides them.
 import { dnsLabelSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 

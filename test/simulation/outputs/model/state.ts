@@ -263,7 +263,7 @@ export interface Cover extends Protected {
   mayBeHeld?: boolean;
   /** Where a block or trip holds it, and whether it has been sent there since its relays last began to work. */
   lock?: { readonly hold: Hold; readonly isSent: boolean } | undefined;
-  /** Of a door: the beginning of the last block that it has followed. */
+  /** When a door's latest block began, so that each block moves the door at most once. */
   onsetMs?: number | undefined;
   /** A rule's order that waits for the first readings of a block. */
   waiting?: "open" | "close" | undefined;
@@ -285,7 +285,7 @@ export interface Rise {
   readonly heatedMs: number;
   /** Set while more time is being added. */
   readonly sinceMs?: number | undefined;
-  /** What it last saw, by which clock, and when its target changes next. */
+  /** A fingerprint of the thermostat's inputs at the last rise check. */
   readonly facts: string;
   readonly clock: NodeClock;
   readonly looksAtMs: number;

@@ -48,7 +48,7 @@ export class Pi {
   readonly stateFile = new MemoryFile<SavedState>(savedStateSchema);
   readonly alarms: Alarms = { isHot: false, isVoltageLow: false, voltageDipsMs: [] };
   readonly devices = new Map<string, DeviceState>();
-  /** What distinguishes a device from a sensor. */
+  /** Overrides by device name. A device without any is a sensor. */
   readonly infos = new Map<string, Partial<DeviceInfo>>();
   readonly watchers = new Set<StateListener>();
   address: PageAddress | undefined;

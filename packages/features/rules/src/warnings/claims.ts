@@ -104,7 +104,7 @@ function canFireAfter(rival: RuleSpec, rule: RuleSpec, deviceOf: DeviceLookup): 
   );
 }
 
-/** What a trigger asks for, in a standard form. Undefined matches anything. */
+/** A trigger's filters, normalized for comparison. An undefined filter matches anything. */
 function filtersOf(when: Trigger, deviceOf: DeviceLookup): readonly unknown[] {
   if (when.type === "time") return [when.at];
   if (when.type === "event") return [when.event, when.node, when.job];

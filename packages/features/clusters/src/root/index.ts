@@ -14,18 +14,11 @@ import {
 import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
 import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
 import { inspectTemplate, writeManifest, writeTemplate } from "./k3s-template.ts";
+import { disableK3s, restartK3s, setK3sAutoStart, startK3s, stopK3s } from "./k3s-unit.ts";
 import { deleteVolumes, listVolumes } from "./k3s-volumes.ts";
 import { offerDevices } from "./pod-devices.ts";
 import { removeK3s } from "./remove-k3s.ts";
-import {
-  configureK3s,
-  disableK3s,
-  installK3s,
-  restartK3s,
-  setK3sAutoStart,
-  startK3s,
-  stopK3s,
-} from "./set-up-k3s.ts";
+import { configureK3s, installK3s } from "./set-up-k3s.ts";
 import { simulation } from "./simulation.ts";
 
 const snapshotName = { input: snapshotNameSchema, inputName: "snapshot name" };

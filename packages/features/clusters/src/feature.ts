@@ -86,8 +86,14 @@ export function clustersFeature(
   const notices = createRemovalNotices(peer);
   const templates = templatesFeature({ ...peer, directory });
   const parts = { ...peer, ...ports, directory, notices, own, templates: templates.store };
-  let reportedProblem: string | undefined;
-  const components = { ...parts, publishHealth: healthPublisher(parts, () => reportedProblem) };
+  const reported = new Map<string, readonly string[]>();
+  const publishHealth = healthPublisher(parts, () => [...reported.values()].flat());
+  const reportDrift = (source: string, problems: readonly string[]): void => {
+    if (problems.join() === (reported.get(source) ?? []).join()) return;
+    reported.set(source, problems);
+    void publishHealth();
+  };
+  const components = { ...parts, publishHealth, reportDrift };
   const isBusy = (cluster: string): boolean => runningOperation(peer.operations, cluster) !== undefined;
   const nodesOf = (cluster: ClusterKey): KubeNodeRecord[] =>
     directory
@@ -127,11 +133,7 @@ export function clustersFeature(
       },
       observe: (listener) => own.observe(listener),
     },
-    reportProblem(problem) {
-      if (problem === reportedProblem) return;
-      reportedProblem = problem;
-      void components.publishHealth();
-    },
+    reportProblem: (problem) => reportDrift("other features", problem === undefined ? [] : [problem]),
     place() {
       const cluster = directory.clusterOf(self);
       return cluster && { cluster, nodes: directory.nodesOf(cluster).map(({ record }) => record) };

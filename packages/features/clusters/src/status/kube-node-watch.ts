@@ -6,8 +6,8 @@ import { SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
 import { clustersCollection, disabledIn, type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
 import type { K3sClient } from "../root/index.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
-import { addressOf } from "../survey/find-obstacles.ts";
 import { ingressFindings } from "../survey/ingress-ports.ts";
+import { addressDrift } from "./address-drift.ts";
 
 const KUBELET_PORT = 10_250;
 const API_PORT = 6_443;
@@ -18,8 +18,8 @@ const API_PORT = 6_443;
  * @param reportedProblem returns a problem that another feature has found, if any
  */
 export function healthPublisher(
-  components: Omit<NodeComponents, "publishHealth">,
-  reportedProblem: () => string | undefined,
+  components: Omit<NodeComponents, "publishHealth" | "reportDrift">,
+  reportedProblem: () => readonly string[],
 ): NodeComponents["publishHealth"] {
   const { documents, host, logger, nodes, own } = components;
   // Checks run in sequence, so that an older result never overwrites a newer one.
@@ -66,7 +66,7 @@ export function healthPublisher(
         ...blocked,
         template?.files,
         template?.manifests,
-        reportedProblem(),
+        ...reportedProblem(),
       ]
         .filter((text) => text !== undefined)
         .map((text) => text.slice(0, 300)),
@@ -98,12 +98,9 @@ function findDrift(
   facts: HostFacts,
   certificateEndMs: number | undefined,
 ): readonly (string | undefined)[] {
-  const address = addressOf(facts);
   return [
     k3sDrift(facts.k3s, record),
-    address !== record.address && record.address !== null
-      ? `Its address changed from ${record.address} to ${address ?? "none"}: assign the old address permanently in your router`
-      : undefined,
+    addressDrift(record, facts),
     facts.disk.freeBytes < LEAST_FREE_BYTES
       ? "Its disk is nearly full: Kubernetes will soon move pods away"
       : undefined,

@@ -24,6 +24,8 @@ export interface NodeComponents extends ClustersComponents {
   readonly templates: () => Promise<TemplateStore>;
   /** Publishes this node's health. Never rejects. */
   readonly publishHealth: () => Promise<void>;
+  /** Replaces the drift that `source` has found on this node. Each text says what is wrong and what to do. */
+  readonly reportDrift: (source: string, problems: readonly string[]) => void;
 }
 
 export interface StepComponents extends NodeComponents {

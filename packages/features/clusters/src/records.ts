@@ -15,7 +15,7 @@ import {
   clusterRoleSchema,
   templateNameSchema,
 } from "./contract/index.ts";
-import { k3sComponents } from "./contract/k3s-schemas.ts";
+import { interfaceNameSchema, k3sComponents } from "./contract/k3s-schemas.ts";
 
 /** Identifies a cluster permanently. A later cluster with the same id has a different `uid`. */
 export const clusterKeySchema = z.object({ id: clusterIdSchema, uid: ulidSchema });
@@ -107,6 +107,8 @@ export const clusterRecordSchema = z.object({
   version: k3sVersionSchema,
   datastore: z.enum(["sqlite", "etcd"]),
   network: clusterNetworkSchema,
+  /** The network interface for nodes that name none. It is outside `network`, where older peers would refuse it. */
+  interface: interfaceNameSchema.optional(),
   disable: z.array(z.enum(k3sComponents)),
   /** A rollout changes it once all running nodes have the new one. */
   template: clusterTemplateSchema.optional(),
@@ -140,6 +142,8 @@ const kubeNodeRecordSchema = z.object({
   reason: z.string().max(300),
   /** The address at which other nodes reach it; null until K3s is configured. */
   address: z.string().nullable(),
+  /** The network interface that the user chose. See `nodeAddress`. */
+  interface: interfaceNameSchema.optional(),
   /** `joining` until Kubernetes first reports the node as ready. */
   state: z.enum(["joining", "member"]),
   simulated: z.boolean(),

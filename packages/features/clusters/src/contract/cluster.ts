@@ -3,7 +3,7 @@ import { operationIdSchema, operationViewSchema } from "@pi-controller/operation
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, nodeNameSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { flannelBackends, k3sComponents, k3sVolumeSchema } from "./k3s-schemas.ts";
+import { flannelBackends, interfaceNameSchema, k3sComponents, k3sVolumeSchema } from "./k3s-schemas.ts";
 
 /** Identifies a cluster in URLs and in its kubeconfig. */
 export const clusterIdSchema = z
@@ -24,6 +24,9 @@ export type ClusterRole = z.infer<typeof clusterRoleSchema>;
 export const clusterNodeRequestSchema = z.strictObject({
   node: nodeIdSchema,
   role: clusterRoleSchema.optional(),
+  interface: interfaceNameSchema
+    .optional()
+    .describe("Its network interface, if that differs from the cluster's"),
 });
 export type ClusterNodeRequest = z.infer<typeof clusterNodeRequestSchema>;
 
@@ -54,7 +57,7 @@ const nodes = z
   .array(clusterNodeRequestSchema)
   .min(1, "must have at least one node")
   .max(200)
-  .describe("The nodes, each optionally with role=server or role=agent");
+  .describe("The nodes, each optionally with role=server or role=agent, and interface=NAME");
 const dryRun = z.boolean().default(false).describe("Only return the plan");
 const deleteVolumes = z
   .boolean()
@@ -68,6 +71,9 @@ export const clusterCreationSchema = z.strictObject({
   version: k3sVersionSchema
     .optional()
     .describe("K3s version, such as v1.37.2+k3s1 (default: the newest available)"),
+  interface: interfaceNameSchema
+    .optional()
+    .describe("Network interface between the nodes, such as eth0 (default: that of the default route)"),
   network: networkRequestSchema.prefault({}),
   disable: z
     .array(z.enum(k3sComponents))
@@ -120,6 +126,8 @@ export const clusterViewSchema = z.object({
   version: k3sVersionSchema,
   datastore: z.enum(["sqlite", "etcd"]),
   network: clusterNetworkSchema,
+  /** The network interface between its nodes; absent if they use that of their default route. */
+  interface: z.string().optional(),
   /** Its template may leave out more. */
   disable: z.array(z.enum(k3sComponents)),
   /** Absent if it has none. */
@@ -141,7 +149,22 @@ export const clusterListSchema = z.object({ items: z.array(clusterViewSchema) })
 /** The plan for one node. */
 export const plannedNodeSchema = clusterNodeViewSchema
   .pick({ node: true, name: true, kubeName: true, role: true, reason: true })
-  .extend({ findings: z.array(nodeFindingSchema) });
+  .extend({
+    findings: z.array(nodeFindingSchema),
+    /** The network interface that the user chose for it, if any. */
+    interface: z.string().optional(),
+    /** Its interfaces with an IPv4 address. Older peers leave them out. */
+    networks: z
+      .array(
+        z.object({
+          interface: z.string(),
+          address: z.string(),
+          isWireless: z.boolean(),
+          isUsed: z.boolean(),
+        }),
+      )
+      .optional(),
+  });
 export type PlannedNode = z.infer<typeof plannedNodeSchema>;
 
 /** A volume on a node from which a change removes K3s. */

@@ -48,12 +48,19 @@ export const flannelBackends = ["vxlan", "host-gw", "wireguard-native", "none"] 
 /** K3s' bundled components, which `--disable` can leave out. */
 export const k3sComponents = ["coredns", "servicelb", "traefik", "local-storage", "metrics-server"] as const;
 
+/** Linux allows 15 bytes. The first letter keeps an address from passing as a name. */
+export const interfaceNameSchema = z
+  .string()
+  .regex(/^[A-Za-z][\w.-]{0,14}$/, "must be the name of a network interface, such as eth0");
+
 /** The settings for K3s' `config.yaml`. */
 export const k3sConfigurationSchema = z
   .strictObject({
     role: z.enum(["server", "agent"]),
     nodeName: z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, "must be a host name"),
     nodeIp: z.union([z.ipv4(), z.ipv6()]),
+    /** Flannel ignores `nodeIp`: without this, it uses the interface of the default route. */
+    flannelInterface: interfaceNameSchema.optional(),
     nodeLabels: labelsSchema,
     /** The server to join, such as `https://192.168.1.20:6443`; null for the first server. */
     joinUrl: z.url().nullable(),

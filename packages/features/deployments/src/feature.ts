@@ -6,6 +6,7 @@ import type { BackupProblem } from "./backup/backup-problems.ts";
 import { backupEntryPoints } from "./backup/entry-points.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster } from "./planning/cluster-procedure.ts";
+import { reportFreeStorage } from "./planning/free-storage-procedure.ts";
 import { reportUptime } from "./planning/uptime-procedure.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
 import type { ClusterApp } from "./registry/cluster-apps.ts";
@@ -148,6 +149,10 @@ function planningProcedures(context: DeploymentsContext, ports: DeploymentsPorts
     implement(reportUptime, async () => {
       const { uptimeReport } = await import("./planning/uptime-report.ts");
       return uptimeReport({ ...context, ...ports });
+    }),
+    implement(reportFreeStorage, async () => {
+      const { measureFreeStorage } = await import("./planning/free-storage.ts");
+      return { freeBytes: await measureFreeStorage() };
     }),
     implement(inspectCluster, async (input) => {
       const { readCluster } = await import("./planning/cluster-inspection.ts");

@@ -65,13 +65,15 @@ export async function readCluster(
     // A claim that was never bound has no data.
     spec?.volumeName ? [{ claim: metadata.name, volume: spec.volumeName }] : [],
   );
+  const defaultClasses = storageClasses.filter(
+    ({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true",
+  );
   return {
     volumes: await Promise.all(
       volumes.map(async ({ claim, volume }) => ({ claim, node: await nodeOfVolume(kube, volume) })),
     ),
-    hasDefaultStorageClass: storageClasses.some(
-      ({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === "true",
-    ),
+    hasDefaultStorageClass: defaultClasses.length > 0,
+    hasOtherStorage: defaultClasses.some(({ metadata }) => metadata.name !== "local-path"),
     hasIngressClass: ingressClasses.length > 0,
   };
 }

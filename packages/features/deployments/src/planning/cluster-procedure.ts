@@ -17,6 +17,8 @@ export const inspectCluster = procedure({
       }),
     ),
     hasDefaultStorageClass: z.boolean(),
+    /** Whether the default storage class is not K3s' own, so that volumes need not be on their pod's node. */
+    hasOtherStorage: z.boolean().optional(),
     hasIngressClass: z.boolean(),
   }),
   right: { verb: "create", resource: "deployments" },

@@ -25,6 +25,8 @@ export interface PlanNode extends Uptime {
   readonly board: Pick<Board, "architecture" | "cpuCores" | "memoryBytes" | "storage"> | undefined;
   /** Undefined if the node did not answer, or the deployment needs no pin, bus or power. */
   readonly pins: NodePins | undefined;
+  /** The space for new volumes. Undefined if the node did not answer, or the deployment has no volumes or store. */
+  readonly freeStorageBytes?: number | undefined;
 }
 
 export interface PlanCluster {

@@ -10,11 +10,12 @@ import {
   restriction,
   sortedNames,
 } from "./facts.ts";
+import { withFreeStorage } from "./free-storage.ts";
 import { hostSentences } from "./host-plan.ts";
 import { meets, sum } from "./probability.ts";
 import { availabilityOf, growTo, ReplicaPool, reachAvailability, replicasOf } from "./replica-pool.ts";
 import { ASSUMED_UPTIME } from "./uptime.ts";
-import { volumeNodes, volumeSentences } from "./volume-plan.ts";
+import { newVolumeBytes, volumeNodes, volumeSentences } from "./volume-plan.ts";
 import { againstTarget, counted, decimal, exactPercent, listed, percent, withUptimes } from "./wording.ts";
 
 /** For a function that does not say how many requests a second one replica serves. */
@@ -39,6 +40,7 @@ interface Site {
   readonly eligible: readonly PlanNode[];
   /** The nodes that have the function's volumes. */
   readonly tiedTo: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -53,15 +55,7 @@ export function planFunction(
 ): FunctionPlan {
   const { availability: target, minThroughputRps = 0 } = facts.request.requirements;
   const spec = hasVolumes(declared) ? { ...declared, minReplicas: 1, maxReplicas: 1 } : declared;
-  const sites = clusters.map((cluster): Site => {
-    const tiedTo = volumeNodes(facts.request, spec, cluster);
-    const { excluded, nodes } = eligibleNodes(cluster, (node) =>
-      tiedTo.length > 0 && !tiedTo.includes(node.name)
-        ? `the volumes are on ${listed(tiedTo)}`
-        : functionProblem(spec, facts.images.get(spec.image), node),
-    );
-    return { cluster, excluded, tiedTo, eligible: nodes, pool: new ReplicaPool(spec, nodes) };
-  });
+  const sites = clusters.map((cluster) => siteIn(cluster, facts, spec));
   const isOnObjects = holders.length > 0 && isCalledOnObjects(facts.request.class.bindings, spec);
   const serving = isOnObjects ? sites.filter(({ cluster }) => holders.includes(cluster.id)) : sites;
   const groups = isOnObjects ? serving.map((site) => [site]) : [serving];
@@ -95,10 +89,24 @@ export function planFunction(
     },
     units: new Map(sites.map((site) => [site.cluster.id, unitOf(facts, spec, site)])),
     worstCase: serving.flatMap(({ pool }) => pool.worstCase),
+    warnings: sites.flatMap(({ warnings }) => warnings),
     obstacles,
     // The calculation for a function that cannot be placed would only distract.
     shortfalls: obstacles.length > 0 ? [] : shortfalls,
   };
+}
+
+function siteIn(cluster: PlanCluster, { images, request }: PlanFacts, spec: FunctionSpec): Site {
+  const tiedTo = volumeNodes(request, spec, cluster);
+  const suitable = eligibleNodes(cluster, (node) =>
+    tiedTo.length > 0 && !tiedTo.includes(node.name)
+      ? `the volumes are on ${listed(tiedTo)}`
+      : functionProblem(spec, images.get(spec.image), node),
+  );
+  const bytes = newVolumeBytes(request, spec, cluster);
+  const need = { subject: `Function ${spec.key}`, bytesOn: () => bytes, minNodes: 1 };
+  const { excluded, nodes, warnings } = withFreeStorage(suitable, need);
+  return { cluster, excluded, tiedTo, warnings, eligible: nodes, pool: new ReplicaPool(spec, nodes) };
 }
 
 function poolsOf(sites: readonly Site[]): ReplicaPool[] {

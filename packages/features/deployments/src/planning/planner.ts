@@ -3,17 +3,23 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { Plan } from "../contract/plan.ts";
 import type { DeploymentsComponents, MeshCluster } from "../ports.ts";
-import { type DeploymentRequest, needsUpgradedServers, type Placement } from "../registry/model.ts";
+import {
+  type DeploymentRequest,
+  hasVolumes,
+  needsUpgradedServers,
+  type Placement,
+} from "../registry/model.ts";
 import type { Revision } from "../registry/revisions.ts";
 import { ENGINES, engineFor } from "../store/engines.ts";
 import { askServers } from "./cluster-inspection.ts";
 import { dependsOnPins } from "./eligibility.ts";
 import { baseRevision, type NodePins, type PlanCluster } from "./facts.ts";
+import { reportFreeStorage } from "./free-storage-procedure.ts";
 import { makePlan } from "./make-plan.ts";
 import { availablePins, placementsOn } from "./node-pins.ts";
 import { UptimeSurvey, type UptimeSurveyComponents } from "./uptime-survey.ts";
 
-const PINS_WITHIN_MS = 3_000;
+const ANSWER_WITHIN_MS = 3_000;
 
 export interface PlannerComponents
   extends UptimeSurveyComponents,
@@ -99,7 +105,8 @@ export class Planner {
       call,
     );
     const needsPins = input.request.functions.some(({ placement }) => dependsOnPins(placement));
-    const { history, inUse } = input;
+    const { history, inUse, request } = input;
+    const needsStorage = request.class.state !== null || request.functions.some(hasVolumes);
     const runningOn = (kubeName: string) =>
       history
         .filter((revision) => revision === history.at(-1) || inUse.includes(revision.number))
@@ -111,6 +118,7 @@ export class Planner {
       isServer: role === "server",
       board: components.boardOf(node),
       pins: needsPins ? await this.#pinsOf(node, runningOn(kubeName), call) : undefined,
+      freeStorageBytes: needsStorage ? await this.#freeStorageOf(node, call) : undefined,
     }));
     return { id, nodes: await Promise.all(described) };
   }
@@ -122,9 +130,21 @@ export class Planner {
   ): Promise<NodePins | undefined> {
     const { describePins, logger } = this.#components;
     try {
-      return availablePins(await describePins(node, { ...call, timeoutMs: PINS_WITHIN_MS }), running);
+      return availablePins(await describePins(node, { ...call, timeoutMs: ANSWER_WITHIN_MS }), running);
     } catch (error) {
       logger.info({ error, node }, "Failed to read a node's pins; planning without them");
+      return undefined;
+    }
+  }
+
+  async #freeStorageOf(node: NodeId, call: CallContext): Promise<number | undefined> {
+    const { calls, logger, nodes } = this.#components;
+    if (!nodes.isAlive(node)) return undefined;
+    try {
+      const report = await calls.call(reportFreeStorage, { node }, { ...call, timeoutMs: ANSWER_WITHIN_MS });
+      return report.freeBytes;
+    } catch (error) {
+      logger.info({ error, node }, "Failed to read a node's free storage; planning without it");
       return undefined;
     }
   }

@@ -18,6 +18,7 @@ import {
   restriction,
   uptimesOf,
 } from "./facts.ts";
+import { withFreeStorage } from "./free-storage.ts";
 import { majorityUp, meets, upDistribution } from "./probability.ts";
 import { ASSUMED_UPTIME } from "./uptime.ts";
 import {
@@ -84,13 +85,19 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
   const engine = engineFor(consistency);
   const image = images.get(ENGINES[engine].image);
   const existing = facts.previous?.plan.units.find((unit) => unit.cluster === cluster.id)?.store ?? undefined;
-  const suitable = eligibleNodes(cluster, (node) =>
+  const capable = eligibleNodes(cluster, (node) =>
     !ENGINES[engine].runsOnCard && isOnCard(node)
       ? `${engine} does not run on an SD card`
       : imageProblem(image, node),
   );
   const fixed = request.store.replicas ?? existing?.replicas;
-  const counts = fixed === undefined ? countsFor(engine, suitable.nodes.length) : [fixed];
+  const counts = fixed === undefined ? countsFor(engine, capable.nodes.length) : [fixed];
+  const sizeBytes = request.store.sizeBytes ?? existing?.sizeBytes ?? MIN_VOLUME_BYTES;
+  const suitable = withFreeStorage(capable, {
+    subject: "The store",
+    bytesOn: (node) => (mayHaveVolume(node, existing) ? 0 : sizeBytes),
+    minNodes: counts[0] ?? 1,
+  });
   const candidates = keptNodes(suitable.nodes, existing);
   const sizing = sizeStore(uptimesOf(candidates), { counts, mayDrop: existing === undefined, target });
   const { availability = 0, dropped = 0, replicas = counts[0] ?? 1 } = sizing ?? {};
@@ -102,7 +109,7 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
     engine,
     image: image?.pinnedReference ?? ENGINES[engine].image,
     replicas,
-    sizeBytes: request.store.sizeBytes ?? existing?.sizeBytes ?? MIN_VOLUME_BYTES,
+    sizeBytes,
     nodes: restriction(allowed, cluster),
   };
   const unreliable = suitable.nodes.filter((node) => !allowed.includes(node)).map(({ name }) => name);
@@ -127,7 +134,7 @@ export function planStore(facts: PlanFacts, cluster: PlanCluster, consistency: s
     obstacleOf(store, existing) ?? (sizing ? undefined : tooFewNodes(store, cluster, allowed, excluded));
   if (obstacle !== undefined) return { store, calculation, worstCase, obstacles: [obstacle] };
 
-  const warnings = [...warningsOf(store, cluster, allowed), ...servers.warnings];
+  const warnings = [...warningsOf(store, cluster, allowed), ...suitable.warnings, ...servers.warnings];
   if (target === undefined || meets(availability, target)) return { store, calculation, worstCase, warnings };
   const problem = `The store cannot reach ${exactPercent(target)} in ${cluster.id}: the best is ${percent(availability)}, with ${counted(replicas, "replica")}.`;
   const shortfall = `${problem} ${existing ? "An existing store cannot grow." : adviceFor(candidates, counts, fixed, target)}`;
@@ -165,6 +172,10 @@ function throughServers(cluster: PlanCluster, ofReplicas: number, target: number
         ]
       : [];
   return { nodes, availability, explanation, warnings };
+}
+
+function mayHaveVolume({ name }: PlanNode, existing: PlannedStore | undefined): boolean {
+  return existing !== undefined && (existing.nodes?.includes(name) ?? true);
 }
 
 function isOnCard(node: PlanNode): boolean {

@@ -26,6 +26,19 @@ export function volumeHolders({ clusters, previous, request }: PlanFacts): strin
     .map(({ id }) => id);
 }
 
+/** The total size of the function's volumes that are still to be created on its node. */
+export function newVolumeBytes(
+  request: DeploymentRequest,
+  { key, volumes = [] }: FunctionSpec,
+  { inspection }: PlanCluster,
+): number {
+  if (inspection?.hasOtherStorage) return 0;
+  const existing = new Set(inspection?.volumes.map(({ claim }) => claim));
+  return volumes
+    .filter(({ name }) => !existing.has(claimName(request.name, key, name)))
+    .reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
 /** @param nodes from `volumeNodes` */
 export function volumeSentences({ volumes = [] }: FunctionSpec, nodes: readonly string[]): string[] {
   if (volumes.length === 0) return [];

@@ -72,8 +72,8 @@ import * as workloads from "../../packages/features/workloads/src/kube-objects.t
 import { page, section, table } from "./markdown.ts";
 import { bytes, characters, count, duration, rate } from "./quantities.ts";
 
-const INTRODUCTION = `The sizes, counts, durations and rates that you can run into. Each is a maximum, unless the table says otherwise. They are fixed; for what you
-can change, see [All settings](all-settings.md). The ranges of single fields are in [File formats](file-formats.md).`;
+const INTRODUCTION = `The sizes, counts, durations and rates that you can run into. Each is a maximum, unless the table says otherwise. They are fixed, except for the
+[rate limits that you can set](settings.md#rate-limits). The ranges of single fields are in [File formats](file-formats.md).`;
 
 const http = httpOptions.defaultLimits;
 

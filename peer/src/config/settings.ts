@@ -20,6 +20,8 @@ import { logLevelSetting } from "./log-levels.ts";
 
 const port = integerSetting("must be a port from 1 to 65535, or 0 for any free port", 0, 65_535);
 
+const rateLimit = integerSetting("must be a whole number from 1 to 100000, counted per second", 1, 100_000);
+
 const PUBLIC_URL = "must be a URL such as https://pi.example.org, without a password or a query";
 
 const boards = ["pi-5", "pi-4", "pi-3", "pi-zero-2w"] as const;
@@ -127,6 +129,34 @@ const coreSettings = [
       ),
     ),
     defaultValue: [],
+  },
+  {
+    key: "user-rate-limit",
+    placeholder: "PER_SECOND",
+    help: "API requests a second that this node accepts from one user",
+    schema: rateLimit,
+    defaultValue: 100,
+  },
+  {
+    key: "address-rate-limit",
+    placeholder: "PER_SECOND",
+    help: "API requests a second that this node accepts from one address",
+    schema: rateLimit,
+    defaultValue: 100,
+  },
+  {
+    key: "connection-rate-limit",
+    placeholder: "PER_SECOND",
+    help: "new connections a second that this node accepts from one address",
+    schema: rateLimit,
+    defaultValue: 30,
+  },
+  {
+    key: "function-rate-limit",
+    placeholder: "PER_SECOND",
+    help: "calls of apps' functions a second that this node accepts from one user or address",
+    schema: rateLimit,
+    defaultValue: 2_000,
   },
   {
     key: "hsts",

@@ -5,6 +5,7 @@ import type { Config } from "../config/config.ts";
 import type { PeerContext } from "../context.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { apiOptions } from "../network/api-options.ts";
+import { addressRateLimits } from "../network/rate-limits.ts";
 import type { SpillFiles } from "../storage/spill-files.ts";
 import type { MemberCore } from "./core.ts";
 import { healthOf, type Phase, storageProblem } from "./health.ts";
@@ -85,7 +86,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
     {
       ...apiOptions(config, { version, hostNames: () => security.hostNames() }),
       reservedHostNames: security.names.reservedHostNames,
-      limits: memory.apiLimits,
+      limits: { ...memory.apiLimits, ...addressRateLimits(config) },
       userSocket: userSocketOf(config, env["RUNTIME_DIRECTORY"], log.component("api")),
     },
   );

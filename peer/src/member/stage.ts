@@ -10,6 +10,7 @@ import type { StageContext } from "../context.ts";
 import { createFeatures } from "../features.ts";
 import { apiUrlsOf, portOf, portsOf, resolveAddress } from "../network/addresses.ts";
 import { isPendingAt } from "../network/pending-network.ts";
+import { userRateLimits } from "../network/rate-limits.ts";
 import { listensOn } from "../network/reachable-names.ts";
 import type { Ports, Stage, StageEnd, StopOptions } from "../stage.ts";
 import { UNSAVED_STATEMENTS } from "../storage/data-directory.ts";
@@ -293,11 +294,14 @@ export class MemberStage implements Stage {
     procedures,
     security,
   }: Pick<FeatureParts<MemberSecurity>, "procedures" | "security">): Gateway {
-    this.#gateway ??= new Gateway({
-      ...this.#context.component("api"),
-      procedures,
-      security: security.useCases,
-    });
+    this.#gateway ??= new Gateway(
+      {
+        ...this.#context.component("api"),
+        procedures,
+        security: security.useCases,
+      },
+      userRateLimits(this.#config),
+    );
     return this.#gateway;
   }
 

@@ -9,6 +9,6 @@ export type {
   SharedPort,
 } from "./http2/grpc-handover.ts";
 export { jsonSchemaOf } from "./openapi/schemas.ts";
-export { type ApiOptions } from "./options.ts";
+export type { ApiLimits, ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";
 export { type EventReader, type EventSources, eventStream } from "./stream/event-streams.ts";

@@ -1,0 +1,17 @@
+import { afterEach, expect, it } from "vitest";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
+
+/** Well within the default burst. */
+const REQUESTS = 50;
+
+const cleanup = new Cleanup();
+afterEach(() => cleanup.run());
+
+it.each(["user", "address"])("refuses requests beyond the configured limit of one %s", async (sender) => {
+  const env = { [`PI_CONTROLLER_${sender.toUpperCase()}_RATE_LIMIT`]: "3" };
+  const [peer] = await startMesh(cleanup, 1, { env });
+  const answers = await Promise.all(Array.from({ length: REQUESTS }, () => peer.request("/api/v1/nodes")));
+  expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200, 429]));
+  expect(JSON.stringify(answers.find(({ status }) => status === 429)?.body)).toContain(`this ${sender}`);
+});

@@ -131,7 +131,7 @@ async function nextStage(config: Config, peerContext: PeerContext): Promise<Stag
     return createDisklessMember(config, { ...context, keys: await keysOf(config, context) }, problem);
   }
   if (existsSync(join(dataDir, NEXT_MESH))) await leaveForNextMesh(config, context);
-  if (isForgetting(dataDir)) await forgetMesh(dataDir);
+  if (isForgetting(dataDir)) await finishLeaving(config, context);
   const keys = await mendDataDirectory(dataDir, context.log.component("peer"), {
     recover,
     nowMs: context.clock.now(),
@@ -164,6 +164,18 @@ async function prepareDisk({
     log.component("peer").error({ error }, "Failed to save the changes that were kept in memory");
     return problemOfError(error);
   }
+}
+
+/** A member stops K3s as it leaves, unless it is killed first. Once its data is erased, nothing would remember to. */
+async function finishLeaving(config: Config, { log }: PeerContext): Promise<void> {
+  if (!isSimulated(config)) {
+    const { stopCluster } = await import("./machine/stop-former-mesh.ts");
+    // This is expected on a machine without a root helper, which has no cluster.
+    await stopCluster().catch((error: unknown) =>
+      log.component("peer").info({ error }, "Could not check that K3s is stopped"),
+    );
+  }
+  await forgetMesh(config.dataDir);
 }
 
 async function leaveForNextMesh(config: Config, { log }: PeerContext): Promise<void> {

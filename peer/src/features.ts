@@ -58,7 +58,11 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   );
   const clusters = clustersFeature(
     context(manifests.clusters),
-    { releases: releases.provide, backups: () => backups.clusters },
+    {
+      releases: releases.provide,
+      detectBoard: () => member.hardware.machine.detect(),
+      backups: () => backups.clusters,
+    },
     { buildDateMs: buildDateMs() },
   );
   const backups = createBackups(member, context, {

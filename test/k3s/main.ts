@@ -16,7 +16,7 @@ This is a stand-in for K3s that tests use.`;
 
 const HELP = `${VERSION_TEXT}
 
-Commands: server, agent, token create, etcd-snapshot save|ls|delete, kubectl, ctr, --version
+Commands: server, agent, token create|rotate, etcd-snapshot save|ls|delete, kubectl, ctr, --version
 `;
 
 /** @returns the exit code; undefined for a command that keeps running */

@@ -31,6 +31,8 @@ import { type Answer, PlayedOperations } from "./played-operations.ts";
 // Preloaded: a lazy import takes real time, during which the hurried clock would run ahead.
 import "../../packages/features/clusters/src/change-clusters.ts";
 import "../../packages/features/clusters/src/templates/template-store.ts";
+import "../../packages/features/clusters/src/upkeep/follow-mesh.ts";
+import "../../packages/features/clusters/src/upkeep/removed-nodes.ts";
 
 const GIBIBYTE = 2 ** 30;
 
@@ -40,6 +42,8 @@ export interface PlayedMachine {
   /** Its root directory. */
   readonly root: string;
   readonly address: string;
+  /** Tests may change it. */
+  readonly board: Board;
   readonly own: WritableDocument;
   readonly clusters: Clusters;
   /** Injects a fault; see `hostFaults`. */
@@ -81,6 +85,14 @@ export class PlayedMesh {
   /** Names of procedures that are answered as by a peer of an older release. */
   readonly unimplemented = new Set<string>();
   readonly backups: PlayedBackups;
+  readonly #trustListeners = new Set<() => void>();
+  readonly #trust = {
+    view: { revocations: new Map<NodeId, unknown>() },
+    observe: (listener: () => void) => {
+      this.#trustListeners.add(listener);
+      return () => void this.#trustListeners.delete(listener);
+    },
+  };
 
   private constructor(operations: PlayedOperations, directory: string) {
     this.operations = operations;
@@ -115,6 +127,12 @@ export class PlayedMesh {
     const found = this.machines.get(name);
     if (found === undefined) throw new Error(`There is no machine ${name}`);
     return found;
+  }
+
+  /** Revokes a node. Unlike a real peer, its own does not stop by itself. */
+  revoke(name: string): void {
+    this.#trust.view.revocations.set(this.machine(name).node, {});
+    for (const listener of this.#trustListeners) listener();
   }
 
   /** Calls a procedure as an admin, at the first machine. */
@@ -177,7 +195,10 @@ export class PlayedMesh {
       nodes: {
         self: node,
         nameOf: (id: NodeId) => this.#byNode(id)?.[0] ?? id,
-        all: () => [...this.machines.values()].map((it) => it.node),
+        all: () =>
+          [...this.machines.values()]
+            .map((it) => it.node)
+            .filter((id) => !this.#trust.view.revocations.has(id)),
         isAlive: (id: NodeId) => !this.away.has(id),
       },
       boardOf: () => board,
@@ -194,7 +215,7 @@ export class PlayedMesh {
       operations: this.#operationsAt(node),
       network: this.#networkAt(node),
       signatures: users.forNode(),
-      trust: users,
+      trust: this.#trust,
       calls: this,
       events: {
         emit: (type: string, { data }: { readonly data: MeshEvent["data"] }) =>
@@ -209,7 +230,7 @@ export class PlayedMesh {
       logger: silentLogger,
       newId: () => `01KCWQ7M1V${String(++this.#ids).padStart(16, "0")}`,
     };
-    const ports = { releases, backups: () => this.backups };
+    const ports = { releases, detectBoard: async () => board, backups: () => this.backups };
     const clusters = clustersFeature(components, ports, { buildDateMs: Date.parse("2026-01-01") });
     await startAll(clusters.services, new AbortController().signal);
     cleanup.add(() => stopAll(clusters.services));
@@ -222,6 +243,7 @@ export class PlayedMesh {
       host,
       root,
       address,
+      board,
       own,
       clusters,
       fault,

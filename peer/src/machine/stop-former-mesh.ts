@@ -17,7 +17,7 @@ export async function stopFormerMesh(logger: Logger): Promise<void> {
 }
 
 /** A stolen kubeconfig gives root on a cluster's nodes, and so their new keys. */
-async function stopCluster(): Promise<void> {
+export async function stopCluster(): Promise<void> {
   const root = helperClient(k3sActions);
   const { state } = await root.k3s();
   if (state !== "removed" && state !== "foreign") await root.disableK3s();

@@ -1,10 +1,13 @@
 import { randomInt } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { reachServer } from "../agent/join.ts";
 import { kubeTime } from "../client/object.ts";
 import { formatToken } from "../cluster-token.ts";
 import { FatalError } from "../log.ts";
 import type { Machine } from "../machine.ts";
 import { type ClusterAccess, clusterAccess } from "./cluster-access.ts";
 import type { Flag } from "./flags.ts";
+import { dataDirectory } from "./node-options.ts";
 import type { Options } from "./options.ts";
 
 const SECRETS = "/api/v1/namespaces/kube-system/secrets";
@@ -14,6 +17,7 @@ const DEFAULT_TTL = "24h0m0s";
 
 export const tokenFlags: readonly Flag[] = [
   { name: "kubeconfig", kind: "text", env: "KUBECONFIG" },
+  { name: "new-token", kind: "text" },
   { name: "ttl", kind: "text" },
   { name: "description", kind: "text" },
   { name: "usages", kind: "list" },
@@ -22,12 +26,23 @@ export const tokenFlags: readonly Flag[] = [
   { name: "data-dir", kind: "text", short: "d" },
 ];
 
-/** `k3s token create`: prints a token that lets agents join until it expires. */
+/** `k3s token create` prints a token that lets agents join until it expires; `k3s token rotate` changes the server token. */
 export async function runToken(options: Options, machine: Machine): Promise<void> {
   const [action, given] = options.operands;
+  if (action === "rotate") return rotate(options, machine);
   if (action !== "create") throw new FatalError(`No help topic for '${action ?? ""}'`);
   const access = clusterAccess(machine.path(options.text("kubeconfig") ?? "/etc/rancher/k3s/k3s.yaml"));
   console.log(await createToken(access, options, given));
+}
+
+/** Follows `Rotate` in K3s' pkg/cli/token/token.go at commit 0678ae99, which logs in with the server's token file. */
+async function rotate(options: Options, machine: Machine): Promise<void> {
+  const token = readFileSync(`${dataDirectory(options, machine)}/server/token`, "utf8").trim();
+  const { https, url } = await reachServer(`https://${machine.loopback}:6443`, token, "server");
+  const body = JSON.stringify({ newToken: options.text("new-token") ?? "" });
+  const answer = await https.ask(`${url}/v1-k3s/token`, { method: "PUT", body });
+  if (answer.status >= 300) throw new FatalError(`${url}/v1-k3s/token: ${answer.statusText}`);
+  console.log("Token rotated, restart k3s nodes with new token");
 }
 
 async function createToken(

@@ -36,6 +36,15 @@ export async function writeBootstrapData(store: Store, token: string, files: Sha
   await store.write(keyOf(token), Buffer.from(parts.join(":")), 0);
 }
 
+/** Stores the keys under a new token, and then deletes the old copy. @throws FatalError if the old token does not open them */
+export async function rotateBootstrapData(store: Store, oldToken: string, token: string): Promise<void> {
+  const files = await readBootstrapData(store, oldToken);
+  if (files === undefined || oldToken === token) return;
+  await writeBootstrapData(store, token, files);
+  for (const { key, revision } of await store.list(keyOf(oldToken)))
+    await store.write(key, undefined, revision);
+}
+
 function keyOf(token: string): string {
   return PREFIX + createHash("sha256").update(token).digest("hex").slice(0, 12);
 }

@@ -1,9 +1,11 @@
+// Follows K3s' pkg/etcd/member_controller.go at commit 0663681a.
 import type { KubeClient } from "../client/kube-client.ts";
 import type { JsonObject, KubeObject } from "../client/object.ts";
 import type { Etcd } from "../datastore/etcd.ts";
 import { repeat } from "../polling.ts";
 
 export const MEMBER_ANNOTATION = "etcd.k3s.cattle.io/node-name";
+const ADDRESS = "etcd.k3s.cattle.io/node-address";
 const REMOVE = "etcd.k3s.cattle.io/remove";
 const REMOVED = "etcd.k3s.cattle.io/removed-node-name";
 const FINALIZER = "wrangler.cattle.io/managed-etcd-controller";
@@ -24,17 +26,21 @@ export function watchEtcdMembers(kube: KubeClient, etcd: Etcd): void {
 /** @returns a patch for the node's metadata; undefined if it needs none */
 async function reconcile({ metadata }: KubeObject, etcd: Etcd): Promise<JsonObject | undefined> {
   const { annotations = {}, finalizers = [], deletionTimestamp } = metadata;
-  const name = annotations[MEMBER_ANNOTATION];
-  if (name === undefined) return undefined;
+  const { [MEMBER_ANNOTATION]: name, [REMOVE]: request, [REMOVED]: removed } = annotations;
   const hasFinalizer = finalizers.includes(FINALIZER);
   if (deletionTimestamp !== undefined) {
     if (!hasFinalizer) return undefined;
-    await removeMember(etcd, name);
+    if (name !== undefined) await removeMember(etcd, name);
     return { finalizers: finalizers.filter((finalizer) => finalizer !== FINALIZER) };
   }
-  if (annotations[REMOVE] === "true") {
+  if (name === undefined) return undefined;
+  if (request !== undefined && removed !== undefined) {
+    // Under another name, the server has joined again.
+    return name === removed ? undefined : { annotations: { [REMOVE]: "false", [REMOVED]: null } };
+  }
+  if (request === "true") {
     await removeMember(etcd, name);
-    return { annotations: { [REMOVE]: null, [REMOVED]: name } };
+    return { annotations: { [REMOVED]: name, [MEMBER_ANNOTATION]: null, [ADDRESS]: null } };
   }
   return hasFinalizer ? undefined : { finalizers: [...finalizers, FINALIZER] };
 }

@@ -74,7 +74,7 @@ export async function runServer(options: Options, machine: Machine): Promise<num
   writeClientFiles(options, machine, files, passwords, url);
   // With a clock behind the certificates this never ends, as in K3s.
   await waitUntil("Waiting for API server to become available", () => kube.isReady());
-  const supervisor = new Supervisor({ files, passwords, settings, kube, etcd, port });
+  const supervisor = new Supervisor({ files, passwords, settings, kube, store, etcd, port });
   targets.supervisor = httpsAcceptor(tls, (request, body) => supervisor.handle(request, body));
   if (machine.hasRealControlPlane) startControllers(context, plane);
   if (etcd !== undefined) watchEtcdMembers(kube, etcd);

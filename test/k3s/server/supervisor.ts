@@ -5,12 +5,14 @@ import type { KubeClient } from "../client/kube-client.ts";
 import { type JsonObject, objectsAt, textAt } from "../client/object.ts";
 import { StatusError } from "../client/status-error.ts";
 import type { Etcd } from "../datastore/etcd.ts";
+import type { Store } from "../datastore/store.ts";
 import { certify, type Leaf } from "../pki/authority.ts";
 import type { AuthorityName, ClusterFiles } from "../pki/cluster-files.ts";
 import { type Caller, identify } from "./authenticator.ts";
 import type { CriticalSettings } from "./critical-settings.ts";
 import { verifyNodePassword } from "./node-passwords.ts";
 import type { Passwords } from "./passwords.ts";
+import { rotateToken } from "./rotate-token.ts";
 import { SERVER_ROLE } from "./server-node.ts";
 
 export interface SupervisorComponents {
@@ -18,6 +20,7 @@ export interface SupervisorComponents {
   readonly passwords: Passwords;
   readonly settings: CriticalSettings;
   readonly kube: KubeClient;
+  readonly store: Store;
   /** Undefined if the data is in SQLite. */
   readonly etcd: Etcd | undefined;
   /** The port of all servers. */
@@ -64,6 +67,9 @@ export class Supervisor {
       case "/v1-k3s/server-bootstrap":
         this.#etcdFor(caller);
         return { ...files.readShared() };
+      case "/v1-k3s/token":
+        if (caller !== "server") throw new StatusError(403, "Forbidden", "forbidden");
+        return rotateToken(files, this.#components.store, body);
       case "/db/info":
         return { members: (await this.#etcdFor(caller).members()).map((member) => ({ ...member })) };
       default:

@@ -26,6 +26,7 @@ import { WorkloadsPanel } from "../workloads/workloads-panel.tsx";
 import { AddNodesDialog, RemovalDialog, TemplateRolloutDialog, UpgradeDialog } from "./change-dialog.tsx";
 import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
 import { ClusterState } from "./cluster-state.tsx";
+import { RotateTokensButton } from "./lock-out.tsx";
 import { NodesPanel } from "./nodes-panel.tsx";
 
 /** A cluster's state, current operation and nodes. */
@@ -85,6 +86,7 @@ function Details({ cluster, latest, onChange }: Properties) {
           )}
           {mayChange && <Button text="Upgrade" disabled={isBusy} onClick={() => setOpen("upgrade")} />}
           {mayChange && <Button text="Template" disabled={isBusy} onClick={() => setOpen("template")} />}
+          {mayChange && <RotateTokensButton cluster={cluster} onStarted={dialog.onStarted} />}
           {may("delete", "clusters", cluster.id) && (
             <Button
               text="Delete"

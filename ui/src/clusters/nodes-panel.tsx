@@ -16,6 +16,7 @@ import { useMay } from "../context.ts";
 import { nodePath } from "../nodes/paths.ts";
 import { RemovalDialog } from "./change-dialog.tsx";
 import { ClusterBadge } from "./cluster-state.tsx";
+import { UnknownNodes } from "./lock-out.tsx";
 import { CordonButton, DrainDialog } from "./maintenance.tsx";
 
 interface Properties {
@@ -44,6 +45,7 @@ export function NodesPanel({ cluster, onChange, onStarted }: Properties) {
   return (
     <Panel title="Nodes" label="Cluster nodes">
       <NodeTable cluster={cluster} actions={mayChange ? actions : undefined} />
+      <UnknownNodes cluster={cluster} mayChange={mayChange} onStarted={onStarted} />
       {open?.kind === "drain" && <DrainDialog cluster={cluster.id} node={open.node} {...dialog} />}
       {open?.kind === "remove" && (
         <RemovalDialog

@@ -108,6 +108,11 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           <li>the mesh secrets it knew are replaced on all other nodes.</li>
         </ul>
         <p>
+          It also leaves its Kubernetes cluster, which stops without a majority of its servers.{" "}
+          <b>A server's disk holds the cluster's keys and Secrets</b>, and revoking does not replace them.{" "}
+          <ManualLink manual="guides/clusters#lost-or-stolen-nodes">Lost or stolen cluster nodes</ManualLink>
+        </p>
+        <p>
           <b>Its devices and rules are removed too.</b> To move them to a new card, first save them with{" "}
           <code>pictl export</code>.{" "}
           <ManualLink manual="recipes/replace-a-card">Replace a dead card</ManualLink>

@@ -30,7 +30,7 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
     operations: { handle: () => () => {}, plans: () => [] },
     host: { facts },
     rootClient: () => ({}),
-    trust: { observe: () => () => {} },
+    trust: { view: { revocations: new Map() }, observe: () => () => {} },
   } as unknown as Parameters<typeof clustersFeature>[0];
   const { services } = clustersFeature(context, {} as ClustersPorts, { buildDateMs: 0 });
   await startAll(services, new AbortController().signal);

@@ -27,7 +27,7 @@ import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
 import { ingressPortsOf } from "./survey/ingress-ports.ts";
 import { templatesFeature } from "./templates/feature.ts";
-import { startUpkeep } from "./upkeep/index.ts";
+import { clusterDeparture, startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
   extends Required<Pick<Feature, "procedures" | "actions" | "services" | "signedRecords" | "backupParts">> {
@@ -107,6 +107,7 @@ export function clustersFeature(
     services: [
       access,
       notices,
+      clusterDeparture(components),
       membershipEvents(parts),
       ...templates.services,
       backgroundService("clusters", (subscriptions) =>
@@ -120,6 +121,8 @@ export function clustersFeature(
     ],
     backupParts: [clustersBackupPart(peer.documents.mesh), ...templates.backupParts],
     clusterToBackUp() {
+      // A backup includes the token, which must be the one that opens it.
+      if (own.get()?.isRotatingTokens === true) return undefined;
       const record = directory.clusterOf(self);
       // A running operation may have stopped K3s.
       if (record === undefined || isBusy(record.id) || !isBackupServer(directory, record, self))

@@ -90,3 +90,13 @@ export const lendTemplate = procedure({
   at,
   isPart: true,
 });
+
+/** A peer that is too old to rotate tokens answers UNIMPLEMENTED. */
+export const listUnknownNodes = procedure({
+  name: "clusters.unknown-nodes",
+  summary: "List the Kubernetes nodes that are not among the cluster's nodes in the mesh",
+  input: serverInput,
+  output: z.array(z.string()),
+  right: readKubeNodes.right,
+  at,
+});

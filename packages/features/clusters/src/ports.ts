@@ -3,7 +3,7 @@ import type { SignedCollectionComponents } from "@pi-controller/feature/signed-c
 import type { TransferOptions } from "@pi-controller/files";
 import type { Host, HostFacts, K3sRestore } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+import type { Board, NodeId } from "@pi-controller/schema";
 import type { K3sFiles } from "./contract/k3s-schemas.ts";
 import type { manifest } from "./manifest.ts";
 import type { K3sClient } from "./root/index.ts";
@@ -11,6 +11,8 @@ import type { K3sClient } from "./root/index.ts";
 /** The dependencies of clusters on other features. */
 export interface ClustersPorts {
   readonly releases: K3sReleases;
+  /** Inspects this machine now. `boardOf` dates from the peer's start, and a bus can be turned on without a reboot. */
+  readonly detectBoard: () => Promise<Board>;
   /** Not called before the peer starts. */
   readonly backups: () => ClusterBackups;
 }
@@ -20,7 +22,11 @@ export interface ClustersComponents
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "caughtUp" | "operations">,
     Pick<FeatureContext, "nodes" | "boardOf" | "siteOf" | "hostNames" | "network" | "timeZone">,
     Pick<FeatureContext<typeof manifest>, "now" | "paths" | "vault">,
-    Pick<SignedCollectionComponents, "signatures" | "trust"> {
+    Pick<SignedCollectionComponents, "signatures"> {
+  readonly trust: SignedCollectionComponents["trust"] & {
+    /** The nodes that were revoked or have left the mesh, by verified statements. */
+    readonly view: { readonly revocations: ReadonlyMap<NodeId, unknown> };
+  };
   readonly host: Host & K3sClient;
   readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;
   readonly documents: Omit<FeatureContext["documents"], "status">;

@@ -14,7 +14,9 @@ import {
   listClusterNodes,
   listClusters,
   removeClusterNode,
+  removeUnknownNode,
   restoreCluster,
+  rotateClusterTokens,
   setClusterTemplate,
   updateCluster,
   upgradeCluster,
@@ -22,9 +24,16 @@ import {
 import { cordonProcedures } from "./cordon-procedures.ts";
 import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
 import type { ServerAccess } from "./kube/server-access.ts";
-import { readHostFacts, readKubeconfig, readKubeNodes, readVolumes } from "./node-procedures.ts";
+import {
+  listUnknownNodes,
+  readHostFacts,
+  readKubeconfig,
+  readKubeNodes,
+  readVolumes,
+} from "./node-procedures.ts";
 import type { ClustersComponents, ClustersOptions } from "./ports.ts";
 import type { ClusterRecord } from "./records.ts";
+import type { RemovalNotices } from "./removal-notices.ts";
 import { runningOperation } from "./running-operation.ts";
 import type { NodeComponents } from "./steps/run-k3s.ts";
 import { K3S_PORTS } from "./survey/find-obstacles.ts";
@@ -35,8 +44,10 @@ import { seenClusters } from "./views/seen-clusters.ts";
 export interface ClusterProceduresComponents extends ClustersComponents, Pick<NodeComponents, "templates"> {
   readonly access: ServerAccess;
   readonly directory: ClusterDirectory;
+  readonly notices: RemovalNotices;
 }
 
+const lockOut = () => import("./lock-out-procedures.ts");
 const changes = () => import("./change-clusters.ts");
 
 export function clusterProcedures(
@@ -74,6 +85,13 @@ export function clusterProcedures(
     implement(addClusterNodes, async (input, call) => (await changes()).addNodes(changing, input, call)),
     implement(removeClusterNode, async (input, call) => (await changes()).removeNode(changing, input, call)),
     implement(drainClusterNode, async (input, call) => (await changes()).drainNode(changing, input, call)),
+    implement(rotateClusterTokens, async (input, call) =>
+      (await lockOut()).rotateTokens(components, input, call),
+    ),
+    implement(removeUnknownNode, async (input, call) =>
+      (await lockOut()).removeUnknown(components, input, call),
+    ),
+    implement(listUnknownNodes, async ({ id }) => (await lockOut()).listUnknown(components, id)),
     ...cordonProcedures({ ...components, freshView: (record, context) => view(record, context, 0) }),
     implement(clusterKubeconfig, async ({ id, via }, context) => {
       const servers = directory.serversOf(directory.get(id)).map(({ record }) => record);

@@ -158,6 +158,8 @@ const kubeNodeRecordSchema = z.object({
   addedBy: z.string().max(64).optional(),
   /** Whether that operation has rebooted the node to enable the memory cgroup. */
   hasRebooted: z.boolean().optional(),
+  /** Whether this server is in the middle of a token rotation, so that its token may not open the data. */
+  isRotatingTokens: z.boolean().optional(),
   /** The template whose files the node has. */
   template: templateReferenceSchema.optional(),
   /** The operation that last wrote those files. Only that one may undo it. */

@@ -6,6 +6,7 @@ import {
   idsOnly,
   type Mesh,
   marked,
+  plainText,
 } from "@pi-controller/cli-kit";
 import {
   addClusterNodes,
@@ -20,7 +21,9 @@ import {
   listTemplates,
   NO_TEMPLATE,
   removeClusterNode,
+  removeUnknownNode,
   restoreCluster,
+  rotateClusterTokens,
   setClusterTemplate,
   uncordonNode,
   updateCluster,
@@ -120,6 +123,11 @@ export const cli: FeatureCli = {
       },
     ),
     command(createCluster, { example: "home kitchen porch garden --dry-run" }),
+    command([removeUnknownNode, rotateClusterTokens], {
+      text: planText,
+      affectedData: async ({ operation }) => operation.remarks.map((it) => `${plainText(it)}\n`).join(""),
+    }),
+    command(removeUnknownNode, { example: "home old-laptop" }),
     command(updateCluster, { example: "home 'Home automation'" }),
     command(upgradeCluster, { example: `home ${SAMPLE_VERSION}` }),
     command(setClusterTemplate, { example: "home small-pi --dry-run", complete: completeTemplate }),

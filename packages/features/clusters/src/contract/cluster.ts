@@ -135,6 +135,8 @@ export const clusterViewSchema = z.object({
   /** The URLs of its API, best first, such as `https://pi-a.local:6443`. */
   apiUrls: z.array(z.url()),
   nodes: z.array(clusterNodeViewSchema),
+  /** The names of other nodes that Kubernetes lists. Older peers leave it out. */
+  unknownNodes: z.array(z.string()).optional(),
   createdAt: timestampSchema,
   createdBy: z.string(),
   /** When one of its servers was last asked; null if never. */

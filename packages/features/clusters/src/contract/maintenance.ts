@@ -44,3 +44,42 @@ export const drainClusterNode = procedure({
   changes: "state",
   http: { method: "POST", path: `${nodePath}/drain`, status: 202 },
 });
+
+export const removeUnknownNode = procedure({
+  name: "clusters.remove-unknown-node",
+  summary: "Remove a node that Kubernetes lists, but that is not one of the cluster's nodes in the mesh",
+  description:
+    "Removes it from etcd and Kubernetes, and changes nothing on its machine. Returns the operation; with `dryRun`, only the plan.",
+  input: clusterNodeRemovalSchema.pick({ id: true, dryRun: true }).extend({
+    name: z
+      .string()
+      .regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, "must be the name of a Kubernetes node")
+      .describe("The node's name in Kubernetes"),
+  }),
+  output: clusterChangeSchema,
+  right,
+  changes: "configuration",
+  effect: "destructive",
+  http: { method: "DELETE", path: "/api/v1/clusters/{id}/unknown-nodes/{name}", status: 202 },
+});
+
+/** Tells the user which keys of a stolen server remain valid after a rotation, and what to do about them. */
+export const KEYS_THAT_STAY: readonly string[] = [
+  "New tokens do not replace the cluster's certificate authorities, its service account key, or kubeconfigs that were handed out. A server's disk holds these keys. Whoever has them and can reach your network is still an admin of the cluster, and can become root on its nodes.",
+  "To replace those keys too, export your objects, delete the cluster and create it again. The files in volumes stay on their nodes. Do not restore a backup, which would bring the old keys back.",
+  "A server's disk also holds all Secrets. If one was stolen, change the passwords and keys that you keep in Secrets.",
+];
+
+export const rotateClusterTokens = procedure({
+  name: "clusters.rotate-tokens",
+  summary: "Replace the tokens with which machines join a cluster",
+  description:
+    "Replaces the server and agent tokens, and deletes all bootstrap tokens. The servers restart K3s in turn, while pods keep running. " +
+    "Certificate authorities and kubeconfigs stay valid. Returns the operation; with `dryRun`, only the plan.",
+  input: clusterNodeRemovalSchema.pick({ id: true, dryRun: true }),
+  output: clusterChangeSchema,
+  right,
+  changes: "credentials",
+  effect: "destructive",
+  http: { method: "POST", path: "/api/v1/clusters/{id}/rotate-tokens", status: 202 },
+});

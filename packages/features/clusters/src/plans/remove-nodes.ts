@@ -61,7 +61,7 @@ function retireStep({ kubeName, name, node }: ClusterMember, after: readonly str
 
 function remarksOnOfflineNode({ name, role }: ClusterMember): readonly string[] {
   const stops = `${name} is down. When it comes back, it stops and disables K3s, and keeps its data and volumes.`;
-  const token = `${name} still has the server token, which gives full access to the cluster. If you no longer control that machine, rotate the token with k3s token rotate.`;
+  const token = `${name} still has the server token, which gives full access to the cluster. If you no longer control that machine, replace the token with pictl clusters rotate-tokens.`;
   return role === "server" ? [stops, token] : [stops];
 }
 
@@ -83,13 +83,34 @@ function serverThatStays(
   const [first] = alive;
   const aliveNow = alive.length + (leaving.role === "server" && leaving.isAlive ? 1 : 0);
   if (first === undefined || aliveNow < quorumOf(servers.length)) {
-    throw fail(`Too few servers of cluster ${id} are up to allow changes: start them first`);
+    throw fail(
+      `Too few servers of cluster ${id} are up to allow changes: start them first, or run pictl clusters recover ${id}`,
+    );
   }
   if (alive.length < quorumOf(staying.length)) {
     const away = staying.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
     throw fail(`Without ${leaving.name}, cluster ${id} would stop, because ${away.join(" and ")} is down`);
   }
   return first;
+}
+
+/** Plans removing a Kubernetes node that is not one of the cluster's nodes in the mesh. */
+export function planUnknownRemoval({ id, uid }: ClusterRecord, name: string, server: NodeId): OperationPlan {
+  // A name in Kubernetes can be longer than a title.
+  const title = `Remove the unknown node ${name.slice(0, 100)} from cluster ${id}`;
+  const input = { cluster: { id, uid }, name };
+  return {
+    kind: "clusters.remove-unknown-node",
+    title,
+    subject: { type: "cluster", id },
+    steps: [{ id: "expel", node: server, action: "clusters.remove-unknown-node", input, title, after: [] }],
+    remarks: [
+      "Kubernetes replaces its pods without draining them first. Its volumes and their claims are kept.",
+      `That machine can join again while it has a token. Stop K3s on it, or run pictl clusters rotate-tokens ${id}.`,
+    ],
+    access: { verb: "update", resource: "clusters", name: id },
+    onFailure: "keep",
+  };
 }
 
 export interface DeletionPlanOptions {

@@ -1,4 +1,10 @@
-import { defineRootActions, k3sRestoreSchema, type RootClient, rootAction } from "@pi-controller/hosts";
+import {
+  defineRootActions,
+  k3sRestoreSchema,
+  type RootAccess,
+  type RootClient,
+  rootAction,
+} from "@pi-controller/hosts";
 import { k3sState } from "@pi-controller/hosts/k3s";
 import * as z from "zod";
 import {
@@ -21,6 +27,7 @@ import { removeK3s } from "./remove-k3s.ts";
 import { configureK3s, installK3s } from "./set-up-k3s.ts";
 import { simulation } from "./simulation.ts";
 
+const tokens = () => import("./k3s-tokens.ts");
 const snapshotName = { input: snapshotNameSchema, inputName: "snapshot name" };
 
 export const k3sActions = defineRootActions(
@@ -106,6 +113,39 @@ export const k3sActions = defineRootActions(
       input: tokenLifetimeSchema,
       inputName: "token lifetime",
       run: createAgentToken,
+    }),
+    /**
+     * Stores a server's next token beside its current one, once for each operation. Without a password, it creates one.
+     *
+     * @returns the password, which is a secret
+     */
+    stageServerToken: rootAction({
+      effect: "write",
+      input: z.strictObject({
+        operation: z.string().max(64),
+        password: z
+          .string()
+          .regex(/^[0-9a-f]{32}$/, "must be 32 hexadecimal digits")
+          .optional(),
+      }),
+      inputName: "new token",
+      run: async (access, input) => (await tokens()).stageToken(access, input),
+    }),
+    /** Has the running K3s encrypt the cluster's keys with the staged token. Each server accepts the old one until it restarts. */
+    rotateServerToken: rootAction({
+      effect: "write",
+      run: async (access: RootAccess) => (await tokens()).rotateToken(access),
+    }),
+    /** Restarts K3s during a rotation. `another` tries the next staged token, and only if K3s has refused the current one. */
+    restartK3sWithToken: rootAction({
+      effect: "write",
+      input: z.enum(["same", "new", "another"]),
+      inputName: "choice of token",
+      run: async (access, which) => (await tokens()).restartWithToken(access, which),
+    }),
+    discardStagedTokens: rootAction({
+      effect: "write",
+      run: async (access: RootAccess) => (await tokens()).discardTokens(access),
     }),
     /**
      * Connects the kubelet to the peer's driver, and lets containers mount the peer's device directories (`podDevicesIn`),

@@ -6,15 +6,18 @@ import type * as z from "zod";
 import { deleteKubeNode, findKubeNode, isReady, isUp, leaveEtcd, serverProblem } from "../kube/kube-nodes.ts";
 import { type ClusterKey, type ClusterRecord, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
+import type { UpkeepComponents } from "../upkeep/components.ts";
 import { PREPARE } from "./prepare-node.ts";
 import { type Question, questions } from "./questions.ts";
 import type { NodeComponents } from "./run-k3s.ts";
 
 /** The polling interval while waiting for a node. */
 const POLL_INTERVAL_MS = 250;
+/** K3s usually removes a member within a second. If it takes longer, the joining K3s tries again. */
+const EXPEL_WITHIN_MS = 5_000;
 
 /** Answers the questions of nodes whose steps are running. `Operations.handle` rejects all others. */
-export function answerQuestions(components: NodeComponents): readonly Unsubscribe[] {
+export function answerQuestions(components: UpkeepComponents): readonly Unsubscribe[] {
   const { clock, documents, host, operations, own } = components;
   const agentToken = agentTokens(components);
   return [
@@ -26,7 +29,14 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
       const { cluster, kubeName, role } = asked;
       const { address } = ownServer(cluster);
       const { network, disable } = settingsOf(cluster);
+      const { expelStrays } = await import("../upkeep/stray-nodes.ts");
       await withKube(host, async (kube) => {
+        // A revoked node may still hold the name, and etcd accepts no new member while it has a dead one.
+        await expelStrays(components, kube, {
+          cluster: settingsOf(cluster),
+          shouldGo: ({ kind }) => kind === "revoked",
+          withinMs: EXPEL_WITHIN_MS,
+        });
         const namesake = await findKubeNode(kube, kubeName);
         if (
           namesake !== undefined &&
@@ -38,7 +48,7 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
         // A rejoining node has a new password, which K3s would refuse under its old name.
         await deleteKubeNode(kube, kubeName);
       });
-      const token = role === "server" ? await host.serverToken() : await agentToken(cluster);
+      const token = role === "server" ? await host.serverToken() : await agentToken(cluster, from.operation);
       return { url: `https://${address}:6443`, token, settings: { network, disable } };
     }),
     answer(questions.nodeState, async ({ cluster, kubeName, waitMs }) => {
@@ -70,6 +80,11 @@ export function answerQuestions(components: NodeComponents): readonly Unsubscrib
         await deleteKubeNode(kube, kubeName);
         return { isGone: true };
       });
+    }),
+    answer(questions.newToken, async ({ cluster }, from) => {
+      ownServer(cluster);
+      const { sharePassword } = await import("../tokens/rotation.ts");
+      return { password: await sharePassword(components, cluster, from) };
     }),
     answer(questions.serverHealth, async ({ cluster }) => {
       const { kubeName } = ownServer(cluster);
@@ -128,17 +143,19 @@ const SHARED_MS = 60_000;
 /**
  * Caches the join token for agents. K3s takes a second to create one, and many nodes ask at once.
  *
- * @returns a function that gives a token with most of its lifetime left
+ * @returns a function that gives a token with most of its lifetime left. Operations share no token, because a rotation
+ *   between them would have deleted it.
  */
 export function agentTokens(
   components: Pick<NodeComponents, "clock" | "host">,
-): (cluster: ClusterKey) => Promise<string> {
+): (cluster: ClusterKey, operation?: string) => Promise<string> {
   let latest: { readonly of: string; readonly madeMs: number; readonly token: Promise<string> } | undefined;
-  return ({ uid }) => {
+  return ({ uid }, operation = "") => {
+    const of = `${uid} ${operation}`;
     const nowMs = components.clock.monotonic();
-    if (latest?.of === uid && nowMs - latest.madeMs < SHARED_MS) return latest.token;
+    if (latest?.of === of && nowMs - latest.madeMs < SHARED_MS) return latest.token;
     const token = components.host.createAgentToken(LIFETIME_MS);
-    latest = { of: uid, madeMs: nowMs, token };
+    latest = { of, madeMs: nowMs, token };
     token.catch(() => {
       if (latest?.token === token) latest = undefined;
     });

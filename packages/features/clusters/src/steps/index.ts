@@ -1,4 +1,5 @@
 import { oneOf, type StepAction } from "@pi-controller/operations";
+import type { UpkeepComponents } from "../upkeep/components.ts";
 import { awaitReady } from "./await-ready.ts";
 import { enterCluster, forgetCluster, noteChange, noteTemplate } from "./change-record.ts";
 import { changeTemplate } from "./change-template.ts";
@@ -13,17 +14,18 @@ import {
   retireServer,
   undrainNode,
 } from "./leave-cluster.ts";
+import { expelUnknownNode, rotateTokens } from "./lock-out.ts";
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
-import { LocalK3s, type NodeComponents } from "./run-k3s.ts";
+import { LocalK3s } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
 
 const CHANGES = (["create", "update", "delete"] as const).map(
   (verb) => ({ verb, resource: "clusters" }) as const,
 );
 /** Restarting, shutting down or updating a node drains it too. */
-const DOWNTIME_STEPS = new Set([awaitReady, drainNode, undrainNode]);
+const DOWNTIME_STEPS = new Set<unknown>([awaitReady, drainNode, undrainNode]);
 
-export function clusterSteps(components: NodeComponents): readonly StepAction[] {
+export function clusterSteps(components: UpkeepComponents): readonly StepAction[] {
   const k3s = new LocalK3s(components);
   return [
     enterCluster,
@@ -47,6 +49,8 @@ export function clusterSteps(components: NodeComponents): readonly StepAction[] 
     forgetNode,
     removeNode,
     forgetCluster,
+    expelUnknownNode,
+    rotateTokens,
   ].map((make) => ({
     ...make({ ...components, k3s }),
     isCoveredBy: DOWNTIME_STEPS.has(make)

@@ -33,6 +33,12 @@ export const questions = {
     payload: aboutNode.extend({ role: clusterRoleSchema }),
     answer: z.object({ isGone: z.boolean() }),
   },
+  /** Answered by the first server of a token rotation. The password is a secret. */
+  newToken: {
+    name: "clusters.new-token",
+    payload: z.object({ cluster: clusterKeySchema }),
+    answer: z.object({ password: z.string() }),
+  },
   /** A server's own report of its problem; null if it is healthy. */
   serverHealth: {
     name: "clusters.server-health",

@@ -25,3 +25,23 @@ export function nodeLabels(node: string, board: Board | undefined): Labels {
   if (board.pwmChips.some(({ channels }) => channels > 0)) has("pwm");
   return labels;
 }
+
+const BOARD_LABEL = /^pi-controller\.io\/(model|gpio|pwm|(i2c|spi|uart)-[\d.]+)$/;
+
+/**
+ * The merge patch that brings a node's labels up to date. It leaves other labels alone, and all labels of another machine that
+ * has taken the node's name.
+ */
+export function labelChanges(
+  current: Labels,
+  node: string,
+  board: Board,
+): Readonly<Record<string, string | null>> {
+  if ((current[NODE_LABEL] ?? node) !== node) return {};
+  const wanted = nodeLabels(node, board);
+  const stale = Object.keys(current).filter((key) => BOARD_LABEL.test(key) && !(key in wanted));
+  return {
+    ...Object.fromEntries(stale.map((key) => [key, null])),
+    ...Object.fromEntries(Object.entries(wanted).filter(([key, value]) => current[key] !== value)),
+  };
+}

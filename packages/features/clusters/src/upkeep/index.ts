@@ -1,17 +1,24 @@
 // The work that a member does outside any operation, to stay in its cluster or to stay out of it.
-import { jitter, repeat, SerialQueue, type Timer, type Unsubscribe } from "@pi-controller/runtime";
+import {
+  jitter,
+  repeat,
+  SerialQueue,
+  type Service,
+  type Timer,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import { findRemovalNotice } from "../removal-notices.ts";
 import { recordAgents, serveAgentTokens } from "./admitted-agents.ts";
 import { certificateRenewal } from "./certificate-renewal.ts";
 import type { UpkeepComponents } from "./components.ts";
 import { agentRejoin } from "./refused-agent.ts";
-import { expelRemovedServers, leaveCluster } from "./removed-nodes.ts";
 
 /** Each health check starts a dozen small programs. */
 const EVERY_MS = 120_000;
 
 /**
- * Checks this node's health and does its upkeep every few minutes. Upkeep also runs when the peer starts or a removal is announced.
+ * Checks this node's health and does its upkeep every few minutes. Upkeep also runs when the peer starts or a node is removed
+ * or revoked.
  *
  * @param isChanging whether an operation is changing the cluster of this id; upkeep then restarts nothing
  */
@@ -19,7 +26,7 @@ export function startUpkeep(
   components: UpkeepComponents,
   isChanging: (cluster: string) => boolean,
 ): readonly (Timer | Unsubscribe)[] {
-  const { clock, directory, documents, logger, notices, own, random, publishHealth } = components;
+  const { clock, directory, documents, logger, notices, own, random, publishHealth, trust } = components;
   const renewCertificates = certificateRenewal(components);
   const rejoinIfRefused = agentRejoin(components);
   const stopping = new AbortController();
@@ -29,10 +36,15 @@ export function startUpkeep(
     await publishHealth();
     await run();
   };
+  let revoked = trust.view.revocations.size;
   void run();
   return [
     repeat(clock, () => jitter(random, EVERY_MS, 0.2), check, warn),
     notices.observe(() => void run()),
+    trust.observe(() => {
+      if (trust.view.revocations.size !== revoked) void run();
+      revoked = trust.view.revocations.size;
+    }),
     serveAgentTokens(components),
     () => stopping.abort(),
   ];
@@ -41,15 +53,22 @@ export function startUpkeep(
     // Outdated records could hide a running operation, or name a server that has been added again since.
     await components.caughtUp;
     const record = own.get();
-    if (record === undefined || stopping.signal.aborted) return;
+    if (record === undefined || stopping.signal.aborted || trust.view.revocations.has(record.node)) return;
     const notice = findRemovalNotice(documents, record);
     if (notice !== undefined && (await notices.get(record.node)) === notice) {
-      return leaveCluster(components, record, stopping.signal);
+      return (await import("./removed-nodes.ts")).leaveCluster(components, record, stopping.signal);
     }
     const cluster = directory.clusterOf(record.node);
-    if (record.state !== "member" || cluster === undefined || isChanging(cluster.id)) return;
+    if (record.state !== "member" || cluster === undefined) return;
+    const { followBoard, followMembers, followRotation } = await import("./follow-mesh.ts");
+    // These two also run during an operation, which may be waiting for them.
+    await attempt(() => followRotation(components, record, isChanging(cluster.id)));
+    await attempt(() =>
+      followMembers(components, cluster, { isChanging: isChanging(cluster.id), signal: stopping.signal }),
+    );
+    if (isChanging(cluster.id)) return;
+    await attempt(() => followBoard(components, record));
     if (record.role === "server") {
-      await attempt(() => expelRemovedServers(components, cluster));
       await attempt(() => recordAgents(components, cluster));
     } else {
       await attempt(() => rejoinIfRefused(record, cluster));
@@ -64,4 +83,21 @@ export function startUpkeep(
   function warn(error: unknown): void {
     if (!stopping.signal.aborted) logger.warn({ error }, "K3s maintenance failed and will be retried");
   }
+}
+
+/** Stops K3s when this node was revoked or has left its mesh. The peer waits for that before it erases its records. */
+export function clusterDeparture(components: UpkeepComponents): Service {
+  const { logger, own, trust } = components;
+  return {
+    name: "cluster departure",
+    start: async () => undefined,
+    async stop() {
+      const record = own.get();
+      if (record === undefined || !trust.view.revocations.has(record.node)) return;
+      const { leaveCluster } = await import("./removed-nodes.ts");
+      await leaveCluster(components, record).catch((error: unknown) =>
+        logger.error({ error }, "Failed to take this node out of its cluster"),
+      );
+    },
+  };
 }

@@ -17,6 +17,7 @@ async function obeys(changes: Partial<RemovalNotice>, caughtUp = Promise.resolve
   const components = {
     caughtUp,
     clock,
+    trust: { view: { revocations: new Map() }, observe: () => () => {} },
     logger: silentLogger,
     random: { next: () => 0.5 },
     network: { handle: () => () => {} },
@@ -31,6 +32,7 @@ async function obeys(changes: Partial<RemovalNotice>, caughtUp = Promise.resolve
   };
   startUpkeep(components as unknown as UpkeepComponents, () => false);
   await clock.advance(1_000);
+  await vi.dynamicImportSettled();
   return disableK3s.mock.calls.length > 0;
 }
 

@@ -36,6 +36,14 @@ async function createTemplate(page: Page): Promise<void> {
   await page.getByRole("row", { name: /mine.*No cluster/ }).waitFor();
 }
 
+async function chooseCable(page: Page): Promise<void> {
+  await page.getByText("The cluster would use Wi-Fi (wlan0)").waitFor();
+  await expectFits(page, "clusters-wifi");
+  await page.getByRole("combobox", { name: "Network between the nodes" }).selectOption("eth0");
+  await page.getByText("The cluster would use Wi-Fi").waitFor({ state: "detached" });
+  expect(await page.getByRole("combobox", { name: "Network of pi-b" }).inputValue()).toBe("eth0");
+}
+
 async function rollOutTemplate(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Template" }).click();
   await page.getByRole("combobox", { name: "Template" }).selectOption("mine");
@@ -70,8 +78,12 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     await expectFits(page, "clusters-problem");
     await expectAccessible(page, "a plan that cannot start");
     writeFileSync(faults, "");
+    mkdirSync(join(simulatedPlace(second.dataDirectory).root, "sys/class/net/wlan0/phy80211"), {
+      recursive: true,
+    });
     await page.getByRole("button", { name: "Check again" }).click();
     await page.getByText("Fix the problems above to continue").waitFor({ state: "detached" });
+    await chooseCable(page);
     // Two servers tolerate no failure, so the plan has one, and names it.
     expect(await page.getByRole("combobox", { name: "Role of pi-b" }).inputValue()).toBe("agent");
 

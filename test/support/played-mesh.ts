@@ -30,6 +30,8 @@ import { PlayedBackups } from "./played-backups.ts";
 import { type Answer, PlayedOperations } from "./played-operations.ts";
 // Preloaded: a lazy import takes real time, during which the hurried clock would run ahead.
 import "../../packages/features/clusters/src/change-clusters.ts";
+import "../../packages/features/clusters/src/root/prune-snapshots.ts";
+import "../../packages/features/clusters/src/steps/check-machine.ts";
 import "../../packages/features/clusters/src/templates/template-store.ts";
 import "../../packages/features/clusters/src/upkeep/follow-mesh.ts";
 import "../../packages/features/clusters/src/upkeep/removed-nodes.ts";

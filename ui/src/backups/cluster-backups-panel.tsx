@@ -113,10 +113,11 @@ const KEY_LENGTH = 74;
 /** Lets the user choose nodes for the restored cluster, and shows the plan. */
 function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
   const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [interfaces, setInterfaces] = useState<ReadonlyMap<string, string>>(new Map());
   const [kitKey, setKitKey] = useState("");
   const { cluster, id, madeAt } = backup;
   const isComplete = chosen.length > 0 && kitKey.trim().length >= KEY_LENGTH;
-  const nodes = chosen.map((node) => ({ node }));
+  const nodes = chosen.map((node) => ({ node, interface: interfaces.get(node) }));
   return (
     <ChangeDialog
       title={`Restore cluster ${cluster}`}
@@ -124,6 +125,7 @@ function RestoreClusterDialog({ backup, onClose }: RestoreClusterProperties) {
       danger
       wanted={isComplete ? { id: cluster, backup: id, kitKey: kitKey.trim(), nodes } : undefined}
       change={(client, input, call) => client.call(restoreCluster, input, call)}
+      onInterface={(node, name) => setInterfaces(new Map(interfaces).set(node, name))}
       onStarted={() => navigate(clusterPath(cluster))}
       onClose={onClose}
     >

@@ -36,12 +36,13 @@ interface Properties<Input extends object> extends Omit<ClusterDialogProperties,
     input: Input & { readonly dryRun: boolean },
     call?: CallOptions,
   ) => Promise<ClusterChange>;
+  readonly onInterface?: (node: string, name: string) => void;
   readonly children?: ComponentChildren;
 }
 
 /** Shows the plan for a cluster change, and starts it once the user confirms. */
 export function ChangeDialog<Input extends object>(properties: Properties<Input>) {
-  const { change, children, onStarted, wanted, ...dialog } = properties;
+  const { change, children, onInterface, onStarted, wanted, ...dialog } = properties;
   const client = useClient();
   const plan = usePlan(wanted, (peer, input, call) => change(peer, { ...input, dryRun: true }, call));
   return (
@@ -57,7 +58,7 @@ export function ChangeDialog<Input extends object>(properties: Properties<Input>
       }}
     >
       {children}
-      <PlanView plan={plan} />
+      <PlanView plan={plan} onInterface={onInterface} />
     </FormDialog>
   );
 }
@@ -81,12 +82,14 @@ export function RemovalDialog<Input extends object>({
 
 export function AddNodesDialog({ cluster, ...dialog }: ClusterDialogProperties) {
   const [chosen, setChosen] = useState<readonly string[]>([]);
-  const wanted =
-    chosen.length === 0 ? undefined : { id: cluster.id, nodes: chosen.map((node) => ({ node })) };
+  const [interfaces, setInterfaces] = useState<ReadonlyMap<string, string>>(new Map());
+  const nodes = chosen.map((node) => ({ node, interface: interfaces.get(node) }));
+  const wanted = chosen.length === 0 ? undefined : { id: cluster.id, nodes };
   return (
     <ChangeDialog
       title={`Add nodes to ${cluster.id}`}
       action="Add nodes"
+      onInterface={(node, name) => setInterfaces(new Map(interfaces).set(node, name))}
       wanted={wanted}
       change={(client, input, call) => client.call(addClusterNodes, input, call)}
       {...dialog}

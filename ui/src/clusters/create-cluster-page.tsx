@@ -18,6 +18,7 @@ import { filledIn } from "../forms/filled-in.ts";
 import { Form } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { navigate } from "../route/location.ts";
+import { NetworkChoice } from "./network-choice.tsx";
 import { NodeChoice } from "./node-choice.tsx";
 import { clusterPath } from "./paths.ts";
 import { PlanView, usePlan } from "./plan-view.tsx";
@@ -46,11 +47,16 @@ export function CreateClusterPage() {
   const [template, setTemplate] = useState(NO_TEMPLATE);
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const [roles, setRoles] = useState<ReadonlyMap<string, ClusterRole>>(new Map());
+  const [network, setNetwork] = useState("");
+  const [interfaces, setInterfaces] = useState<ReadonlyMap<string, string>>(new Map());
   const [disabled, setDisabled] = useState<readonly string[]>([]);
   const wanted = {
     id: id.trim(),
-    nodes: chosen.map((node) => ({ node, ...filledIn({ role: roles.get(node) }) })),
-    ...filledIn({ version: version.trim() }),
+    nodes: chosen.map((node) => ({
+      node,
+      ...filledIn({ role: roles.get(node), interface: interfaces.get(node) }),
+    })),
+    ...filledIn({ version: version.trim(), interface: network }),
     network: { flannelBackend: backend },
     disable: disabled,
     ...(template !== NO_TEMPLATE && { template }),
@@ -86,6 +92,7 @@ export function CreateClusterPage() {
             hint="Lower-case letters, digits and hyphens. Also the name in the kubeconfig."
           />
           <NodeChoice chosen={chosen} onChange={setChosen} />
+          <NetworkChoice nodes={plan.value?.nodes} value={network} onChange={setNetwork} />
           <TemplateChoice value={template} onChange={setTemplate} />
           <details>
             <summary>More settings</summary>
@@ -116,7 +123,11 @@ export function CreateClusterPage() {
             {chosen.length === 0 ? (
               <p class="muted">Choose at least one node to see the plan.</p>
             ) : (
-              <PlanView plan={plan} onRole={(node, role) => setRoles(new Map(roles).set(node, role))} />
+              <PlanView
+                plan={plan}
+                onInterface={(node, name) => setInterfaces(new Map(interfaces).set(node, name))}
+                onRole={(node, role) => setRoles(new Map(roles).set(node, role))}
+              />
             )}
           </section>
         </Form>

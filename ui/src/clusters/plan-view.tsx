@@ -17,6 +17,7 @@ import { asChoices, Select } from "../forms/fields.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
 import { useTimeout } from "../time/page-clock.ts";
+import { NodeNetwork } from "./network-choice.tsx";
 
 const findingIcons: Readonly<Record<NodeFinding["kind"], IconLook>> = {
   repair: { name: "info" },
@@ -28,10 +29,16 @@ interface Properties {
   readonly plan: Plan;
   /** Lets the user change a node's role. Omit it if roles are fixed. */
   readonly onRole?: (node: string, role: ClusterRole) => void;
+  /** Lets the user choose a node's network interface. */
+  readonly onInterface?: ((node: string, name: string) => void) | undefined;
 }
 
 /** The plan of a change: each node's role and check results, and all steps. */
-export function PlanView({ plan, onRole }: Properties) {
+export function PlanView({ plan, onInterface, onRole }: Properties) {
+  const network = {
+    label: "Network",
+    cell: (node: PlannedNode) => <NodeNetwork node={node} onInterface={onInterface} />,
+  };
   const show = ({ canStart, nodes, operation, volumes }: ClusterChange) => (
     <div class="stack">
       {operation.remarks.length > 0 && <List look="bullets" items={operation.remarks} />}
@@ -43,6 +50,7 @@ export function PlanView({ plan, onRole }: Properties) {
           columns={[
             { label: "Node", cell: ({ name }) => <b>{name}</b> },
             { label: "Role", cell: (node) => <Role node={node} onRole={onRole} /> },
+            ...(nodes.some(({ networks }) => networks !== undefined) ? [network] : []),
             { label: "Checks", cell: ({ findings }) => <Findings findings={findings} /> },
           ]}
         />

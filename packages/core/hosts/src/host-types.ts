@@ -22,6 +22,8 @@ export const hostFactsSchema = z.object({
       address: z.string(),
       /** Length of the subnet's prefix in bits. Absent from older peers. */
       prefixLength: z.int().optional(),
+      /** Absent from older peers. */
+      isWireless: z.boolean().optional(),
     }),
   ),
   /** Interface of the default route. K3s does not start without one. */
@@ -34,6 +36,10 @@ export const hostFactsSchema = z.object({
     freeBytes: z.int(),
     /** How long a small synced write takes; etcd wants less than 10 ms. Null when it was not measured. */
     syncMs: z.number().nullable(),
+    /** Such as `ext4`. Absent from older peers. */
+    fileSystem: z.string().optional(),
+    /** Its mount point, if nothing will mount it there at the next boot. Checked only along with the speed. */
+    temporaryMount: z.string().optional(),
   }),
   /** The requested ports that are in use. */
   busyPorts: z.array(z.object({ port: z.int(), program: z.string().nullable() })),

@@ -1,4 +1,5 @@
 export { explainAptFailure, runApt } from "./actions/apt-failure.ts";
+export { findDisk } from "./actions/facts.ts";
 export * from "./actions/folders.ts";
 export * from "./actions/inhibitors.ts";
 export { acceptsLoginClaim, loginActions } from "./actions/machine-login.ts";

@@ -1,7 +1,8 @@
 import type * as z from "zod";
 import type { storageDeviceSchema } from "./board.ts";
 
-type DiskType = z.infer<typeof storageDeviceSchema>["type"];
+type Disk = z.infer<typeof storageDeviceSchema>;
+type DiskType = Disk["type"];
 
 /** Names of disks, for sentences. */
 export const diskNames: Readonly<Record<DiskType, string>> = {
@@ -13,6 +14,25 @@ export const diskNames: Readonly<Record<DiskType, string>> = {
   usb: "USB disk",
   unknown: "disk",
 };
+
+/** etcd's documentation requires a small synced write to take less than this. */
+export const FAST_SYNC_MS = 10;
+
+/** Whether a disk is an SSD. USB does not reliably say what is attached, so there the measured speed decides. */
+export function isSsd({
+  type,
+  syncMs,
+}: {
+  readonly type: DiskType;
+  readonly syncMs: number | null;
+}): boolean {
+  return type === "usb" ? syncMs !== null && syncMs < FAST_SYNC_MS : type === "nvme" || type === "ssd";
+}
+
+/** The disk that holds K3s' volumes. */
+export function volumesDiskOf(storage: readonly Disk[] = []): Disk | undefined {
+  return storage.find(({ volumes }) => volumes) ?? storage.find(({ root }) => root);
+}
 
 export interface Years {
   readonly least: number;

@@ -39,6 +39,7 @@ import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
 import { findVolumes, isFromOlderPeer } from "./survey/find-volumes.ts";
 import { checkNewClusterVersion } from "./survey/k3s-version.ts";
 import { medianTime, planNodes } from "./survey/plan-nodes.ts";
+import { rolloutFindings, withTemplateFindings } from "./survey/template-needs.ts";
 import {
   checkTemplateForJoining,
   type PlanningComponents,
@@ -113,7 +114,8 @@ export async function create(
   const creation = planCreation({ ...survey, record, leftOver, nodes: planned });
   const plan = withRemarks(creation, remarksOnRanges(asked.network, ranges));
   const volumes = await volumesOn(components, survey.withLeftovers, { id: record.id }, context);
-  return carryOut(components, { record, nodes: planned, plan, volumes }, dryRun, context);
+  const nodes = await withTemplateFindings(components, record, planned, context);
+  return carryOut(components, { record, nodes, plan, volumes }, dryRun, context);
 }
 
 /** Creates the cluster again from a backup, replacing whatever is left of it. */
@@ -225,7 +227,8 @@ export async function setTemplate(
 ): Promise<ClusterChange> {
   const record = components.directory.get(id);
   const plan = await planTemplateChange(components, record, template, context);
-  return carryOut(components, { record, nodes: [], plan }, dryRun, context);
+  const nodes = await rolloutFindings(components, record, template, context);
+  return carryOut(components, { record, nodes, plan }, dryRun, context);
 }
 
 export async function addNodes(
@@ -251,6 +254,8 @@ export async function addNodes(
     ...survey,
     ...record,
     use: "join",
+    serverAddress:
+      directory.nodesOf(record).find((it) => it.record.role === "server")?.record.address ?? undefined,
     // A second server needs a shared datastore.
     datastore: "etcd",
     site: mainSiteOf(members.map(({ node }) => components.siteOf(node))),
@@ -259,7 +264,8 @@ export async function addNodes(
   const snapshot = snapshotName(clock, "before-etcd");
   const plan = planAddition({ ...survey, record, members, nodes: planned, snapshot });
   const volumes = await volumesOn(components, survey.withLeftovers, { id }, context);
-  return carryOut(components, { record, nodes: planned, plan, volumes }, dryRun, context);
+  const nodes = await withTemplateFindings(components, record, planned, context);
+  return carryOut(components, { record, nodes, plan, volumes }, dryRun, context);
 }
 
 export async function removeNode(
@@ -369,14 +375,14 @@ async function surveyMachines(
     seen.add(node);
   }
   const candidates = await Promise.all(
-    requests.map(async ({ node, role }): Promise<Candidate> => {
+    requests.map(async ({ node, role, interface: chosen }): Promise<Candidate> => {
       const name = nodes.nameOf(node);
       const facts = await calls.call(readHostFacts, { node }, context).catch((error: unknown) => {
         if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
         const message = `${name} runs an older version of Pi-Controller: upgrade it, or leave it out`;
         throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
       });
-      return { node, role, facts, name, site: siteOf(node) };
+      return { node, role, facts, name, site: siteOf(node), interface: chosen };
     }),
   );
   const nowMs = medianTime([clock.now(), ...candidates.map(({ facts }) => facts.nowMs)], buildDateMs);

@@ -52,10 +52,10 @@ export interface Clusters
   /** The nodes that have been ready at least once, including offline ones. */
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
   /** A cluster with the nodes that `nodesOf` returns; undefined if there is no such cluster. */
-  readonly find: (
-    id: string,
-  ) =>
-    | (ClusterKey & { readonly nodes: readonly Pick<KubeNodeRecord, "node" | "kubeName" | "role">[] })
+  readonly find: (id: string) =>
+    | (ClusterKey & {
+        readonly nodes: readonly Pick<KubeNodeRecord, "node" | "kubeName" | "role" | "dataDisk">[];
+      })
     | undefined;
   /** Calls back when a cluster has been created, changed or deleted. */
   readonly observe: (listener: () => void) => Unsubscribe;

@@ -17,6 +17,22 @@ export const readHostFacts = procedure({
   at,
 });
 
+export const readLonghornFacts = procedure({
+  name: "clusters.longhorn-facts",
+  summary: "Report whether this machine has what Longhorn needs",
+  input: readHostFacts.input,
+  output: z.object({
+    missingPackages: z.array(z.string().max(64)).max(32),
+    hasIscsiModule: z.boolean(),
+    isIscsidEnabled: z.boolean(),
+    isMultipathActive: z.boolean(),
+    disk: hostFactsSchema.shape.disk,
+  }),
+  right: readHostFacts.right,
+  at,
+});
+export type LonghornFacts = z.infer<typeof readLonghornFacts.output>;
+
 const serverInput = z.strictObject({ node: nodeIdSchema, id: clusterIdSchema });
 
 export const readKubeNodes = procedure({

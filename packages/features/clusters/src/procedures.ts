@@ -29,6 +29,7 @@ import {
   readHostFacts,
   readKubeconfig,
   readKubeNodes,
+  readLonghornFacts,
   readVolumes,
 } from "./node-procedures.ts";
 import type { ClustersComponents, ClustersOptions } from "./ports.ts";
@@ -36,7 +37,6 @@ import type { ClusterRecord } from "./records.ts";
 import type { RemovalNotices } from "./removal-notices.ts";
 import { runningOperation } from "./running-operation.ts";
 import type { NodeComponents } from "./steps/run-k3s.ts";
-import { K3S_PORTS } from "./survey/find-obstacles.ts";
 import { reachableUrl } from "./views/api-urls.ts";
 import { clusterView } from "./views/cluster-view.ts";
 import { seenClusters } from "./views/seen-clusters.ts";
@@ -120,7 +120,8 @@ function ownNodeProcedures({
     throw new MeshError("FAILED_PRECONDITION", `This node is not a server of cluster ${id}`);
   };
   return [
-    implement(readHostFacts, () => host.facts(K3S_PORTS)),
+    implement(readHostFacts, async () => host.facts((await import("./survey/find-obstacles.ts")).K3S_PORTS)),
+    implement(readLonghornFacts, () => host.longhornFacts()),
     implement(readVolumes, async () => [...(await host.k3sVolumes())]),
     implement(readKubeNodes, async ({ id }) => {
       const { network } = requireOwnServer(id);

@@ -1,5 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
-import { k3sVersionSchema } from "@pi-controller/hosts/contract";
+import { hostFactsSchema, k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { peerMethod } from "@pi-controller/mesh";
 import {
   nodeIdSchema,
@@ -144,6 +144,11 @@ const kubeNodeRecordSchema = z.object({
   address: z.string().nullable(),
   /** The network interface that the user chose. See `nodeAddress`. */
   interface: interfaceNameSchema.optional(),
+  /** The disk of K3s' data, measured before K3s put load on it. `bytes` is the board's figure, which reveals a replacement. */
+  dataDisk: hostFactsSchema.shape.disk
+    .pick({ type: true, syncMs: true })
+    .extend({ bytes: z.int().nullable() })
+    .optional(),
   /** `joining` until Kubernetes first reports the node as ready. */
   state: z.enum(["joining", "member"]),
   simulated: z.boolean(),

@@ -21,6 +21,12 @@ export interface OwnKubeNode {
   readonly role: "server" | "agent";
 }
 
+/** The disk of K3s' data, as measured when its node joined the cluster. */
+export interface MeasuredDisk {
+  readonly bytes: number | null;
+  readonly syncMs: number | null;
+}
+
 export interface MeshCluster {
   readonly id: string;
   readonly uid: string;
@@ -29,6 +35,7 @@ export interface MeshCluster {
     readonly node: NodeId;
     readonly kubeName: string;
     readonly role: "server" | "agent";
+    readonly dataDisk?: MeasuredDisk | undefined;
   }[];
 }
 

@@ -1,4 +1,4 @@
-import { MeshError } from "@pi-controller/schema";
+import { FAST_SYNC_MS, MeshError } from "@pi-controller/schema";
 import type { HostFacts } from "../host-types.ts";
 import { DATA_FOLDER, k3sState, RANCHER_FOLDER, SYNC_TEST_FILE } from "../k3s/k3s-state.ts";
 import type { RootAccess } from "../root-access.ts";
@@ -13,7 +13,7 @@ const architectures: Readonly<Record<string, HostFacts["architecture"]>> = {
 
 /** Collects everything that determines whether a machine can run K3s. */
 export async function readFacts(access: RootAccess, ports: readonly number[]): Promise<HostFacts> {
-  // // Sequential, because an SSH server allows only a few sessions at a time.
+  // Sequential, because an SSH server allows only a few sessions at a time.
   const [machine = "", kernel = ""] = (await runChecked(access, "uname", ["-m", "-r"]))
     .trim()
     .split(" ")
@@ -40,7 +40,7 @@ export async function readFacts(access: RootAccess, ports: readonly number[]): P
     addresses: await findAddresses(access),
     defaultRoute: await findDefaultRoute(access),
     iptables: await findIptables(access),
-    disk: await findDisk(access, { measure: ports.length > 0 }),
+    disk: await findDisk(access, [DATA_FOLDER, RANCHER_FOLDER], { measure: ports.length > 0 }),
     busyPorts: await findBusyPorts(access, ports),
     k3s: await k3sState(access),
   };
@@ -73,31 +73,71 @@ interface BlockDevice {
 }
 
 /**
- * Describes the disk that holds K3s' data.
+ * Describes the disk that holds a folder below `/var/lib`, or would hold it.
  *
+ * @param folders that folder and its parents, any of which may be a disk of its own or a link to one
  * @param options.measure whether to time a few synced writes, which wear out an SD card if done often
  */
-async function findDisk(
+export async function findDisk(
   access: RootAccess,
+  folders: readonly string[],
   { measure }: { readonly measure: boolean },
 ): Promise<HostFacts["disk"]> {
-  const folder = await nearestDataFolder(access);
-  const table = await runChecked(access, "df", ["--block-size=1", "--output=source,size,avail", folder]);
-  const [source = "", total, free] = table.trim().split("\n").at(-1)?.trim().split(/\s+/) ?? [];
+  const folder = await nearestFolder(access, folders);
+  const columns = "--output=source,size,avail,fstype,target";
+  const table = await runChecked(access, "df", ["--block-size=1", columns, folder]);
+  const [source = "", total, free, fileSystem = "", ...words] =
+    table.trim().split("\n").at(-1)?.trim().split(/\s+/) ?? [];
+  const type = await diskType(access, source === "/dev/root" ? await rootDevice(access) : source);
+  const disk = { type, fileSystem, totalBytes: Number(total), freeBytes: Number(free), syncMs: null };
+  if (!measure) return disk;
+  const mountPoint = words.join(" ");
+  // A container's mounts have no known disk, and are made by its host.
+  const isTemporary = type !== "unknown" && !(await isMountedAtBoot(access, mountPoint));
   return {
-    type: await diskType(access, source),
-    totalBytes: Number(total),
-    freeBytes: Number(free),
-    syncMs: measure ? await measureSync(access, `${folder}/${SYNC_TEST_FILE}`) : null,
+    ...disk,
+    syncMs: await bestSync(access, `${folder}/${SYNC_TEST_FILE}`, type),
+    ...(isTemporary && { temporaryMount: mountPoint }),
   };
 }
 
-/** K3s' data folder, or else its nearest parent that exists: any of them may be a disk of its own. */
-async function nearestDataFolder(access: RootAccess): Promise<string> {
-  for (const folder of [DATA_FOLDER, RANCHER_FOLDER]) {
+async function nearestFolder(access: RootAccess, folders: readonly string[]): Promise<string> {
+  for (const folder of folders) {
     if (await access.exists(folder)) return folder;
   }
   return "/var/lib";
+}
+
+/** A kernel that boots without an initramfs calls its system partition `/dev/root`, which does not exist. */
+async function rootDevice(access: RootAccess): Promise<string> {
+  return (await access.run("findmnt", ["--noheadings", "--nofsroot", "--output=SOURCE", "/"])).stdout.trim();
+}
+
+async function isMountedAtBoot(access: RootAccess, mountPoint: string): Promise<boolean> {
+  if (mountPoint === "/") return true;
+  const entry = await access.run("findmnt", [
+    "--fstab",
+    "--noheadings",
+    "--output=OPTIONS",
+    "--mountpoint",
+    mountPoint,
+  ]);
+  const options = entry.stdout.trim().split(",");
+  if (entry.exitCode === 0) return !options.includes("noauto") || options.includes("x-systemd.automount");
+  // systemd has a unit for every mount, but no unit file for one that was made by hand.
+  const unit = await access.run("systemctl", ["show", "--value", "--property=FragmentPath", mountPoint]);
+  return unit.stdout.trim() !== "";
+}
+
+/** A disk that may be an SSD gets a second try, because the first may have had to wake it or wait for other writes. */
+async function bestSync(
+  access: RootAccess,
+  testFile: string,
+  type: HostFacts["disk"]["type"],
+): Promise<number | null> {
+  const firstMs = await measureSync(access, testFile);
+  if (firstMs === null || firstMs < FAST_SYNC_MS || !["usb", "ssd", "nvme"].includes(type)) return firstMs;
+  return Math.min(firstMs, (await measureSync(access, testFile)) ?? firstMs);
 }
 
 async function diskType(access: RootAccess, source: string): Promise<HostFacts["disk"]["type"]> {

@@ -17,13 +17,18 @@ export async function findAddresses(access: RootAccess): Promise<HostFacts["addr
   const links = parseList(
     await runChecked(access, "ip", ["-json", "address", "show", "up"]),
   ) as readonly Link[];
-  return links
+  const found = links
     .filter(({ ifname = "lo" }) => !/^(lo|cni|flannel|docker|br-|veth)/.test(ifname))
     .flatMap(({ ifname = "", addr_info: addresses = [] }) =>
       addresses
         .filter(({ scope }) => scope === "global")
         .map(({ local, prefixlen }) => ({ interface: ifname, address: local, prefixLength: prefixlen })),
     );
+  const wireless = new Set<string>();
+  for (const name of new Set(found.map((it) => it.interface))) {
+    if (await access.exists(`/sys/class/net/${name}/phy80211`)) wireless.add(name);
+  }
+  return found.map((it) => ({ ...it, isWireless: wireless.has(it.interface) }));
 }
 
 /** Interface of the default route, IPv4 first. */

@@ -7,6 +7,8 @@ import { NOT_FOUND_EXIT_CODE, type ProgramResult } from "../root-access.ts";
 import { type MachineView, type SimulatedProgram, succeeded } from "./simulation.ts";
 
 const NETWORK_INTERFACE = "eth0";
+/** A second network with the default route, on machines that have its folder in `/sys/class/net`. */
+const WIFI = { ifname: "wlan0", addr_info: [{ local: "127.63.0.2", prefixlen: 24, scope: "global" }] };
 /** All simulated machines are in 127.64.0.0/10. */
 const PREFIX_LENGTH = 10;
 const USED_DISK_SHARE = 0.21;
@@ -17,7 +19,8 @@ const SYNC_MS: Readonly<Record<Board["storage"][number]["type"], number>> = {
   nvme: 1.5,
   ssd: 2.5,
   hdd: 25,
-  usb: 12,
+  // An SSD. The fault `disk slow` makes it a flash drive.
+  usb: 4,
   unknown: 10,
 };
 const SLOW_SYNC_MS = 90;
@@ -45,12 +48,17 @@ const builtInPrograms: Programs = {
   },
   journalctl: (args, { systemd }) => systemd.journal(args),
   ip: async (args, machine) => {
+    const hasWifi = (await resultOf(stat(join(machine.root, "sys/class/net", WIFI.ifname)))).exitCode === 0;
     if (args.includes("route")) {
       const absent = args.includes("-6") || (await machine.faults()).faults.has("no default route");
-      return succeeded(absent ? "" : JSON.stringify([{ dst: "default", dev: NETWORK_INTERFACE }]));
+      return succeeded(
+        absent ? "" : JSON.stringify([{ dst: "default", dev: hasWifi ? WIFI.ifname : NETWORK_INTERFACE }]),
+      );
     }
     const addresses = [{ local: machine.address, prefixlen: PREFIX_LENGTH, scope: "global" }];
-    return succeeded(JSON.stringify([{ ifname: NETWORK_INTERFACE, addr_info: addresses }]));
+    return succeeded(
+      JSON.stringify([{ ifname: NETWORK_INTERFACE, addr_info: addresses }, ...(hasWifi ? [WIFI] : [])]),
+    );
   },
   iptables: () => succeeded("iptables v1.8.11 (nf_tables)\n"),
   ss: async (args, machine) => {
@@ -69,11 +77,12 @@ const builtInPrograms: Programs = {
     }
     return succeeded(lines.join(""));
   },
-  df: async (_args, machine) => {
+  df: async (args, machine) => {
     const { name, bytes } = rootDisk(machine.board);
     const full = (await machine.faults()).faults.has("disk full");
     const free = full ? 0 : Math.round(bytes * (1 - USED_DISK_SHARE));
-    return succeeded(`Filesystem 1B-blocks Avail\n/dev/${name} ${bytes} ${free}\n`);
+    const mount = args.some((arg) => arg.endsWith(",fstype,target")) ? " ext4 /" : "";
+    return succeeded(`Filesystem 1B-blocks Avail\n/dev/${name} ${bytes} ${free}${mount}\n`);
   },
   lsblk: (_args, { board }) => {
     const { name, type } = rootDisk(board);

@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm, symlink } from "node:fs/promises";
+import { lstat, mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { MeshError } from "@pi-controller/schema";
 import type { ProgramResult, RootAccess } from "../root-access.ts";
@@ -94,6 +94,14 @@ export class SimulatedSystemd {
       case "reset-failed":
         unit?.resetFailed();
         return succeeded();
+      case "is-enabled":
+        return {
+          ...succeeded(),
+          exitCode: await lstat(this.#link(name)).then(
+            () => 0,
+            () => 1,
+          ),
+        };
       case "is-active":
         return { ...succeeded(), exitCode: (await unit?.state()) === "active" ? 0 : 3 };
       case "show":

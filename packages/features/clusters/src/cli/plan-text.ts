@@ -1,6 +1,6 @@
 import { numberedLines, plainText, tableText } from "@pi-controller/cli-kit";
 import { formatDiskBytes } from "@pi-controller/schema";
-import type { ClusterChange, PlannedVolume } from "../contract/index.ts";
+import type { ClusterChange, PlannedNode, PlannedVolume } from "../contract/index.ts";
 
 /** Describes what a change would do to a cluster, so that a person can decide. */
 export async function planText(
@@ -22,6 +22,9 @@ export async function planText(
           [
             { title: "Node", of: ({ name }) => name },
             { title: "Role", of: ({ role }) => role },
+            ...(nodes.some(({ networks = [] }) => networks.length > 1)
+              ? [{ title: "Network", of: networkText }]
+              : []),
             { title: "Why", of: ({ reason }) => reason },
           ],
           width,
@@ -38,6 +41,11 @@ export async function planText(
     canStart ? "Nothing was changed. Run it again without --dry-run to start.\n" : "",
   ];
   return parts.filter((part) => part !== "").join("\n");
+}
+
+function networkText({ networks }: PlannedNode): string | undefined {
+  const used = networks?.find(({ isUsed }) => isUsed);
+  return used && `${used.interface} ${used.address}`;
 }
 
 /** A table of the volumes that a change affects; empty without any. Paths are never cut off, so that they can be copied. */

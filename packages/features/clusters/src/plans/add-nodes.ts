@@ -33,6 +33,11 @@ export function planAddition(options: AdditionPlanOptions): OperationPlan {
     );
   }
   const newServers = nodes.filter(({ role }) => role === "server").length;
+  const down = servers.find(({ isAlive }) => !isAlive);
+  if (newServers > 0 && down !== undefined) {
+    const message = `etcd accepts no new server while ${down.name} is down: start it, or remove or replace it first`;
+    throw new MeshError("FAILED_PRECONDITION", message);
+  }
   const growth: PlannedStep[] = [];
   if (newServers > 0 && datastore === "sqlite") {
     const { node, name, kubeName } = first;

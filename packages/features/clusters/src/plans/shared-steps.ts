@@ -20,9 +20,17 @@ export function entrySteps(
   planned: readonly PlannedNode[],
   { cluster, version, timeFrom, after }: EntryOptions,
 ): readonly PlannedStep[] {
-  const prepare = planned.map(({ node, name, kubeName, role, reason }): PlannedStep => {
+  const prepare = planned.map(({ node, name, kubeName, role, reason, interface: chosen }): PlannedStep => {
     const others = timeFrom.filter((it) => it !== node).slice(0, 3);
-    const input = { cluster, kubeName, role, reason, version, timeFrom: others };
+    const input = {
+      cluster,
+      kubeName,
+      role,
+      reason,
+      version,
+      timeFrom: others,
+      ...(chosen !== undefined && { interface: chosen }),
+    };
     return {
       id: `prepare.${kubeName}`,
       node,

@@ -88,6 +88,11 @@ export const k3sActions = defineRootActions(
 
     /** The volumes of K3s' default storage class on this machine, including those that `removeK3s` has kept. */
     k3sVolumes: rootAction({ effect: "read", run: listVolumes }),
+    /** Inspects what Longhorn needs of this machine. */
+    longhornFacts: rootAction({
+      effect: "read",
+      run: async (access) => (await import("./longhorn-facts.ts")).readLonghornFacts(access),
+    }),
     /** Deletes all of `k3sVolumes`. @throws MeshError FAILED_PRECONDITION while any K3s is installed */
     deleteK3sVolumes: rootAction({ effect: "write", run: deleteVolumes }),
 
@@ -160,7 +165,7 @@ export const k3sActions = defineRootActions(
       run: offerDevices,
     }),
 
-    /** Saves the datastore and the token that opens it, and returns the snapshot's name. */
+    /** Saves the datastore and the token that opens it, prunes old snapshots, and returns the new one's name. */
     saveK3sSnapshot: rootAction({ effect: "write", ...snapshotName, run: saveSnapshot }),
     /** Reads one chunk of a snapshot, which contains secrets. @throws MeshError NOT_FOUND */
     readK3sSnapshot: rootAction({

@@ -14,7 +14,9 @@ const DATABASE = "db/state.db";
 /** The path by which K3s itself detects etcd. Many versions create `db/etcd` on SQLite servers as well. */
 const ETCD_LOG = `${DATA_FOLDER}/server/db/etcd/member/wal`;
 
-const folderOf = (name: string) => `${DATA_FOLDER}/snapshots/${name}`;
+const SNAPSHOTS = `${DATA_FOLDER}/snapshots`;
+
+const folderOf = (name: string) => `${SNAPSHOTS}/${name}`;
 
 /**
  * Saves the datastore in a folder of its own, along with the server token that decrypts it. K3s keeps running, unless
@@ -27,11 +29,15 @@ export async function saveSnapshot(access: RootAccess, name: string): Promise<st
   if ((await access.exists(folder)) && !(await access.exists(mark))) {
     throw new MeshError("ALREADY_EXISTS", `Snapshot ${name} already exists`);
   }
+  const { numberSnapshot, pruneSnapshots } = await import("./prune-snapshots.ts");
+  // Makes room first: earlier releases never pruned.
+  await pruneSnapshots(access, SNAPSHOTS);
   await access.write(mark, "", 0o600);
   // A power cut may have left part of it.
   await access.remove(folder);
   await access.write(`${folder}/token`, `${token}\n`, 0o600);
   try {
+    await numberSnapshot(access, SNAPSHOTS, name);
     if (await access.exists(ETCD_LOG)) {
       const args = ["etcd-snapshot", "save", "--name", name, "--etcd-snapshot-dir", folder];
       await runChecked(access, PROGRAM, args, { timeoutMs: SNAPSHOT_WITHIN_MS });
@@ -46,6 +52,7 @@ export async function saveSnapshot(access: RootAccess, name: string): Promise<st
     throw error;
   }
   await access.remove(mark);
+  await pruneSnapshots(access, SNAPSHOTS);
   return name;
 }
 

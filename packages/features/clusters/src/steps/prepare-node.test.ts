@@ -18,6 +18,8 @@ const input = {
 function stubbornPi(): (operation: string) => Promise<void> {
   let record: KubeNodeRecord | undefined;
   const components = {
+    boardOf: () => undefined,
+    nodes: { self: "a" },
     clock: { now: () => NOW_MS },
     documents: { mesh: { collection: () => new Map() } },
     own: { get: () => record, put: async (next: KubeNodeRecord) => void (record = { ...next, node: "a" }) },

@@ -1,13 +1,12 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
-import { MeshError, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
+import { MeshError, nodeIdSchema, nodeNameSchema, volumesDiskOf } from "@pi-controller/schema";
 import * as z from "zod";
-import { clusterRoleSchema, type NodeFinding } from "../contract/index.ts";
+import { clusterRoleSchema } from "../contract/index.ts";
+import { interfaceNameSchema } from "../contract/k3s-schemas.ts";
 import { type ClusterKey, clusterKeySchema, clustersCollection, type KubeNodeRecord } from "../records.ts";
 import { findRemovalNotice } from "../removal-notices.ts";
-import { CLOCK_TOLERANCE_MS, findObstacles, K3S_PORTS } from "../survey/find-obstacles.ts";
-import { askFirst, questions } from "./questions.ts";
 import { explainFiles, type StepComponents } from "./run-k3s.ts";
 
 /** A Pi reboots within a minute, but checking a large disk takes longer. */
@@ -21,6 +20,7 @@ const inputSchema = z.object({
   kubeName: nodeNameSchema,
   role: clusterRoleSchema,
   reason: z.string().max(300),
+  interface: interfaceNameSchema.optional(),
   /** The K3s version. */
   version: z.string(),
   /** Nodes whose clocks were right when the plan was made. */
@@ -28,7 +28,7 @@ const inputSchema = z.object({
 });
 
 /** Records the node's membership, and fixes whatever would keep K3s from running. */
-export function prepareNode({ clock, documents, host, nodes, own }: StepComponents) {
+export function prepareNode({ boardOf, clock, documents, host, nodes, own }: StepComponents) {
   return stepAction({
     name: PREPARE,
     input: inputSchema,
@@ -43,14 +43,25 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
           advice: "Remove it from that cluster first.",
         });
       }
-      const nowMs = (await askFirst(context, timeFrom, questions.time, {}))?.nowMs ?? clock.now();
-      const facts = await host.facts(K3S_PORTS);
-      refuse(findObstacles(facts, { ...member, nowMs }));
+      const hasRebooted = before?.addedBy === context.operation && before.hasRebooted === true;
+      const beforeReboot = hasRebooted ? before : undefined;
+      const { checkMachine } = await import("./check-machine.ts");
+      const { facts, isClockBehind, nowMs } = await checkMachine(
+        { clock, host },
+        { ...member, timeFrom, beforeReboot },
+        context,
+      );
       if (facts.k3s.state !== "removed") {
         context.report("Removing leftovers of an earlier cluster");
         await host.removeK3s();
       }
-      const hasRebooted = before?.addedBy === context.operation && before.hasRebooted === true;
+      const { type, syncMs } = facts.disk;
+      // A disk is busy right after a reboot, so the earlier measurement is the better one.
+      const dataDisk = beforeReboot?.dataDisk ?? {
+        type,
+        syncMs,
+        bytes: volumesDiskOf(boardOf(nodes.self)?.storage)?.bytes ?? null,
+      };
       const record: Omit<KubeNodeRecord, "node"> = {
         ...member,
         cluster,
@@ -59,11 +70,12 @@ export function prepareNode({ clock, documents, host, nodes, own }: StepComponen
         simulated: facts.simulated,
         tlsNames: [],
         dataIdentity: null,
+        dataDisk,
         addedBy: context.operation,
         hasRebooted,
       };
       await own.put(record);
-      if (nowMs - facts.nowMs > CLOCK_TOLERANCE_MS) await host.setClock(nowMs);
+      if (isClockBehind) await host.setClock(nowMs);
       if (facts.memoryCgroup === "off") await turnOnMemoryCgroup(record, context);
     },
     async undo({ cluster }) {
@@ -108,14 +120,6 @@ function memoryCgroupStillOff(): StepFailure {
       "Check /proc/cmdline on the node. If cgroup_enable=memory is missing, the node is not booting with the cmdline.txt in /boot/firmware: " +
       "add it to the first line of the one that it uses. Remove any cgroup_disable=memory after it. Then restart the node and try again.",
   });
-}
-
-/** @throws StepFailure if a user has to fix something that has changed since the plan was made */
-function refuse(findings: readonly NodeFinding[]): void {
-  const problems = findings.filter(({ kind }) => kind === "problem");
-  if (problems.length === 0) return;
-  const advice = problems.flatMap((problem) => problem.advice ?? []).join(" ");
-  throw new StepFailure(problems.map(({ message }) => message).join(". "), { advice });
 }
 
 /** Fetches the K3s files to this node ahead of time, from another node or from the internet. */

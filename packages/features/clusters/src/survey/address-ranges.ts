@@ -111,7 +111,7 @@ function isFreeOf(range: string, taken: readonly string[]): boolean {
 }
 
 /** Two CIDR ranges overlap exactly if they agree on the shorter prefix. */
-function overlaps(one: string, other: string): boolean {
+export function overlaps(one: string, other: string): boolean {
   const [a, b] = [prefixOf(one), prefixOf(other)];
   return a.startsWith(b) || b.startsWith(a);
 }

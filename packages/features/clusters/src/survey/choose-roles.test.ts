@@ -36,6 +36,19 @@ describe("choosing node roles", () => {
     expect(serversAmong(candidates("abc", () => slow))).toEqual(["pi-a"]);
   });
 
+  it("picks three servers among Pi 4s with USB SSDs", () => {
+    expect(serversAmong(candidates("abc", () => pi({ disk: { type: "usb", syncMs: 3 } })))).toHaveLength(3);
+  });
+
+  it.each([35, null])("picks one server among USB disks whose writes take %s ms", (syncMs) => {
+    expect(serversAmong(candidates("abc", () => pi({ disk: { type: "usb", syncMs } })))).toHaveLength(1);
+  });
+
+  it("prefers an SD card to a much slower USB stick", () => {
+    const stick = pi({ disk: { type: "usb", syncMs: 200 } });
+    expect(serversAmong(candidates("ab", (name) => (name === "a" ? stick : pi())))).toEqual(["pi-b"]);
+  });
+
   it("keeps the roles that the user chose and assigns the rest", () => {
     const [a, b, c] = candidates("abc", () => pi({ disk: nvme })) as [Candidate, Candidate, Candidate];
     const chosen = [a, { ...b, role: "server" as const }, c];

@@ -1,5 +1,5 @@
 import type { HostFacts } from "@pi-controller/hosts";
-import { diskNames, type NodeId } from "@pi-controller/schema";
+import { diskNames, FAST_SYNC_MS, isSsd, type NodeId } from "@pi-controller/schema";
 import type { ClusterRole } from "../contract/index.ts";
 
 export interface Candidate {
@@ -10,6 +10,8 @@ export interface Candidate {
   readonly site?: string;
   /** The role that the user asked for; undefined lets the plan choose. */
   readonly role: ClusterRole | undefined;
+  /** The network interface that the user chose for this node instead of the cluster's. */
+  readonly interface?: string | undefined;
 }
 
 const GIBIBYTE = 1024 ** 3;
@@ -33,8 +35,8 @@ export interface ChosenRoles {
 }
 
 const SERVER_MEMORY_BYTES = 1_700 * 1024 ** 2;
-/** etcd's documentation requires its log to sync faster than this. */
-const ETCD_SYNC_MS = 10;
+/** Above this, even a single server is sluggish. */
+export const SLOW_SYNC_MS = 50;
 /** From this many nodes on, five servers are worth their cost, since two of them may fail. */
 const NODES_FOR_FIVE_SERVERS = 10;
 
@@ -48,7 +50,6 @@ const DISKS: readonly HostFacts["disk"]["type"][] = [
   "unknown",
   "sd-card",
 ];
-const ETCD_DISKS: readonly HostFacts["disk"]["type"][] = ["nvme", "ssd"];
 
 /**
  * Chooses the servers of a new cluster, unless the user has: three or five with etcd if that many have suitable disks, or else the
@@ -78,18 +79,25 @@ function chooseServers(ordered: readonly Candidate[], nodes: number): readonly C
 
 /** Whether a machine can be one of several servers. */
 function canRunEtcd({ disk, memoryBytes }: HostFacts): boolean {
-  return (
-    ETCD_DISKS.includes(disk.type) &&
-    (disk.syncMs === null || disk.syncMs < ETCD_SYNC_MS) &&
-    memoryBytes >= SERVER_MEMORY_BYTES
-  );
+  return isSsd(disk) && !isSlow(disk) && memoryBytes >= SERVER_MEMORY_BYTES;
 }
 
-/** Sorts the best server first: by sufficient memory, then by disk, then by free memory. */
+function isSlow({ syncMs }: HostFacts["disk"]): boolean {
+  return syncMs !== null && syncMs >= FAST_SYNC_MS;
+}
+
+/** The type that a disk counts as, given its speed. */
+function judgedType(disk: HostFacts["disk"]): HostFacts["disk"]["type"] {
+  return disk.type === "usb" && isSsd(disk) ? "ssd" : disk.type;
+}
+
+/** Sorts the best server first: by sufficient memory, then by the disk's speed and type, then by free memory. */
 function byFitness(a: Candidate, b: Candidate): number {
   const score = ({ facts }: Candidate) => [
     facts.memoryBytes >= SERVER_MEMORY_BYTES ? 0 : 1,
-    DISKS.indexOf(facts.disk.type),
+    canRunEtcd(facts) ? 0 : 1,
+    (facts.disk.syncMs ?? 0) > SLOW_SYNC_MS ? 1 : 0,
+    DISKS.indexOf(judgedType(facts.disk)),
     // Rounded, so that small fluctuations do not change the plan.
     -Math.round(facts.memoryAvailableBytes / (512 * 1024 ** 2)),
   ];
@@ -100,7 +108,7 @@ function byFitness(a: Candidate, b: Candidate): number {
 }
 
 function reasonFor({ facts }: Candidate, role: ClusterRole, servers: number): string {
-  const machine = `${formatMemory(facts.memoryBytes)} of memory and ${article(diskNames[facts.disk.type])}`;
+  const machine = `${formatMemory(facts.memoryBytes)} of memory and ${article(diskNames[judgedType(facts.disk)])}`;
   if (role === "server") {
     return servers > 1
       ? `${machine}: suitable for the cluster's data`
@@ -108,6 +116,10 @@ function reasonFor({ facts }: Candidate, role: ClusterRole, servers: number): st
   }
   if (facts.memoryBytes < SERVER_MEMORY_BYTES) {
     return `Runs pods: a server needs 2 GB of memory, and this node has ${formatMemory(facts.memoryBytes)}`;
+  }
+  if (facts.disk.type !== "sd-card" && isSlow(facts.disk)) {
+    const speed = `takes ${Math.round(facts.disk.syncMs ?? 0)} ms for a small write`;
+    return `Runs pods: its ${diskNames[facts.disk.type]} ${speed}, and etcd needs less than ${FAST_SYNC_MS} ms`;
   }
   if (!canRunEtcd(facts))
     return `Runs pods: a server's writes would wear out its ${diskNames[facts.disk.type]}`;

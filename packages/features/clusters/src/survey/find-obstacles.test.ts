@@ -78,6 +78,25 @@ describe("preflight checks of a machine", () => {
     expect(found(pi({ cgroupVersion: 1 }), { version: "v1.34.1+k3s1" })[0]).toMatch(/^warning/);
   });
 
+  it("do not tell the owner of a USB SSD to use an SSD", () => {
+    expect(found(pi({ disk: { type: "usb", syncMs: 3 } }), { datastore: "etcd" })).toEqual([]);
+  });
+
+  it("refuse a disk that the restart for the memory cgroup would unmount", () => {
+    expect(found(pi({ memoryCgroup: "off", disk: { temporaryMount: "/mnt/ssd" } }))).toContain(
+      "problem: The disk at /mnt/ssd will not be mounted after a restart",
+    );
+  });
+
+  it.each<[string, Parameters<typeof pi>[0], string]>([
+    ["a missing route", { defaultRoute: null }, "nmcli connection modify"],
+    ["a missing address", { addresses: [] }, "nmtui"],
+    ["a port in use", { busyPorts: [{ port: 6443, program: "nginx" }] }, "systemctl disable --now"],
+    ["a clock in the future", { nowMs: NOW_MS + 86_400_000 }, "timesync/clock"],
+  ])("suggest a fix for %s that survives a restart", (_, changes, expected) => {
+    expect(findObstacles(pi(changes), server)[0]?.advice).toContain(expected);
+  });
+
   it("give advice for every problem", () => {
     const broken = pi({
       memoryCgroup: "missing",
@@ -87,6 +106,6 @@ describe("preflight checks of a machine", () => {
     });
     const problems = findObstacles(broken, server).filter(({ kind }) => kind === "problem");
     expect(problems).toHaveLength(4);
-    for (const { advice } of problems) expect(advice).toMatch(/\.$|5000$/);
+    for (const { advice } of problems) expect(advice).toMatch(/\.$|eth0$/);
   });
 });

@@ -1,9 +1,10 @@
 import type { HostFacts } from "@pi-controller/hosts";
-import { diskLife, diskNames, formatDiskBytes } from "@pi-controller/schema";
+import { diskLife, diskNames, formatDiskBytes, isSsd } from "@pi-controller/schema";
 import type { ClusterRole, NodeFinding } from "../contract/index.ts";
-import { formatMemory } from "./choose-roles.ts";
+import { formatMemory, SLOW_SYNC_MS } from "./choose-roles.ts";
 import { INGRESS_PORTS } from "./ingress-ports.ts";
 import { needsCgroup2 } from "./k3s-version.ts";
+import { type NetworkIntention, networkFindings } from "./network-findings.ts";
 
 const MEBIBYTE = 1024 ** 2;
 const GIBIBYTE = 1024 ** 3;
@@ -18,7 +19,6 @@ const LEAST_DISK_BYTES = 2 * GIBIBYTE;
 const ENOUGH_DISK_BYTES = 5 * GIBIBYTE;
 /** Certificates are backdated by an hour, and etcd warns from one second. Clocks that were set by hand differ by less than this. */
 export const CLOCK_TOLERANCE_MS = 30_000;
-const SLOW_SYNC_MS = 50;
 /** 80 kB/s, as etcd users measured in a new Kubernetes cluster without workloads. */
 const ETCD_DAILY_BYTES = 7e9;
 
@@ -30,7 +30,7 @@ const PORTS: Readonly<Record<ClusterRole, readonly number[]>> = {
 /** The ports that `findObstacles` needs in `HostFacts.busyPorts`. */
 export const K3S_PORTS = [...PORTS.server, ...INGRESS_PORTS];
 
-export interface Intention {
+export interface Intention extends NetworkIntention {
   readonly role: ClusterRole;
   /** The K3s version. */
   readonly version: string;
@@ -47,12 +47,19 @@ export function findObstacles(facts: HostFacts, intention: Intention): readonly 
     ...kernelFindings(facts, intention),
     ...clockFindings(facts, intention),
     ...networkFindings(facts, intention),
+    ...portFindings(facts, intention),
     ...memoryFindings(facts, intention),
     ...diskFindings(facts, intention),
+    // Turning on the memory cgroup restarts the node.
+    ...mountFindings(facts.disk, facts.memoryCgroup === "off" ? "problem" : "warning"),
   ];
 }
 
-function finding(kind: NodeFinding["kind"], message: string, advice: string | null = null): NodeFinding {
+export function finding(
+  kind: NodeFinding["kind"],
+  message: string,
+  advice: string | null = null,
+): NodeFinding {
   return { kind, message, advice };
 }
 
@@ -97,7 +104,10 @@ function clockFindings(facts: HostFacts, { nowMs }: Intention): NodeFinding[] {
   const aheadMs = facts.nowMs - nowMs;
   if (aheadMs < -CLOCK_TOLERANCE_MS) return [finding("repair", "Sets the clock, which is behind")];
   if (aheadMs <= CLOCK_TOLERANCE_MS) return [];
-  const advice = "Check the date on this node and the others; a time server keeps them in sync.";
+  // At boot, systemd and fake-hwclock advance the clock to the time that they last saved.
+  const advice =
+    "Use a time server: sudo timedatectl set-ntp true. If you set the date by hand, also delete " +
+    "/var/lib/systemd/timesync/clock and /etc/fake-hwclock.data, or a restart brings the wrong time back.";
   return [finding("problem", `Its clock is ${formatDuration(aheadMs)} ahead of the other nodes`, advice)];
 }
 
@@ -109,22 +119,14 @@ function formatDuration(ms: number): string {
   return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;
 }
 
-function networkFindings(facts: HostFacts, { role }: Intention): NodeFinding[] {
+function portFindings(facts: HostFacts, { role }: Intention): NodeFinding[] {
   const found: NodeFinding[] = [];
-  if (facts.defaultRoute === null) {
-    const advice =
-      "Set a gateway. Without a router, a dummy route will do: ip route add default dev eth0 metric 5000";
-    found.push(finding("problem", "It has no default route, which K3s needs to start", advice));
-  } else if (addressOf(facts) === undefined) {
-    const advice = "Assign it an address in your router, or configure a static one.";
-    found.push(finding("problem", `It has no IPv4 address on ${facts.defaultRoute}`, advice));
-  }
   // A leftover K3s may still hold these ports, but it is removed first.
   if (facts.k3s.state !== "removed") return found;
   for (const { port, program } of facts.busyPorts) {
     if (!PORTS[role].includes(port)) continue;
     const taker = program === null ? "another program" : program;
-    const advice = `Stop ${taker}, or change its port.`;
+    const advice = `Change the port of ${taker}, or keep it from starting at boot: sudo systemctl disable --now SERVICE.`;
     found.push(finding("problem", `K3s needs port ${port}, which is used by ${taker}`, advice));
   }
   return found;
@@ -158,10 +160,21 @@ function diskFindings({ disk }: HostFacts, { datastore, role }: Intention): Node
   return found;
 }
 
+/** Reports a disk that was mounted by hand. After a restart, its data would go to the system disk. */
+export function mountFindings(
+  { temporaryMount }: HostFacts["disk"],
+  kind: NodeFinding["kind"],
+): NodeFinding[] {
+  if (temporaryMount === undefined) return [];
+  const message = `The disk at ${temporaryMount.slice(0, 200)} will not be mounted after a restart`;
+  return [finding(kind, message, "Add it to /etc/fstab.")];
+}
+
 /** etcd syncs every change, and even an idle cluster makes several a second. */
-function wearFindings({ totalBytes, type }: HostFacts["disk"]): NodeFinding[] {
+function wearFindings(disk: HostFacts["disk"]): NodeFinding[] {
+  const { totalBytes, type } = disk;
   const life = diskLife({ type, bytes: totalBytes }, ETCD_DAILY_BYTES);
-  if (life === null || type === "nvme" || type === "ssd") return [];
+  if (life === null || isSsd(disk)) return [];
   const months = Math.max(1, Math.round(life.least * 12));
   const message =
     `etcd writes up to ${formatDiskBytes(ETCD_DAILY_BYTES)} a day, even in an idle cluster: its ${diskNames[type]} of ` +

@@ -3,11 +3,14 @@ import type { NodeFinding, PlannedNode } from "../contract/index.ts";
 import { type ClusterRecord, disabledIn } from "../records.ts";
 import { type RangeUse, rangeFindings, unusableRangeFindings } from "./address-ranges.ts";
 import type { Candidate, ChosenRole } from "./choose-roles.ts";
-import { addressOf, findObstacles, type Intention } from "./find-obstacles.ts";
+import { findObstacles, type Intention } from "./find-obstacles.ts";
 import { ingressFindings } from "./ingress-ports.ts";
+import { type NetworkIntention, networksOf } from "./network-findings.ts";
+import { type AddressChoice, nodeAddress } from "./node-address.ts";
 
 export interface PlanNodesOptions
-  extends Required<Omit<Intention, "role">>,
+  extends Required<Pick<Intention, "datastore" | "nowMs" | "version">>,
+    NetworkIntention,
     Pick<ClusterRecord, "network" | "disable" | "template"> {
   readonly use: RangeUse;
   /** The names of the Kubernetes nodes that the cluster already has. */
@@ -20,19 +23,29 @@ export interface PlanNodesOptions
 export function planNodes(
   candidates: readonly Candidate[],
   roles: ReadonlyMap<NodeId, ChosenRole>,
-  { datastore, disable, network, nowMs, site, takenKubeNames, template, use, version }: PlanNodesOptions,
+  options: PlanNodesOptions,
 ): readonly PlannedNode[] {
+  const { datastore, disable, network, nowMs, site, takenKubeNames, template, use, version } = options;
+  const choiceOf = (candidate: Candidate): Pick<AddressChoice, "interface"> => {
+    const name = candidate.interface ?? options.interface;
+    return name === undefined ? {} : { interface: name };
+  };
+  const server = candidates.find(({ node }) => roles.get(node)?.role === "server");
+  const serverAddress =
+    options.serverAddress ?? (server && nodeAddress(server.facts, choiceOf(server))?.address);
   const taken = new Set(takenKubeNames);
   const clusterSite = site ?? mainSiteOf(candidates.map((candidate) => candidate.site ?? ""));
-  return candidates.map(({ node, name, facts, site: nodeSite = "" }) => {
+  return candidates.map((candidate) => {
+    const { node, name, facts, site: nodeSite = "" } = candidate;
+    const choice = choiceOf(candidate);
     const { role, reason } = roles.get(node) as ChosenRole;
     const kubeName = freeKubeName(name, node, taken);
     taken.add(kubeName);
     const findings = [
-      ...findObstacles(facts, { role, version, nowMs, datastore }),
+      ...findObstacles(facts, { role, version, nowMs, datastore, serverAddress, ...choice }),
       ...siteFindings(nodeSite, clusterSite),
       ...ingressFindings(facts.busyPorts, disabledIn({ disable, template })),
-      ...rangeFindings(facts, network, { use, nodeAddress: addressOf(facts) }),
+      ...rangeFindings(facts, network, { use, nodeAddress: nodeAddress(facts, choice)?.address }),
       // Servers are the nodes that get both ranges.
       ...(use === "create" && role === "server" ? unusableRangeFindings(network) : []),
     ];
@@ -40,7 +53,7 @@ export function planNodes(
       const message = `Another node is also called ${name}: this one is called ${kubeName} in Kubernetes`;
       findings.push({ kind: "repair", message, advice: null });
     }
-    return { node, name, kubeName, role, reason, findings };
+    return { node, name, kubeName, role, reason, findings, ...choice, networks: networksOf(facts, choice) };
   });
 }
 

@@ -22,7 +22,7 @@ export function pi(changes: Changes = {}): HostFacts {
     memoryAvailableBytes: 7 * GIBIBYTE,
     memoryCgroup: "on",
     cgroupVersion: 2,
-    addresses: [{ interface: "eth0", address: "192.168.1.20", prefixLength: 24 }],
+    addresses: [{ interface: "eth0", address: "192.168.1.20", prefixLength: 24, isWireless: false }],
     defaultRoute: "eth0",
     iptables: "nft",
     busyPorts: [],

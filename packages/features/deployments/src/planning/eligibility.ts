@@ -1,11 +1,10 @@
 // Which nodes can run a function.
 import { imageArchitectureOf, type UploadedImage } from "@pi-controller/kube/images";
+import { type Board, isSsd, volumesDiskOf } from "@pi-controller/schema";
 import type { FunctionSpec, Placement } from "../registry/model.ts";
 import { leastReliableFirst, type NodePins, type PlanCluster, type PlanNode } from "./facts.ts";
 import { listed, mebibytes } from "./wording.ts";
 
-/** A Pi 4 can attach an SSD only by USB, where it cannot be told from a flash drive. */
-const DISK_TYPES = { ssd: ["nvme", "ssd", "usb"], card: ["sd-card", "emmc"] };
 const DISK_NAMES = { ssd: "an SSD", card: "an SD card" };
 
 export interface Eligibility {
@@ -29,14 +28,25 @@ export function eligibleNodes(
   };
 }
 
-/** The type of the disk that holds the node's system. */
-export function systemDisk({ board }: PlanNode): string {
-  return board?.storage.find(({ root }) => root)?.type ?? "unknown";
+/** The type of the disk that holds K3s' volumes. */
+export function volumesDisk({ board }: PlanNode): Board["storage"][number]["type"] {
+  return volumesDiskOf(board?.storage)?.type ?? "unknown";
 }
 
-/** The type of the disk that holds K3s' volumes. */
-export function volumesDisk(node: PlanNode): string {
-  return node.board?.storage.find(({ volumes }) => volumes)?.type ?? systemDisk(node);
+/** @returns null if the disk was not measured when the node joined, or has been replaced since */
+function syncMsOf({ board, dataDisk }: PlanNode): number | null {
+  return dataDisk?.bytes === volumesDiskOf(board?.storage)?.bytes ? (dataDisk?.syncMs ?? null) : null;
+}
+
+/** A USB disk that was never measured counts as an SSD, so that apps can stay where earlier releases put them. */
+export function isAssumedSsd(node: PlanNode): boolean {
+  return volumesDisk(node) === "usb" && syncMsOf(node) === null;
+}
+
+function hasDisk(node: PlanNode, wanted: keyof typeof DISK_NAMES): boolean {
+  const type = volumesDisk(node);
+  if (wanted === "card") return type === "sd-card" || type === "emmc";
+  return isAssumedSsd(node) || isSsd({ type, syncMs: syncMsOf(node) });
 }
 
 /**
@@ -58,8 +68,8 @@ export function functionProblem(
   if (board.cpuCores * 1_000 < requestedCpu(resources)) {
     return `${board.cpuCores * 1_000}m of CPU, but ${requestedCpu(resources)}m are needed`;
   }
-  if (placement.disk !== undefined && !DISK_TYPES[placement.disk].includes(systemDisk(node))) {
-    return `system disk is not ${DISK_NAMES[placement.disk]}`;
+  if (placement.disk !== undefined && !hasDisk(node, placement.disk)) {
+    return `data disk is not ${DISK_NAMES[placement.disk]}`;
   }
   return imageProblem(image, node) ?? deviceProblem(placement, node);
 }

@@ -1,6 +1,7 @@
 // Everything that a plan depends on. `planner.ts` gathers it, so that the rest of planning is pure.
 import type { UploadedImage } from "@pi-controller/kube/images";
 import type { Board } from "@pi-controller/schema";
+import type { MeasuredDisk } from "../ports.ts";
 import type { DeploymentRequest } from "../registry/model.ts";
 import type { Revision } from "../registry/revisions.ts";
 import type { ClusterInspection } from "./cluster-procedure.ts";
@@ -23,6 +24,7 @@ export interface PlanNode extends Uptime {
   readonly isServer: boolean;
   /** Undefined until the node has described its board. */
   readonly board: Pick<Board, "architecture" | "cpuCores" | "memoryBytes" | "storage"> | undefined;
+  readonly dataDisk?: MeasuredDisk | undefined;
   /** Undefined if the node did not answer, or the deployment needs no pin, bus or power. */
   readonly pins: NodePins | undefined;
   /** The space for new volumes. Undefined if the node did not answer, or the deployment has no volumes or store. */

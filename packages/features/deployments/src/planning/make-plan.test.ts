@@ -140,11 +140,26 @@ describe("placement", () => {
     ],
     ["1024 MiB of memory, but 2048 MiB are needed", { placement: { ...none, minMemoryBytes: 2 * GIBIBYTE } }],
     ["1024 MiB of memory, but 3072 MiB are needed", { resources: { memoryLimitBytes: 3 * GIBIBYTE } }],
-    ["system disk is not an SSD", { placement: { ...none, disk: "ssd" } }],
+    ["data disk is not an SSD", { placement: { ...none, disk: "ssd" } }],
   ])("excludes a node: %s", (reason, web = {}) => {
     const result = plan([mixed], { web });
     expect(result.units[0]?.functions[0]?.nodes).toEqual(["a-1"]);
     expect(result.calculations[0]?.explanation).toContain(`Not on a-2 (${reason}).`);
+  });
+
+  it.each([
+    ["accepts a fast USB disk", { bytes: 64e9, syncMs: 3 }, true],
+    ["refuses a slow USB stick", { bytes: 64e9, syncMs: 40 }, false],
+    ["accepts a USB disk that has replaced a slow one", { bytes: 16e9, syncMs: 40 }, true],
+    ["accepts an unmeasured USB disk", undefined, true],
+  ])("%s as the SSD beside a system card", (_, dataDisk, isAccepted) => {
+    const storage = [
+      { name: "mmcblk0", type: "sd-card" as const, bytes: 32e9, root: true },
+      { name: "sda", type: "usb" as const, bytes: 64e9, root: false, volumes: true },
+    ];
+    const nodes = edge.nodes.map((it) => ({ ...it, dataDisk, board: it.board && { ...it.board, storage } }));
+    const { obstacles } = plan([{ ...edge, nodes }], { web: { placement: { ...none, disk: "ssd" } } });
+    expect(obstacles.length === 0).toBe(isAccepted);
   });
 
   it("does not restrict the nodes if all of them are eligible", () => {

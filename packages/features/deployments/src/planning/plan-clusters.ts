@@ -2,7 +2,7 @@ import type { Plan, Unit } from "../contract/plan.ts";
 import { needsUpgradedServers } from "../registry/model.ts";
 import { ENGINES } from "../store/engines.ts";
 import { overcommitment } from "./capacity.ts";
-import { claimsDevices, systemDisk } from "./eligibility.ts";
+import { claimsDevices, isAssumedSsd } from "./eligibility.ts";
 import {
   type Findings,
   leastReliableFirst,
@@ -123,7 +123,7 @@ function generalWarnings(
   const nodes = clusters.flatMap((cluster) => cluster.nodes);
   const down = nodes.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
   const wantsSsd = request.functions.some(({ placement }) => placement.disk === "ssd");
-  const onUsb = nodes.filter((node) => wantsSsd && systemDisk(node) === "usb").map(({ name }) => name);
+  const onUsb = nodes.filter((node) => wantsSsd && isAssumedSsd(node)).map(({ name }) => name);
   return [
     ...missing.map(
       (image) =>

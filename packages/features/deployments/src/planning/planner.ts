@@ -111,12 +111,13 @@ export class Planner {
       history
         .filter((revision) => revision === history.at(-1) || inUse.includes(revision.number))
         .flatMap((revision) => placementsOn(revision, id, kubeName));
-    const described = nodes.map(async ({ kubeName, node, role }) => ({
+    const described = nodes.map(async ({ dataDisk, kubeName, node, role }) => ({
       ...uptimeOf(node),
       name: kubeName,
       isAlive: components.nodes.isAlive(node),
       isServer: role === "server",
       board: components.boardOf(node),
+      dataDisk,
       pins: needsPins ? await this.#pinsOf(node, runningOn(kubeName), call) : undefined,
       freeStorageBytes: needsStorage ? await this.#freeStorageOf(node, call) : undefined,
     }));

@@ -1,0 +1,104 @@
+// Features: clusters
+import { mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  addClusterNodes,
+  applyTemplate,
+  createCluster,
+  getCluster,
+  setClusterTemplate,
+} from "@pi-controller/clusters";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Cleanup } from "../support/peer-process.ts";
+import { PlayedMesh } from "../support/played-mesh.ts";
+
+const RECIPE = new URL("../../docs/recipes/replicated-volumes.md", import.meta.url);
+const LONGHORN_NEEDS = [
+  "usr/sbin/iscsiadm",
+  "usr/bin/curl",
+  "sys/module/iscsi_tcp",
+  "etc/systemd/system/multi-user.target.wants/iscsid.socket",
+];
+
+// The tests share one cluster, and run in this order.
+describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () => {
+  const cleanup = new Cleanup();
+  let mesh: PlayedMesh;
+  const id = "home";
+  const idsOf = (...names: string[]) => names.map((name) => ({ node: mesh.machine(name).node }));
+  const give = (name: string, paths: readonly string[]) => {
+    for (const path of paths) mkdirSync(join(mesh.machine(name).root, path), { recursive: true });
+  };
+  const settingsOf = (name: string) =>
+    readFileSync(join(mesh.machine(name).root, "etc/rancher/k3s/config.yaml"), "utf8");
+
+  beforeAll(async () => {
+    const board = { storage: [{ name: "sda", type: "usb" as const, bytes: 240e9, root: true }] };
+    mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": board, "pi-b": board, "pi-c": board } });
+    for (const name of mesh.machines.keys()) give(name, ["sys/class/net/wlan0/phy80211"]);
+    const source = /<<'END'\n(.*?)\nEND/s.exec(readFileSync(RECIPE, "utf8"))?.[1] ?? "";
+    await mesh.call(applyTemplate, { source, files: {} });
+  });
+  afterAll(() => cleanup.run());
+
+  it("are planned as three servers", async () => {
+    const { nodes } = await mesh.call(createCluster, {
+      id,
+      nodes: idsOf("pi-a", "pi-b", "pi-c"),
+      dryRun: true,
+    });
+    expect(nodes.map(({ role }) => role)).toEqual(["server", "server", "server"]);
+  });
+
+  it("get a warning about Wi-Fi", async () => {
+    const { nodes } = await mesh.call(createCluster, { id, nodes: idsOf("pi-a"), dryRun: true });
+    expect(nodes[0]?.findings.map(({ message }) => message).join()).toContain("Wi-Fi (wlan0)");
+  });
+
+  it("cannot start a cluster with Longhorn without open-iscsi", async () => {
+    const creation = mesh.call(createCluster, { id, nodes: idsOf("pi-a"), template: "longhorn" });
+    await expect(creation).rejects.toThrow("pi-a: Longhorn needs the package open-iscsi");
+  });
+
+  it("run K3s on the chosen interface, also if they are added later", async () => {
+    await mesh.ended(await mesh.call(createCluster, { id, nodes: idsOf("pi-a"), interface: "eth0" }));
+    await mesh.ended(await mesh.call(addClusterNodes, { id, nodes: idsOf("pi-b") }));
+    for (const name of ["pi-a", "pi-b"]) {
+      expect(settingsOf(name)).toContain(`node-ip: "${mesh.machine(name).address}"`);
+      expect(settingsOf(name)).toContain('flannel-iface: "eth0"');
+    }
+    expect(await mesh.call(getCluster, { id })).toMatchObject({
+      interface: "eth0",
+      nodes: [{ drift: [] }, { drift: [] }],
+    });
+  });
+
+  it("publish their disks' speed for the placement of apps", () => {
+    expect(mesh.machine("pi-a").clusters.find(id)?.nodes[0]?.dataDisk).toEqual({
+      type: "usb",
+      syncMs: 4,
+      bytes: 240e9,
+    });
+  });
+
+  it("get Longhorn only once all of them have what it needs", async () => {
+    const rollOut = () => mesh.call(setClusterTemplate, { id, template: "longhorn" });
+    give("pi-a", LONGHORN_NEEDS);
+    await expect(rollOut()).rejects.toThrow(/^pi-b: Longhorn needs/);
+    give("pi-b", LONGHORN_NEEDS);
+    await mesh.ended(await rollOut());
+  });
+
+  it("cannot join a cluster with Longhorn without open-iscsi", async () => {
+    await expect(mesh.call(addClusterNodes, { id, nodes: idsOf("pi-c") })).rejects.toThrow(
+      "pi-c: Longhorn needs",
+    );
+  });
+
+  it("can join if their release is too old to check for Longhorn", async () => {
+    mesh.unimplemented.add("clusters.longhorn-facts");
+    expect((await mesh.call(addClusterNodes, { id, nodes: idsOf("pi-c"), dryRun: true })).canStart).toBe(
+      true,
+    );
+  });
+});

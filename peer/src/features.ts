@@ -62,6 +62,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       releases: releases.provide,
       detectBoard: () => member.hardware.machine.detect(),
       backups: () => backups.clusters,
+      virtualAddress: () => address.sharedAddresses?.()[0],
     },
     { buildDateMs: buildDateMs() },
   );

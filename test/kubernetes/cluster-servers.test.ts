@@ -17,6 +17,7 @@ import {
   stopPeer,
   viewHome,
 } from "../support/played-cluster.ts";
+import { playedKubectl } from "../support/played-kubectl.ts";
 import { PlayedMesh } from "../support/played-mesh.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -30,6 +31,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
   const cleanup = new Cleanup();
   let mesh: PlayedMesh;
   let writer: KubeWriter;
+  let kubectl: (...args: readonly string[]) => Promise<string>;
 
   beforeAll(async () => {
     const machines = { "pi-a": ssd, "pi-b": ssd, "pi-c": ssd };
@@ -50,6 +52,19 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     await mesh.ended(await mesh.call(addClusterNodes, { ...HOME, nodes }));
     expect(await viewHome(mesh)).toMatchObject({ state: "ready", datastore: "etcd" });
     expect(await writer.lost()).toEqual([]);
+  });
+
+  it("answers kubectl while K3s is down on the server that the kubeconfig names", async () => {
+    const { address, host } = mesh.machine("pi-a");
+    kubectl = await playedKubectl(cleanup, mesh, "pi-a");
+    expect(await kubectl("config", "view", "--minify")).toContain(`server: https://${address}:6443`);
+    await kubectl("create", "namespace", "garden");
+    await host.stopK3s();
+    await expect(kubectl("--context=home@pi-a", "get", "namespaces")).rejects.toThrow("refused");
+    expect(await kubectl("get", "namespaces")).toContain("garden");
+    await host.startK3s();
+    await waitFor("it is back", () => kubectl("--context=home@pi-a", "get", "--raw=/readyz"), PATIENTLY);
+    await waitFor("all are ready", async () => (await viewHome(mesh)).state === "ready", PATIENTLY);
   });
 
   it("rolls back a server that does not start with the new version, while a client writes", async () => {
@@ -124,5 +139,9 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     await waitFor("the last server writes", () => writer.write(1).then(() => true), PATIENTLY);
     expect(await nodeStates(mesh)).toEqual(["pi-b ready"]);
     expect(await writer.lost()).toEqual([]);
+  });
+
+  it("answers kubectl after the server that the kubeconfig names has left the cluster", async () => {
+    expect(await kubectl("get", "namespaces")).toContain("garden");
   });
 });

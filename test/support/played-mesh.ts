@@ -82,6 +82,8 @@ export class PlayedMesh {
   /** The run of each operation that was started. */
   readonly #runs = new Map<string, Promise<void>>();
   readonly #plans: { readonly plan: OperationPlan; state: OperationView["state"] }[] = [];
+  /** The URLs that nodes announce. They have none unless a test serves their port. */
+  readonly apiUrls = new Map<NodeId, readonly string[]>();
   /** Nodes that are down. */
   readonly away = new Set<NodeId>();
   /** Names of procedures that are answered as by a peer of an older release. */
@@ -205,6 +207,8 @@ export class PlayedMesh {
       },
       boardOf: () => board,
       siteOf: () => "",
+      isSimulated: true,
+      apiUrlsOf: (id: NodeId) => this.apiUrls.get(id) ?? [],
       hostNames: () => [`${name}.local`],
       timeZone: () => undefined,
       location: () => undefined,
@@ -232,7 +236,12 @@ export class PlayedMesh {
       logger: silentLogger,
       newId: () => `01KCWQ7M1V${String(++this.#ids).padStart(16, "0")}`,
     };
-    const ports = { releases, detectBoard: async () => board, backups: () => this.backups };
+    const ports = {
+      releases,
+      detectBoard: async () => board,
+      backups: () => this.backups,
+      virtualAddress: () => undefined,
+    };
     const clusters = clustersFeature(components, ports, { buildDateMs: Date.parse("2026-01-01") });
     await startAll(clusters.services, new AbortController().signal);
     cleanup.add(() => stopAll(clusters.services));

@@ -69,6 +69,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       uploads: features.flatMap(({ uploads = [] }) => uploads),
       relays: features.flatMap(({ relays = [] }) => relays),
       metrics: features.flatMap(({ metrics = [] }) => metrics),
+      openTunnel: providedBy(features, "openTunnel"),
       peerProtocols,
       tls: security.certificates,
       ownCertificates,

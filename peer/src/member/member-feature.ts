@@ -1,5 +1,5 @@
 import type { BackupsFeature } from "@pi-controller/backups";
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, OpenTunnel } from "@pi-controller/feature";
 import type { InstallationPort } from "@pi-controller/http";
 import type { IdentityCheck } from "@pi-controller/identity";
 import type { PinEvents, PinsFeature } from "@pi-controller/pins";
@@ -10,6 +10,7 @@ interface MemberPorts {
   readonly installation: InstallationPort;
   readonly identity: IdentityCheck;
   readonly recovery: BackupsFeature["recovery"];
+  readonly openTunnel: OpenTunnel;
   readonly pinEvents: PinEvents;
   readonly activeStop: PinsFeature["activeStop"];
 }

@@ -146,7 +146,9 @@ function Access({ cluster }: { readonly cluster: ClusterView }) {
   const submission = useSubmission();
   const file = `${cluster.id}.kubeconfig`;
   const download = async () => {
-    const via = window.location.hostname;
+    const { hostname } = window.location;
+    // Unlike the browser, kubectl for Linux cannot resolve mDNS names.
+    const via = hostname.endsWith(".local") && navigator.userAgent.includes("Linux") ? undefined : hostname;
     saveText(file, await client.call(clusterKubeconfig, { id: cluster.id, via }));
   };
   return (

@@ -1,4 +1,5 @@
 // Types for a feature, and for the context that the peer gives it.
+import type { Socket } from "node:net";
 import type { Documents } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
 import type { HardwareEventType } from "@pi-controller/hardware";
@@ -42,6 +43,17 @@ import type { Vault } from "./sealed-map.ts";
 import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 
 export type * from "./signatures.ts";
+
+/** An HTTP CONNECT request to the API's port, from a client that has not logged in. */
+export interface TunnelRequest {
+  /** The host and port that the client asks for. */
+  readonly target: string;
+  /** The user name in the client's proxy URL. */
+  readonly user: string | undefined;
+}
+
+/** Connects to the far end of a tunnel, which must authenticate the client itself. @throws MeshError to refuse */
+export type OpenTunnel = (request: TunnelRequest) => Promise<Socket>;
 
 /** The parts that a feature adds to a peer. */
 export interface Feature {

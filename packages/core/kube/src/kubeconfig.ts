@@ -57,26 +57,49 @@ function fieldOf(text: string, name: string, value: RegExp): string | undefined 
   return new RegExp(`^\\s+(?:- )?${name}: "?(${value.source})"?\\s*$`, "m").exec(text)?.[1];
 }
 
-/** Writes a kubeconfig for a user. Its one context is named after the cluster, so that it can be merged with other kubeconfigs. */
-export function formatKubeconfig(cluster: string, admin: KubeAdmin): string {
+/** Further ways to reach a cluster that has several servers. */
+interface KubeRoutes {
+  /** An HTTP proxy that may connect to any server, and a name that all their certificates have. */
+  readonly proxy?: { readonly url: string; readonly tlsName: string } | undefined;
+  /** Each gets a context `CLUSTER@NAME`, which bypasses the proxy. */
+  readonly spareServers?: readonly { readonly name: string; readonly server: string }[];
+}
+
+/** Writes a kubeconfig for a user. Its contexts are named after the cluster, so that it can be merged with other kubeconfigs. */
+export function formatKubeconfig(
+  cluster: string,
+  admin: KubeAdmin,
+  { proxy, spareServers = [] }: KubeRoutes = {},
+): string {
   const user = `${cluster}-admin`;
+  const proxyLines = proxy ? `\n      proxy-url: ${proxy.url}\n      tls-server-name: ${proxy.tlsName}` : "";
+  const entries = [
+    { name: cluster, server: admin.server, more: proxyLines },
+    ...spareServers.map(({ name, server }) => ({ name: `${cluster}@${name}`, server, more: "" })),
+  ];
+  const clusters = entries.map(
+    ({ name, server, more }) => `
+  - name: ${name}
+    cluster:
+      server: ${server}${more}
+      certificate-authority-data: ${admin.authority}`,
+  );
+  const contexts = entries.map(
+    ({ name }) => `
+  - name: ${name}
+    context:
+      cluster: ${name}
+      user: ${user}`,
+  );
   return `apiVersion: v1
 kind: Config
-clusters:
-  - name: ${cluster}
-    cluster:
-      server: ${admin.server}
-      certificate-authority-data: ${admin.authority}
+clusters:${clusters.join("")}
 users:
   - name: ${user}
     user:
       client-certificate-data: ${admin.certificate}
       client-key-data: ${admin.key}
-contexts:
-  - name: ${cluster}
-    context:
-      cluster: ${cluster}
-      user: ${user}
+contexts:${contexts.join("")}
 current-context: ${cluster}
 `;
 }

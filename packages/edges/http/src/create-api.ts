@@ -1,3 +1,4 @@
+import type { OpenTunnel } from "@pi-controller/feature";
 import type { EdgeStatistics, MetricsCollector } from "@pi-controller/feature/metrics";
 import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
@@ -32,6 +33,7 @@ interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
   readonly metrics?: readonly MetricsCollector[];
   /** Loads the gRPC edge for its first call. */
   readonly loadGrpc?: LoadGrpc | undefined;
+  readonly openTunnel?: OpenTunnel | undefined;
 }
 
 export interface Api extends Service {

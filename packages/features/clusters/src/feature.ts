@@ -1,4 +1,4 @@
-import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext, OpenTunnel } from "@pi-controller/feature";
 import type { ClusterAccess } from "@pi-controller/kube";
 import { abortable, backgroundService, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -64,6 +64,8 @@ export interface Clusters
   /** Runs `ask` against any live server of a cluster. @throws MeshError NOT_FOUND; UNAVAILABLE; whatever `ask` throws */
   askServer<T>(id: string, ask: (node: NodeId) => Promise<T>): Promise<T>;
   readonly access: ClusterAccess;
+  /** Connects `kubectl` to a server that answers. */
+  readonly openTunnel: OpenTunnel;
   readonly maintenance: ClusterMaintenance;
   /** The cluster that this node has to back up. One server does that for each cluster; all other nodes get undefined. */
   readonly clusterToBackUp: () =>
@@ -156,6 +158,7 @@ export function clustersFeature(
     claimedServers: (cluster) => claimedServers({ ...peer, notices }, cluster),
     askServer: (id, ask) => askServer(directory, id, ask),
     access,
+    openTunnel: async (request) => (await import("./access/api-tunnel.ts")).openApiTunnel(parts, request),
     maintenance: new ClusterMaintenance({ ...peer, directory }),
   };
 }

@@ -61,6 +61,16 @@ export const readKubeconfig = procedure({
   isSecret: true,
 });
 
+/** A peer that is too old to be a proxy for `kubectl` answers UNIMPLEMENTED. */
+export const confirmTunnelSupport = procedure({
+  name: "clusters.tunnel-support",
+  summary: "Confirm that this node opens tunnels to the servers of clusters",
+  input: serverInput,
+  output: z.null(),
+  right: { verb: "get", resource: "clusters", name: "id" },
+  at,
+});
+
 export const setCordonOnServer = procedure({
   name: "clusters.server-cordon",
   summary: "Cordon or uncordon a node through this server",

@@ -15,13 +15,15 @@ export interface ClustersPorts {
   readonly detectBoard: () => Promise<Board>;
   /** Not called before the peer starts. */
   readonly backups: () => ClusterBackups;
+  /** The mesh's virtual IP address, if it has one. Not called before the peer starts. */
+  readonly virtualAddress: () => string | undefined;
 }
 
 export interface ClustersComponents
   extends ClustersPorts,
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "caughtUp" | "operations">,
     Pick<FeatureContext, "nodes" | "boardOf" | "siteOf" | "hostNames" | "network" | "timeZone">,
-    Pick<FeatureContext<typeof manifest>, "now" | "paths" | "vault">,
+    Pick<FeatureContext<typeof manifest>, "apiUrlsOf" | "isSimulated" | "now" | "paths" | "vault">,
     Pick<SignedCollectionComponents, "signatures"> {
   readonly trust: SignedCollectionComponents["trust"] & {
     /** The nodes that were revoked or have left the mesh, by verified statements. */

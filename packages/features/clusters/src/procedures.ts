@@ -1,7 +1,6 @@
-import { formatKubeconfig, KubeError, parseKubeconfig, withKube } from "@pi-controller/kube";
+import { KubeError, withKube } from "@pi-controller/kube";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
-import { askServer, noServerError } from "./ask-server.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import {
   addClusterNodes,
@@ -25,6 +24,7 @@ import { cordonProcedures } from "./cordon-procedures.ts";
 import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
 import type { ServerAccess } from "./kube/server-access.ts";
 import {
+  confirmTunnelSupport,
   listUnknownNodes,
   readHostFacts,
   readKubeconfig,
@@ -37,7 +37,6 @@ import type { ClusterRecord } from "./records.ts";
 import type { RemovalNotices } from "./removal-notices.ts";
 import { runningOperation } from "./running-operation.ts";
 import type { NodeComponents } from "./steps/run-k3s.ts";
-import { reachableUrl } from "./views/api-urls.ts";
 import { clusterView } from "./views/cluster-view.ts";
 import { seenClusters } from "./views/seen-clusters.ts";
 
@@ -54,7 +53,7 @@ export function clusterProcedures(
   components: ClusterProceduresComponents,
   options: ClustersOptions,
 ): readonly Implementation[] {
-  const { calls, directory, operations } = components;
+  const { directory, operations } = components;
   const see = seenClusters(components);
   const view = async (
     record: ClusterRecord,
@@ -93,15 +92,9 @@ export function clusterProcedures(
     ),
     implement(listUnknownNodes, async ({ id }) => (await lockOut()).listUnknown(components, id)),
     ...cordonProcedures({ ...components, freshView: (record, context) => view(record, context, 0) }),
-    implement(clusterKubeconfig, async ({ id, via }, context) => {
-      const servers = directory.serversOf(directory.get(id)).map(({ record }) => record);
-      const server = reachableUrl(servers, via);
-      if (server === undefined) throw noServerError(id);
-      const text = await askServer(directory, id, (node) =>
-        calls.call(readKubeconfig, { node, id }, context),
-      );
-      return formatKubeconfig(id, { ...parseKubeconfig(text), server });
-    }),
+    implement(clusterKubeconfig, async (input, call) =>
+      (await import("./access/user-kubeconfig.ts")).userKubeconfig(components, input, call),
+    ),
     ...ownNodeProcedures(components),
   ];
 }
@@ -138,6 +131,7 @@ function ownNodeProcedures({
         version: node.status?.nodeInfo?.kubeletVersion ?? null,
       }));
     }),
+    implement(confirmTunnelSupport, () => null),
     implement(readKubeconfig, async ({ id }) => {
       requireOwnServer(id);
       return host.kubeconfig();

@@ -2,11 +2,13 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { request as httpRequest, type IncomingMessage, type RequestListener } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
-import { connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
+import type { OpenTunnel } from "@pi-controller/feature";
 import { Emitter, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import { NodeCertificates } from "@pi-controller/trust";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { defaultLimits } from "../options.ts";
@@ -15,6 +17,7 @@ import { connectionInfo } from "./connection-info.ts";
 import { HttpServer, type HttpServerOptions } from "./http-server.ts";
 import { createRequestFilter } from "./request-filter.ts";
 import type { SecureContextSource } from "./tls.ts";
+import { isPortForwarded } from "./tunnels.ts";
 
 /** This machine's non-loopback IPv4 address, if it has one. */
 const ownAddress = Object.values(networkInterfaces())
@@ -42,6 +45,7 @@ async function newCertificates(): Promise<NodeCertificates> {
 type Setting = Partial<HttpServerOptions> & {
   readonly tls?: SecureContextSource | undefined;
   readonly onRequest?: RequestListener;
+  readonly openTunnel?: OpenTunnel;
   readonly allowedNetworks?: readonly string[];
 };
 
@@ -50,7 +54,7 @@ interface Started {
   readonly port: number;
 }
 
-async function start({ tls, onRequest, allowedNetworks, ...options }: Setting): Promise<Started> {
+async function start({ tls, onRequest, openTunnel, allowedNetworks, ...options }: Setting): Promise<Started> {
   const hosts = options.hosts ?? ["127.0.0.1"];
   const clock = systemClock();
   const limits = { ...defaultLimits, ...options.limits };
@@ -71,6 +75,7 @@ async function start({ tls, onRequest, allowedNetworks, ...options }: Setting): 
       logger: silentLogger,
       requestFilter,
       tls,
+      openTunnel,
       onRequest: onRequest ?? ((request, response) => response.end(JSON.stringify(connectionInfo(request)))),
       onUpgrade: (_, socket) => void socket.end("HTTP/1.1 101 Switching Protocols\r\n\r\n"),
     },
@@ -414,3 +419,61 @@ async function drippingProxy(port: number): Promise<number> {
   onTestFinished(() => void proxy.close());
   return (proxy.address() as { port: number }).port;
 }
+
+describe("a tunnel", () => {
+  const request = (user: string): string =>
+    `CONNECT pi-a.invalid:6443 HTTP/1.1\r\nHost: pi-a.invalid\r\nProxy-Authorization: Basic ${btoa(`${user}:x`)}\r\n\r\n`;
+
+  /** Starts a server whose tunnels lead the user `home` to an echo server. */
+  async function startWithEcho(limits = defaultLimits): Promise<Started & { readonly url: string }> {
+    const echo = createServer((socket) => socket.on("error", () => {}).pipe(socket)).listen(0, "127.0.0.1");
+    await once(echo, "listening");
+    onTestFinished(() => void echo.close());
+    const openTunnel: OpenTunnel = async ({ user }) => {
+      if (user !== "home") throw new MeshError("NOT_FOUND", "No such cluster");
+      return connect((echo.address() as AddressInfo).port, "127.0.0.1");
+    };
+    const started = await start({ openTunnel, limits });
+    return { ...started, url: `http://127.0.0.1:${started.port}` };
+  }
+
+  async function open(url: string): Promise<Socket> {
+    const socket = rawSocket(url);
+    socket.write(request("home"));
+    await once(socket, "data");
+    return socket;
+  }
+
+  it("passes on every byte, including those sent with the request", async () => {
+    const socket = rawSocket((await startWithEcho()).url);
+    const text = "x".repeat(1_000_000);
+    socket.end(request("home") + text);
+    expect(await untilClosed(socket)).toBe(`HTTP/1.1 200 OK\r\n\r\n${text}`);
+  });
+
+  it("is refused with the feature's error", async () => {
+    expect(await sendRaw((await startWithEcho()).url, request("other"))).toMatch(/^HTTP\/1\.1 404 /);
+  });
+
+  it("is refused once tunnels have half of all connections", async () => {
+    const { url } = await startWithEcho({ ...defaultLimits, maxConnections: 2 });
+    await open(url);
+    expect(await sendRaw(url, request("home"))).toContain("too many open tunnels");
+  });
+
+  it("does not delay the server's stop", async () => {
+    const { server, url } = await startWithEcho({ ...defaultLimits, stopTimeoutMs: 3_600_000 });
+    const closed = untilClosed(await open(url));
+    await server.stop();
+    expect(await closed).toBe("");
+  });
+
+  it.each([
+    ["203.0.113.9", "192.168.1.20", true],
+    ["10.8.0.2", "192.168.1.20", false],
+    ["203.0.113.9", "203.0.113.20", false],
+    ["2001:db8::9", "2001:db8::20", false],
+  ])("from %s to %s counts as forwarded from the internet: %s", (remoteAddress, localAddress, expected) => {
+    expect(isPortForwarded({ remoteAddress, localAddress })).toBe(expected);
+  });
+});

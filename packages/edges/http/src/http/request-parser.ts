@@ -7,6 +7,7 @@ import {
 } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import type { OpenTunnel } from "@pi-controller/feature";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { LoadGrpc } from "../http2/grpc-handover.ts";
@@ -40,6 +41,8 @@ export interface ServerComponents {
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   /** Loads the gRPC edge for its first call. An unclaimed node has none. */
   readonly loadGrpc?: LoadGrpc | undefined;
+  /** Without it, a CONNECT request closes its connection. */
+  readonly openTunnel?: OpenTunnel | undefined;
 }
 
 type Options = Pick<ApiSettings, "plainHttp" | "hsts" | "limits">;
@@ -56,6 +59,7 @@ const REQUEST_TIMEOUT = "ERR_HTTP_REQUEST_TIMEOUT";
 export class RequestParser {
   readonly #components: ServerComponents;
   readonly #options: Options;
+  readonly #tunnels = new Set<Duplex>();
   #server: Server | undefined;
 
   constructor(components: ServerComponents, options: Options) {
@@ -67,8 +71,9 @@ export class RequestParser {
     this.#server = this.#createServer();
   }
 
-  /** Closes idle connections, and stops checking for slow requests. */
+  /** Closes idle connections and tunnels, and stops checking for slow requests. */
   stop(): void {
+    for (const socket of this.#tunnels) socket.destroy();
     this.#server?.close();
     this.#server = undefined;
   }
@@ -111,6 +116,7 @@ export class RequestParser {
       this.#receive(request, response);
     });
     server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
+    server.on("connect", (request, socket, head) => void this.#tunnel(request, socket, head));
     server.on("clientError", (error, socket) => this.#refuse(error, socket));
     // Closes stalled connections. A WebSocket removes this timeout, and has a heartbeat instead.
     server.setTimeout(limits.stalledTimeoutMs);
@@ -155,6 +161,25 @@ export class RequestParser {
     } catch (error) {
       const fields = { error, correlationId: this.#correlationIdOf(request) };
       answerOnSocket(socket, loggedProblem(logger, fields, "A WebSocket handshake failed"));
+    }
+  }
+
+  async #tunnel(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    const { logger, openTunnel } = this.#components;
+    if (openTunnel === undefined) return void socket.destroy();
+    logErrors(logger, socket, "A tunnel failed");
+    try {
+      // Tunnels last long, and must leave room for the API.
+      if (this.#tunnels.size >= this.#options.limits.maxConnections / 2) {
+        throw new MeshError("RESOURCE_EXHAUSTED", "This node has too many open tunnels");
+      }
+      this.#tunnels.add(socket);
+      socket.once("close", () => this.#tunnels.delete(socket));
+      const { serveTunnel } = await import("./tunnels.ts");
+      await serveTunnel(openTunnel, request, head);
+    } catch (error) {
+      const fields = { error, correlationId: this.#correlationIdOf(request) };
+      answerOnSocket(socket, loggedProblem(logger, fields, "Could not open a tunnel"));
     }
   }
 

@@ -1,8 +1,11 @@
 import type { KubeNodeRecord } from "../records.ts";
 
-const PORT = 6443;
+export const API_PORT = 6443;
 const isAddress = (name: string) => /^\d+(\.\d+){3}$/.test(name) || name.includes(":");
-const urlOf = (host: string) => `https://${host.includes(":") ? `[${host}]` : host}:${PORT}`;
+/** Members write their own names and addresses, which must not add lines to a kubeconfig. */
+const isHost = (text: string) => /^[\w.:-]+$/.test(text);
+export const urlOf = (host: string): string =>
+  `https://${host.includes(":") ? `[${host}]` : host}:${API_PORT}`;
 
 /** The URLs of a cluster's API. Announced names come first, because addresses change. */
 export function apiUrls(servers: readonly KubeNodeRecord[]): string[] {
@@ -25,8 +28,8 @@ export function reachableUrl(
   via: string | undefined,
 ): string | undefined {
   const host = via?.toLowerCase().replace(/^\[|\]$/g, "");
-  const names = servers.flatMap(({ tlsNames }) => tlsNames);
-  const addresses = servers.flatMap(({ address }) => address ?? []);
+  const names = servers.flatMap(({ tlsNames }) => tlsNames).filter(isHost);
+  const addresses = servers.flatMap(({ address }) => address ?? []).filter(isHost);
   if (host !== undefined && names.includes(host) && !isLoopback(host)) return urlOf(host);
   const domain = host === undefined || isAddress(host) ? undefined : /\..+$/.exec(host)?.[0];
   const likeIt =

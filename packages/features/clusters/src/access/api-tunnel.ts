@@ -1,0 +1,82 @@
+// A kubeconfig can name only one server, but also a proxy. Every peer acts as that proxy, and picks a server that answers.
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
+import { connect, isIPv4, type Socket } from "node:net";
+import type { TunnelRequest } from "@pi-controller/feature";
+import { isLoopback } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { noServerError } from "../ask-server.ts";
+import type { ClusterDirectory } from "../cluster-directory.ts";
+import type { ClusterRecord } from "../records.ts";
+import { API_PORT, urlOf } from "../views/api-urls.ts";
+
+export interface ApiTunnelComponents {
+  readonly directory: Pick<ClusterDirectory, "all" | "serversOf">;
+  readonly isSimulated: boolean;
+}
+
+/** Every K3s server has this name in its certificate (`pkg/cluster/https.go`). */
+export const COMMON_TLS_NAME = "kubernetes";
+const ANSWER_WITHIN_MS = 8_000;
+
+/**
+ * Connects to the API of the cluster's server that answers first. The request only selects the cluster, never the address.
+ *
+ * @throws MeshError NOT_FOUND if it selects no cluster; UNAVAILABLE if no server answers
+ */
+export async function openApiTunnel(
+  components: ApiTunnelComponents,
+  request: TunnelRequest,
+): Promise<Socket> {
+  const { directory, isSimulated } = components;
+  const cluster = findCluster(directory, request);
+  if (cluster === undefined) throw new MeshError("NOT_FOUND", "This node only opens tunnels to its clusters");
+  // Servers whose peer is down count too, since K3s runs without it.
+  const addresses = directory
+    .serversOf(cluster)
+    .flatMap(({ record }) => record.address ?? [])
+    // Any member can claim an address, and must not get to this machine's loopback interface that way.
+    .filter((address) => isIPv4(address) && address !== "0.0.0.0" && isLoopback(address) === isSimulated);
+  const finished = new AbortController();
+  const deadline = AbortSignal.timeout(ANSWER_WITHIN_MS);
+  const signal = AbortSignal.any([finished.signal, deadline]);
+  let socket: Socket | undefined;
+  try {
+    socket = connect(API_PORT, await Promise.any(addresses.map((address) => probe(address, signal))));
+    await once(socket, "connect", { signal: deadline });
+    return socket;
+  } catch {
+    socket?.destroy();
+    throw noServerError(cluster.id);
+  } finally {
+    finished.abort();
+  }
+}
+
+/** The proxy's user name is the cluster's id. Clients that do not send it are recognized by the server that they ask for. */
+function findCluster(
+  directory: ApiTunnelComponents["directory"],
+  { target, user }: TunnelRequest,
+): ClusterRecord | undefined {
+  const hasTarget = (cluster: ClusterRecord): boolean =>
+    directory
+      .serversOf(cluster)
+      .some(({ record }) => record.tlsNames.map(urlOf).includes(`https://${target}`));
+  return directory.all().find((cluster) => (user === undefined ? hasTarget(cluster) : cluster.id === user));
+}
+
+/**
+ * An open port is not enough: K3s answers 503 until its API server runs, and after that 401 to a request without credentials.
+ *
+ * @returns the address, if its API server runs
+ */
+async function probe(address: string, signal: AbortSignal): Promise<string> {
+  // Nothing secret is sent, and the client verifies the certificate inside the tunnel.
+  const options = { agent: false, rejectUnauthorized: false, servername: COMMON_TLS_NAME, signal };
+  const { statusCode = 500 } = await new Promise<IncomingMessage>((resolve, reject) => {
+    get(`${urlOf(address)}/readyz`, options, (response) => resolve(response.resume())).on("error", reject);
+  });
+  if (statusCode >= 500) throw new MeshError("UNAVAILABLE", `${address} is not ready`);
+  return address;
+}

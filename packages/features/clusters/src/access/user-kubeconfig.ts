@@ -1,0 +1,123 @@
+import { request } from "node:http";
+import { isIPv4 } from "node:net";
+import { formatKubeconfig, parseKubeconfig } from "@pi-controller/kube";
+import type { CallContext } from "@pi-controller/procedures";
+import { urlHost } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { askServer, noServerError } from "../ask-server.ts";
+import type { ClusterDirectory } from "../cluster-directory.ts";
+import { confirmTunnelSupport, readKubeconfig } from "../node-procedures.ts";
+import type { ClustersComponents } from "../ports.ts";
+import type { KubeNodeRecord } from "../records.ts";
+import { API_PORT, reachableUrl, urlOf } from "../views/api-urls.ts";
+import { COMMON_TLS_NAME } from "./api-tunnel.ts";
+import { isOutsideName, sharedHosts } from "./proxy-hosts.ts";
+
+interface Components
+  extends Pick<ClustersComponents, "apiUrlsOf" | "calls" | "isSimulated" | "nodes" | "virtualAddress"> {
+  readonly directory: ClusterDirectory;
+}
+
+interface Proxy {
+  readonly url: string;
+  /** Whether another node takes over its host. */
+  readonly isShared: boolean;
+}
+
+const CHECK_WITHIN_MS = 3_000;
+
+/**
+ * Writes the kubeconfig that users get. With several servers, it reaches them through a peer, and has a spare context for each.
+ *
+ * @throws MeshError NOT_FOUND; UNAVAILABLE if no server answers
+ */
+export async function userKubeconfig(
+  components: Components,
+  { id, via }: { readonly id: string; readonly via?: string | undefined },
+  context: CallContext,
+): Promise<string> {
+  const { calls, directory } = components;
+  const servers = directory.serversOf(directory.get(id));
+  const live = servers.filter(({ isAlive }) => isAlive).map(({ record }) => record);
+  const server = reachableUrl(live, via);
+  if (server === undefined) throw noServerError(id);
+  const text = await askServer(directory, id, (node) => calls.call(readKubeconfig, { node, id }, context));
+  const admin = { ...parseKubeconfig(text), server };
+  if (servers.length === 1) return formatKubeconfig(id, admin);
+
+  const host = new URL(server).hostname.replace(/^\[|\]$/g, "");
+  const named = live.find(({ address, tlsNames }) => address === host || tlsNames.includes(host));
+  const proxy = named && (await chooseProxy(components, { host, named }, context));
+  const spareServers = servers.flatMap(({ record: { address, kubeName } }) =>
+    // A member writes its own address, and could otherwise add lines to the file.
+    address === null || !isIPv4(address) ? [] : [{ name: kubeName, server: urlOf(address) }],
+  );
+  const routes = { proxy: proxy && { url: proxy.url, tlsName: COMMON_TLS_NAME }, spareServers };
+  return `${failoverComment(host, proxy)}${formatKubeconfig(id, admin, routes)}`;
+}
+
+function failoverComment(host: string, proxy: Proxy | undefined): string {
+  if (proxy?.isShared) return "# This file keeps working when a server is down.\n";
+  return `# This file needs ${proxy === undefined ? "K3s on" : "the node"} ${host}. If that is down, use one of the other contexts.
+# For automatic failover on the nodes' network, run "pictl mesh-address set" and download it again.
+`;
+}
+
+/** The best proxy that works now. Each is tried, since keepalived may be missing, or another mesh may have the shared name. */
+async function chooseProxy(
+  components: Components,
+  { host, named }: { readonly host: string; readonly named: KubeNodeRecord },
+  context: CallContext,
+): Promise<Proxy | undefined> {
+  const { apiUrlsOf, isSimulated, virtualAddress } = components;
+  const { address, cluster, node } = named;
+  const apiUrl = URL.parse(apiUrlsOf(node)[0] ?? "");
+  if (apiUrl === null || address === null || isOutsideName(host)) return undefined;
+  // The WebSocket client of kubectl sends the user name only if there is a password.
+  const urlAt = (at: string): string => `http://${cluster.id}:cluster@${urlHost(at)}:${apiUrl.port || 443}`;
+  const shared = isSimulated ? [] : sharedHosts({ host, address }, virtualAddress());
+  const [canShare, isOwnWorking, ...areWorking] = await Promise.all([
+    shared.length > 0 && allNodesOpenTunnels(components, cluster.id, context),
+    ...[address, ...shared].map((each) => opensTunnel(new URL(urlAt(each)))),
+  ]);
+  const working = shared.find((_, index) => canShare && areWorking[index]);
+  if (working !== undefined) return { url: urlAt(working), isShared: true };
+  return isOwnWorking ? { url: urlAt(host), isShared: false } : undefined;
+}
+
+/** Any node may come to hold a shared host, so none may be of an earlier release. */
+async function allNodesOpenTunnels(
+  { calls, nodes }: Components,
+  id: string,
+  context: CallContext,
+): Promise<boolean> {
+  const brief = { ...context, timeoutMs: CHECK_WITHIN_MS };
+  const live = nodes.all().filter((node) => nodes.isAlive(node));
+  const answers = await Promise.allSettled(
+    live.map((node) => calls.call(confirmTunnelSupport, { node, id }, brief)),
+  );
+  return !answers.some(
+    (answer) =>
+      answer.status === "rejected" &&
+      answer.reason instanceof MeshError &&
+      answer.reason.code === "UNIMPLEMENTED",
+  );
+}
+
+function opensTunnel({ origin, password, username }: URL): Promise<boolean> {
+  return new Promise((resolve) => {
+    request(origin, {
+      method: "CONNECT",
+      path: `${COMMON_TLS_NAME}:${API_PORT}`,
+      headers: { "proxy-authorization": `Basic ${btoa(`${username}:${password}`)}` },
+      agent: false,
+      signal: AbortSignal.timeout(CHECK_WITHIN_MS),
+    })
+      .on("connect", ({ statusCode }, socket) => {
+        socket.destroy();
+        resolve(statusCode === 200);
+      })
+      .on("error", () => resolve(false))
+      .end();
+  });
+}

@@ -110,6 +110,7 @@ export const serverFlags: readonly Flag[] = [
   list("kube-controller-arg"),
   list("kube-cloud-controller-arg"),
   list("etcd-arg"),
+  list("helm-controller-arg"),
   text("datastore-endpoint", { env: "K3S_DATASTORE_ENDPOINT" }),
   ...[
     "datastore-cafile",

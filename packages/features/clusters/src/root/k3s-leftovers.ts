@@ -8,29 +8,32 @@ import {
   UNIT_MARK,
 } from "@pi-controller/hosts";
 import { DATA_FOLDER, roles, unitOf } from "@pi-controller/hosts/k3s";
+import { anyPlugin, PLUGIN_FOLDERS, pluginCommandsScript, runPluginCommands } from "./network-plugins.ts";
 
 // The leftovers in the running system after K3s has stopped. The patterns are valid both in JavaScript and for `grep -E`,
 // because `clearLeftovers` and the script for administrators share them.
 const SHIMS = `^${DATA_FOLDER}/data/[^/]+/bin/containerd-shim`;
 const PODS_SLICE = "kubepods.slice";
-const MOUNTS = `^(/run/netns/cni-|(/run/k3s|/var/lib/kubelet|${DATA_FOLDER})(/|$))`;
+const MOUNTS = `^(/run/netns/cni-|(/run/k3s|/var/lib/kubelet|${DATA_FOLDER}|${PLUGIN_FOLDERS.join("|")})(/|$))`;
 /** The mounts to keep: disks that the owner has mounted for K3s' data or for volumes. */
 const KEPT_MOUNTS = `^(${DATA_FOLDER}$|${K3S_VOLUMES_FOLDER}(/|$))`;
 const NAMESPACES_FOLDER = "/run/netns";
 const NAMESPACE_PREFIX = "cni-";
 const BRIDGE = "cni0";
-const INTERFACES = [BRIDGE, "flannel.1", "flannel-v6.1", "flannel-wg", "flannel-wg-v6", "kube-ipvs0"];
-const PACKET_RULES = "KUBE-|CNI-|FLANNEL|flannel";
+const INTERFACES = `^(${BRIDGE}|kube-ipvs0|nodelocaldns|${anyPlugin("interfaces")})$`;
+const PACKET_RULES = `KUBE-|CNI-|${anyPlugin("packetRules")}`;
 /** K3s uses its own iptables from these folders on a machine that has none. */
 const BUNDLED_PROGRAMS = [`${DATA_FOLDER}/data/current/bin`, `${DATA_FOLDER}/data/current/bin/aux`];
 
 /** Kills the pods of a stopped K3s, and removes their mounts, namespaces, interfaces and packet rules. Keeps all data. */
 export async function clearLeftovers(access: RootAccess): Promise<void> {
   await killPods(access);
-  await unmount(access);
-  await removeNamespaces(access);
+  // The network comes first: a mount that stays must not leave the machine cut off by a dead plug-in.
+  await runPluginCommands(access);
   await removeInterfaces(access);
   for (const tables of ["iptables", "ip6tables"]) await removePacketRules(access, tables);
+  await unmount(access);
+  await removeNamespaces(access);
 }
 
 /** Pods outlive K3s: they run in their own slice, and stopping the unit leaves their shims alone. */
@@ -72,7 +75,8 @@ async function removeInterfaces(access: RootAccess): Promise<void> {
     readonly master?: string;
   }[];
   for (const { ifname, master } of links) {
-    if (master === BRIDGE || INTERFACES.includes(ifname)) await access.run("ip", ["link", "delete", ifname]);
+    if (master === BRIDGE || new RegExp(INTERFACES).test(ifname))
+      await access.run("ip", ["link", "delete", ifname]);
   }
 }
 
@@ -122,8 +126,10 @@ cut -d ' ' -f 2 /proc/self/mounts | grep -E '${MOUNTS}' |
   xargs --no-run-if-empty --delimiter='\\n' --max-args=1 umount --lazy
 rm -f ${NAMESPACES_FOLDER}/${NAMESPACE_PREFIX}*
 
+${pluginCommandsScript()}
 ports=$(ip -brief link show master ${BRIDGE} 2>/dev/null | sed 's/[@ ].*//')
-for interface in $ports ${INTERFACES.join(" ")}; do
+named=$(ip -brief link show | sed 's/[@ ].*//' | grep -E '${INTERFACES}')
+for interface in $ports $named; do
   ip link delete "$interface" 2>/dev/null
 done
 for tables in iptables ip6tables; do

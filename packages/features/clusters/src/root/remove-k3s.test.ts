@@ -72,6 +72,15 @@ describe("removing K3s", () => {
     expect(textOf("/restored")).toBe("-A INPUT -j ACCEPT\n");
   });
 
+  it("deletes the configuration of network plug-ins, but not Podman's", async () => {
+    await machine.host.installK3s(files());
+    const kept = ["87-podman.conflist", "88-mine.conflist.cilium_bak"];
+    for (const name of ["05-cilium.conflist", "10-kuberouter.conflist", "calico-kubeconfig", ...kept])
+      await machine.put(`/etc/cni/net.d/${name}`, "");
+    await machine.host.removeK3s();
+    expect(namesIn("/etc/cni/net.d")).toEqual(kept);
+  });
+
   it("deletes only the network namespaces of pods", async () => {
     await machine.host.installK3s(files());
     for (const name of ["cni-1234", "vpn"]) await machine.put(`/run/netns/${name}`, "");

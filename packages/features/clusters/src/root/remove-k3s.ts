@@ -18,11 +18,11 @@ import {
 } from "@pi-controller/hosts/k3s";
 import { removeCommands } from "./k3s-commands.ts";
 import { clearLeftovers } from "./k3s-leftovers.ts";
+import { removePluginFiles } from "./network-plugins.ts";
 import { withdrawDevices } from "./pod-devices.ts";
 
 const PATHS = [
   "/run/k3s",
-  "/run/flannel",
   "/var/lib/cni",
   "/var/lib/kubelet",
   "/var/log/containers",
@@ -52,6 +52,7 @@ export async function removeK3s(access: RootAccess): Promise<void> {
   await withdrawDevices(access);
   // Must run before the data is deleted, because it may contain the machine's only iptables.
   await clearLeftovers(access);
+  await removePluginFiles(access);
   await removeCommands(access);
   for (const path of [...(await k3sDataPaths(access)), ...PATHS]) await access.remove(path);
   await removeEmptyFolders(access, PARENT_FOLDERS);

@@ -1,4 +1,5 @@
-// The keys of K3s' `config.yaml`, from `pkg/cli/cmds` of its source, and which of them a template may set.
+// The keys of K3s' `config.yaml`, from `pkg/cli/cmds` of its source, and which of them a template may set. Keys that are not
+// listed here are passed on with a warning, since K3s keeps gaining new ones.
 
 export interface K3sFlag {
   readonly kind: "switch" | "text" | "number" | "list" | "arguments";
@@ -32,7 +33,7 @@ export const allowedFlags: ReadonlyMap<string, K3sFlag> = new Map([
     number: "etcd-snapshot-retention",
     list: "disable tls-san cluster-dns",
     arguments: `kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kube-cloud-controller-manager-arg
-      etcd-arg`,
+      etcd-arg helm-controller-arg`,
   }),
 ]);
 

@@ -3,17 +3,37 @@ import { didYouMean } from "@pi-controller/runtime";
 import { matchKey } from "@pi-controller/runtime/yaml";
 import { flannelBackends, type K3sSettings, k3sComponents } from "../contract/k3s-schemas.ts";
 import type { Field, FileReader } from "./file-reader.ts";
-import { allowedFlags, flagAliases, reasonAgainst, refusedArguments, refusedFlags } from "./k3s-flags.ts";
-import type { Section } from "./template.ts";
+import {
+  allowedFlags,
+  flagAliases,
+  type K3sFlag,
+  reasonAgainst,
+  refusedArguments,
+  refusedFlags,
+} from "./k3s-flags.ts";
+import { SECTIONS, type Section, type Template } from "./template.ts";
 
+/** The values that we know. K3s may have newer ones. */
 export const CHOICES: Readonly<Record<string, readonly string[]>> = {
-  disable: [...k3sComponents, "runtimes"],
+  disable: [...k3sComponents, "runtimes", "gateway-api-crd"],
   "flannel-backend": flannelBackends,
   "egress-selector-mode": ["agent", "cluster", "pod", "disabled"],
   "secrets-encryption-provider": ["aescbc", "secretbox"],
 };
 
 const KNOWN_KEYS = [...allowedFlags.keys(), ...refusedFlags.keys(), ...flagAliases.keys()];
+
+const K3S_NAME = /^[a-z][a-z\d-]{0,62}$/;
+/** Other parts of a template, which end up among the settings if they are indented wrongly. */
+const TEMPLATE_KEYS: readonly string[] = [
+  ...SECTIONS,
+  "name",
+  "description",
+  "manifests",
+  "registries",
+  "mirrors",
+  "configs",
+];
 
 const LABEL_PREFIX = /^(?=.{1,253}$)[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/;
 const LABEL_WORD = /^[a-z\d]([\w.-]{0,61}[a-z\d])?$/i;
@@ -48,12 +68,40 @@ function problemOfKey(key: string, section: Section): string | undefined {
   const reason = reasonAgainst(key, refusedFlags);
   if (reason !== undefined) return `cannot be set: ${reason}`;
   const flag = allowedFlags.get(key);
-  if (flag === undefined) return `is not a setting of K3s.${didYouMean(key, [...allowedFlags.keys()])}`;
+  if (flag === undefined) return problemOfUnknownKey(key);
   return flag.isForServers && section !== "server" ? "is only for servers: move it under server" : undefined;
 }
 
+/** An unknown key may be newer than this program, so it is refused only if it looks like a mistake or a secret. */
+function problemOfUnknownKey(key: string): string | undefined {
+  if (TEMPLATE_KEYS.includes(key)) return "is not a setting of K3s: check its indentation";
+  const suggestion = didYouMean(key, [...allowedFlags.keys()]) || didYouMean(key, [...refusedFlags.keys()]);
+  if (suggestion !== "" || !K3S_NAME.test(key)) return `is not a setting of K3s.${suggestion}`;
+  return /(^|-)(token|secret|password|key)$/.test(key)
+    ? "cannot be set: it looks like a secret, and plans show the values of settings"
+    : undefined;
+}
+
+/** A warning for each key and value that goes to K3s unchecked. */
+export function unknownSettingWarnings(template: Template): string[] {
+  const advice =
+    "is unknown to Pi-Controller, and is passed on unchecked. Make sure that your version of K3s has it";
+  return SECTIONS.flatMap((section) =>
+    Object.entries(template[section]).flatMap(([key, value]) => {
+      if (!allowedFlags.has(key)) return [`${section}.${key} ${advice}`];
+      const unknown = [value].flat().filter((each) => CHOICES[key]?.includes(String(each)) === false);
+      return unknown.map((each) => `${each} in ${section}.${key} ${advice}`);
+    }),
+  );
+}
+
+/** K3s turns every value into `--key=value`, so an unknown switch or number works as text. */
+function kindOf(key: string, { node }: Field): K3sFlag["kind"] {
+  return allowedFlags.get(key)?.kind ?? (node.kind === "list" || key.endsWith("-arg") ? "arguments" : "text");
+}
+
 function readValue(reader: FileReader, key: string, field: Field): K3sSettings[string] | undefined {
-  const kind = allowedFlags.get(key)?.kind;
+  const kind = kindOf(key, field);
   const checked = (place: Field, text: string | undefined): string[] => {
     const problem = text === undefined ? undefined : problemOfValue(key, text);
     if (problem !== undefined) reader.report(place, problem);
@@ -72,9 +120,14 @@ function readValue(reader: FileReader, key: string, field: Field): K3sSettings[s
 
 function problemOfValue(key: string, text: string): string | undefined {
   const kind = allowedFlags.get(key)?.kind;
+  if (kind === undefined) return undefined;
   const choices = CHOICES[key];
-  if (choices !== undefined && !choices.includes(text))
-    return `must be one of ${choices.join(", ")}.${didYouMean(text, choices)}`;
+  if (choices !== undefined && !choices.includes(text)) {
+    const suggestion = didYouMean(text, choices);
+    // The firewall must know the ports of Flannel's backend.
+    const mayBeNewer = key !== "flannel-backend" && suggestion === "" && K3S_NAME.test(text);
+    return mayBeNewer ? undefined : `must be one of ${choices.join(", ")}.${suggestion}`;
+  }
   if (kind === "arguments") return problemOfArgument(key, text);
   if (kind === "number") return /^\d{1,6}$/.test(text) ? undefined : "must be a whole number";
   if (key === "node-label") return problemOfLabel(text);

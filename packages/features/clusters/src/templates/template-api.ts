@@ -7,6 +7,7 @@ import type { ClusterRecord } from "../records.ts";
 import { builtInTemplates } from "./built-in.ts";
 import { differences } from "./differences.ts";
 import { fixedChanges, flannelBackendOf } from "./fixed-settings.ts";
+import { unknownSettingWarnings } from "./read-settings.ts";
 import { EMPTY_TEMPLATE, type Template } from "./template.ts";
 import { readTemplateFile, type TemplateSource, templateFileText } from "./template-file.ts";
 import type { TemplateStore } from "./template-store.ts";
@@ -154,5 +155,5 @@ function warningsAbout(name: string, template: Template, clusters: readonly Clus
     warnings.push(
       "Settings under agent do not apply to servers, which run pods too. Move them under all if they should",
     );
-  return warnings;
+  return [...warnings, ...unknownSettingWarnings(template)];
 }

@@ -3,6 +3,7 @@ import { clusterRecord } from "../testing/members.fixture.ts";
 import { builtInTemplates } from "./built-in.ts";
 import { differences } from "./differences.ts";
 import { clusterTemplateOf, fixedChanges } from "./fixed-settings.ts";
+import { unknownSettingWarnings } from "./read-settings.ts";
 import { EMPTY_TEMPLATE, registriesText, settingsFor, type Template } from "./template.ts";
 import { manifestFilesOf, readTemplateFile, templateFileText } from "./template-file.ts";
 
@@ -36,6 +37,8 @@ server: { kubelet-arg: [v=2], debug: no }`);
       { "node-label": ["topology.kubernetes.io/zone=barn", "node.kubernetes.io/pool="] },
     ],
     ["service-node-port-range: 30000-30100", { "service-node-port-range": "30000-30100" }],
+    ["new-switch: true", { "new-switch": "true" }],
+    ["new-part-arg: --limits=a,b", { "new-part-arg": ["limits=a,b"] }],
     ["kube-controller-arg: v=2", { "kube-controller-manager-arg": ["v=2"] }],
   ])("may be written as %s", async (line, expected) => {
     expect((await read(`server:\n  ${line}`)).server).toEqual(expected);
@@ -75,11 +78,24 @@ server: { kubelet-arg: [v=2], debug: no }`);
     ["node-taint: gpu=true", "key=value:NoSchedule"],
     ["kubelet-args: [v=2]", "is not a setting of K3s. Did you mean “kubelet-arg”?"],
     ["disable: [trafik]", "Did you mean “traefik”?"],
+    ["tokn: x", "Did you mean “token”?"],
+    ["new-part-password: x", "looks like a secret"],
+    ["manifests: [a.yaml]", "check its indentation"],
+    ["flannel-backend: ipsec", "must be one of vxlan"],
     ["secrets-encryption: maybe", "must be true or false"],
     ["flannel-iface:", "has no value"],
     ["{ disable: traefik, disable+: coredns }", "server.disable is set twice"],
   ])("must not include %s", async (line, message) => {
     await expect(read(`server:\n  ${line}`)).rejects.toThrow(message);
+  });
+
+  it("get a warning only for the keys and values that are unknown", async () => {
+    const template = await read(`
+server: { disable: [gateway-api-crd, new-chart], helm-controller-arg: threads=1, new-switch: true }`);
+    expect(unknownSettingWarnings(template).map((warning) => warning.split(" is unknown")[0])).toEqual([
+      "new-chart in server.disable",
+      "server.new-switch",
+    ]);
   });
 
   it("are checked all at once, each with its line", async () => {

@@ -6,6 +6,7 @@ import {
   clusterKubeconfig,
   deleteCluster,
   getCluster,
+  kubeconfigWarning,
 } from "@pi-controller/clusters/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
@@ -144,12 +145,15 @@ function isUnhealthy({ state }: ClusterView): boolean {
 function Access({ cluster }: { readonly cluster: ClusterView }) {
   const client = useClient();
   const submission = useSubmission();
+  const [warning, setWarning] = useState<string>();
   const file = `${cluster.id}.kubeconfig`;
   const download = async () => {
     const { hostname } = window.location;
     // Unlike the browser, kubectl for Linux cannot resolve mDNS names.
     const via = hostname.endsWith(".local") && navigator.userAgent.includes("Linux") ? undefined : hostname;
-    saveText(file, await client.call(clusterKubeconfig, { id: cluster.id, via }));
+    const text = await client.call(clusterKubeconfig, { id: cluster.id, via });
+    saveText(file, text);
+    setWarning(kubeconfigWarning(text));
   };
   return (
     <Panel title="Access">
@@ -161,6 +165,7 @@ function Access({ cluster }: { readonly cluster: ClusterView }) {
         onClick={() => void submission.run(download)}
       />
       <SubmissionError of={submission} />
+      {warning !== undefined && <p role="status">{warning}</p>}
       <code class="block">kubectl --kubeconfig {file} get nodes</code>
     </Panel>
   );

@@ -44,12 +44,10 @@ import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 
 export type * from "./signatures.ts";
 
-/** An HTTP CONNECT request to the API's port, from a client that has not logged in. */
+/** The proxy credentials of an HTTP CONNECT request; empty if it has none. The host that it asks for is ignored. */
 export interface TunnelRequest {
-  /** The host and port that the client asks for. */
-  readonly target: string;
-  /** The user name in the client's proxy URL. */
-  readonly user: string | undefined;
+  readonly user: string;
+  readonly password: string;
 }
 
 /** Connects to the far end of a tunnel, which must authenticate the client itself. @throws MeshError to refuse */

@@ -16,20 +16,22 @@ privateNetworks.addSubnet("172.16.0.0", 12);
 privateNetworks.addSubnet("192.168.0.0", 16);
 
 /**
- * Serves a CONNECT request (RFC 9110 section 9.3.6). It needs neither TLS nor a login, because the client has both with the
- * server at the other end.
+ * Serves a CONNECT request (RFC 9110 section 9.3.6). It needs no TLS, because the client uses that with the server
+ * at the other end.
  *
  * @param head the bytes that followed the request
  * @throws MeshError PERMISSION_DENIED for a client on the internet; whatever `open` throws
  */
 export async function serveTunnel(open: OpenTunnel, request: IncomingMessage, head: Buffer): Promise<void> {
-  const { headers, socket: client, url = "" } = request;
+  const { headers, socket: client } = request;
   if (isPortForwarded(endsOf(client))) {
     throw new MeshError("PERMISSION_DENIED", "This node opens no tunnels for clients on the internet");
   }
   const credentials = /^Basic (\S+)$/i.exec(headers["proxy-authorization"] ?? "")?.[1];
-  const user = credentials && Buffer.from(credentials, "base64").toString().split(":")[0];
-  const server = await open({ target: url, user });
+  const [user = "", password = ""] = Buffer.from(credentials ?? "", "base64")
+    .toString()
+    .split(":");
+  const server = await open({ user, password });
   if (client.destroyed) {
     server.destroy();
     return;

@@ -1,4 +1,5 @@
 // A kubeconfig can name only one server, but also a proxy. Every peer acts as that proxy, and picks a server that answers.
+import { hash } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
@@ -8,7 +9,7 @@ import { isLoopback } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { noServerError } from "../ask-server.ts";
 import type { ClusterDirectory } from "../cluster-directory.ts";
-import type { ClusterRecord } from "../records.ts";
+import type { KubeNodeRecord } from "../records.ts";
 import { API_PORT, urlOf } from "../views/api-urls.ts";
 
 export interface ApiTunnelComponents {
@@ -21,20 +22,26 @@ export const COMMON_TLS_NAME = "kubernetes";
 const ANSWER_WITHIN_MS = 8_000;
 
 /**
- * Connects to the API of the cluster's server that answers first. The request only selects the cluster, never the address.
+ * Connects to the API of the cluster's server that answers first. The user name is the cluster's id.
  *
- * @throws MeshError NOT_FOUND if it selects no cluster; UNAVAILABLE if no server answers
+ * @throws MeshError PERMISSION_DENIED for an unknown cluster or a wrong password; UNAVAILABLE if no server answers
  */
 export async function openApiTunnel(
   components: ApiTunnelComponents,
-  request: TunnelRequest,
+  { password, user }: TunnelRequest,
 ): Promise<Socket> {
   const { directory, isSimulated } = components;
-  const cluster = findCluster(directory, request);
-  if (cluster === undefined) throw new MeshError("NOT_FOUND", "This node only opens tunnels to its clusters");
+  const cluster = directory.all().find(({ id }) => id === user);
   // Servers whose peer is down count too, since K3s runs without it.
-  const addresses = directory
-    .serversOf(cluster)
+  const servers = cluster === undefined ? [] : directory.serversOf(cluster);
+  // Comparing hashes reveals nothing through its timing.
+  if (!servers.some(({ record }) => hash("sha256", tunnelPassword(record)) === hash("sha256", password))) {
+    throw new MeshError(
+      "PERMISSION_DENIED",
+      "This node opens tunnels only for the kubeconfigs of its clusters",
+    );
+  }
+  const addresses = servers
     .flatMap(({ record }) => record.address ?? [])
     // Any member can claim an address, and must not get to this machine's loopback interface that way.
     .filter((address) => isIPv4(address) && address !== "0.0.0.0" && isLoopback(address) === isSimulated);
@@ -48,22 +55,18 @@ export async function openApiTunnel(
     return socket;
   } catch {
     socket?.destroy();
-    throw noServerError(cluster.id);
+    throw noServerError(user);
   } finally {
     finished.abort();
   }
 }
 
-/** The proxy's user name is the cluster's id. Clients that do not send it are recognized by the server that they ask for. */
-function findCluster(
-  directory: ApiTunnelComponents["directory"],
-  { target, user }: TunnelRequest,
-): ClusterRecord | undefined {
-  const hasTarget = (cluster: ClusterRecord): boolean =>
-    directory
-      .serversOf(cluster)
-      .some(({ record }) => record.tlsNames.map(urlOf).includes(`https://${target}`));
-  return directory.all().find((cluster) => (user === undefined ? hasTarget(cluster) : cluster.id === user));
+/**
+ * Keeps strangers from using the proxy, and from guessing the names of clusters. It gives no rights in Kubernetes. It follows
+ * from the cluster's data, so that all servers have the same one, also after a restore.
+ */
+export function tunnelPassword({ cluster, dataIdentity }: KubeNodeRecord): string {
+  return hash("sha256", `kubectl tunnel ${dataIdentity ?? cluster.uid}`).slice(0, 32);
 }
 
 /**

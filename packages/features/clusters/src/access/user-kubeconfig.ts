@@ -1,4 +1,3 @@
-import { request } from "node:http";
 import { isIPv4 } from "node:net";
 import { formatKubeconfig, parseKubeconfig } from "@pi-controller/kube";
 import type { CallContext } from "@pi-controller/procedures";
@@ -9,8 +8,9 @@ import type { ClusterDirectory } from "../cluster-directory.ts";
 import { confirmTunnelSupport, readKubeconfig } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
 import type { KubeNodeRecord } from "../records.ts";
-import { API_PORT, reachableUrl, urlOf } from "../views/api-urls.ts";
-import { COMMON_TLS_NAME } from "./api-tunnel.ts";
+import { reachableUrl, urlOf } from "../views/api-urls.ts";
+import { COMMON_TLS_NAME, tunnelPassword } from "./api-tunnel.ts";
+import { CHECK_WITHIN_MS, opensTunnel } from "./check-proxy.ts";
 import { isOutsideName, sharedHosts } from "./proxy-hosts.ts";
 
 interface Components
@@ -24,8 +24,6 @@ interface Proxy {
   readonly isShared: boolean;
 }
 
-const CHECK_WITHIN_MS = 3_000;
-
 /**
  * Writes the kubeconfig that users get. With several servers, it reaches them through a peer, and has a spare context for each.
  *
@@ -36,10 +34,12 @@ export async function userKubeconfig(
   { id, via }: { readonly id: string; readonly via?: string | undefined },
   context: CallContext,
 ): Promise<string> {
-  const { calls, directory } = components;
+  const { calls, directory, nodes } = components;
   const servers = directory.serversOf(directory.get(id));
   const live = servers.filter(({ isAlive }) => isAlive).map(({ record }) => record);
-  const server = reachableUrl(live, via);
+  // Without a hint, this node is the best guess: the user has just reached it.
+  const own = live.filter(({ node }) => node === nodes.self);
+  const server = reachableUrl([...own, ...live], via);
   if (server === undefined) throw noServerError(id);
   const text = await askServer(directory, id, (node) => calls.call(readKubeconfig, { node, id }, context));
   const admin = { ...parseKubeconfig(text), server };
@@ -58,9 +58,10 @@ export async function userKubeconfig(
 
 function failoverComment(host: string, proxy: Proxy | undefined): string {
   if (proxy?.isShared) return "# This file keeps working when a server is down.\n";
-  return `# This file needs ${proxy === undefined ? "K3s on" : "the node"} ${host}. If that is down, use one of the other contexts.
-# For automatic failover on the nodes' network, run "pictl mesh-address set" and download it again.
-`;
+  const needed = proxy === undefined ? `K3s on ${host}` : host;
+  const advice =
+    'For automatic failover, give the mesh a virtual address ("pictl mesh-address set") and download it again.';
+  return `# Warning: While ${needed} is down, this kubeconfig works only with its other contexts. ${advice}\n`;
 }
 
 /** The best proxy that works now. Each is tried, since keepalived may be missing, or another mesh may have the shared name. */
@@ -73,12 +74,12 @@ async function chooseProxy(
   const { address, cluster, node } = named;
   const apiUrl = URL.parse(apiUrlsOf(node)[0] ?? "");
   if (apiUrl === null || address === null || isOutsideName(host)) return undefined;
-  // The WebSocket client of kubectl sends the user name only if there is a password.
-  const urlAt = (at: string): string => `http://${cluster.id}:cluster@${urlHost(at)}:${apiUrl.port || 443}`;
+  const urlAt = (at: string): string =>
+    `http://${cluster.id}:${tunnelPassword(named)}@${urlHost(at)}:${apiUrl.port || 443}`;
   const shared = isSimulated ? [] : sharedHosts({ host, address }, virtualAddress());
   const [canShare, isOwnWorking, ...areWorking] = await Promise.all([
     shared.length > 0 && allNodesOpenTunnels(components, cluster.id, context),
-    ...[address, ...shared].map((each) => opensTunnel(new URL(urlAt(each)))),
+    ...[address, ...shared].map((each) => opensTunnel(urlAt(each))),
   ]);
   const working = shared.find((_, index) => canShare && areWorking[index]);
   if (working !== undefined) return { url: urlAt(working), isShared: true };
@@ -102,22 +103,4 @@ async function allNodesOpenTunnels(
       answer.reason instanceof MeshError &&
       answer.reason.code === "UNIMPLEMENTED",
   );
-}
-
-function opensTunnel({ origin, password, username }: URL): Promise<boolean> {
-  return new Promise((resolve) => {
-    request(origin, {
-      method: "CONNECT",
-      path: `${COMMON_TLS_NAME}:${API_PORT}`,
-      headers: { "proxy-authorization": `Basic ${btoa(`${username}:${password}`)}` },
-      agent: false,
-      signal: AbortSignal.timeout(CHECK_WITHIN_MS),
-    })
-      .on("connect", ({ statusCode }, socket) => {
-        socket.destroy();
-        resolve(statusCode === 200);
-      })
-      .on("error", () => resolve(false))
-      .end();
-  });
 }

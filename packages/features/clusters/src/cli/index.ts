@@ -15,6 +15,7 @@ import {
   createCluster,
   deleteCluster,
   drainClusterNode,
+  kubeconfigWarning,
   listClusterNodes,
   listClusters,
   listReleases,
@@ -131,7 +132,11 @@ export const cli: FeatureCli = {
     command(updateCluster, { example: "home 'Home automation'" }),
     command(upgradeCluster, { example: `home ${SAMPLE_VERSION}` }),
     command(setClusterTemplate, { example: "home small-pi --dry-run", complete: completeTemplate }),
-    command(clusterKubeconfig, { example: "home > ~/.kube/config" }),
+    command(clusterKubeconfig, {
+      example: "home > ~/.kube/config",
+      call: async (client, input) => (await import("./kubeconfig.ts")).downloadKubeconfig(client, input),
+      note: (text) => kubeconfigWarning(text) ?? null,
+    }),
     command([removeClusterNode, drainClusterNode], { complete: completeNode }),
     command([cordonNode, uncordonNode], {
       complete: completeNode,

@@ -343,6 +343,11 @@ export const removeClusterNode = procedure({
   http: { method: "DELETE", path: `${clusters}/{id}/nodes/{node}`, status: 202 },
 });
 
+/** The warning at the top of a kubeconfig that depends on one of several servers. */
+export function kubeconfigWarning(kubeconfig: string): string | undefined {
+  return /^# (Warning: .*)/.exec(kubeconfig)?.[1];
+}
+
 export const clusterKubeconfig = procedure({
   name: "clusters.kubeconfig",
   summary: "Get the admin kubeconfig of a cluster",

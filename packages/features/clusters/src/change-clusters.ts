@@ -320,14 +320,22 @@ function volumesOn(
   return findVolumes(components, { id, nodes, action: deleteVolumes ? "delete" : "keep" }, context);
 }
 
+const NO_VIRTUAL_ADDRESS =
+  "Give the mesh a virtual address (pictl mesh-address set), so that kubectl keeps working on any computer when a server is off.";
+
 /** Starts the planned operation, or only previews it in a dry run. */
 async function carryOut(
-  { operations, templates }: ChangeComponents,
+  { operations, templates, virtualAddress }: ChangeComponents,
   { record, nodes, volumes = [], ...planned }: Planned,
   dryRun: boolean,
   context: CallContext,
 ): Promise<ClusterChange> {
-  const plan = withRemarks(planned.plan, remarksOnVolumes(volumes));
+  const needsAddress =
+    nodes.filter(({ role }) => role === "server").length > 1 && virtualAddress() === undefined;
+  const plan = withRemarks(planned.plan, [
+    ...remarksOnVolumes(volumes),
+    ...(needsAddress ? [NO_VIRTUAL_ADDRESS] : []),
+  ]);
   const problems = nodes.flatMap(({ name, findings }) =>
     findings
       .filter(({ kind }) => kind === "problem")

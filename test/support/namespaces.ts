@@ -86,7 +86,7 @@ export function isolatedHost(name: string): Host {
 
 /** A machine on the Ethernet. */
 export class Host {
-  readonly address: string;
+  address: string;
   /** Name of the network namespace. */
   readonly namespace: string;
   readonly #setLink: (up: boolean) => void;
@@ -127,6 +127,14 @@ export class Host {
     for (const device of [DEVICE, tap]) this.#ip("link", "set", device, "master", bridge);
     for (const device of [tap, bridge]) this.#ip("link", "set", device, "up");
     return tap;
+  }
+
+  /** Replaces its IPv4 address and default route, as a new router would. @param address in a /24 network */
+  changeAddress(address: string): void {
+    this.#ip("-4", "addr", "flush", "dev", DEVICE);
+    this.#ip("addr", "add", `${address}/24`, "dev", DEVICE);
+    this.#ip("route", "replace", "default", "via", address.replace(/\d+$/, "254"), "dev", DEVICE);
+    this.address = address;
   }
 
   /** Changes its MAC address to another vendor's, such as `dc:a6:32:01:02:03`. */

@@ -8,6 +8,11 @@ import { listen, splice } from "../tcp.ts";
 const PORT = 6444;
 const CONNECT_WITHIN_MS = 2000;
 
+interface Saved {
+  readonly ServerURL: string;
+  readonly ServerAddresses: readonly string[];
+}
+
 /** An agent's local address for the cluster: it forwards each connection to a server that answers. */
 export class LoadBalancer {
   readonly #file: string;
@@ -22,7 +27,11 @@ export class LoadBalancer {
   constructor(directory: string, url: string) {
     this.#file = `${directory}/etc/k3s-agent-load-balancer.json`;
     this.#configured = new URL(url).host;
-    const known = existsSync(this.#file) ? (JSON.parse(readFileSync(this.#file, "utf8")) as string[]) : [];
+    const saved = existsSync(this.#file)
+      ? (JSON.parse(readFileSync(this.#file, "utf8")) as Saved)
+      : undefined;
+    // The list counts only for the same configured server (`updateConfig` in K3s' pkg/agent/loadbalancer/config.go).
+    const known = saved?.ServerURL === `https://${this.#configured}` ? saved.ServerAddresses : [];
     this.#servers = [...new Set([this.#configured, ...known])];
   }
 
@@ -41,7 +50,10 @@ export class LoadBalancer {
   setServers(servers: readonly string[]): void {
     const wanted = new Set([this.#configured, ...servers]);
     this.#servers = [...new Set([...this.#servers.filter((server) => wanted.has(server)), ...wanted])];
-    writePrivate(this.#file, JSON.stringify(servers));
+    writePrivate(
+      this.#file,
+      JSON.stringify({ ServerURL: `https://${this.#configured}`, ServerAddresses: servers }),
+    );
   }
 
   async #forward(socket: Socket): Promise<void> {

@@ -54,6 +54,10 @@ export class EtcdClient {
     return toMembers(await this.call("cluster/member/add", { peerURLs: [peerUrl], isLearner: true }));
   }
 
+  async setPeerUrl(id: string, peerUrl: string): Promise<void> {
+    await this.call("cluster/member/update", { ID: id, peerURLs: [peerUrl] });
+  }
+
   async promote(id: string): Promise<void> {
     await this.call("cluster/member/promote", { ID: id });
   }

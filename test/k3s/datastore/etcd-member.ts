@@ -80,6 +80,13 @@ export class EtcdMember implements Etcd {
   async restart(): Promise<void> {
     this.#start({});
     await this.#untilHealthy();
+    // K3s never gets past this after a change of address (`Test` in pkg/etcd/etcd.go, commit 001bb933).
+    const own = peerUrl(this.#address);
+    await waitUntil(
+      `Failed to test data store connection: this server is a not a member of the etcd cluster. Expect: ${this.name}=${own}`,
+      async () =>
+        (await this.members()).some(({ name, peerUrls }) => name === this.name && peerUrls.includes(own)),
+    );
   }
 
   async createCluster(): Promise<void> {
@@ -96,6 +103,12 @@ export class EtcdMember implements Etcd {
     const own = peerUrl(this.#address);
     // A member left by this machine's earlier attempt would count towards the majority, but never answer.
     for (const { id } of members.filter(({ peerUrls }) => peerUrls.includes(own))) await client.remove(id);
+    // As `join` in K3s' pkg/etcd/etcd.go, commit 001bb933.
+    const isNamesake = ({ name }: Member) => name.replace(/-[^-]+$/, "") === this.#options.node.name;
+    if (members.some((member) => isNamesake(member) && !member.peerUrls.includes(own)))
+      throw new FatalError(
+        "ETCD join failed: duplicate node name found, please use a unique name for this node",
+      );
     this.#makeName();
     // One at a time, and only while all others answer.
     const all = await this.#retry(/too many learner|unhealthy cluster|timed out/, () =>
@@ -130,9 +143,12 @@ export class EtcdMember implements Etcd {
     await this.restart();
   }
 
+  /** The member gets a new name and the present address (`Reset` in K3s' pkg/etcd/etcd.go, commit 001bb933). */
   async forgetOthers(): Promise<void> {
+    this.#makeName();
     this.#start({ "force-new-cluster": "true" });
     await this.#untilHealthy();
+    for (const { id } of await this.members()) await this.#client.setPeerUrl(id, peerUrl(this.#address));
   }
 
   #makeName(): void {

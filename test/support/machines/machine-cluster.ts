@@ -12,7 +12,7 @@ import { type ClusterAdmin, clusterAdmin } from "./cluster-admin.ts";
 import { writeClusterImages } from "./cluster-images.ts";
 import { type Command, succeeds } from "./installed-peer.ts";
 import type { Machine } from "./machine.ts";
-import { type MachineMesh, startMachineMesh } from "./machine-mesh.ts";
+import { type MachineMesh, type MachineMeshOptions, startMachineMesh } from "./machine-mesh.ts";
 
 /** The K3s release that the stand-in claims to be on machines. */
 export const K3S_VERSION = `v${KUBERNETES_VERSION}+k3s1`;
@@ -31,7 +31,7 @@ export interface MachineCluster extends MachineMesh, ClusterAdmin {
   readonly cutPower: (machine: string) => Promise<void>;
 }
 
-export interface MachineClusterOptions {
+export interface MachineClusterOptions extends MachineMeshOptions {
   /** The machines' names; `pi-a` and `pi-b` by default. */
   readonly names?: readonly string[];
   /** How many of the first machines are servers; one by default. */
@@ -45,9 +45,9 @@ export interface MachineClusterOptions {
  */
 export async function startMachineCluster(
   cleanup: Cleanup,
-  { names = ["pi-a", "pi-b"], servers = 1 }: MachineClusterOptions = {},
+  { names = ["pi-a", "pi-b"], servers = 1, ...options }: MachineClusterOptions = {},
 ): Promise<MachineCluster> {
-  const mesh = await startMachineMesh(cleanup, names);
+  const mesh = await startMachineMesh(cleanup, names, options);
   await importRelease(mesh, await writeClusterRelease(cleanup));
   await createCluster(mesh, servers);
   const admin = await adminOf(cleanup, mesh, mesh.lan.addHost("laptop"), CLUSTER);

@@ -29,6 +29,7 @@ import { ClusterPinsPanel } from "./cluster-pins-panel.tsx";
 import { ClusterState } from "./cluster-state.tsx";
 import { RotateTokensButton } from "./lock-out.tsx";
 import { NodesPanel } from "./nodes-panel.tsx";
+import { RecoveryNotice } from "./recovery-notice.tsx";
 
 /** A cluster's state, current operation and nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {
@@ -100,6 +101,7 @@ function Details({ cluster, latest, onChange }: Properties) {
         </div>
       </div>
       <p class="muted">{cluster.summary}</p>
+      {mayChange && <RecoveryNotice cluster={cluster} onStarted={dialog.onStarted} />}
       <LatestOperation latest={latest} onChange={onChange} isUnhealthy={isUnhealthy(cluster)} />
       <NodesPanel cluster={cluster} onChange={onChange} onStarted={dialog.onStarted} />
       {may("list", "workloads") && hasStarted(cluster) && <WorkloadsPanel cluster={cluster.id} />}

@@ -357,7 +357,7 @@ async function carryOut(
   return { ...shown, operation: await operations.start(plan, context) };
 }
 
-function snapshotName(clock: ChangeComponents["clock"], prefix: string): string {
+export function snapshotName(clock: ChangeComponents["clock"], prefix: string): string {
   const time = new Date(clock.now()).toISOString().slice(0, 19);
   return `${prefix}-${time.replaceAll(/[^0-9]/g, "")}`;
 }

@@ -1,6 +1,12 @@
 import type { Feature, FeatureContext, OpenTunnel } from "@pi-controller/feature";
 import type { ClusterAccess } from "@pi-controller/kube";
-import { abortable, backgroundService, type Service, type Unsubscribe } from "@pi-controller/runtime";
+import {
+  abortable,
+  backgroundService,
+  type Service,
+  type Timer,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { askServer } from "./ask-server.ts";
 import { clustersBackupPart, isBackupServer } from "./backup-part.ts";
@@ -17,6 +23,7 @@ import {
   disabledIn,
   type KubeNodeRecord,
 } from "./records.ts";
+import type { FollowingComponents } from "./recovery/follow-addresses.ts";
 import { claimedServers, createRemovalNotices } from "./removal-notices.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
@@ -111,6 +118,7 @@ export function clustersFeature(
       notices,
       clusterDeparture(components),
       membershipEvents(parts),
+      addressFollowing(components),
       ...templates.services,
       backgroundService("clusters", (subscriptions) =>
         subscriptions.add(
@@ -161,6 +169,27 @@ export function clustersFeature(
     openTunnel: async (request) => (await import("./access/api-tunnel.ts")).openApiTunnel(parts, request),
     maintenance: new ClusterMaintenance({ ...peer, directory }),
   };
+}
+
+/** Keeps K3s' addresses current. Loads nothing, and has no timer, while this node is in no cluster. */
+function addressFollowing(components: FollowingComponents): Service {
+  const { logger, own } = components;
+  return backgroundService("cluster addresses", (subscriptions) => {
+    let following: Promise<Timer | undefined> | undefined;
+    const stop = () => {
+      void following?.then((timer) => timer?.cancel());
+      following = undefined;
+    };
+    const update = () => {
+      if (own.get()?.state !== "member") return stop();
+      following ??= import("./recovery/follow-addresses.ts").then(
+        ({ followAddresses }) => followAddresses(components),
+        (error: unknown) => void logger.error({ error }, "Could not watch this node's addresses"),
+      );
+    };
+    subscriptions.add(own.observe(update), stop);
+    update();
+  });
 }
 
 /** Reports nodes that join or leave a cluster. Loads nothing until the mesh has a cluster. */

@@ -3,7 +3,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, nodeNameSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema } from "./contract/index.ts";
-import { k3sVolumeSchema } from "./contract/k3s-schemas.ts";
+import { etcdFilesSchema, k3sVolumeSchema } from "./contract/k3s-schemas.ts";
 
 const at = ({ node }: { readonly node: string }) => node;
 
@@ -70,6 +70,22 @@ export const confirmTunnelSupport = procedure({
   right: { verb: "get", resource: "clusters", name: "id" },
   at,
 });
+
+export const readServerCondition = procedure({
+  name: "clusters.server-condition",
+  summary: "Report what a recovery needs to know about this server",
+  input: serverInput,
+  output: etcdFilesSchema.extend({
+    /** The address that the machine has now. */
+    address: z.ipv4(),
+    hasQuorum: z.boolean(),
+    /** Whether a server that the mesh considers down has a quorum. */
+    seesOtherQuorum: z.boolean(),
+  }),
+  right: { verb: "get", resource: "clusters", name: "id" },
+  at,
+});
+export type ServerCondition = z.infer<typeof readServerCondition.output>;
 
 export const setCordonOnServer = procedure({
   name: "clusters.server-cordon",

@@ -12,6 +12,7 @@ import {
   getCluster,
   listClusterNodes,
   listClusters,
+  recoverCluster,
   removeClusterNode,
   removeUnknownNode,
   restoreCluster,
@@ -30,6 +31,7 @@ import {
   readKubeconfig,
   readKubeNodes,
   readLonghornFacts,
+  readServerCondition,
   readVolumes,
 } from "./node-procedures.ts";
 import type { ClustersComponents, ClustersOptions } from "./ports.ts";
@@ -48,6 +50,7 @@ export interface ClusterProceduresComponents extends ClustersComponents, Pick<No
 
 const lockOut = () => import("./lock-out-procedures.ts");
 const changes = () => import("./change-clusters.ts");
+const recovery = () => import("./recovery/recover-cluster.ts");
 
 export function clusterProcedures(
   components: ClusterProceduresComponents,
@@ -75,6 +78,7 @@ export function clusterProcedures(
     })),
     implement(createCluster, async (input, call) => (await changes()).create(changing, input, call)),
     implement(restoreCluster, async (input, call) => (await changes()).restore(changing, input, call)),
+    implement(recoverCluster, async (input, call) => (await recovery()).recover(components, input, call)),
     implement(updateCluster, async (input, call) => (await changes()).update(changing, input, call)),
     implement(deleteCluster, async (input, call) => (await changes()).remove(changing, input, call)),
     implement(upgradeCluster, async (input, call) => (await changes()).upgrade(changing, input, call)),
@@ -100,11 +104,9 @@ export function clusterProcedures(
 }
 
 /** The internal procedures through which other peers read from this node's machine. */
-function ownNodeProcedures({
-  directory,
-  host,
-  nodes: { self },
-}: ClusterProceduresComponents): readonly Implementation[] {
+function ownNodeProcedures(components: ClusterProceduresComponents): readonly Implementation[] {
+  const { directory, host } = components;
+  const { self } = components.nodes;
   /** @throws MeshError FAILED_PRECONDITION if this node is not a server of that cluster */
   const requireOwnServer = (id: string): ClusterRecord => {
     const record = directory.clusterOf(self);
@@ -115,6 +117,9 @@ function ownNodeProcedures({
   return [
     implement(readHostFacts, async () => host.facts((await import("./survey/find-obstacles.ts")).K3S_PORTS)),
     implement(readLonghornFacts, () => host.longhornFacts()),
+    implement(readServerCondition, async ({ id }) =>
+      (await recovery()).ownCondition(components, requireOwnServer(id)),
+    ),
     implement(readVolumes, async () => [...(await host.k3sVolumes())]),
     implement(readKubeNodes, async ({ id }) => {
       const { network } = requireOwnServer(id);

@@ -165,6 +165,8 @@ const kubeNodeRecordSchema = z.object({
   hasRebooted: z.boolean().optional(),
   /** Whether this server is in the middle of a token rotation, so that its token may not open the data. */
   isRotatingTokens: z.boolean().optional(),
+  /** Set while a recovery has this server out of service; `reset` once it is etcd's only member. */
+  recovery: z.enum(["held", "reset"]).optional(),
   /** The template whose files the node has. */
   template: templateReferenceSchema.optional(),
   /** The operation that last wrote those files. Only that one may undo it. */

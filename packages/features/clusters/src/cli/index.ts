@@ -21,6 +21,7 @@ import {
   listReleases,
   listTemplates,
   NO_TEMPLATE,
+  recoverCluster,
   removeClusterNode,
   removeUnknownNode,
   restoreCluster,
@@ -53,6 +54,7 @@ export const cli: FeatureCli = {
   references: {
     "clusters id": "cluster",
     "clusters.create id": null,
+    "clusters.recover from": "node",
     "clusters.restore backup": "cluster backup",
     "cluster-templates name": "cluster template",
     "k3s-releases.confirm version": "K3s release",
@@ -124,11 +126,12 @@ export const cli: FeatureCli = {
       },
     ),
     command(createCluster, { example: "home kitchen porch garden --dry-run" }),
-    command([removeUnknownNode, rotateClusterTokens], {
+    command([recoverCluster, removeUnknownNode, rotateClusterTokens], {
       text: planText,
       affectedData: async ({ operation }) => operation.remarks.map((it) => `${plainText(it)}\n`).join(""),
     }),
     command(removeUnknownNode, { example: "home old-laptop" }),
+    command(recoverCluster, { example: "home --dry-run" }),
     command(updateCluster, { example: "home 'Home automation'" }),
     command(upgradeCluster, { example: `home ${SAMPLE_VERSION}` }),
     command(setClusterTemplate, { example: "home small-pi --dry-run", complete: completeTemplate }),

@@ -89,6 +89,23 @@ export const k3sConfigurationSchema = z
   });
 export type K3sConfiguration = z.infer<typeof k3sConfigurationSchema>;
 
+export const k3sAddressesSchema = z.strictObject({
+  nodeIp: z.ipv4(),
+  /** Absent to keep the present one. */
+  joinUrl: z.url().optional(),
+  tlsNames: k3sConfigurationSchema.shape.tlsNames,
+});
+export type K3sAddresses = z.infer<typeof k3sAddressesSchema>;
+
+export const etcdFilesSchema = z.object({
+  hasData: z.boolean(),
+  /** Whether this member has learnt that the others removed it. */
+  isRemoved: z.boolean(),
+  /** The last entry of etcd's log that is in this member's database; null if that is unreadable. */
+  appliedIndex: z.number().nullable(),
+});
+export type EtcdFiles = z.infer<typeof etcdFilesSchema>;
+
 /** Keys and values of K3s' `config.yaml`. */
 export const k3sSettingsSchema = z.record(
   z.string().regex(/^[a-z][a-z0-9-]{0,62}$/, "must be the name of a K3s flag"),

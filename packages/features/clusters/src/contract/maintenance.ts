@@ -83,3 +83,21 @@ export const rotateClusterTokens = procedure({
   effect: "destructive",
   http: { method: "POST", path: "/api/v1/clusters/{id}/rotate-tokens", status: 202 },
 });
+
+export const recoverCluster = procedure({
+  name: "clusters.recover",
+  summary: "Recover a cluster that has lost most of its servers, or whose servers have new addresses",
+  description:
+    "For clusters that use etcd; needs no backup. Without a quorum, the cluster continues with one server's data, and servers " +
+    "that are down are removed. Returns the operation; with `dryRun`, only the plan.",
+  input: clusterNodeRemovalSchema.pick({ id: true, dryRun: true }).extend({
+    from: nodeInput.shape.node
+      .optional()
+      .describe("The server whose data to keep (default: the one with the newest data)"),
+  }),
+  output: clusterChangeSchema,
+  right,
+  changes: "configuration",
+  effect: "destructive",
+  http: { method: "POST", path: "/api/v1/clusters/{id}/recover", status: 202 },
+});

@@ -9,6 +9,7 @@ import { k3sState } from "@pi-controller/hosts/k3s";
 import * as z from "zod";
 import {
   deviceNamesSchema,
+  k3sAddressesSchema,
   k3sConfigurationSchema,
   k3sFilesSchema,
   k3sManifestSchema,
@@ -29,6 +30,8 @@ import { simulation } from "./simulation.ts";
 
 const tokens = () => import("./k3s-tokens.ts");
 const snapshotName = { input: snapshotNameSchema, inputName: "snapshot name" };
+const addresses = () => import("./k3s-addresses.ts");
+const etcd = () => import("./k3s-etcd.ts");
 
 export const k3sActions = defineRootActions(
   {
@@ -163,6 +166,42 @@ export const k3sActions = defineRootActions(
       input: deviceNamesSchema,
       inputName: "device names",
       run: offerDevices,
+    }),
+
+    /** The server that K3s is configured to join; null if there is none. */
+    k3sJoinUrl: rootAction({
+      effect: "read",
+      run: async (access) => (await addresses()).readJoinUrl(access),
+    }),
+    /** Changes the addresses in K3s' configuration, and restarts it unless it is stopped. */
+    changeK3sAddresses: rootAction({
+      effect: "write",
+      input: k3sAddressesSchema,
+      inputName: "K3s addresses",
+      summarize: ({ nodeIp }) => nodeIp,
+      run: async (access, input) => (await addresses()).changeAddresses(access, input),
+    }),
+    inspectEtcdFiles: rootAction({
+      effect: "read",
+      run: async (access) => (await etcd()).inspectEtcdFiles(access),
+    }),
+    /** Copies etcd's files to the snapshots, once per name. @throws MeshError FAILED_PRECONDITION while K3s runs */
+    copyEtcd: rootAction({
+      effect: "write",
+      ...snapshotName,
+      run: async (access, name) => (await etcd()).copyEtcd(access, name),
+    }),
+    /** Runs `copyEtcd`, then makes this server etcd's only member, at its configured address. */
+    resetEtcd: rootAction({
+      effect: "write",
+      ...snapshotName,
+      run: async (access, name) => (await etcd()).resetEtcd(access, name),
+    }),
+    /** Runs `copyEtcd`, then deletes the original, so that the server joins as a new member. */
+    discardEtcd: rootAction({
+      effect: "write",
+      ...snapshotName,
+      run: async (access, name) => (await etcd()).discardEtcd(access, name),
     }),
 
     /** Saves the datastore and the token that opens it, prunes old snapshots, and returns the new one's name. */

@@ -77,6 +77,7 @@ export function settingsText(configuration: K3sConfiguration): string {
   const settings: Readonly<Record<string, unknown>> = {
     "node-name": nodeName,
     "node-ip": nodeIp,
+    "flannel-iface": configuration.flannelInterface ?? null,
     "node-label": Object.entries(nodeLabels).map(([key, value]) => `${key}=${value}`),
     server: joinUrl,
     token,

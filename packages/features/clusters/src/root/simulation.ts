@@ -5,6 +5,7 @@ export const simulation: Simulation = {
   programs: {
     "iptables-save": () => succeeded(),
     "ip6tables-save": () => succeeded(),
+    "sync --file-system": () => succeeded(),
     pkill: () => ({ exitCode: 1, stdout: "", stderr: "" }),
   },
 };

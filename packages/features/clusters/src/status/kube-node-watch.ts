@@ -47,6 +47,7 @@ export function healthPublisher(
     if (record.role === "server" && ends.some((end) => end !== undefined))
       ends.push(await adminCertificateEnd(host));
     const certificateEndMs = ends.filter((end) => end !== undefined).sort((a, b) => a - b)[0];
+    const address = await addressDrift(record, facts, host);
     const blocked = await blockedPrograms(record);
     const template =
       record.template && (await (await import("../templates/node-files.ts")).templateDrift(host));
@@ -63,6 +64,7 @@ export function healthPublisher(
           : new Date(certificateEndMs).toISOString(),
       drift: [
         ...findDrift(record, facts, certificateEndMs),
+        address,
         ...blocked,
         template?.files,
         template?.manifests,
@@ -100,7 +102,6 @@ function findDrift(
 ): readonly (string | undefined)[] {
   return [
     k3sDrift(facts.k3s, record),
-    addressDrift(record, facts),
     facts.disk.freeBytes < LEAST_FREE_BYTES
       ? "Its disk is nearly full: Kubernetes will soon move pods away"
       : undefined,

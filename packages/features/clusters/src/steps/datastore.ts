@@ -4,6 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
+import { removalNoticeSchema } from "../removal-notices.ts";
 import type { StepComponents } from "./run-k3s.ts";
 import { withKubeRetries } from "./waiting.ts";
 
@@ -60,3 +61,44 @@ export function moveToEtcd({ host, k3s }: StepComponents) {
     },
   });
 }
+
+const RECOVERY_STEPS = [
+  "confirm-outage",
+  "hold-server",
+  "stop-server",
+  "copy-etcd",
+  "reset-etcd",
+  "remove-member",
+  "clear-etcd",
+  "resume-server",
+] as const;
+export type RecoveryStep = (typeof RECOVERY_STEPS)[number];
+
+const recoveryInput = z.object({
+  cluster: clusterKeySchema,
+  settings: clusterSettingsSchema,
+  /** The name under which a server keeps a copy of its data. */
+  copy: z.string(),
+  /** The server that the step is about. */
+  kubeName: z.string(),
+  /** The address of the server that the others join. */
+  sourceAddress: z.ipv4(),
+  /** The Kubernetes names of the servers that remain. */
+  staying: z.array(z.string()),
+  lostAddresses: z.array(z.string()),
+  notices: z.array(removalNoticeSchema),
+});
+export type RecoveryInput = z.infer<typeof recoveryInput>;
+
+/** The steps of a recovery, whose code is loaded on first use. */
+export const recoverySteps = RECOVERY_STEPS.map(
+  (step) => (components: StepComponents) =>
+    stepAction({
+      name: `clusters.${step}`,
+      input: recoveryInput,
+      async run(input, context) {
+        const { runRecoveryStep } = await import("../recovery/recovery-steps.ts");
+        await runRecoveryStep(step, components, input, context);
+      },
+    }),
+);

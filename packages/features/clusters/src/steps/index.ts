@@ -3,7 +3,7 @@ import type { UpkeepComponents } from "../upkeep/components.ts";
 import { awaitReady } from "./await-ready.ts";
 import { enterCluster, forgetCluster, noteChange, noteTemplate } from "./change-record.ts";
 import { changeTemplate } from "./change-template.ts";
-import { moveToEtcd, saveSnapshot } from "./datastore.ts";
+import { moveToEtcd, recoverySteps, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
 import { joinCluster } from "./join-cluster.ts";
 import {
@@ -38,6 +38,7 @@ export function clusterSteps(components: UpkeepComponents): readonly StepAction[
     noteChange,
     saveSnapshot,
     moveToEtcd,
+    ...recoverySteps,
     cordonForUser,
     drainNode,
     undrainNode,

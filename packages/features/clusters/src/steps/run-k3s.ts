@@ -11,7 +11,7 @@ import {
   type KubeNodeRecord,
   type TemplateReference,
 } from "../records.ts";
-import { addressOf } from "../survey/find-obstacles.ts";
+import { nodeAddress } from "../survey/node-address.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
 import type { TemplateStore } from "../templates/template-store.ts";
 import { CrashLoopDetector } from "./crash-loop.ts";
@@ -92,17 +92,18 @@ export class LocalK3s {
     const { network, disable } = settings;
     const record = this.recordOf(cluster);
     const facts = await host.facts();
-    const address = addressOf(facts);
+    const address = nodeAddress(facts, record)?.address;
     if (address === undefined) {
       throw new StepFailure("This node has no IPv4 address that other nodes can reach", {
         advice: "Assign it an address in your router, or configure a static one.",
       });
     }
-    const tlsNames = record.role === "server" ? this.#tlsNames(facts) : [];
+    const tlsNames = record.role === "server" ? this.tlsNames(facts) : [];
     await host.configureK3s({
       role: record.role,
       nodeName: record.kubeName,
       nodeIp: address,
+      ...(record.interface !== undefined && { flannelInterface: record.interface }),
       nodeLabels: nodeLabels(nodes.self, boardOf(nodes.self)),
       joinUrl: joining?.url ?? null,
       token: joining?.token ?? token ?? null,
@@ -162,7 +163,7 @@ export class LocalK3s {
   }
 
   /** Every name and address at which users may reach the API, since its certificate must list them. */
-  #tlsNames({ addresses, hostname }: HostFacts): string[] {
+  tlsNames({ addresses, hostname }: HostFacts): string[] {
     const names = [
       ...this.#components.hostNames(),
       hostname,

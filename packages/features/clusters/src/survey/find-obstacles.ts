@@ -181,8 +181,3 @@ function wearFindings(disk: HostFacts["disk"]): NodeFinding[] {
     `${formatDiskBytes(totalBytes)} may wear out within ${months} months`;
   return [finding("warning", message, "Use an SSD or NVMe disk for servers, or use a single server.")];
 }
-
-/** The address at which other nodes reach the machine: the first IPv4 address on the interface of its default route. */
-export function addressOf({ addresses, defaultRoute }: HostFacts): string | undefined {
-  return addresses.find((it) => it.interface === defaultRoute && it.address.includes("."))?.address;
-}

@@ -42,6 +42,7 @@ import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { sealOf } from "./member/own-seal.ts";
 import { signatureWatch } from "./member/signature-watch.ts";
+import { createReplacement, savingRevokedNodes } from "./replacement/feature.ts";
 import { buildDateMs, productVersion, releaseOrigin } from "./version.ts";
 
 type Context = ReturnType<typeof openShared>["context"];
@@ -141,7 +142,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       ),
     }),
     createNodes(member, context, power),
-    createSecurity(member, () => features),
+    ...createMembership(member, context, { clusters, features: () => features }),
     createSignatures(member, context, () => features),
   ];
   return features;
@@ -264,6 +265,21 @@ function lazyDeviceRemarks({
   procedures,
 }: Member): PowerPorts["deviceRemarks"] & DeviceRemarksPort["deviceRemarks"] {
   return async (...args) => (await import("./member/device-remarks.ts")).deviceRemarks(procedures, ...args);
+}
+
+/** Security, and the replacement of nodes, which takes part in each revocation. */
+function createMembership(
+  member: Member,
+  context: Context,
+  ports: { readonly clusters: Clusters; readonly features: () => readonly MemberFeature[] },
+): readonly MemberFeature[] {
+  const calls = member.gateway.callsFor("replacement");
+  const replacement = createReplacement(context(manifests.roster), { ...ports, calls });
+  const security = createSecurity(member, ports.features);
+  return [
+    { ...security, procedures: savingRevokedNodes(security.procedures ?? [], replacement) },
+    replacement,
+  ];
 }
 
 function createSecurity(member: Member, features: () => readonly MemberFeature[]): MemberFeature {

@@ -10,7 +10,7 @@ import { approve, json, logIn, nodeOf } from "../support/acts.ts";
 import { type NtfyMessage, type Receiver, startNtfy } from "../support/alert-receivers.ts";
 import { type Example, examplesInSection, examplesOf } from "../support/examples.ts";
 import { startMesh } from "../support/meshes.ts";
-import { allConnected, allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, levelOf, reserveInput, simulate, tokenOf } from "../support/pins.ts";
 import { runExamples, type TriedMesh, triedMeshOf } from "../support/run-examples.ts";
 import { setSensors } from "../support/sensors.ts";
@@ -173,8 +173,6 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
       when: { type: "reading", device: "thermometer", below: 5 },
       actions: [{ type: "alert", title: "The bedroom is freezing" }],
     });
-    await run(examplesInSection(REPLACE_A_CARD, "1. Save its devices and rules"));
-    await run(examplesInSection(REPLACE_A_CARD, "2. Revoke the dead node"));
 
     const dataDirectory = cleanup.temporaryDirectory();
     piB = cleanup.peer(
@@ -183,11 +181,13 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
     simulate(piB, WIRES);
     expect((await approve(piA, piB)).status).toBeLessThan(300);
     await becomesMember((path, request) => piB.request(path, request));
-    await allSee([piA, piB], ["pi-a", "pi-b"], "alive");
-    await allConnected([piA, piB]);
-
-    await run(examplesInSection(REPLACE_A_CARD, "4. Bring everything back"));
     const node = await nodeOf(piB);
+    await expect
+      .poll(async () => (await piA.nodes()).find(({ id }) => id === node)?.membership.state)
+      .toBe("alive");
+
+    await run(examplesInSection(REPLACE_A_CARD, "2. Replace the node"), [["{new card}", node]]);
+    await allSee([piA, piB], ["pi-a", "pi-b"], "alive");
     const restored = (await devices()).filter((device) => device.node === node);
     expect(restored.map(({ name }) => name).sort()).toEqual([
       "back-door",

@@ -10,7 +10,7 @@ import { expect } from "vitest";
 import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
 import { SAMPLE_RELEASE_KEY } from "../../packages/features/upgrades/src/updates/testing/samples.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
-import { bearerOf, json, nodeOf, type Person } from "./acts.ts";
+import { approve, bearerOf, json, nodeOf, type Person } from "./acts.ts";
 import { k3sProgram } from "./k3s-program.ts";
 import { endOf } from "./operation-end.ts";
 import { type Cleanup, PeerProcess } from "./peer-process.ts";
@@ -253,6 +253,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     },
     whenLapsed: "history",
   },
+  "former-node": { make: revokeSpareNode, whenLapsed: ends },
   "machine-decision": { make: decideBetweenCopies, whenLapsed: ends },
   "rule-withdrawal": {
     async make(scene) {
@@ -330,6 +331,17 @@ async function decideBetweenCopies({ author, cleanup, home, send, shed, shedId }
   });
   await send("POST", `nodes/${await nodeOf(shed)}/keep-machine`, { run, password: author.password });
   await copy.kill("SIGKILL");
+}
+
+async function revokeSpareNode({ author, cleanup, home, send }: Scene): Promise<void> {
+  const dataDirectory = cleanup.temporaryDirectory();
+  const spare = cleanup.peer(await PeerProcess.start({ name: "spare", dataDirectory, flags: ["--no-mdns"] }));
+  await approve(home, spare);
+  const { id } = await waitFor("the spare node has joined", async () =>
+    (await home.nodes()).find(({ name }) => name === "spare"),
+  );
+  await spare.kill("SIGKILL");
+  await send("POST", `nodes/${id}/revoke`, { password: author.password });
 }
 
 async function takeShedDown({ home, shed }: Scene): Promise<void> {

@@ -89,6 +89,13 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
               onClick={() => setOpen("remove")}
             />
           )}
+          {mayRevoke && !node.self && (
+            <Button
+              text="Replace"
+              disabled={lost.value}
+              onClick={() => navigate(`replacements?node=${node.id}`)}
+            />
+          )}
           {mayRevoke && (
             <Button
               text="Revoke"

@@ -113,8 +113,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           <ManualLink manual="guides/clusters#lost-or-stolen-nodes">Lost or stolen cluster nodes</ManualLink>
         </p>
         <p>
-          <b>Its devices and rules are removed too.</b> To move them to a new card, first save them with{" "}
-          <code>pictl export</code>.{" "}
+          <b>Its devices and rules are removed too,</b> until a new node replaces it.{" "}
           <ManualLink manual="recipes/replace-a-card">Replace a dead card</ManualLink>
         </p>
         <p>

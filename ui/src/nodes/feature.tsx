@@ -1,3 +1,4 @@
+import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 import { NodeFacts } from "../node/node-facts.tsx";
 import { NodePage } from "../node/node-page.tsx";
@@ -5,6 +6,10 @@ import { NodesDownAttention, NodesDownBanner } from "./down-notices.tsx";
 import { NodesPage } from "./nodes-page.tsx";
 import { NodesSection } from "./nodes-section.tsx";
 import { PendingAttention } from "./pending-nodes.tsx";
+
+const ReplacementsPage = lazyPage(
+  async () => (await import("../replacement/replacements-page.tsx")).ReplacementsPage,
+);
 
 export const feature: UiFeature = {
   page: {
@@ -17,6 +22,7 @@ export const feature: UiFeature = {
       { path: "nodes", render: () => <NodesPage /> },
       // The key discards one node's state when another node's page is opened.
       { path: "nodes/:id", title: "Node", render: (id) => <NodePage key={id} id={id} /> },
+      { path: "replacements", title: "Replace a node", render: () => <ReplacementsPage /> },
     ],
   },
   attention: [

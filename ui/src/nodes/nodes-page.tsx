@@ -7,7 +7,7 @@ import { NoDataYet } from "../components/loaded-content.tsx";
 import { List } from "../components/panel.tsx";
 import { useMayWithAuthority } from "../context.ts";
 import { Parts } from "../features/parts.tsx";
-import { query } from "../route/location.ts";
+import { navigate, query } from "../route/location.ts";
 import { useSession } from "../session/session-context.ts";
 import { matchesFilter, parseNodeOrder, parseState, sortNodes } from "./node-list.ts";
 import { NodesToolbar, NodeTable } from "./node-table.tsx";
@@ -19,6 +19,7 @@ const FIRST_ROWS = 150;
 export function NodesPage() {
   const { nodes } = useSession();
   const mayAdd = useMayWithAuthority()("approve", "pending-nodes");
+  const mayReplace = useMayWithAuthority()("revoke", "nodes");
   const [showAll, setShowAll] = useState(false);
   const all = nodes.value?.value;
   const filter = { search: query.value.get("q") ?? "", state: parseState(query.value.get("state")) };
@@ -35,6 +36,7 @@ export function NodesPage() {
         <PageHelp />
         <div class="title-actions">
           <Parts select={(feature) => feature.nodeListActions} properties={{}} />
+          {mayReplace && <Button text="Replace a node" onClick={() => navigate("replacements")} />}
           <AddNodeButton look="primary" />
         </div>
       </div>

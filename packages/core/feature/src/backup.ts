@@ -38,6 +38,13 @@ export interface BackupPart<Saved = unknown> {
   forgetNode?(lost: SavedNode): Promise<void>;
   /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */
   compare?(saved: Saved, request: PartRestoreRequest): PartComparison | Promise<PartComparison>;
+  /**
+   * Like `save`, but only the objects that have to move when this node is replaced. `compare` then moves them.
+   *
+   * @param earlier the result from before the node was revoked. It supplies only the objects that no longer exist, so that
+   *   no later change is undone
+   */
+  ofNode?(node: Pick<SavedNode, "id" | "name">, earlier?: Saved): Saved | Promise<Saved>;
   /** One line about the object with this name, by which a user can tell whether it is theirs. It must contain no secret. */
   summarize?(saved: Saved, name: string): string | undefined;
   /** Converts the newer copy that this node keeps after a start from an old card, so that `compare` can offer it. */
@@ -58,6 +65,8 @@ export interface PartRestoreRequest {
    * @returns undefined if there is neither
    */
   readonly successorOf: (node: NodeId, savedName: string | undefined) => NodeId | undefined;
+  /** The names of the objects that were suspended, or that a thief may have signed. Restoring one must not make it run. */
+  readonly suspects?: readonly string[];
   /** The user's own password, if they gave it. */
   readonly password?: string | undefined;
   /** The password for accounts that have to be created again, if the user chose one. */
@@ -72,6 +81,14 @@ export function successorsAmong(nodes: Pick<MeshNodes, "all" | "nameOf">): PartR
   };
 }
 
+/** Whether another node is about to take this one's place, so that its objects count as gone. */
+export function isBeingReplaced(
+  node: NodeId,
+  { successorOf }: Pick<PartRestoreRequest, "successorOf">,
+): boolean {
+  return (successorOf(node, undefined) ?? node) !== node;
+}
+
 export interface PartComparison {
   /** The names of all objects in the saved part, changed or not. The user chooses among them. */
   readonly names: readonly string[];
@@ -83,6 +100,8 @@ export type Difference = {
   readonly name: string;
   /** What restoring it does, for users. See `describeChanges`. */
   readonly change: string;
+  /** Set if the object does not come back as it was: a clause such as ", disabled because ...". */
+  readonly caveat?: string | undefined;
 } & (
   | {
       /** Runs for all chosen objects before any is changed. @throws MeshError INVALID_ARGUMENT if the request lacks something */

@@ -64,6 +64,8 @@ export interface Clusters
         readonly nodes: readonly Pick<KubeNodeRecord, "node" | "kubeName" | "role" | "dataDisk">[];
       })
     | undefined;
+  /** A node's own record; undefined if it is in no cluster. */
+  readonly recordOf: (node: NodeId) => KubeNodeRecord | undefined;
   /** Calls back when a cluster has been created, changed or deleted. */
   readonly observe: (listener: () => void) => Unsubscribe;
   /** Every node that claims to be a server of a cluster, unless a user has removed it. No other member can hide one. */
@@ -158,6 +160,7 @@ export function clustersFeature(
       return { tcpPorts: ingressPortsOf(disabledIn(cluster)), networks: [podCidr, serviceCidr] };
     },
     nodesOf,
+    recordOf: (node) => directory.clusterOf(node) && directory.recordOf(node),
     find(id) {
       const record = directory.find(id);
       return record && { id, uid: record.uid, nodes: nodesOf(record) };

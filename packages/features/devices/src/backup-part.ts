@@ -14,6 +14,11 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
     description: "Devices and their settings",
     schema: z.array(savedDeviceSchema),
     save: async () => (await restoring()).devicesToSave(components),
+    async ofNode({ id }, earlier = []) {
+      const current = (await restoring()).devicesToSave(components) ?? [];
+      const gone = earlier.filter(({ name }) => !current.some((each) => each.name === name));
+      return [...current.filter(({ node }) => node === id), ...gone];
+    },
     restore: async (saved) => (await restoring()).keepAsLost(components, saved),
     replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
     forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),

@@ -4,6 +4,7 @@ import { defineCollection } from "@pi-controller/document";
 import {
   type Difference,
   describeChanges,
+  isBeingReplaced,
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
@@ -120,7 +121,8 @@ function differenceOf(
   const { calls, context, successorOf } = request;
   const { name, node: savedNode, nodeName } = saved;
   const settings = fromSharedSettings(saved.settings);
-  const current = catalog.find(name);
+  const found = catalog.find(name);
+  const current = found && isBeingReplaced(found.node, request) ? undefined : found;
   const node = successorOf(savedNode, nodeName) ?? current?.node;
   if (node === undefined) {
     const problem = `Its node is not in the mesh. Run pictl backups replace-node ${nodeName} NEW-NODE or, if that does not know it, give a node that name. Then try again`;
@@ -131,9 +133,11 @@ function differenceOf(
   const hasCommand = settings.command !== undefined;
   if (current === undefined || (current.record.isMissing === true && current.node === node)) {
     const change = `Create the device on ${membership.nameOf(node)}`;
+    const isProtected = saved.protection !== undefined && saved.protection.rules.length > 0;
     return {
       name,
       change,
+      ...(isProtected && { caveat: ", tripped: reset it once the rules that protect it are back" }),
       apply: () => recreate({ ...saved, node, nodeName: membership.nameOf(node) }, request),
     };
   }

@@ -22,19 +22,23 @@ export function jobsBackupPart(
   standingJobs: () => readonly StandingJob[],
   nodes: Pick<KnownNodes, "nameOf">,
 ): BackupPart<SavedJob[]> {
+  const all = (): SavedJob[] =>
+    standingJobs().map(({ secrets, spec, state }) => {
+      const named = spec.placement.kind === "nodes" ? spec.placement.nodes : [];
+      const nodeNames = Object.fromEntries(named.map((node) => [node, nodes.nameOf(node)]));
+      return { spec, isPaused: state === "paused", secretNames: secrets?.names ?? [], nodeNames };
+    });
   return {
     name: "jobs",
     description: "Scheduled jobs and services, without their secrets and input files",
     schema: z.array(savedJobSchema),
 
     save() {
-      const saved = standingJobs().map(({ secrets, spec, state }) => {
-        const named = spec.placement.kind === "nodes" ? spec.placement.nodes : [];
-        const nodeNames = Object.fromEntries(named.map((node) => [node, nodes.nameOf(node)]));
-        return { spec, isPaused: state === "paused", secretNames: secrets?.names ?? [], nodeNames };
-      });
+      const saved = all();
       return saved.length === 0 ? undefined : saved;
     },
+
+    ofNode: ({ id }) => all().filter(({ nodeNames }) => Object.hasOwn(nodeNames, id)),
 
     summarize(saved, name) {
       const spec = saved.find((job) => job.spec.name === name)?.spec;
@@ -55,12 +59,12 @@ export function jobsBackupPart(
 function differenceOf(
   saved: SavedJob,
   current: StandingJob | undefined,
-  { calls, context, successorOf }: PartRestoreRequest,
+  { calls, context, successorOf, suspects = [] }: PartRestoreRequest,
 ): Difference | undefined {
   const { isPaused, nodeNames, secretNames } = saved;
   const { name, placement } = saved.spec;
   const savedNodes = placement.kind === "nodes" ? placement.nodes : [];
-  const named = savedNodes.map((node) => successorOf(node, nodeNames[node]) ?? node);
+  const named = [...new Set(savedNodes.map((node) => successorOf(node, nodeNames[node]) ?? node))];
   const spec = {
     ...saved.spec,
     placement: placement.kind === "nodes" ? { ...placement, nodes: named } : placement,
@@ -76,6 +80,12 @@ function differenceOf(
   const missing = savedNodes.find((node) => successorOf(node, nodeNames[node]) === undefined);
   if (missing !== undefined)
     return { name, change, problem: `${nodeNames[missing] ?? missing} is no longer in the mesh` };
+  if (suspects.includes(name))
+    return {
+      name,
+      change,
+      problem: "Its signature is no longer trusted. Review the job, and renew its signature or delete it",
+    };
   if (secretNames.length > 0) {
     return {
       name,

@@ -24,6 +24,11 @@ export function protectionsBackupPart(
       return saved.length === 0 ? undefined : saved;
     },
 
+    ofNode: async ({ id, name }) =>
+      (await protections.verified())
+        .filter(({ node }) => node === id)
+        .map(({ node, reason }) => ({ node, name, reason })),
+
     async compare(saved, { calls, context, successorOf }) {
       const current = await protectedNodes(protections);
       const differences = saved.flatMap(({ name, node: id, reason }): Difference[] => {

@@ -1,10 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
-import type { BackupPart, Difference } from "@pi-controller/feature/backup";
+import { type BackupPart, type Difference, isBeingReplaced } from "@pi-controller/feature/backup";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { createRule, type RuleSpec, ruleSpecSchema, updateRule } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
-import { groupCopies, isComplete, publishedRules, rulesCollection, withoutPlacement } from "./published.ts";
+import {
+  type Copies,
+  groupCopies,
+  isComplete,
+  type PlacedRule,
+  publishedRules,
+  rulesCollection,
+  withoutPlacement,
+} from "./published.ts";
 import type { VerifierComponents } from "./verified-spec.ts";
 
 const savedSchema = z.object({
@@ -22,7 +30,6 @@ const UNVERIFIED = ", disabled because its signature could not be verified: revi
 export function rulesBackupPart(
   context: Pick<RulesContext, "documents"> & VerifierComponents,
 ): BackupPart<Saved> {
-  const { nodes } = context;
   const current = () => groupCopies(publishedRules(context));
   return {
     name: "rules",
@@ -30,19 +37,20 @@ export function rulesBackupPart(
     schema: savedSchema,
 
     async save() {
-      const rules: RuleSpec[] = [];
-      const unverified: string[] = [];
-      for (const [latest] of current()) {
-        const { verifiedSpec } = await import("./verified-spec.ts");
-        const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
-        if (spec === undefined) unverified.push(latest.spec.name);
-        rules.push(withoutPlacement(spec ?? latest.spec));
-      }
-      const ids = rules.flatMap(({ node, when }) => [node, when?.type === "event" ? when.node : undefined]);
-      const nodeNames = Object.fromEntries(
-        ids.filter((id) => id !== undefined).map((id) => [id, nodes.nameOf(id)]),
-      );
-      return rules.length === 0 ? undefined : { rules, nodeNames, unverified };
+      const saved = await savedOf(context, current());
+      return saved.rules.length === 0 ? undefined : saved;
+    },
+
+    async ofNode({ id }, earlier) {
+      const all = current();
+      const own = all.filter((copies) => copies.some((copy) => involves(copy, id)));
+      const { nodeNames, rules, unverified = [] } = await savedOf(context, own);
+      const isGone = (name: string): boolean => !all.some(([{ spec }]) => spec.name === name);
+      return {
+        nodeNames,
+        rules: [...rules, ...(earlier?.rules ?? []).filter(({ name }) => isGone(name))],
+        unverified: [...unverified, ...(earlier?.unverified ?? []).filter(isGone)],
+      };
     },
 
     fromNewerCopy: (copy) => ({
@@ -50,12 +58,13 @@ export function rulesBackupPart(
       nodeNames: {},
     }),
 
-    compare({ nodeNames, rules, unverified = [] }, { calls, context: call, successorOf }) {
-      const existing = new Map(current().map((copies) => [copies[0].spec.name, copies]));
+    compare({ nodeNames, rules, unverified = [] }, { calls, context: call, successorOf, suspects = [] }) {
+      const staying = publishedRules(context).filter(({ node }) => !isBeingReplaced(node, { successorOf }));
+      const existing = new Map(groupCopies(staying).map((copies) => [copies[0].spec.name, copies]));
       const differences = rules.flatMap((saved): Difference[] => {
         const spec = withNodes(saved, (node) => successorOf(node, nodeNames[node]) ?? node);
         const now = existing.get(spec.name);
-        const isUnverified = unverified.includes(spec.name);
+        const isUnverified = unverified.includes(spec.name) || suspects.includes(spec.name);
         const restored = isUnverified ? { ...spec, enabled: false } : spec;
         const present = now !== undefined && isComplete(now) ? withoutPlacement(now[0].spec) : undefined;
         if (isDeepStrictEqual(present, spec) || isDeepStrictEqual(present, restored)) return [];
@@ -64,6 +73,7 @@ export function rulesBackupPart(
           {
             name: spec.name,
             change: isUnverified ? change + UNVERIFIED : change,
+            ...(isUnverified && { caveat: UNVERIFIED }),
             apply: () => calls.call(now === undefined ? createRule : updateRule, restored, call),
           },
         ];
@@ -71,6 +81,27 @@ export function rulesBackupPart(
       return { names: rules.map(({ name }) => name), differences };
     },
   };
+}
+
+async function savedOf(context: VerifierComponents, all: readonly Copies[]): Promise<Saved> {
+  const rules: RuleSpec[] = [];
+  const unverified: string[] = [];
+  for (const [latest] of all) {
+    const { verifiedSpec } = await import("./verified-spec.ts");
+    const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
+    if (spec === undefined) unverified.push(latest.spec.name);
+    rules.push(withoutPlacement(spec ?? latest.spec));
+  }
+  const ids = rules.flatMap(({ node, when }) => [node, when?.type === "event" ? when.node : undefined]);
+  const nodeNames = Object.fromEntries(
+    ids.filter((id) => id !== undefined).map((id) => [id, context.nodes.nameOf(id)]),
+  );
+  return { rules, nodeNames, unverified };
+}
+
+function involves({ node, spec: { placement, when } }: PlacedRule, id: NodeId): boolean {
+  const isWatched = when?.type === "event" && when.node === id;
+  return node === id || isWatched || placement?.shares.some((share) => share.node === id) === true;
 }
 
 function withNodes(spec: RuleSpec, map: (node: NodeId) => NodeId): RuleSpec {

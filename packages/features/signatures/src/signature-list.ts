@@ -86,7 +86,7 @@ export class SignatureList {
       for (const record of await source.list()) {
         if (record.isObsolete === true && record.problem !== undefined) continue;
         if (refusalOf(requester, record.rights) === undefined)
-          visible.set(idOf(source, record), { kind: source.kind, record });
+          visible.set(signedRecordId(source, record), { kind: source.kind, record });
       }
     }
     return visible;
@@ -115,7 +115,10 @@ export class SignatureList {
 }
 
 /** It covers the content, so that a member cannot swap a record between the user's review and its renewal. */
-function idOf({ kind }: SignedRecordSource, { digest, key, signature }: SignedRecord): string {
+export function signedRecordId(
+  { kind }: SignedRecordSource,
+  { digest, key, signature }: SignedRecord,
+): string {
   return hash("sha256", JSON.stringify([kind, key, digest, signature])).slice(0, 24);
 }
 

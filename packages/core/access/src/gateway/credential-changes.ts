@@ -29,6 +29,7 @@ const CHANGES: Readonly<Record<string, string | null>> = {
   "nodes.deprovision": null,
   "nodes.keep-machine": "chose the machine that keeps a node's identity",
   "nodes.provision": null,
+  "nodes.replace": "began to replace a node",
   "nodes.revoke": null,
   "oidc-providers.revoke": "revoked an OpenID provider",
   "oidc-providers.trust": "trusted an OpenID provider",

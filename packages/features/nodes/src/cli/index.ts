@@ -33,6 +33,7 @@ import {
 } from "../contract/index.ts";
 import { nodeColumns } from "./columns.ts";
 import { locationReport } from "./location.ts";
+import { replaceCommand, replacementCommands } from "./replace.ts";
 import { topCommand } from "./top.ts";
 
 export const cli: FeatureCli = {
@@ -58,6 +59,7 @@ export const cli: FeatureCli = {
     },
   },
   customCommands: {
+    "nodes replace": replaceCommand,
     top: topCommand,
   },
   commonCommands: [
@@ -77,6 +79,7 @@ export const cli: FeatureCli = {
       columns: nodeColumns,
       note: copiedCardsNote,
     }),
+    ...replacementCommands,
     command(registerNode, { verb: "create", example: "192.168.1.30 --name printer" }),
     command(updateNode, { example: "kitchen --labels room=kitchen" }),
     command(removeNode, { verb: "delete" }),

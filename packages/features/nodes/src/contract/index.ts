@@ -18,6 +18,7 @@ import * as z from "zod";
 
 export * from "./clock.ts";
 export * from "./location.ts";
+export * from "./replacement.ts";
 export * from "./time-zone.ts";
 
 const nodes = "/api/v1/nodes";

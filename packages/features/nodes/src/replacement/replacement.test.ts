@@ -1,0 +1,267 @@
+import "./replacements.ts";
+import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
+import { manifest } from "@pi-controller/roster/manifest";
+import { sleep } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import * as z from "zod";
+import {
+  deleteReplacement,
+  getReplacement,
+  planReplacement,
+  type Replacement,
+  type ReplacementRequest,
+  replaceNode,
+} from "../contract/index.ts";
+import { type ReplacementFeature, replacementFeature } from "./feature.ts";
+import type { Handover, ReplacementContext } from "./ports.ts";
+import { formerNodesCollection } from "./records.ts";
+
+const OLD = "node-id-old";
+const NEW = "node-id-new";
+const STEP_MS = 1_000;
+const ALL_MOVED = { lamp: NEW, pump: NEW, app: NEW };
+
+/** A mesh in which the node `old` has died with two devices and an app. Each step takes a second, and the app half a minute. */
+class Scene {
+  /** The node of each object. A revocation deletes the old node's. */
+  readonly places = new Map([
+    ["lamp", OLD],
+    ["pump", OLD],
+    ["app", OLD],
+  ]);
+  readonly broken = new Set<string>();
+  isLoggedInAtOldNode = false;
+  readonly mesh: TestMesh<typeof manifest, { replacement: ReplacementFeature }>;
+
+  constructor(options: { readonly syncsDocuments?: boolean }) {
+    this.mesh = new TestMesh({
+      ...options,
+      manifests: [manifest],
+      features: (context) => ({ replacement: this.#featureOf(context) }),
+    });
+  }
+
+  static async start({ names = ["a", "b", "new"], syncsDocuments = true } = {}): Promise<Scene> {
+    const scene = new Scene({ syncsDocuments });
+    await scene.mesh.add(...names, "old");
+    scene.mesh.powerOff("old");
+    return scene;
+  }
+
+  get placed(): Record<string, string> {
+    return Object.fromEntries(this.places);
+  }
+
+  begin(request: Partial<ReplacementRequest> = {}, at?: string): Promise<Replacement> {
+    return this.mesh.call(
+      replaceNode,
+      { oldNode: "old", newNode: NEW, password: TEST_PASSWORD, ...request },
+      { at },
+    );
+  }
+
+  async replace(request: Partial<ReplacementRequest> = {}): Promise<Replacement> {
+    await this.begin(request);
+    await this.mesh.clock.advance(60_000);
+    return this.get();
+  }
+
+  get(): Promise<Replacement> {
+    return this.mesh.call(getReplacement, { oldNode: "old" });
+  }
+
+  revokeByHand(): Promise<void> {
+    const { mesh } = this;
+    return mesh.run(
+      mesh.peer("a").features.replacement.aroundRevocation(OLD, mesh.caller(), () => this.#revoke()),
+    );
+  }
+
+  async #revoke(): Promise<void> {
+    this.places.clear();
+    await this.mesh.remove("old");
+  }
+
+  #featureOf(context: ReplacementContext): ReplacementFeature {
+    const place = async (name: string, node: string): Promise<void> => {
+      await sleep(context.clock, STEP_MS / 2);
+      if (this.broken.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
+      this.places.set(name, node);
+      await sleep(context.clock, STEP_MS / 2);
+    };
+    const step = { id: "app", action: "test.restore", input: {}, title: "Restore", after: [] };
+    const plan = { kind: "test.restore", title: "Restore", subject: { type: "app", id: "app" }, remarks: [] };
+    const handover: Handover<string[]> = {
+      name: "things",
+      schema: z.array(z.string()),
+      save: () => [...this.places.keys()],
+      tasks: ({ call, newNode: node }, saved = []) =>
+        saved
+          .filter((key) => this.places.get(key) !== node)
+          .map((key) => ({
+            key,
+            title: `Restore ${key}`,
+            subject: key,
+            async run() {
+              if (key !== "app") return place(key, node);
+              const access = { verb: "update", resource: "nodes" } as const;
+              return (
+                await context.operations.start(
+                  { ...plan, access, onFailure: "undo", steps: [{ ...step, node }] },
+                  call,
+                )
+              ).id;
+            },
+          })),
+    };
+    const feature = replacementFeature(context, {
+      handovers: async () => [handover],
+      isSignedThrough: () => this.isLoggedInAtOldNode,
+      revoke: () =>
+        sleep(context.clock, STEP_MS / 2)
+          .then(() => this.#revoke())
+          .then(() => sleep(context.clock, STEP_MS / 2)),
+    });
+    return {
+      ...feature,
+      actions: [
+        {
+          name: step.action,
+          input: z.object({}),
+          run: () => sleep(context.clock, 30_000).then(() => place("app", context.nodes.self)),
+        },
+      ],
+    };
+  }
+}
+
+it("changes nothing while it plans", async () => {
+  const scene = await Scene.start();
+  const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
+  expect(steps.map(({ title }) => title)).toEqual([
+    "Revoke old",
+    "Restore lamp",
+    "Restore pump",
+    "Restore app",
+  ]);
+  await expect(scene.get()).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
+const killTimesMs = Array.from({ length: 10 }, (_, index) => (index + 0.5) * (STEP_MS / 2));
+
+it.each(killTimesMs)("is finished at another node if its coordinator dies after %i ms", async (afterMs) => {
+  const scene = await Scene.start();
+  await scene.begin();
+  await scene.mesh.clock.advance(afterMs);
+  scene.mesh.powerOff("a");
+  expect(await scene.replace({ newNode: undefined })).toMatchObject({ state: "done" });
+  expect(scene.placed).toEqual(ALL_MOVED);
+  expect(scene.mesh.events.filter(({ type }) => type === "operation.started")).toHaveLength(1);
+});
+
+it.each(killTimesMs)(
+  "is finished if the new node coordinates it, and crashes after %i ms",
+  async (afterMs) => {
+    const scene = await Scene.start({ names: ["new"] });
+    await scene.begin();
+    await scene.mesh.clock.advance(afterMs);
+    scene.mesh.crash("new");
+    await scene.mesh.start("new");
+    expect(await scene.replace()).toMatchObject({ state: "done" });
+    expect(scene.placed).toEqual(ALL_MOVED);
+  },
+);
+
+it("is shown as interrupted while its coordinator is down", async () => {
+  const scene = await Scene.start();
+  await scene.begin();
+  scene.mesh.powerOff("a");
+  expect(await scene.get()).toMatchObject({ state: "interrupted" });
+});
+
+it("does not revoke the node until a second node has its settings", async () => {
+  const scene = await Scene.start({ syncsDocuments: false });
+  expect(await scene.replace()).toMatchObject({ state: "incomplete" });
+  expect(scene.placed).toEqual({ lamp: OLD, pump: OLD, app: OLD });
+});
+
+it("does not start on a full card", async () => {
+  const scene = await Scene.start();
+  scene.mesh.node("a").replica.writeError = new MeshError("RESOURCE_EXHAUSTED", "The disk is full");
+  await expect(scene.replace()).rejects.toThrow("The disk is full");
+  await scene.mesh.clock.advance(60_000);
+  expect(scene.places.get("lamp")).toBe(OLD);
+});
+
+it("replaces a node that was revoked earlier", async () => {
+  const scene = await Scene.start();
+  await scene.revokeByHand();
+  await scene.replace();
+  expect(scene.placed).toEqual(ALL_MOVED);
+});
+
+it("revokes a node although its settings cannot be signed", async () => {
+  const scene = await Scene.start();
+  scene.mesh.removeUser("ada");
+  await scene.revokeByHand();
+  expect(scene.placed).toEqual({});
+});
+
+it("refuses saved settings that were changed after they were signed", async () => {
+  const scene = await Scene.start();
+  await scene.revokeByHand();
+  const records = scene.mesh.node("b").documents.mesh.collection(formerNodesCollection);
+  const { signature, text } = records.get(OLD) ?? expect.unreachable();
+  await records.put(OLD, { signature, text: text.replace("lamp", "fan") });
+  await expect(scene.replace()).rejects.toThrow("has lapsed");
+});
+
+it("cannot replace a node that was forgotten", async () => {
+  const scene = await Scene.start();
+  await scene.revokeByHand();
+  await scene.mesh.call(deleteReplacement, { oldNode: "old" });
+  await expect(scene.replace()).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
+it.each(["lamp", "app"])(
+  "repeats only the step that failed for the %s when it is continued",
+  async (name) => {
+    const scene = await Scene.start();
+    scene.broken.add(name);
+    const { steps } = await scene.replace();
+    expect(steps.filter(({ state }) => state !== "done")).toMatchObject([
+      { id: `things/${name}`, state: "failed" },
+    ]);
+    scene.broken.clear();
+    scene.places.delete("pump");
+    expect(await scene.replace()).toMatchObject({ state: "done" });
+    expect(scene.placed).toEqual({ lamp: NEW, app: NEW });
+  },
+);
+
+it("replaces a running node only if it was stolen", async () => {
+  const scene = await Scene.start();
+  await scene.mesh.start("old");
+  await expect(scene.replace()).rejects.toThrow("old is still running");
+  expect(await scene.replace({ stolen: true })).toMatchObject({ state: "done", keepName: true });
+});
+
+it("refuses a login that the revocation would end", async () => {
+  const scene = await Scene.start();
+  scene.isLoggedInAtOldNode = true;
+  await expect(scene.replace()).rejects.toThrow("log in at another node");
+});
+
+it.each([undefined, OLD, "node-id-stranger"])("refuses %s as the new node", async (newNode) => {
+  const scene = await Scene.start();
+  await expect(scene.replace({ newNode })).rejects.toMatchObject({
+    details: { fields: [{ field: "newNode" }] },
+  });
+});
+
+it("refuses a second new node while the first is taking over", async () => {
+  const scene = await Scene.start();
+  await scene.begin();
+  await expect(scene.begin({ newNode: "node-id-b" }, "b")).rejects.toMatchObject({ code: "ABORTED" });
+});

@@ -1,0 +1,144 @@
+import type { CallContext } from "@pi-controller/procedures";
+import type { Service } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { Replacement, ReplacementRequest, ReplacementStep } from "../contract/replacement.ts";
+import { findFormer, makePlan, type ReplacementComponents, saveNode } from "./plan.ts";
+import { type FormerNode, formerNodesCollection, inspectReplacement, isDone } from "./records.ts";
+import { ReplacementRun } from "./replacement-run.ts";
+
+/** For each call that a step makes. */
+const STEP_TIMEOUT_MS = 30_000;
+
+/** Starts, continues and shows replacements. Its methods throw the errors of their procedures. */
+export class Replacements implements Service {
+  readonly name = "replacements";
+  readonly #components: ReplacementComponents;
+  readonly #stopping = new AbortController();
+  /** Those that this node coordinates, by the old node. */
+  readonly #runs = new Map<NodeId, ReplacementRun>();
+
+  constructor(components: ReplacementComponents) {
+    this.#components = components;
+  }
+
+  async start(): Promise<void> {}
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+  }
+
+  async plan(input: ReplacementRequest, call: CallContext): Promise<Replacement> {
+    const { former, progress } = await makePlan(this.#components, input, call);
+    return viewOf({ ...former, progress }, isDone(progress) ? "done" : "planned");
+  }
+
+  async replace(
+    { password, ...input }: ReplacementRequest & { readonly password: string },
+    call: CallContext,
+  ): Promise<Replacement> {
+    const { confirm, logger } = this.#components;
+    const { signal } = this.#stopping;
+    await confirm(password, call);
+    const plan = await makePlan(this.#components, input, outlastingRequest(call));
+    const { former, progress } = plan;
+    const current = await this.#view(former, call);
+    if (current.state === "done") return current;
+    if (current.state === "running" || this.#runs.has(former.node)) {
+      if (current.newNode === progress.newNode && current.stolen === progress.stolen) return current;
+      throw stillRunning(former);
+    }
+    const run = new ReplacementRun(this.#components, { password, plan, signal });
+    this.#runs.set(former.node, run);
+    const stored = run.store();
+    void stored
+      .then(() => run.run())
+      .catch((error: unknown) => {
+        if (!signal.aborted)
+          logger.warn({ node: former.node, error }, "A node's replacement was interrupted");
+      })
+      .finally(() => this.#runs.delete(former.node));
+    await stored;
+    return viewOf({ ...former, progress }, "running");
+  }
+
+  async list(call: CallContext): Promise<Replacement[]> {
+    const { inEffect } = await this.#components.records.read();
+    const newestFirst = inEffect.toSorted((one, other) => other.savedAtMs - one.savedAtMs);
+    return Promise.all(newestFirst.map((former) => this.#view(former, call)));
+  }
+
+  async get(nameOrId: string, call: CallContext): Promise<Replacement> {
+    const former = findFormer((await this.#components.records.read()).inEffect, nameOrId);
+    if (former === undefined) throw new MeshError("NOT_FOUND", `There is no replacement of ${nameOrId}`);
+    return this.#view(former, call);
+  }
+
+  async delete(nameOrId: string, call: CallContext): Promise<void> {
+    const replacement = await this.get(nameOrId, call);
+    if (replacement.state === "running") throw stillRunning(replacement);
+    await this.#components.records.delete(replacement.node);
+  }
+
+  async inspect(oldNode: NodeId): Promise<z.infer<typeof inspectReplacement.output>> {
+    const steps = this.#runs.get(oldNode)?.steps ?? null;
+    const former = await this.#components.records.get(oldNode);
+    return {
+      steps,
+      stored: former === undefined ? null : { hasEnded: former.progress?.coordinator === null },
+    };
+  }
+
+  /**
+   * Reads and signs a member's settings.
+   *
+   * @returns a function that stores them, for when the revocation has succeeded; undefined if there is no need
+   */
+  async prepareRevocation(node: NodeId, call: CallContext): Promise<(() => Promise<void>) | undefined> {
+    const { documents, nodes, records } = this.#components;
+    if (this.#runs.has(node) || node === nodes.self || !nodes.all().includes(node)) return undefined;
+    const record = await records.sign({ text: JSON.stringify(await saveNode(this.#components, node)) }, call);
+    return async () => documents.mesh.collection(formerNodesCollection).put(node, record);
+  }
+
+  async #view(former: FormerNode, call: CallContext): Promise<Replacement> {
+    const { calls, nodes } = this.#components;
+    const { node: oldNode, progress } = former;
+    if (progress === undefined) return viewOf(former, "waiting");
+    const { coordinator: node } = progress;
+    if (node === null) return viewOf(former, isDone(progress) ? "done" : "incomplete");
+    try {
+      const { steps, stored } = await calls.call(inspectReplacement, { node, oldNode }, call);
+      if (steps !== null) return viewOf(former, "running", steps);
+      // If it has ended, the final record is on its way here.
+      return viewOf(former, stored?.hasEnded === true ? "running" : "interrupted");
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+      return viewOf(former, nodes.all().includes(node) && nodes.isAlive(node) ? "running" : "interrupted");
+    }
+  }
+}
+
+/** The steps go on after the response, and a repeated step must not get the remembered answer of the first attempt. */
+function outlastingRequest(call: CallContext): CallContext {
+  return {
+    ...call,
+    idempotencyKey: undefined,
+    isAbandoned: undefined,
+    signal: undefined,
+    timeoutMs: STEP_TIMEOUT_MS,
+  };
+}
+
+function viewOf(
+  { name, node, progress }: FormerNode,
+  state: Replacement["state"],
+  steps: ReplacementStep[] = progress?.steps ?? [],
+): Replacement {
+  const { keepName = false, newNode = null, remarks = [], stolen = false } = progress ?? {};
+  return { node, name, newNode, stolen, keepName, state, steps, remarks };
+}
+
+function stillRunning({ name }: { readonly name: string }): MeshError {
+  return new MeshError("ABORTED", `${name} is being replaced: wait until that has ended`);
+}

@@ -1,0 +1,51 @@
+import { readClaims } from "@pi-controller/access";
+import { revokeNode } from "@pi-controller/access/contract";
+import type { Clusters } from "@pi-controller/clusters";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { type ReplacementContext, type ReplacementFeature, replacementFeature } from "@pi-controller/nodes";
+import { type Implementation, implement } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+
+interface Ports {
+  /** Calls through the gateway, so that each change is authorized and audited. */
+  readonly calls: FeatureContext["calls"];
+  readonly clusters: Pick<Clusters, "find" | "recordOf">;
+  readonly features: () => readonly Feature[];
+}
+
+type Context = ReplacementContext & Pick<FeatureContext, "boardOf">;
+
+export interface HandoverComponents extends Context, Ports {
+  readonly isSignedThrough: (signature: string, node: NodeId) => boolean;
+}
+
+/** Connects the replacement of nodes to the features whose objects it moves. */
+export function createReplacement(context: Context, ports: Ports): ReplacementFeature {
+  const isSignedThrough = (signature: string, node: NodeId): boolean => {
+    const claims = readClaims(signature);
+    return (
+      claims !== undefined &&
+      [claims.node, context.trust.view.apiTokens.get(claims.cred)?.node].includes(node)
+    );
+  };
+  return replacementFeature(context, {
+    isSignedThrough,
+    revoke: (request, call) => ports.calls.call(revokeNode, request, call),
+    handovers: async () =>
+      (await import("./handovers.ts")).handovers({ ...context, ...ports, isSignedThrough }),
+  });
+}
+
+/** Makes `nodes.revoke` keep the node's settings, so that it can still be replaced afterwards. */
+export function savingRevokedNodes(
+  procedures: readonly Implementation[],
+  { aroundRevocation }: ReplacementFeature,
+): readonly Implementation[] {
+  return procedures.map((each) =>
+    each.definition.name === revokeNode.name
+      ? implement(revokeNode, async (input, call) => {
+          await aroundRevocation(input.id, call, () => each.run(input, call));
+        })
+      : each,
+  );
+}

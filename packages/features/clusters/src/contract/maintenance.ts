@@ -79,7 +79,7 @@ export const rotateClusterTokens = procedure({
   input: clusterNodeRemovalSchema.pick({ id: true, dryRun: true }),
   output: clusterChangeSchema,
   right,
-  changes: "credentials",
+  changes: "configuration",
   effect: "destructive",
   http: { method: "POST", path: "/api/v1/clusters/{id}/rotate-tokens", status: 202 },
 });

@@ -45,6 +45,11 @@ export function startUpkeep(
       if (trust.view.revocations.size !== revoked) void run();
       revoked = trust.view.revocations.size;
     }),
+    own.observe(() => {
+      // A restored cluster must not inherit these problems.
+      if (own.get() === undefined)
+        for (const source of ["members", "tokens"]) components.reportDrift(source, []);
+    }),
     serveAgentTokens(components),
     () => stopping.abort(),
   ];

@@ -23,7 +23,7 @@ async function obeys(changes: Partial<RemovalNotice>, caughtUp = Promise.resolve
     network: { handle: () => () => {} },
     documents: { mesh: { collection }, own: { collection } },
     directory: { clusterOf: () => undefined },
-    own: { get: () => record, delete: async () => {} },
+    own: { get: () => record, observe: () => () => {}, delete: async () => {} },
     notices: {
       get: async () => (notice.signature === "by an admin" ? notice : undefined),
       observe: () => () => {},

@@ -29,7 +29,7 @@ export interface Member extends FeatureParts<MemberSecurity> {
   readonly config: Config;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly node: Pick<LocalNode, "bootEpoch" | "nodeKey" | "runId" | "startedAtMs">;
-  readonly hardware: Pick<Hardware, "board" | "pinMachine" | "testGuard">;
+  readonly hardware: Pick<Hardware, "board" | "machine" | "pinMachine" | "testGuard">;
   /** Set if the member started on an unwritable disk. */
   readonly diskRefusal: MeshError | undefined;
   readonly spillFiles: SpillFiles;

@@ -1,12 +1,13 @@
 // The handlers that lock other machines out of a cluster, loaded on first use.
 
-import type { ClusterAccess } from "@pi-controller/kube";
+import { withKube } from "@pi-controller/kube";
 import type { OperationPlan } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { askServer } from "./ask-server.ts";
 import type { ClusterChange, removeUnknownNode, rotateClusterTokens } from "./contract/index.ts";
+import { describeKubeFailure } from "./kube/kube-nodes.ts";
 import { listUnknownNodes } from "./node-procedures.ts";
 import { planUnknownRemoval } from "./plans/remove-nodes.ts";
 import { planRotation } from "./plans/rotate-tokens.ts";
@@ -14,9 +15,7 @@ import type { ClustersComponents } from "./ports.ts";
 import type { ClusterRecord } from "./records.ts";
 import { findStrays, type StrayComponents } from "./upkeep/stray-nodes.ts";
 
-interface Components extends Pick<ClustersComponents, "calls" | "operations">, StrayComponents {
-  readonly access: ClusterAccess;
-}
+type Components = Pick<ClustersComponents, "calls" | "host" | "nodes" | "operations"> & StrayComponents;
 
 export async function rotateTokens(
   components: Components,
@@ -59,8 +58,17 @@ export async function removeUnknown(
 
 /** Runs on a server. Includes former members that could not be removed yet. */
 export async function listUnknown(components: Components, id: string): Promise<string[]> {
-  const { access, directory } = components;
-  const strays = await access.withApi(id, (kube) => findStrays(components, kube, directory.get(id)));
+  const { directory, host, nodes } = components;
+  const cluster = directory.clusterOf(nodes.self);
+  const name = nodes.nameOf(nodes.self);
+  if (cluster?.id !== id) throw new MeshError("UNAVAILABLE", `${name} is not a server of cluster ${id}`);
+  const strays = await withKube(host, (kube) => findStrays(components, kube, cluster)).catch(
+    (error: unknown) => {
+      throw new MeshError("UNAVAILABLE", `The server ${name} is not ready: ${describeKubeFailure(error)}`, {
+        cause: error,
+      });
+    },
+  );
   return strays.map(({ node }) => node.metadata.name);
 }
 

@@ -1,4 +1,4 @@
-import type { KubeApi } from "@pi-controller/kube";
+import type { KubeClient } from "@pi-controller/kube";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { NODE_LABEL } from "../survey/node-labels.ts";
@@ -42,7 +42,7 @@ async function requestsFor(nodes: Readonly<Record<string, string>>): Promise<str
     trust: { view: { revocations: new Set(named(/revoked/)) } },
   } as unknown as StrayComponents;
   const options = { cluster, shouldGo: isFormerMember, withinMs: 1 };
-  await Promise.all([expelStrays(components, kube as unknown as KubeApi, options), clock.advance(1_000)]);
+  await Promise.all([expelStrays(components, kube as unknown as KubeClient, options), clock.advance(1_000)]);
   return requests;
 }
 

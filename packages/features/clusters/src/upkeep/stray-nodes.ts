@@ -1,9 +1,9 @@
 // Compares the nodes of Kubernetes with the cluster's nodes in the mesh. It keeps no state, so it makes no difference when a node
 // left, or which release the servers ran then.
-import type { KubeApi } from "@pi-controller/kube";
+import type { KubeClient } from "@pi-controller/kube";
 import { pollPauseMs, sleep } from "@pi-controller/runtime";
 import { expelNode, isEtcdMember } from "../kube/expel-node.ts";
-import { isUp, type KubeNode } from "../kube/kube-nodes.ts";
+import { isUp, type KubeNode, listKubeNodes } from "../kube/kube-nodes.ts";
 import { quorumOf } from "../plans/members.ts";
 import type { ClusterRecord } from "../records.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
@@ -22,10 +22,10 @@ export interface StrayNode {
 
 export async function findStrays(
   components: StrayComponents,
-  kube: KubeApi,
+  kube: KubeClient,
   cluster: ClusterRecord,
 ): Promise<readonly StrayNode[]> {
-  const { items: all } = await kube.get<{ readonly items: readonly KubeNode[] }>("/api/v1/nodes");
+  const all = await listKubeNodes(kube);
   const members = components.directory.nodesOf(cluster);
   const isRunning = (node: KubeNode): boolean => isUp(node, cluster.network);
   // Kubernetes takes a minute to notice a dead node, and the mesh only seconds.
@@ -75,7 +75,7 @@ interface Expulsion {
  */
 export async function expelStrays(
   components: StrayComponents,
-  kube: KubeApi,
+  kube: KubeClient,
   { cluster, shouldGo, signal, withinMs }: Expulsion,
 ): Promise<readonly StrayNode[]> {
   const { clock } = components;

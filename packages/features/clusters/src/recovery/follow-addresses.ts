@@ -5,7 +5,8 @@ import type { ClusterDirectory } from "../cluster-directory.ts";
 import { type KubeNodeRecord, kubeHealthCollection } from "../records.ts";
 import { LocalK3s, type NodeComponents } from "../steps/run-k3s.ts";
 import { nodeAddress } from "../survey/node-address.ts";
-import { apiUrlOf, isServerOfCluster } from "./probe-api.ts";
+import { urlOf } from "../views/api-urls.ts";
+import { isServerOfCluster } from "./probe-api.ts";
 
 export interface FollowingComponents extends NodeComponents {
   readonly directory: ClusterDirectory;
@@ -95,10 +96,10 @@ async function newJoinUrl(
 ): Promise<string | null | undefined> {
   const addresses = serverAddresses(components, record);
   const configured = await components.host.k3sJoinUrl();
-  if (addresses.some((address) => apiUrlOf(address) === configured)) return undefined;
+  if (addresses.some((address) => urlOf(address) === configured)) return undefined;
   for (const address of addresses) {
     // Any member can claim to be a server.
-    if (await isServerOfCluster(components.host, address)) return apiUrlOf(address);
+    if (await isServerOfCluster(components.host, address)) return urlOf(address);
   }
   return null;
 }

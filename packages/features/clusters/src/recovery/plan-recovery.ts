@@ -63,7 +63,7 @@ export function planRecovery(options: RecoveryOptions): OperationPlan {
     kubeName: about.kubeName,
     sourceAddress: source.address,
     staying: live.map(({ kubeName }) => kubeName),
-    lostAddresses: lost.flatMap(({ address }) => address ?? []),
+    serverAddresses: [...live, ...lost].flatMap(({ address }) => address ?? []),
     notices:
       action === "confirm-outage" || action === "reset-etcd"
         ? lost.flatMap(({ notice }) => notice ?? [])

@@ -3,8 +3,7 @@ import { unlessLate } from "@pi-controller/runtime";
 import { identityOf } from "../kube/kube-nodes.ts";
 import type { ClustersComponents } from "../ports.ts";
 import type { KubeNodeRecord } from "../records.ts";
-
-export const apiUrlOf = (address: string): string => `https://${address}:6443`;
+import { urlOf } from "../views/api-urls.ts";
 
 function withKubeAt<T>(
   kubeconfig: string,
@@ -12,7 +11,7 @@ function withKubeAt<T>(
   work: (kube: KubeClient) => Promise<T>,
 ): Promise<T> {
   const access = parseKubeconfig(kubeconfig);
-  const server = address === undefined ? access.server : apiUrlOf(address);
+  const server = address === undefined ? access.server : urlOf(address);
   return withKube({ kubeconfig: async () => formatKubeconfig("probe", { ...access, server }) }, work);
 }
 

@@ -16,7 +16,8 @@ import { removalNoticesCollection } from "../removal-notices.ts";
 import type { RecoveryInput, RecoveryStep } from "../steps/datastore.ts";
 import type { StepComponents } from "../steps/run-k3s.ts";
 import { waitUntil, withKubeRetries } from "../steps/waiting.ts";
-import { apiUrlOf, hasQuorum } from "./probe-api.ts";
+import { urlOf } from "../views/api-urls.ts";
+import { hasQuorum } from "./probe-api.ts";
 
 type Run = (components: StepComponents, input: RecoveryInput, context: StepContext) => Promise<void>;
 
@@ -26,11 +27,11 @@ const LEAVE_ETCD_WITHIN_MS = 120_000;
 
 const confirmOutage: Run = async (
   components,
-  { cluster, lostAddresses, notices },
+  { cluster, serverAddresses, notices },
   { clock, report, signal },
 ) => {
   const record = components.k3s.recordOf(cluster);
-  const targets = [{}, ...lostAddresses.map((address) => ({ address }))];
+  const targets = [{}, ...serverAddresses.map((address) => ({ address }))];
   report("Checking whether etcd answers");
   const untilMs = clock.monotonic() + OUTAGE_FOR_MS;
   while (clock.monotonic() < untilMs) {
@@ -112,7 +113,7 @@ const removeMember: Run = ({ host }, { kubeName }, context) =>
   );
 
 const clearEtcd: Run = async ({ host, k3s }, { cluster, copy, settings, sourceAddress }, { report }) => {
-  const joining = { url: apiUrlOf(sourceAddress), token: await host.serverToken() };
+  const joining = { url: urlOf(sourceAddress), token: await host.serverToken() };
   // In this order, because a server with neither data nor a URL to join starts an empty cluster.
   await k3s.configure(cluster, { settings, joining, clusterInit: false });
   await host.discardEtcd(copy);

@@ -85,7 +85,8 @@ const recoveryInput = z.object({
   sourceAddress: z.ipv4(),
   /** The Kubernetes names of the servers that remain. */
   staying: z.array(z.string()),
-  lostAddresses: z.array(z.string()),
+  /** Where a quorum could still be, including lost servers. */
+  serverAddresses: z.array(z.string()),
   notices: z.array(removalNoticeSchema),
 });
 export type RecoveryInput = z.infer<typeof recoveryInput>;

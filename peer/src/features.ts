@@ -125,6 +125,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     ...createHomeFeatures(member, context, {
       jobs,
       pins: pins.local,
+      clusterChecks: clusters.conditions,
       downtimeOf: power.downtimeOf,
       appProblems: () => [...apps.oversight.problems(), ...deployments.backupProblems()],
     }),

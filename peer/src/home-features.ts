@@ -32,6 +32,7 @@ export interface HomePorts {
   };
   readonly pins: PinsFeature["local"];
   readonly appProblems: AlertsPorts["appProblems"];
+  readonly clusterChecks: AlertsPorts["clusterChecks"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
 }
 
@@ -39,7 +40,7 @@ export interface HomePorts {
 export function createHomeFeatures(
   member: Member,
   context: Context,
-  { appProblems, downtimeOf, pins, jobs }: HomePorts,
+  { appProblems, clusterChecks, downtimeOf, pins, jobs }: HomePorts,
 ): readonly MemberFeature[] {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const devicesContext = context(manifests.devices);
@@ -71,6 +72,7 @@ export function createHomeFeatures(
   const alerts = alertsFeature(context(manifests.alerts), {
     devices: devices.directory,
     appProblems,
+    clusterChecks,
     downtimeOf,
     pageAddress: () => pageAddressOf(member),
     ownCertificates: member.ownCertificates,

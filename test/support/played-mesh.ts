@@ -205,6 +205,7 @@ export class PlayedMesh {
             .filter((id) => !this.#trust.view.revocations.has(id)),
         isAlive: (id: NodeId) => !this.away.has(id),
       },
+      roster: { all: () => [] },
       boardOf: () => board,
       siteOf: () => "",
       isSimulated: true,

@@ -59,6 +59,7 @@ export function createFeatures(
     devices: devices.directory,
     downtimeOf: () => undefined,
     pageAddress: () => undefined,
+    clusterChecks: () => [],
     appProblems: () => [],
     ownCertificates: () => [],
     observeEvents: (listener) => eventLog.observe(({ event }) => listener(event)),

@@ -30,6 +30,7 @@ import { ClusterState } from "./cluster-state.tsx";
 import { RotateTokensButton } from "./lock-out.tsx";
 import { NodesPanel } from "./nodes-panel.tsx";
 import { RecoveryNotice } from "./recovery-notice.tsx";
+import { UsagePanel } from "./usage-panel.tsx";
 
 /** A cluster's state, current operation and nodes. */
 export function ClusterPage({ id }: { readonly id: string }) {
@@ -103,6 +104,7 @@ function Details({ cluster, latest, onChange }: Properties) {
       <p class="muted">{cluster.summary}</p>
       {mayChange && <RecoveryNotice cluster={cluster} onStarted={dialog.onStarted} />}
       <LatestOperation latest={latest} onChange={onChange} isUnhealthy={isUnhealthy(cluster)} />
+      <UsagePanel cluster={cluster} />
       <NodesPanel cluster={cluster} onChange={onChange} onStarted={dialog.onStarted} />
       {may("list", "workloads") && hasStarted(cluster) && <WorkloadsPanel cluster={cluster.id} />}
       {may("list", "quotas") && hasStarted(cluster) && <QuotasPanel cluster={cluster.id} />}
@@ -183,6 +185,7 @@ function About({ cluster }: { readonly cluster: ClusterView }) {
           ["Datastore", datastore === "etcd" ? "etcd, on each server" : "SQLite, on the server"],
           apiUrls.length > 0 && ["API", apiUrls.map((url) => <div key={url}>{url}</div>)],
           ["Pod network", `${network.podCidr}, ${network.flannelBackend}`],
+          ["Network interface", cluster.interface ?? "that of the default route"],
           disable.length > 0 && ["Disabled", disable.join(", ")],
           template !== undefined && ["Template", template.name],
           [

@@ -34,6 +34,22 @@ export interface AppProblems {
   readonly certificate?: string | null | undefined;
 }
 
+/** One health check of this node's part in its Kubernetes cluster. */
+export interface ClusterCheck {
+  readonly key: string;
+  readonly cluster: string;
+  /** Undefined while it is not known. */
+  readonly isBad: boolean | undefined;
+  readonly isCritical: boolean;
+  readonly title: string;
+  readonly text: string;
+  readonly recoveryTitle: string;
+  /** How long the problem must last before it is reported. */
+  readonly graceMs: number;
+  /** The offline nodes that explain the problem. */
+  readonly causedBy: readonly NodeId[];
+}
+
 export interface PageAddress {
   /** Without a trailing slash. */
   readonly url: string;
@@ -44,6 +60,8 @@ export interface PageAddress {
 export interface AlertsPorts {
   /** One for each app. It is called every few seconds. */
   readonly appProblems: () => readonly AppProblems[];
+  /** It is called every few seconds. */
+  readonly clusterChecks: () => readonly ClusterCheck[];
   /** The certificates that this node loads from files. It is called every few seconds. */
   readonly ownCertificates: () => readonly OwnCertificateView[];
   readonly devices: Pick<DeviceDirectory, "get" | "list" | "stateOf" | "watchLocal">;

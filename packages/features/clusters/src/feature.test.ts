@@ -8,6 +8,7 @@ import { clustersCollection, kubeHealthCollection, kubeNodesCollection } from ".
 it("rechecks the machine five seconds after start-up if drift was recorded", async () => {
   const records: Readonly<Record<string, object>> = {
     [kubeNodesCollection.name]: { node: "a", cluster: { id: "home" }, state: "member", address: "its own" },
+    [clustersCollection.name]: { id: "home" },
     [kubeHealthCollection.name]: { drift: ["K3s has not finished starting"] },
   };
   const document = {
@@ -24,7 +25,7 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
     clock,
     logger: silentLogger,
     random: { next: () => 0.5 },
-    nodes: { self: "a" },
+    nodes: { self: "a", all: () => [] },
     documents: { mesh: document, own: document, node: () => document },
     network: { handle: () => () => {} },
     operations: { handle: () => () => {}, plans: () => [] },
@@ -38,7 +39,7 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
   await clock.advance(4_999);
   expect(facts).not.toHaveBeenCalled();
   await clock.advance(1);
-  expect(facts).toHaveBeenCalledOnce();
+  await expect.poll(() => facts).toHaveBeenCalledOnce();
   await stopAll(services);
 });
 

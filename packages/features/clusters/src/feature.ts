@@ -22,13 +22,15 @@ import {
   clustersCollection,
   disabledIn,
   type KubeNodeRecord,
+  OTHER_FEATURES,
 } from "./records.ts";
 import type { FollowingComponents } from "./recovery/follow-addresses.ts";
 import { claimedServers, createRemovalNotices } from "./removal-notices.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
-import { healthPublisher, publishHealthOnJoining } from "./status/kube-node-watch.ts";
+import type { ClusterCondition } from "./status/findings.ts";
 import type { MembershipComponents } from "./status/membership-events.ts";
+import { nodeHealth, publishFirstHealth } from "./status/node-health.ts";
 import { recheckDrift } from "./status/recheck-drift.ts";
 import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
@@ -47,6 +49,8 @@ export interface Clusters
   };
   /** Shows a problem of another feature as drift of this node, so that its cluster is `degraded`; undefined clears it. */
   reportProblem(problem: string | undefined): void;
+  /** The latest results of this node's health checks, for alerts. Empty outside a cluster. */
+  readonly conditions: () => readonly ClusterCondition[];
   /** The cluster that this node is in or is joining, with all its nodes. */
   place():
     | {
@@ -97,13 +101,8 @@ export function clustersFeature(
   const notices = createRemovalNotices(peer);
   const templates = templatesFeature({ ...peer, directory });
   const parts = { ...peer, ...ports, directory, notices, own, templates: templates.store };
-  const reported = new Map<string, readonly string[]>();
-  const publishHealth = healthPublisher(parts, () => [...reported.values()].flat());
-  const reportDrift = (source: string, problems: readonly string[]): void => {
-    if (problems.join() === (reported.get(source) ?? []).join()) return;
-    reported.set(source, problems);
-    void publishHealth();
-  };
+  const health = nodeHealth(parts);
+  const { publishHealth, reportDrift } = health;
   const components = { ...parts, publishHealth, reportDrift };
   const isBusy = (cluster: string): boolean => runningOperation(peer.operations, cluster) !== undefined;
   const nodesOf = (cluster: ClusterKey): KubeNodeRecord[] =>
@@ -125,7 +124,7 @@ export function clustersFeature(
       backgroundService("clusters", (subscriptions) =>
         subscriptions.add(
           ...answerQuestions(components),
-          publishHealthOnJoining(components),
+          publishFirstHealth(components),
           recheckDrift(components),
           ...startUpkeep(components, isBusy),
         ),
@@ -148,7 +147,8 @@ export function clustersFeature(
       },
       observe: (listener) => own.observe(listener),
     },
-    reportProblem: (problem) => reportDrift("other features", problem === undefined ? [] : [problem]),
+    reportProblem: (problem) => reportDrift(OTHER_FEATURES, problem === undefined ? [] : [problem]),
+    conditions: health.conditions,
     place() {
       const cluster = directory.clusterOf(self);
       return cluster && { cluster, nodes: directory.nodesOf(cluster).map(({ record }) => record) };

@@ -29,6 +29,7 @@ export interface ClustersComponents
     /** The nodes that were revoked or have left the mesh, by verified statements. */
     readonly view: { readonly revocations: ReadonlyMap<NodeId, unknown> };
   };
+  readonly roster: Pick<FeatureContext["roster"], "all">;
   readonly host: Host & K3sClient;
   readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;
   readonly documents: Omit<FeatureContext["documents"], "status">;

@@ -39,7 +39,6 @@ import type { ClusterRecord } from "./records.ts";
 import type { RemovalNotices } from "./removal-notices.ts";
 import { runningOperation } from "./running-operation.ts";
 import type { NodeComponents } from "./steps/run-k3s.ts";
-import { clusterView } from "./views/cluster-view.ts";
 import { seenClusters } from "./views/seen-clusters.ts";
 
 export interface ClusterProceduresComponents extends ClustersComponents, Pick<NodeComponents, "templates"> {
@@ -65,7 +64,9 @@ export function clusterProcedures(
   ): Promise<ClusterView> => {
     const operation = runningOperation(operations, record.id);
     const nodes = directory.nodesOf(record);
-    return clusterView({ record, nodes, seen: await see(record, operation, context, maxAgeMs), operation });
+    const seen = await see(record, operation, context, maxAgeMs);
+    const { clusterView } = await import("./views/cluster-view.ts");
+    return clusterView({ record, nodes, seen, operation, machines: components.roster.all() });
   };
   const changing = { ...components, ...options, view };
   return [

@@ -184,7 +184,16 @@ const kubeHealthRecordSchema = z.object({
   drift: z.array(z.string().max(300)).max(20),
   /** Whether files of its template were changed on the machine, so that a rollout has to write them again. */
   hasChangedTemplateFiles: z.boolean().optional(),
+  /** Set while the Kubernetes API does not answer on this node. */
+  isApiDown: z.boolean().optional(),
+  /** Its own address in the pod network, at which other nodes test that network. */
+  podAddress: z.ipv4().optional(),
+  /** The disk with K3s' data. It is updated only after a notable change. */
+  storage: z.object({ totalBytes: z.number().nonnegative(), usedBytes: z.number().nonnegative() }).optional(),
 });
 export type KubeHealthRecord = z.infer<typeof kubeHealthRecordSchema>;
+
+/** The source of the drift that other features report. */
+export const OTHER_FEATURES = "other features";
 
 export const kubeHealthCollection = defineCollection({ name: "kube-health", schema: kubeHealthRecordSchema });

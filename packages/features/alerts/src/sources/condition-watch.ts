@@ -3,6 +3,7 @@ import type { AlertsContext } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue } from "../queue/journal.ts";
 import type { ChannelRecord } from "../records.ts";
+import { CLUSTER_KEY_PREFIX } from "./conditions.ts";
 import { Debouncer } from "./debouncer.ts";
 import { newAlert } from "./new-alert.ts";
 import type { Occurrence } from "./occurrences.ts";
@@ -35,10 +36,10 @@ export class ConditionWatch {
     );
     const keyOf = ({ isBad, key }: Occurrence) => `${key} ${isBad}`;
     const ages = this.#debouncer.observe(changed.map(keyOf));
+    const delayOf = ({ graceMs = 0, isBad }: Occurrence): number =>
+      isBad ? Math.max(graceMs, delaySeconds * 1_000) : delaySeconds * 1_000 * RECOVERY_DELAYS;
     const due = changed.filter(
-      (each) =>
-        each.confirmedMs !== undefined ||
-        (ages.get(keyOf(each)) ?? 0) >= delaySeconds * 1_000 * (each.isBad ? 1 : RECOVERY_DELAYS),
+      (each) => each.confirmedMs !== undefined || (ages.get(keyOf(each)) ?? 0) >= delayOf(each),
     );
     if (due.length === 0) return;
     const alerts = due.map((condition) => {
@@ -53,9 +54,10 @@ export class ConditionWatch {
     state.updateJournal(id, (journal) => enqueue(journal, alerts));
     // Devices that were deleted drop out here.
     const stillBad = conditions.filter((each) => reported.has(each.key) !== due.includes(each));
-    state.setReported(
-      id,
-      stillBad.map(({ key }) => key),
+    // After a restart, a cluster's checks are absent until they have run.
+    const unchecked = [...reported].filter(
+      (key) => key.startsWith(CLUSTER_KEY_PREFIX) && !conditions.some((each) => each.key === key),
     );
+    state.setReported(id, [...stillBad.map(({ key }) => key), ...unchecked]);
   }
 }

@@ -21,14 +21,18 @@ export interface Condition {
   readonly recoveryText?: string;
   /** When it began or ended, if its source has already confirmed that. The channel's delay then does not apply. */
   readonly confirmedMs?: number;
+  /** How long the problem must last, even if the channel's delay is shorter. */
+  readonly graceMs?: number;
 }
 
 export interface ConditionSources
   extends Pick<AlertsContext, "clock" | "nodes" | "roster" | "timeZone">,
-    Pick<AlertsPorts, "appProblems" | "devices" | "ownCertificates"> {
+    Pick<AlertsPorts, "appProblems" | "clusterChecks" | "devices" | "downtimeOf" | "ownCertificates"> {
   readonly alarms: Readonly<Alarms>;
   readonly sensorWarnings: SensorWarnings;
 }
+
+export const CLUSTER_KEY_PREFIX = "cluster ";
 
 const DISK_FULL = 0.9;
 const DISK_RECOVERED = 0.85;
@@ -43,6 +47,7 @@ export function ownConditions(sources: ConditionSources): readonly Condition[] {
     ...machineConditions(sources),
     ...deviceConditions(sources),
     ...appConditions(sources),
+    ...clusterConditions(sources),
     ...ownCertificates().flatMap((each) => certificateConditions(each, nodes.nameOf(nodes.self), timeZone())),
   ];
 }
@@ -124,6 +129,19 @@ function deviceConditions({ devices, nodes, sensorWarnings }: ConditionSources):
     if (kind === "cover") return [failed, stuck];
     return kind === "sensor" ? [failed, unreliable] : [failed];
   });
+}
+
+/** Clusters use the topic `nodes`. The effects of a planned restart or shutdown are not reported. */
+function clusterConditions({ clusterChecks, downtimeOf }: ConditionSources): Condition[] {
+  return clusterChecks().map(({ causedBy, cluster, isBad, isCritical, key, ...rest }) => ({
+    ...rest,
+    key: CLUSTER_KEY_PREFIX + key,
+    page: `clusters/${cluster}`,
+    topic: "nodes",
+    severity: isCritical ? "critical" : "warning",
+    isBad:
+      causedBy.length > 0 && causedBy.every((node) => downtimeOf(node) !== undefined) ? undefined : isBad,
+  }));
 }
 
 /** Apps have no topic of their own: release ca314f6b would refuse a channel that has it, and existing channels would lack it. */

@@ -10,7 +10,7 @@ import { type ChannelEntry, channelEntrySchema } from "../channels/channel-file.
 import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import type { Alarms, AppProblems, PageAddress, SealedFile } from "../ports.ts";
+import type { Alarms, AppProblems, ClusterCheck, PageAddress, SealedFile } from "../ports.ts";
 import { type SavedState, savedStateSchema } from "../queue/alert-state.ts";
 import type { Message } from "../queue/message.ts";
 import { DeliveryError, type Receipt } from "../queue/transport.ts";
@@ -56,6 +56,7 @@ export class Pi {
   /** The latest that was started. */
   alerting!: Alerting;
   apps: readonly AppProblems[] = [];
+  clusterChecks: readonly ClusterCheck[] = [];
   certificates: readonly OwnCertificateView[] = [];
   downtime: "restart" | "shutdown" | undefined;
   hasInternet = true;
@@ -120,6 +121,7 @@ function alertsOn(
     },
     pageAddress: () => pi.address ?? { url: `https://${pi.name}.invalid`, isConfigured: false },
     appProblems: () => pi.apps,
+    clusterChecks: () => pi.clusterChecks,
     ownCertificates: () => pi.certificates,
     downtimeOf: (id) => pis.get(id)?.downtime,
     observeEvents(listener) {

@@ -10,6 +10,7 @@ import {
 } from "@pi-controller/cli-kit";
 import {
   addClusterNodes,
+  type ClusterUsage,
   clusterKubeconfig,
   cordonNode,
   createCluster,
@@ -87,6 +88,12 @@ export const cli: FeatureCli = {
         { title: "Nodes", of: ({ nodes }) => nodes.length },
         { title: "Version", of: ({ version }) => version },
         { title: "Age", of: ({ createdAt }) => ageText(createdAt) },
+        {
+          title: "CPU",
+          of: ({ usage }) => usage && `${usage.cpu.usedCores.toFixed(1)}/${usage.cpu.totalCores}`,
+        },
+        { title: "Memory", of: ({ usage }) => usage && usageText(usage.memory) },
+        { title: "Storage", of: ({ usage }) => usage && usageText(usage.storage) },
         { title: "Template", isWide: true, of: ({ template }) => template?.name },
         { title: "Data in", isWide: true, of: ({ datastore }) => datastore },
         { title: "API", isWide: true, of: ({ apiUrls }) => apiUrls[0] },
@@ -147,6 +154,10 @@ export const cli: FeatureCli = {
     }),
   ],
 };
+
+function usageText({ totalBytes, usedBytes }: ClusterUsage["memory"]): string {
+  return `${[usedBytes, totalBytes].map((bytes) => (bytes / 1024 ** 3).toFixed(1)).join("/")} GiB`;
+}
 
 function completeTemplate(
   values: Completions,

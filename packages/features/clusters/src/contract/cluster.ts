@@ -117,6 +117,19 @@ export const clusterNodeViewSchema = z.object({
 });
 export type ClusterNodeView = z.infer<typeof clusterNodeViewSchema>;
 
+const byteUsageSchema = z.object({ totalBytes: z.number(), usedBytes: z.number() });
+
+/** The resources of a cluster's online nodes. Usage includes programs outside Kubernetes. */
+export const clusterUsageSchema = z.object({
+  /** How many nodes are counted. */
+  nodes: z.int(),
+  cpu: z.object({ totalCores: z.number(), usedCores: z.number() }),
+  memory: byteUsageSchema,
+  /** The disks with K3s' data. */
+  storage: byteUsageSchema,
+});
+export type ClusterUsage = z.infer<typeof clusterUsageSchema>;
+
 export const clusterViewSchema = z.object({
   id: clusterIdSchema,
   description: z.string(),
@@ -143,6 +156,8 @@ export const clusterViewSchema = z.object({
   asOf: timestampSchema.nullable(),
   /** The operation that is changing the cluster, if any. */
   operation: operationIdSchema.nullable(),
+  /** Absent while none of its nodes has been measured, and from older peers. */
+  usage: clusterUsageSchema.optional(),
 });
 export type ClusterView = z.infer<typeof clusterViewSchema>;
 

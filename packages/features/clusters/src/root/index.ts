@@ -21,7 +21,7 @@ import {
 import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
 import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
 import { inspectTemplate, writeManifest, writeTemplate } from "./k3s-template.ts";
-import { disableK3s, restartK3s, setK3sAutoStart, startK3s, stopK3s } from "./k3s-unit.ts";
+import { disableK3s, guardK3sData, restartK3s, setK3sAutoStart, startK3s, stopK3s } from "./k3s-unit.ts";
 import { deleteVolumes, listVolumes } from "./k3s-volumes.ts";
 import { offerDevices } from "./pod-devices.ts";
 import { removeK3s } from "./remove-k3s.ts";
@@ -71,6 +71,13 @@ export const k3sActions = defineRootActions(
     }),
     /** Compares a template's files with what was written. */
     inspectK3sTemplate: rootAction({ effect: "read", run: inspectTemplate }),
+    /** Makes a unit that an earlier release wrote wait for K3s' data. Restarts nothing. */
+    guardK3sData: rootAction({ effect: "write", run: guardK3sData }),
+    /** Whether K3s' disks and database are there, and how large the database is. */
+    inspectK3sData: rootAction({
+      effect: "read",
+      run: async (access: RootAccess) => (await import("./inspect-data.ts")).inspectData(access),
+    }),
     /** Starts K3s now and at every boot. Does not wait until it is ready. */
     startK3s: rootAction({ effect: "write", run: startK3s }),
     /** Stops the service; its pods keep running. */

@@ -1,8 +1,14 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { runChecked, STOP_WITHIN_MS, startUnit, UNIT_FOLDER, UNIT_MARK } from "@pi-controller/hosts";
-import { configuredUnit, PROGRAM, unitOf } from "@pi-controller/hosts/k3s";
+import { configuredUnit, DATA_FOLDER, PROGRAM, SETTINGS_FOLDER, unitOf } from "@pi-controller/hosts/k3s";
 import type { K3sConfiguration } from "../contract/k3s-schemas.ts";
 import { clearLeftovers } from "./k3s-leftovers.ts";
+
+/** See `dataGuardScript`. */
+export const DATA_GUARD = `${SETTINGS_FOLDER}/data-guard`;
+
+const GUARD_SETTINGS = `ExecStartPre=${DATA_GUARD} wait
+ExecStartPost=-${DATA_GUARD} remember`;
 
 /**
  * Renders the systemd unit. K3s manages the cgroups of its containers (`Delegate`), which outlive it (`KillMode`). Both
@@ -19,6 +25,7 @@ After=network-online.target
 [Service]
 Type=notify
 ExecStartPre=-/sbin/modprobe --all br_netfilter overlay
+${GUARD_SETTINGS}
 ExecStart=${PROGRAM} ${role}
 KillMode=process
 Delegate=yes
@@ -35,8 +42,26 @@ WantedBy=multi-user.target
 `;
 }
 
+/** Writes the script that the unit runs first, unless it is up to date. */
+async function writeDataGuard(access: RootAccess): Promise<void> {
+  const { dataGuardScript } = await import("./data-guard.ts");
+  const script = dataGuardScript({ data: DATA_FOLDER, settings: SETTINGS_FOLDER });
+  if ((await access.read(DATA_GUARD)) !== script) await access.write(DATA_GUARD, script, 0o755);
+}
+
+export async function guardK3sData(access: RootAccess): Promise<void> {
+  const path = `${UNIT_FOLDER}/${await configuredUnit(access)}`;
+  await writeDataGuard(access);
+  await access.run(DATA_GUARD, ["remember"]);
+  const text = (await access.read(path)) ?? "";
+  if (text.includes(DATA_GUARD)) return;
+  await access.write(path, text.replace(/^ExecStart=/m, `${GUARD_SETTINGS}\n$&`), 0o644);
+  await runChecked(access, "systemctl", ["daemon-reload"]);
+}
+
 export async function startK3s(access: RootAccess): Promise<void> {
   const unit = await configuredUnit(access);
+  await writeDataGuard(access);
   // This also reloads the unit, which may have been rewritten.
   await runChecked(access, "systemctl", ["enable", unit]);
   // Clears earlier failures, which would be mistaken for those of this start.
@@ -53,6 +78,7 @@ export async function stopK3s(access: RootAccess): Promise<void> {
 
 export async function restartK3s(access: RootAccess): Promise<void> {
   const unit = await configuredUnit(access);
+  await writeDataGuard(access);
   await runChecked(access, "systemctl", ["daemon-reload"]);
   await runChecked(access, "systemctl", ["restart", "--no-block", unit]);
 }
@@ -60,6 +86,7 @@ export async function restartK3s(access: RootAccess): Promise<void> {
 export async function setK3sAutoStart(access: RootAccess, isOn: boolean): Promise<void> {
   const unit = await configuredUnit(access);
   const role = unit === unitOf("server") ? "server" : "agent";
+  await writeDataGuard(access);
   await access.write(`${UNIT_FOLDER}/${unit}`, unitText(role, isOn ? "always" : "no"), 0o644);
   await runChecked(access, "systemctl", ["daemon-reload"]);
   await runChecked(access, "systemctl", [isOn ? "enable" : "disable", unit]);

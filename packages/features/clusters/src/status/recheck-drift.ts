@@ -2,8 +2,8 @@ import type { Timer, Unsubscribe } from "@pi-controller/runtime";
 import { kubeHealthCollection } from "../records.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
 
-/** The pauses between checks. A problem that outlasts them is left to the periodic check, since each one starts a dozen programs. */
-const PAUSES_MS = [5_000, 10_000, 15_000, 30_000, 30_000];
+/** The pauses between checks, ten minutes in all. A problem that outlasts them is left to the periodic check, since each one starts a dozen programs. */
+const PAUSES_MS = [5_000, 10_000, 15_000, ...Array.from({ length: 19 }, () => 30_000)];
 
 /**
  * Repeats the health check soon after it first finds drift, and after a restart with drift on record. Many problems pass within

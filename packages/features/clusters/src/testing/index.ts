@@ -4,6 +4,7 @@ export { planCreation } from "../plans/create-cluster.ts";
 export { kubeHealthCollection } from "../records.ts";
 export { removalNoticesCollection } from "../removal-notices.ts";
 export { inspectEtcdFiles } from "../root/k3s-etcd.ts";
+export { readEtcdStatus } from "../status/etcd-status.ts";
 export { admittedAgentsCollection } from "../upkeep/admitted-agents.ts";
 export { loseCoordinator, momentsOf } from "./coordinator-loss.fixture.ts";
 export { writeK3sFiles } from "./k3s-program.ts";

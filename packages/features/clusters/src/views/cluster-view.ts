@@ -4,6 +4,7 @@ import type { ClusterNodeView, ClusterView } from "../contract/index.ts";
 import type { readKubeNodes } from "../node-procedures.ts";
 import { type ClusterRecord, type KubeHealthRecord, type KubeNodeRecord, referenceTo } from "../records.ts";
 import { apiUrls } from "./api-urls.ts";
+import { clusterUsage, type MeasuredMachine } from "./cluster-usage.ts";
 
 type SeenNode = z.infer<typeof readKubeNodes.output>[number];
 
@@ -27,15 +28,26 @@ export interface ViewedCluster {
   readonly seen: SeenCluster;
   /** The operation that is changing the cluster, if any. */
   readonly operation: OperationView | undefined;
+  readonly machines: readonly MeasuredMachine[];
 }
 
-export function clusterView({ record, nodes, seen, operation }: ViewedCluster): ClusterView {
+export const NOT_REGISTERED =
+  "This node is no longer registered with Kubernetes: if it does not rejoin within 20 minutes, remove it from the cluster and add it again";
+
+export function clusterView(cluster: ViewedCluster): ClusterView {
+  const { machines, nodes, operation, record, seen } = cluster;
   const views = nodes.map((node) => nodeView(node, seen.nodes, operation, record));
+  const unknownNodes = (seen.nodes ?? [])
+    .map(({ kubeName }) => kubeName)
+    .filter((name) => operation === undefined && !views.some(({ kubeName }) => kubeName === name));
+  const usage = clusterUsage(nodes, machines);
   const { uid: _, template, ...shown } = record;
   return {
     ...shown,
     ...(template && { template: referenceTo(template) }),
-    ...stateOf(views, seen, operation),
+    ...stateOf(cluster, views, unknownNodes),
+    ...(usage && { usage }),
+    ...(unknownNodes.length > 0 && { unknownNodes }),
     apiUrls: apiUrls(nodes.map((node) => node.record).filter(({ role }) => role === "server")),
     nodes: views,
     asOf: seen.askedAtMs === null ? null : new Date(seen.askedAtMs).toISOString(),
@@ -63,9 +75,7 @@ function nodeView(
     );
   }
   if (seenNodes !== undefined && seen === undefined && record.state === "member" && operation === undefined) {
-    drift.push(
-      "This node is no longer registered with Kubernetes: if it does not rejoin within 20 minutes, remove it from the cluster and add it again",
-    );
+    drift.push(NOT_REGISTERED);
   }
   return {
     node: record.node,
@@ -76,7 +86,7 @@ function nodeView(
     state: nodeState(node, seen, operation),
     version,
     certificateExpiresAt: health?.certificateExpiresAt ?? null,
-    drift,
+    drift: [...new Set(drift)],
     simulated: record.simulated,
   };
 }
@@ -94,22 +104,36 @@ function nodeState(
 }
 
 function stateOf(
+  { nodes: members, operation, record, seen }: ViewedCluster,
   nodes: readonly ClusterNodeView[],
-  seen: SeenCluster,
-  operation: OperationView | undefined,
+  unknownNodes: readonly string[],
 ): Pick<ClusterView, "state" | "summary"> {
   if (operation?.kind === "clusters.create") return { state: "creating", summary: operation.title };
   if (operation?.kind === "clusters.delete") return { state: "deleting", summary: operation.title };
   if (operation !== undefined) return { state: "changing", summary: operation.title };
   if (nodes.length === 0)
     return { state: "failed", summary: "This cluster has no nodes: delete it and create a new one" };
-  if (seen.nodes === undefined) return { state: "unreachable", summary: "None of its servers is responding" };
+  const servers = members.filter((node) => node.record.role === "server");
+  if (servers.length === 0) {
+    const summary = `This cluster has no server left: restore it with pictl clusters restore ${record.id}, or delete it`;
+    return { state: "failed", summary };
+  }
+  const recover = `pictl clusters recover ${record.id}`;
+  if (seen.nodes === undefined) {
+    const canRecover = record.datastore === "etcd" && servers.some(({ isAlive }) => isAlive);
+    const advice = canRecover ? `. If servers are lost for good or have new addresses, run ${recover}` : "";
+    return { state: "unreachable", summary: `None of its servers is responding${advice}` };
+  }
+  const stranded = nodes.find(({ drift }) => drift.some((text) => text.includes(recover)));
+  if (stranded !== undefined) return { state: "degraded", summary: `${stranded.name} may need ${recover}` };
   const bad = nodes.filter(({ state }) => state !== "ready");
   if (bad.length > 0) {
     const list = bad.map(({ name, state }) => `${name} is ${state.replace("-", " ")}`);
     const more = list.length > 3 ? `, and ${list.length - 3} more` : "";
     return { state: "degraded", summary: `${list.slice(0, 3).join(", ")}${more}` };
   }
+  if (unknownNodes.length > 0)
+    return { state: "degraded", summary: `Kubernetes also lists ${unknownNodes.slice(0, 3).join(", ")}` };
   const drifting = nodes.filter(({ drift }) => drift.length > 0);
   if (drifting.length > 0) {
     const names = drifting.slice(0, 3).map(({ name }) => name);

@@ -1,0 +1,22 @@
+import type { RootAccess } from "@pi-controller/hosts";
+import { DATA_FOLDER } from "@pi-controller/hosts/k3s";
+import { DATA_GUARD } from "./k3s-unit.ts";
+
+export interface K3sData {
+  /** Why K3s may not start, such as `no disk is mounted at /mnt/ssd`. */
+  readonly missing: string | null;
+  /** The size of the SQLite database with its write-ahead log; 0 if there is none. */
+  readonly sqliteBytes: number;
+}
+
+const SQLITE_FILES = ["state.db", "state.db-wal"].map((name) => `${DATA_FOLDER}/server/db/${name}`);
+
+export async function inspectData(access: RootAccess): Promise<K3sData> {
+  const { stdout } = await access.run(DATA_GUARD, ["check"]);
+  let sqliteBytes = 0;
+  for (const file of SQLITE_FILES) {
+    if (!(await access.exists(file))) continue;
+    sqliteBytes += Number.parseInt((await access.run("du", ["--bytes", file])).stdout, 10) || 0;
+  }
+  return { missing: stdout.trim() || null, sqliteBytes };
+}

@@ -1,0 +1,91 @@
+import type { NodeId } from "@pi-controller/schema";
+
+export interface Problem {
+  /** What is wrong, and what to do. It is stored in a document, so it has no times or counts that keep changing. */
+  readonly text: string;
+  /** How long it must last before it is worth an alert, if not the usual time. */
+  readonly graceMs?: number;
+  /** The offline nodes that explain it. */
+  readonly causedBy?: readonly NodeId[];
+  /** Set if it follows from a problem that another node reports. */
+  readonly isSilent?: boolean;
+}
+
+/** The result of a check: null if all is well, and undefined if that is not known. */
+export type Finding = Problem | null | undefined;
+
+/** Loading images from a slow card takes minutes. */
+export const SLOW_START_MS = 10 * 60_000;
+
+interface Wording {
+  readonly title: string;
+  readonly recoveryTitle: string;
+  readonly isCritical?: boolean;
+}
+
+/** The checks, most fundamental first. Each has an alert of its own, so that a lasting problem hides no new one. */
+export const CHECKS = {
+  data: {
+    title: "K3s on NODE is missing its data",
+    recoveryTitle: "K3s on NODE has its data again",
+    isCritical: true,
+  },
+  quorum: {
+    title: "etcd on NODE has no quorum",
+    recoveryTitle: "etcd on NODE has a quorum again",
+    isCritical: true,
+  },
+  alarm: { title: "etcd refuses changes", recoveryTitle: "etcd accepts changes again", isCritical: true },
+  k3s: { title: "K3s on NODE is not working", recoveryTitle: "K3s on NODE is working again" },
+  members: { title: "etcd is missing a member", recoveryTitle: "etcd has all its members again" },
+  node: { title: "NODE is unhealthy", recoveryTitle: "NODE is healthy again" },
+  network: {
+    title: "the pod network on NODE is broken",
+    recoveryTitle: "the pod network on NODE works again",
+  },
+  database: { title: "the database on NODE is too large", recoveryTitle: "the database on NODE has shrunk" },
+  disk: { title: "NODE is low on storage", recoveryTitle: "NODE has enough storage again" },
+  certificates: { title: "NODE needs new certificates", recoveryTitle: "NODE has new certificates" },
+  address: { title: "the address of NODE has changed", recoveryTitle: "NODE has the right address again" },
+} as const satisfies Readonly<Record<string, Wording>>;
+
+export type Findings = { readonly [Check in keyof typeof CHECKS]?: Finding };
+
+const OTHER: Wording = { title: "NODE needs attention", recoveryTitle: "a problem on NODE is resolved" };
+
+/** Longer than the pause between checks, so that a second check confirms every alert. */
+const GRACE_MS = 3 * 60_000;
+
+/** The state of one check, as the alerts feature takes it. */
+export interface ClusterCondition extends Required<Wording> {
+  readonly key: string;
+  readonly cluster: string;
+  readonly isBad: boolean | undefined;
+  readonly text: string;
+  readonly graceMs: number;
+  readonly causedBy: readonly NodeId[];
+}
+
+export function conditionOf(
+  check: string,
+  finding: Finding,
+  {
+    cluster,
+    nodeName,
+  }: { readonly cluster: { readonly id: string; readonly uid: string }; readonly nodeName: string },
+): ClusterCondition {
+  const wordings: Readonly<Record<string, Wording>> = CHECKS;
+  const { isCritical = false, recoveryTitle, title } = wordings[check] ?? OTHER;
+  const fill = (text: string): string => `Cluster ${cluster.id}: ${text.replace("NODE", nodeName)}`;
+  return {
+    key: `${cluster.uid} ${check}`,
+    cluster: cluster.id,
+    isBad: finding === undefined || finding?.isSilent ? undefined : finding !== null,
+    isCritical,
+    title: fill(title),
+    recoveryTitle: fill(recoveryTitle),
+    text: finding?.text ?? "",
+    graceMs: finding?.graceMs ?? GRACE_MS,
+    causedBy: finding?.causedBy ?? [],
+  };
+}

@@ -1,0 +1,97 @@
+import type { HostFacts } from "@pi-controller/hosts";
+import { unlessNotFound, withKube } from "@pi-controller/kube";
+import type { ClusterDirectory } from "../cluster-directory.ts";
+import { describeKubeFailure, identityOf, type KubeNode } from "../kube/kube-nodes.ts";
+import { type ClusterRecord, disabledIn, type KubeHealthRecord, type KubeNodeRecord } from "../records.ts";
+import type { K3sData } from "../root/inspect-data.ts";
+import type { NodeComponents } from "../steps/run-k3s.ts";
+import { ingressFindings } from "../survey/ingress-ports.ts";
+import type { ViewedNode } from "../views/cluster-view.ts";
+import { firstCertificateEnd } from "./certificates.ts";
+import { ETCD_METRICS_PORT, type EtcdStatus, readEtcdStatus } from "./etcd-status.ts";
+import { type PodNetwork, probePodNetwork } from "./pod-network.ts";
+
+export interface HealthComponents
+  extends Pick<NodeComponents, "clock" | "documents" | "host" | "logger" | "nodes" | "operations" | "own"> {
+  readonly directory: Pick<ClusterDirectory, "clusterOf" | "nodesOf">;
+}
+
+/** This node's place in its cluster, according to the documents. */
+export interface Membership {
+  readonly record: KubeNodeRecord;
+  readonly cluster: ClusterRecord;
+  /** All members, including this one. */
+  readonly nodes: readonly ViewedNode[];
+  readonly published: KubeHealthRecord | undefined;
+}
+
+interface ApiAnswer {
+  /** Undefined if this node is not registered. */
+  readonly node: KubeNode | undefined;
+  /** See `identityOf`. Null on agents. */
+  readonly identity: string | null;
+}
+
+/** The measurements of one health check. Whatever did not answer or does not apply is undefined. */
+export interface Observation {
+  readonly facts: HostFacts;
+  readonly data: K3sData;
+  readonly api: ApiAnswer | undefined;
+  readonly etcd: EtcdStatus | undefined;
+  readonly podNetwork: PodNetwork | undefined;
+  /** In ms since 1970. */
+  readonly certificateEndMs: number | undefined;
+  /** Advice for each program that listens on an ingress port. */
+  readonly blockedPorts: readonly string[];
+  readonly template:
+    | { readonly files?: string | undefined; readonly manifests?: string | undefined }
+    | undefined;
+}
+
+/** @throws MeshError if the machine cannot be inspected */
+export async function observeNode(
+  components: Pick<HealthComponents, "host" | "logger">,
+  { cluster, nodes, published, record }: Membership,
+): Promise<Observation> {
+  const { host } = components;
+  const facts = await host.facts();
+  const isRunning = facts.k3s.state === "running";
+  const hasEtcd = record.role === "server" && cluster.datastore === "etcd";
+  // Another plug-in may give nodes no address in its network, or filter what they send.
+  const hasFlannel = !record.simulated && cluster.network.flannelBackend !== "none";
+  const loopback = record.simulated ? record.address : "127.0.0.1";
+  const others = nodes.filter((node) => node.record.node !== record.node);
+  const [data, api, etcd, podNetwork, certificateEndMs, listeners] = await Promise.all([
+    host.inspectK3sData(),
+    isRunning ? askApi(components, record) : undefined,
+    hasEtcd ? readEtcdStatus(`http://${loopback}:${ETCD_METRICS_PORT}`) : undefined,
+    isRunning && hasFlannel
+      ? probePodNetwork(cluster.network.podCidr, published?.podAddress, others)
+      : undefined,
+    firstCertificateEnd(host, record),
+    host.listeners(),
+  ]);
+  const blockedPorts = ingressFindings(listeners, disabledIn(cluster)).map(
+    ({ message }) => `${message}: move that program to another port`,
+  );
+  // A template's manifests are on the data disk.
+  const template =
+    record.template !== undefined && data.missing === null
+      ? await (await import("../templates/node-files.ts")).templateDrift(host)
+      : undefined;
+  return { facts, data, api, etcd, podNetwork, certificateEndMs, blockedPorts, template };
+}
+
+function askApi(
+  { host, logger }: Pick<HealthComponents, "host" | "logger">,
+  { kubeName, role }: KubeNodeRecord,
+): Promise<ApiAnswer | undefined> {
+  const credentials = role === "server" ? host : { kubeconfig: () => host.nodeKubeconfig() };
+  return withKube(credentials, async (kube) => ({
+    node: await kube.get<KubeNode>(`/api/v1/nodes/${kubeName}`).catch(unlessNotFound),
+    identity: role === "server" ? await identityOf(kube) : null,
+  })).catch((error: unknown) => {
+    logger.debug({ reason: describeKubeFailure(error) }, "The Kubernetes API failed a health check");
+    return undefined;
+  });
+}

@@ -1,0 +1,182 @@
+import type { K3sState } from "@pi-controller/hosts";
+import { silentLogger } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { expect, it, vi } from "vitest";
+import { type KubeHealthRecord, OTHER_FEATURES } from "../records.ts";
+import { NOW_MS, pi } from "../testing/facts.fixture.ts";
+import { clusterRecord, VERSION } from "../testing/members.fixture.ts";
+import { HealthMonitor } from "./health-monitor.ts";
+import type { HealthComponents, Observation } from "./observe-node.ts";
+
+const GIB = 1024 ** 3;
+const ETCD = {
+  hasLeader: true,
+  alarm: undefined,
+  members: 3,
+  reachable: 3,
+  databaseBytes: 1,
+  quotaBytes: 2 * GIB,
+};
+const READY = { type: "Ready", status: "True" };
+
+type Changes = Partial<Observation>;
+
+function unit(k3s: Partial<K3sState>, freeBytes = 50 * GIB): Pick<Observation, "facts"> {
+  const running = { state: "running", role: "server", version: VERSION, sha256: null, reason: null } as const;
+  return { facts: pi({ k3s: { ...running, ...k3s }, disk: { freeBytes } }) };
+}
+
+function api(
+  conditions: readonly (typeof READY & { message?: string })[],
+  identity = "ours",
+): Pick<Observation, "api"> {
+  return { api: { identity, node: { metadata: { name: "a" }, status: { conditions } } } };
+}
+
+const HEALTHY: Observation = {
+  ...unit({}),
+  ...api([READY]),
+  data: { missing: null, sqliteBytes: 0 },
+  etcd: ETCD,
+  podNetwork: { address: "10.42.0.0", isWorking: true },
+  certificateEndMs: NOW_MS + 300 * 86_400_000,
+  blockedPorts: [],
+  template: undefined,
+};
+
+/** The monitor of one node in a cluster with the servers a, b and c, and the agent d. */
+function monitorOf(self: string, datastore: "etcd" | "sqlite" = "etcd") {
+  const clock = new VirtualClock();
+  const cluster = clusterRecord({ datastore });
+  const common = { cluster, state: "member", address: "192.168.1.20", dataIdentity: "ours" };
+  const nodes = ["a", "b", "c", "d"].map((name) => ({
+    name,
+    isAlive: true,
+    health: { storage: {}, isApiDown: false },
+    record: { ...common, node: name, kubeName: name, role: name === "d" ? "agent" : "server" },
+  }));
+  const put = vi.fn<(id: string, record: KubeHealthRecord) => Promise<void>>();
+  const operations: object[] = [];
+  const reported = new Map<string, readonly string[]>();
+  const observe = vi.fn<() => Promise<Observation>>();
+  const components = {
+    clock,
+    logger: silentLogger,
+    host: { k3s: async () => ({}), guardK3sData: async () => {} },
+    nodes: { nameOf: () => self },
+    own: { get: () => nodes.find(({ name }) => name === self)?.record },
+    directory: { clusterOf: () => cluster, nodesOf: () => nodes },
+    documents: { own: { collection: () => ({ put, get: () => put.mock.lastCall?.[1] }) } },
+    operations: { list: () => ({ items: operations }) },
+  };
+  const monitor = new HealthMonitor(components as unknown as HealthComponents, reported, observe);
+  const alerts = (): string[] => monitor.conditions().flatMap(({ isBad, text }) => (isBad ? [text] : []));
+  /** Runs the next periodic check. @returns the texts of the problems that are worth an alert */
+  const check = async (changes: Changes = {}): Promise<string[]> => {
+    observe.mockResolvedValue({ ...HEALTHY, ...changes });
+    await clock.advance(120_000);
+    await monitor.check();
+    return alerts();
+  };
+  return { alerts, check, clock, monitor, nodes, observe, operations, put, reported };
+}
+
+const STOPPED: Changes = { ...unit({ state: "stopped" }), api: undefined, etcd: undefined };
+const STARTING: Changes = { ...unit({ state: "starting" }), api: undefined };
+
+it.each<[string, Changes, RegExp]>([
+  ["a stopped K3s", STOPPED, /stopped: run sudo systemctl start k3s/],
+  [
+    "a crash",
+    unit({ state: "failed", reason: 'time="1" level=fatal msg="bad flag"' }),
+    /crashing \(bad flag\): see/,
+  ],
+  ["a hung K3s", { api: undefined }, /does not respond: run/],
+  ["a missing disk", { ...STARTING, data: { missing: "no disk", sqliteBytes: 0 } }, /no disk. Connect/],
+  ["a changed data directory", api([READY], "other"), /different or empty cluster/],
+  ["disk pressure", api([READY, { type: "DiskPressure", status: "True" }]), /DiskPressure: free/],
+  [
+    "a node that is not ready",
+    api([{ ...READY, status: "False", message: "PLEG is down: 3m2s" }]),
+    /\(PLEG is down\)/,
+  ],
+  ["a lost quorum", { ...STARTING, etcd: { ...ETCD, hasLeader: false } }, /pictl clusters recover home/],
+  ["an unreachable member", { etcd: { ...ETCD, reachable: 2 } }, /2 of etcd's 3 members/],
+  ["a member that the mesh does not know", { etcd: { ...ETCD, members: 4 } }, /3 of etcd's 4 members/],
+  ["an alarm of etcd", { etcd: { ...ETCD, alarm: "NOSPACE" } }, /NOSPACE/],
+  ["a nearly full etcd", { etcd: { ...ETCD, databaseBytes: 1.7 * GIB } }, /80% of its quota/],
+  ["a broken pod network", { podNetwork: { address: undefined, isWorking: false } }, /UDP port 8472/],
+  ["a disk that is close to evictions", unit({}, 4 * GIB), /nearly full/],
+  ["an expiring certificate", { certificateEndMs: NOW_MS + 1 }, /expire soon/],
+])("reports %s as one problem until it ends", async (_, changes, text) => {
+  const { check, monitor, put } = monitorOf("a");
+  expect(await check(changes)).toEqual([expect.stringMatching(text)]);
+  expect(put.mock.lastCall?.[1].drift).toEqual([expect.stringMatching(text)]);
+  await check();
+  expect(monitor.conditions().filter(({ isBad }) => isBad !== false)).toEqual([]);
+});
+
+it("reports a large SQLite database", async () => {
+  const data = { missing: null, sqliteBytes: 2 * GIB };
+  expect(await monitorOf("a", "sqlite").check({ data })).toEqual([expect.stringContaining("SQLite")]);
+});
+
+it("reports a crash loop although K3s is running at every check", async () => {
+  const { check } = monitorOf("a");
+  const counts: number[] = [];
+  for (const restarts of [0, 1, 2, 3, 3, 3, 3]) counts.push((await check(unit({ restarts }))).length);
+  expect(counts).toEqual([0, 0, 0, 1, 1, 1, 0]);
+});
+
+it("writes its record once while a crash loop changes the log and the free space", async () => {
+  const { check, put } = monitorOf("a");
+  for (let restarts = 0; restarts < 20; restarts++) {
+    const state = restarts % 2 === 0 ? "failed" : "starting";
+    await check(unit({ state, restarts, reason: `crash ${restarts}` }, 50 * GIB - restarts * 4_096));
+  }
+  expect(put).toHaveBeenCalledOnce();
+});
+
+it("gives no all-clear for a problem that can no longer be checked", async () => {
+  const { check, monitor } = monitorOf("a");
+  await check(STOPPED);
+  expect(monitor.conditions().find(({ key }) => key.endsWith("alarm"))).toHaveProperty("isBad", undefined);
+});
+
+it("holds alerts only for the first hour of an operation", async () => {
+  const { check, clock, operations } = monitorOf("a");
+  operations.push({ id: "1", subject: { type: "cluster" } });
+  expect(await check(STOPPED)).toEqual([]);
+  await clock.advance(3_600_000);
+  expect(await check(STOPPED)).toHaveLength(1);
+});
+
+it("keeps an agent quiet while no server works", async () => {
+  const { check, nodes, reported } = monitorOf("d");
+  const cutOff = { ...unit({ role: "agent", state: "starting" }), api: undefined, etcd: undefined };
+  reported.set(OTHER_FEATURES, ["The pins driver is degraded"]);
+  expect(await check(cutOff)).toHaveLength(1);
+  for (const { health } of nodes) health.isApiDown = true;
+  expect(await check(cutOff)).toEqual([]);
+});
+
+it("leaves the alert about a missing member to the first working server", async () => {
+  const { check, nodes } = monitorOf("b");
+  const etcd = { ...ETCD, reachable: 2 };
+  expect(await check({ etcd })).toEqual([]);
+  for (const node of nodes) node.isAlive = node.name !== "a";
+  expect(await check({ etcd })).toEqual([expect.stringContaining("start or replace a")]);
+});
+
+it("alerts even if the card is too full for its record", async () => {
+  const { alerts, check, put } = monitorOf("a");
+  put.mockRejectedValue(new Error("ENOSPC"));
+  await expect(check(STOPPED)).rejects.toThrow("ENOSPC");
+  expect(alerts()).toHaveLength(1);
+});
+
+it("reports a machine that cannot be inspected", async () => {
+  const { check, observe } = monitorOf("a");
+  observe.mockRejectedValueOnce(new Error("df: Input/output error"));
+  expect(await check()).toEqual([expect.stringContaining("cannot be checked")]);
+});

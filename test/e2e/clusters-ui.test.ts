@@ -106,6 +106,10 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     await create.click();
 
     await page.getByText("All 2 nodes are ready").waitFor();
+    await page
+      .getByRole("region", { name: "Cluster usage" })
+      .getByText(/ of \d+ cores/)
+      .waitFor();
     await expectFits(page, "clusters-ready");
     await expectAccessible(page, "a cluster");
     const [download] = await Promise.all([

@@ -40,6 +40,7 @@ const HEALTHY: Observation = {
   etcd: ETCD,
   podNetwork: { address: "10.42.0.0", isWorking: true },
   certificateEndMs: NOW_MS + 300 * 86_400_000,
+  addressDrift: undefined,
   blockedPorts: [],
   template: undefined,
 };
@@ -48,7 +49,7 @@ const HEALTHY: Observation = {
 function monitorOf(self: string, datastore: "etcd" | "sqlite" = "etcd") {
   const clock = new VirtualClock();
   const cluster = clusterRecord({ datastore });
-  const common = { cluster, state: "member", address: "192.168.1.20", dataIdentity: "ours" };
+  const common = { cluster, state: "member", dataIdentity: "ours" };
   const nodes = ["a", "b", "c", "d"].map((name) => ({
     name,
     isAlive: true,

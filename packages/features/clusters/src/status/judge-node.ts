@@ -2,7 +2,6 @@ import type { HostFacts } from "@pi-controller/hosts";
 import { unitOf } from "@pi-controller/hosts/k3s";
 import { isUp, type KubeNode } from "../kube/kube-nodes.ts";
 import { NOT_REGISTERED } from "../views/cluster-view.ts";
-import { addressDrift } from "./address-drift.ts";
 import { type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
 import type { Membership, Observation } from "./observe-node.ts";
 
@@ -30,14 +29,13 @@ const FLANNEL_TRAFFIC: Readonly<Record<string, string>> = {
 
 /** Judges everything about a node except its datastore. @param unit the problem with K3s' unit, if any */
 export function judgeNode(membership: Membership, seen: Observation, unit: Problem | null): Findings {
-  const address = addressDrift(membership.record, seen.facts);
   return {
     k3s: k3sFinding(membership, seen, unit),
     node: seen.api && conditionsFinding(membership, seen.api.node),
     network: seen.api && networkFinding(membership, seen),
     disk: diskFinding(membership, seen.facts),
     certificates: certificatesFinding(membership, seen),
-    address: address === undefined ? null : { text: address },
+    address: seen.addressDrift === undefined ? null : { text: seen.addressDrift },
   };
 }
 

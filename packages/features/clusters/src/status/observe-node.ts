@@ -7,6 +7,7 @@ import type { K3sData } from "../root/inspect-data.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
 import { ingressFindings } from "../survey/ingress-ports.ts";
 import type { ViewedNode } from "../views/cluster-view.ts";
+import { addressDrift } from "./address-drift.ts";
 import { firstCertificateEnd } from "./certificates.ts";
 import { ETCD_METRICS_PORT, type EtcdStatus, readEtcdStatus } from "./etcd-status.ts";
 import { type PodNetwork, probePodNetwork } from "./pod-network.ts";
@@ -39,6 +40,7 @@ export interface Observation {
   readonly api: ApiAnswer | undefined;
   readonly etcd: EtcdStatus | undefined;
   readonly podNetwork: PodNetwork | undefined;
+  readonly addressDrift: string | undefined;
   /** In ms since 1970. */
   readonly certificateEndMs: number | undefined;
   /** Advice for each program that listens on an ingress port. */
@@ -79,7 +81,8 @@ export async function observeNode(
     record.template !== undefined && data.missing === null
       ? await (await import("../templates/node-files.ts")).templateDrift(host)
       : undefined;
-  return { facts, data, api, etcd, podNetwork, certificateEndMs, blockedPorts, template };
+  const moved = await addressDrift(record, facts, host);
+  return { addressDrift: moved, facts, data, api, etcd, podNetwork, certificateEndMs, blockedPorts, template };
 }
 
 function askApi(

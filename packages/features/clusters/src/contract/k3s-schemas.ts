@@ -66,6 +66,8 @@ export const k3sConfigurationSchema = z
     joinUrl: z.url().nullable(),
     /** The secret to join with. */
     token: z.string().max(512).nullable(),
+    /** Uses `token` only if none is configured yet. */
+    keepToken: z.boolean().optional(),
     /** Makes the first server keep its data in etcd, so that other servers can join. */
     clusterInit: z.boolean(),
     /** Names and addresses for the API's certificate. */

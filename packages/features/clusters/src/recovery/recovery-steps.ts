@@ -182,8 +182,10 @@ export async function runRecoveryStep(
   step: RecoveryStep,
   ...[components, input, context]: Parameters<Run>
 ): Promise<void> {
-  components.k3s.recordOf(input.cluster);
+  const remedy = components.k3s.recordOf(input.cluster).isRotatingTokens
+    ? "A token rotation is unfinished. Run systemctl restart k3s on this node, give it five minutes to find its token"
+    : "Fix this";
   await STEPS[step](components, input, context).catch((error: unknown) => {
-    throw asStepFailure(error, `Fix this, then run pictl clusters recover ${input.cluster.id} again.`);
+    throw asStepFailure(error, `${remedy}, then run pictl clusters recover ${input.cluster.id} again.`);
   });
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RootAccess } from "@pi-controller/hosts";
 import { localFiles } from "@pi-controller/hosts";
-import { writeRecord } from "@pi-controller/hosts/k3s";
+import { configuredToken, writeRecord } from "@pi-controller/hosts/k3s";
 import { afterEach, describe, expect, it } from "vitest";
 import type { K3sConfiguration } from "../contract/k3s-schemas.ts";
 import { configureK3s } from "./set-up-k3s.ts";
@@ -70,5 +70,14 @@ describe("configuring a server for etcd", () => {
     const { access, has } = await machineWith("state.db.migrated", "etcd/member/wal");
     await configureK3s(access, server);
     expect(has("etcd/member/wal")).toBe(true);
+  });
+});
+
+describe("configuring a server during a token rotation", () => {
+  it("keeps the token that is already configured", async () => {
+    const { access } = await machineWith();
+    await configureK3s(access, { ...server, token: "new", keepToken: true });
+    await configureK3s(access, { ...server, token: "outdated", keepToken: true });
+    expect(await configuredToken(access)).toBe("new");
   });
 });

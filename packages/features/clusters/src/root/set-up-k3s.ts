@@ -1,6 +1,7 @@
 import type { RootAccess, SourceFile } from "@pi-controller/hosts";
 import { removeUnit, UNIT_FOLDER } from "@pi-controller/hosts";
 import {
+  configuredToken,
   DATA_FOLDER,
   IMAGES_FOLDER,
   installedRecord,
@@ -55,7 +56,8 @@ async function copyUnlessThere(
 /** Writes the configuration and the unit, and removes the unit of the other role if there is one. */
 export async function configureK3s(access: RootAccess, configuration: K3sConfiguration): Promise<void> {
   await installedRecord(access);
-  await access.write(SETTINGS, settingsText(configuration), 0o600);
+  const kept = configuration.keepToken === true ? await configuredToken(access) : "";
+  await access.write(SETTINGS, settingsText({ ...configuration, token: kept || configuration.token }), 0o600);
   const { clusterInit, role } = configuration;
   if (clusterInit) await removeHalfMadeEtcd(access);
   for (const other of roles.filter((one) => one !== role)) await removeUnit(access, unitOf(other));

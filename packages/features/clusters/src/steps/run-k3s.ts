@@ -107,6 +107,8 @@ export class LocalK3s {
       nodeLabels: nodeLabels(nodes.self, boardOf(nodes.self)),
       joinUrl: joining?.url ?? null,
       token: joining?.token ?? token ?? null,
+      // During a rotation, K3s' token file may be outdated, while the upkeep corrects the configuration.
+      ...(record.isRotatingTokens === true && { keepToken: true }),
       clusterInit,
       tlsNames,
       clusterCidr: network.podCidr,

@@ -81,8 +81,12 @@ await_data() {
 case $1 in
   check) check ;;
   remember) remember ;;
-  # A full card must not keep K3s from starting.
-  wait) await_data; remember || true ;;
+  wait)
+    await_data
+    remember
+    # The unit's own condition cannot see a tombstone on a late disk.
+    [ ! -e "$data/server/db/etcd/tombstone" ]
+    ;;
 esac
 `;
 }

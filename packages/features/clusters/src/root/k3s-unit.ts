@@ -7,7 +7,9 @@ import { clearLeftovers } from "./k3s-leftovers.ts";
 /** See `dataGuardScript`. */
 export const DATA_GUARD = `${SETTINGS_FOLDER}/data-guard`;
 
-const GUARD_SETTINGS = `ExecStartPre=${DATA_GUARD} wait
+/** A server that etcd has removed leaves a tombstone. At its next start it would rejoin, or create a second, empty cluster. */
+const GUARD_SETTINGS = `ExecCondition=/usr/bin/test ! -e ${DATA_FOLDER}/server/db/etcd/tombstone
+ExecStartPre=${DATA_GUARD} wait
 ExecStartPost=-${DATA_GUARD} remember`;
 
 /**

@@ -46,7 +46,7 @@ export const CHECKS = {
   database: { title: "the database on NODE is too large", recoveryTitle: "the database on NODE has shrunk" },
   disk: { title: "NODE is low on storage", recoveryTitle: "NODE has enough storage again" },
   certificates: { title: "NODE needs new certificates", recoveryTitle: "NODE has new certificates" },
-  address: { title: "the address of NODE has changed", recoveryTitle: "NODE has the right address again" },
+  address: { title: "NODE is cut off", recoveryTitle: "NODE is connected again" },
 } as const satisfies Readonly<Record<string, Wording>>;
 
 export type Findings = { readonly [Check in keyof typeof CHECKS]?: Finding };

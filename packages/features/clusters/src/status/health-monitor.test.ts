@@ -92,6 +92,7 @@ it.each<[string, Changes, RegExp]>([
     unit({ state: "failed", reason: 'time="1" level=fatal msg="bad flag"' }),
     /crashing \(bad flag\): see/,
   ],
+  ["a removal from etcd", { ...STOPPED, addressDrift: "It is no longer a member" }, /no longer a member/],
   ["a hung K3s", { api: undefined }, /does not respond: run/],
   ["a missing disk", { ...STARTING, data: { missing: "no disk", sqliteBytes: 0 } }, /no disk. Connect/],
   ["a changed data directory", api([READY], "other"), /different or empty cluster/],

@@ -104,10 +104,10 @@ export class HealthMonitor {
     const unit = this.#unit.observe(seen.facts.k3s, record.role, this.#components.clock.monotonic());
     const findings = { ...datastore, ...judgeNode(membership, seen, unit) };
     const isChanging = this.#isChanging(cluster.id);
-    const cause = datastore.data ?? datastore.quorum ?? datastore.alarm;
-    if (cause || isChanging || findings.address || findings.k3s?.isSilent) this.#unit.forget();
+    const cause = datastore.data ?? datastore.quorum ?? datastore.alarm ?? findings.address;
+    if (cause || isChanging || findings.k3s?.isSilent) this.#unit.forget();
     if (datastore.data) return datastore;
-    if (cause) return { ...findings, k3s: undefined, node: undefined };
+    if (cause) return { ...findings, k3s: undefined, node: undefined, network: undefined };
     // The operation restarts other nodes, and this result would outlive it.
     return isChanging ? { ...findings, members: undefined, network: undefined } : findings;
   }

@@ -11,7 +11,7 @@ const ELECTION_MS = 5 * 60_000;
 const LARGE_SQLITE_BYTES = 1024 ** 3;
 const LARGE_QUOTA_SHARE = 0.8;
 /** K3s defragments etcd and clears its space alarm at every start (pkg/etcd/etcd.go, `Test`). */
-const SHRINK_ETCD = "delete objects that you do not need, then restart K3s on one server after another";
+const SHRINK_ETCD = "restart K3s on one server after another";
 
 /** Judges whether this node has the cluster's data, and the state of its SQLite or etcd. */
 export function judgeDatastore(membership: Membership, seen: Observation): Findings {
@@ -67,7 +67,7 @@ function judgeEtcd({ cluster, nodes, record }: Membership, etcd: EtcdStatus): Fi
   const missing = `Only ${etcd.reachable} of etcd's ${members} members are reachable: ${advice}`;
   const alarm =
     etcd.alarm === "NOSPACE"
-      ? `etcd is full (alarm NOSPACE): restart K3s on one server after another. If that does not free enough, raise quota-backend-bytes under etcd-arg`
+      ? `etcd is full (alarm NOSPACE): ${SHRINK_ETCD}. If that does not free enough, raise quota-backend-bytes under etcd-arg`
       : `etcd has raised the alarm ${etcd.alarm}: check the servers' disks, then run pictl clusters restore ${cluster.id}`;
   const isLarge = etcd.quotaBytes > 0 && etcd.databaseBytes > etcd.quotaBytes * LARGE_QUOTA_SHARE;
   return {
@@ -75,6 +75,10 @@ function judgeEtcd({ cluster, nodes, record }: Membership, etcd: EtcdStatus): Fi
     alarm: etcd.alarm === undefined ? null : shared({ text: alarm }),
     members: etcd.reachable < members ? shared({ text: missing, causedBy, graceMs: SLOW_START_MS }) : null,
     // Each member has a file of its own, and only some may have been defragmented.
-    database: isLarge ? { text: `etcd's database is above 80% of its quota: ${SHRINK_ETCD}` } : null,
+    database: isLarge
+      ? {
+          text: `etcd's database is above 80% of its quota: delete objects that you do not need, then ${SHRINK_ETCD}`,
+        }
+      : null,
   };
 }

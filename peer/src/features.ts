@@ -49,13 +49,12 @@ type Context = ReturnType<typeof openShared>["context"];
 
 /** The features of a member, in the order in which their services start. */
 export function createFeatures(member: Member): readonly MemberFeature[] {
-  const { config, env, security } = member;
   const { context, files, importDirectory, packages } = openShared(member);
   const pins = createPins(member, context);
   const releases = releasesFeature(
     { ...context(manifests.clusters), ...member.component("files") },
     { isNeeded: (sha256) => backups.isBackup(sha256) },
-    { importDirectory, env },
+    { importDirectory, env: member.env },
   );
   const clusters = clustersFeature(
     context(manifests.clusters),
@@ -84,7 +83,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     clusters: clusters.access,
     locks: locks.locks,
     pins: jobPinsPorts(member, pins.local),
-    signAsUser: (...args) => security.signAsUser(...args),
+    signAsUser: (...args) => member.security.signAsUser(...args),
   });
   const { apps, deployments, images } = createApps(member, context, {
     backups: backups.storage,
@@ -134,7 +133,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
     linksFeature(context(manifests.topology), { network: member.network, connector: member.connector }),
     firewallFeature(context(manifests.firewall), {
-      ownPorts: () => peerPorts(config, member.ports()),
+      ownPorts: () => peerPorts(member.config, member.ports()),
       clusterPlace: () => clusters.place(),
       offeredPorts: offers.offeredPorts,
       addressPeers: () => address.peers(),

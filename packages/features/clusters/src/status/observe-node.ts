@@ -82,7 +82,17 @@ export async function observeNode(
       ? await (await import("../templates/node-files.ts")).templateDrift(host)
       : undefined;
   const moved = await addressDrift(record, facts, host);
-  return { addressDrift: moved, facts, data, api, etcd, podNetwork, certificateEndMs, blockedPorts, template };
+  return {
+    addressDrift: moved,
+    facts,
+    data,
+    api,
+    etcd,
+    podNetwork,
+    certificateEndMs,
+    blockedPorts,
+    template,
+  };
 }
 
 function askApi(

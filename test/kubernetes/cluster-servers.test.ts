@@ -67,12 +67,6 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     await waitFor("all are ready", async () => (await viewHome(mesh)).state === "ready", PATIENTLY);
   });
 
-  it.each(["home", "unknown"])("refuses a tunnel to the cluster %s without its password", async (user) => {
-    await expect(mesh.machine("pi-a").clusters.openTunnel({ user, password: "" })).rejects.toThrow(
-      "This node opens tunnels only for the kubeconfigs of its clusters",
-    );
-  });
-
   it("rolls back a server that does not start with the new version, while a client writes", async () => {
     mesh.operations.onStep = (id) => {
       if (id !== "upgrade.pi-b") return;

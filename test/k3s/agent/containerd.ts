@@ -27,13 +27,19 @@ const SHIM = "containerd-shim-runc-v2";
  *
  * @param directory `agent` in K3s' data directory
  */
-export async function startContainerd(machine: Machine, directory: string): Promise<void> {
+export async function startContainerd(
+  machine: Machine,
+  directory: string,
+  hasFlannel: boolean,
+): Promise<void> {
   // Scripts that remove K3s find the processes of its pods by this path.
   const bin = join(directory, "../data/current/bin");
   mkdirSync(bin, { recursive: true });
   if (!existsSync(join(bin, SHIM))) copyFileSync(machine.program(SHIM), join(bin, SHIM));
   const config = `${directory}/etc/containerd/config.toml`;
-  writePrivate(config, configuration(directory, dirname(machine.program("bridge"))));
+  // Without Flannel, K3s leaves containerd's defaults, /opt/cni/bin and /etc/cni/net.d (pkg/agent/config/config.go).
+  const cni = `bin_dir = "${dirname(machine.program("bridge"))}"\nconf_dir = "${cniDirectory(directory)}"`;
+  writePrivate(config, configuration(directory, hasFlannel ? cni : 'bin_dir = "/opt/cni/bin"'));
   startComponent(machine, { name: "containerd", program: "containerd", flags: { config }, path: [bin] });
   await waitUntil("Waiting for containerd startup", () =>
     ctr(machine, "version").then(
@@ -44,7 +50,7 @@ export async function startContainerd(machine: Machine, directory: string): Prom
   await importImages(machine, `${directory}/images`);
 }
 
-function configuration(directory: string, cniPlugins: string): string {
+function configuration(directory: string, cni: string): string {
   return `version = 2
 root = "${directory}/containerd"
 state = "${dirname(CONTAINERD_SOCKET)}"
@@ -62,8 +68,7 @@ enable_cdi = true
 restrict_oom_score_adj = true
 
 [plugins."io.containerd.grpc.v1.cri".cni]
-bin_dir = "${cniPlugins}"
-conf_dir = "${cniDirectory(directory)}"
+${cni}
 
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
 runtime_type = "io.containerd.runc.v2"

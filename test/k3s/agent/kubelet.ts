@@ -12,9 +12,9 @@ import { startPodNetwork } from "./pod-network.ts";
 export async function startKubelet(options: Options, machine: Machine, joined: JoinedNode): Promise<void> {
   const { directory, labels, node, supervisor } = joined;
   const settings = JSON.parse(await askSupervisor(supervisor, "/v1-k3s/config")) as CriticalSettings;
-  if (settings["flannel-backend"] !== "none")
-    startPodNetwork(joined, settings["cluster-cidr"] ?? "10.42.0.0/16");
-  await startContainerd(machine, directory);
+  const hasFlannel = settings["flannel-backend"] !== "none";
+  if (hasFlannel) startPodNetwork(joined, settings["cluster-cidr"] ?? "10.42.0.0/16");
+  await startContainerd(machine, directory, hasFlannel);
   const config = `${directory}/etc/kubelet.json`;
   writePrivate(config, JSON.stringify(kubeletConfiguration(directory, settings)));
   startComponent(machine, {

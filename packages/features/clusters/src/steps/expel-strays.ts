@@ -25,8 +25,8 @@ export async function expelOrFail(
   );
   const stuck = left.find(shouldGo);
   if (stuck === undefined) {
-    // The next upkeep reports the nodes that are left.
-    components.reportDrift("members", []);
+    // The next upkeep may be two minutes away.
+    if (left.length === 0) components.reportDrift("members", []);
     return left;
   }
   const { name } = stuck.node.metadata;

@@ -37,7 +37,7 @@ export function ReplaceDialog({ earlier, name, oldNode, onClose, onDone }: Prope
         onClose={onClose}
       >
         <ReplacementSteps replacement={plan} />
-        <p>This cannot be undone. Rules start at once, so the new node must be wired like {name}.</p>
+        <p>This cannot be undone.</p>
       </PasswordDialog>
     );
   }

@@ -4,7 +4,8 @@ import { inspectReplacement } from "./records.ts";
 
 type Components = Pick<ReplacementContext, "calls" | "nodes"> & Pick<ReplacementPorts, "revoke">;
 
-const LOST = [
+const ALWAYS = [
+  "Rules start at once, so the new node must be wired like the old one.",
   "Lost with the old card: its charts, counter totals, job files, pin reservations, and backup targets that were folders on it. A partial restore of history brings back the daily values.",
   "API tokens that were created on the old node end with it. Create new ones.",
 ];
@@ -26,7 +27,7 @@ export function revocationHandover(components: Components): Handover {
       };
       return nodes.all().includes(oldNode) ? [{ key: "node", title: `Revoke ${oldName}`, run }] : [];
     },
-    remarks: ({ stolen }) => (stolen ? [...LOST, ...STOLEN] : LOST),
+    remarks: ({ stolen }) => (stolen ? [...ALWAYS, ...STOLEN] : ALWAYS),
   };
 }
 

@@ -108,6 +108,7 @@ describe("recovering a cluster of three servers and an agent", () => {
     await expect(recover()).rejects.toThrow("cancelled");
     mesh.operations.onStep = (id) => void mesh.operations.interrupted.push(id);
     await recover();
-    await expect.poll(() => viewHome(mesh)).toMatchObject({ summary: "All 4 nodes are ready" });
+    const states = async () => (await viewHome(mesh)).nodes.flatMap(({ drift, state }) => [state, ...drift]);
+    await expect.poll(states).toEqual(["ready", "ready", "ready", "ready"]);
   });
 });

@@ -72,7 +72,6 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with th
 
   it("is recovered in one operation after every address has changed", async () => {
     diary.replaceRouter("10.77.0");
-    await diary.logInAt("pi-c");
     expect(await recoverAsAdvised()).toContain("pi-a moves from 10.99.0.1 to 10.77.0.101");
   });
 

@@ -24,7 +24,6 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))(
 
     async function heals(): Promise<void> {
       const [server, agent] = cluster.machines.map(({ host }) => host.address);
-      await diary.logInAt("pi-a");
       await expect.poll(async () => (await diary.view()).apiUrls, POLL).toContain(`https://${server}:6443`);
       await diary.fetchKubeconfig("pi-a");
       await expect.poll(() => diary.addresses(), POLL).toBe(`${server} ${agent}`);

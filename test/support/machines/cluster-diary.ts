@@ -53,10 +53,10 @@ export class ClusterDiary {
     for (const [index, host] of hosts.entries()) host.changeAddress(`${network}.${101 + index}`);
   }
 
-  /** Runs pictl on this machine from now on, at its present address. */
+  /** Runs pictl on this machine from now on. */
   async logInAt(name: string): Promise<void> {
     const { access, machine } = this.#cluster;
-    this.pictl = await waitFor("pictl logs in", () => logIn(machine(name), access), PATIENTLY);
+    this.pictl = await logIn(machine(name), access);
   }
 
   async fetchKubeconfig(via: string): Promise<void> {
@@ -82,7 +82,7 @@ export class ClusterDiary {
   showLogsOnFailure(): void {
     onTestFailed(async () => {
       const script =
-        "journalctl -n 25 -u k3s -u k3s-agent; journalctl -n 25 -u pi-controller; tail -n 6 /var/log/k3s-etcd.log";
+        "journalctl -n 25 -u k3s -u k3s-agent; journalctl -u pi-controller | grep -v KubeError | tail -n 15; tail -n 6 /var/log/k3s-etcd.log";
       for (const machine of this.#cluster.machines.filter(({ isOn }) => isOn)) {
         const { stdout } = await machine.attempt(["sh", "-c", `(${script}) | cut -c -330`]);
         process.stderr.write(`${machine.name}:\n${stdout}\n`);

@@ -2,6 +2,7 @@
 import { withKube } from "@pi-controller/kube";
 import { asStepFailure, type StepContext, StepFailure } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
+import { isServer } from "../kube/expel-node.ts";
 import {
   deleteKubeNode,
   describeKubeFailure,
@@ -139,7 +140,7 @@ const resumeServer: Run = async (components, input, context) => {
     }
     if (recovery !== "reset") return;
     // This includes revoked servers, which the plan does not know.
-    for (const { metadata } of await listKubeNodes(kube, "node-role.kubernetes.io/etcd=true")) {
+    for (const { metadata } of (await listKubeNodes(kube)).filter(isServer)) {
       if (!input.staying.includes(metadata.name)) await deleteKubeNode(kube, metadata.name);
     }
   });

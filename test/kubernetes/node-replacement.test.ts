@@ -46,6 +46,13 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("three servers, of
     mesh = await startMachineMesh(cleanup, ["pi-a", "pi-b", "pi-c", "pi-new"], { packages: ["keepalived"] });
     await mesh.command("PUT", "mesh/address", { address: VIRTUAL_ADDRESS });
     await importRelease(mesh, await writeClusterRelease(cleanup));
+    // The first survey of four machines that have just booted can outlast a request.
+    const nodes = (await mesh.command<NodePage>("GET", "nodes")).items.map(({ id }) => ({ node: id }));
+    await waitFor(
+      "a plan",
+      () => mesh.command("POST", "clusters", { id: "home", nodes, dryRun: true }),
+      PATIENTLY,
+    );
     await createCluster({ ...mesh, machines: ["pi-b", "pi-a", "pi-c"].map(mesh.machine) }, 3);
     admin = await adminOf(cleanup, mesh, mesh.lan.addHost("laptop"), "home");
     const container = { volumeMounts: [{ name: "notes", mountPath: "/notes" }] };

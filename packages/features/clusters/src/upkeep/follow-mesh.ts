@@ -22,8 +22,11 @@ export async function followMembers(
   const { directory, host, nodes, own, reportDrift } = components;
   const servers = directory.serversOf(cluster);
   const isReporter = directory.nodesOf(cluster).find(({ isAlive }) => isAlive)?.record.node === nodes.self;
-  const report = (problems: readonly string[]): void =>
-    reportDrift("members", isReporter && !isChanging ? problems.slice(0, MAX_REPORTED) : []);
+  const report = (problems: readonly string[]): void => {
+    // An operation explains new problems, but does not end old ones.
+    if (isChanging && problems.length > 0) return;
+    reportDrift("members", isReporter ? problems.slice(0, MAX_REPORTED) : []);
+  };
   if (own.get()?.role !== "server") {
     const advice = `restore its backup with pictl clusters restore ${cluster.id}, or delete it`;
     return report(servers.length === 0 ? [`The cluster has no server left: ${advice}`] : []);
@@ -57,6 +60,7 @@ export async function followRotation(
   isChanging: boolean,
 ): Promise<void> {
   const problem = `Its tokens were not fully replaced, so it makes no backups: run pictl clusters rotate-tokens ${cluster.id} again`;
-  reportDrift("tokens", isRotatingTokens && !isChanging ? [problem] : []);
-  if (isRotatingTokens) await (await import("../tokens/rotation.ts")).retryRefusedToken(host);
+  if (!isRotatingTokens) return reportDrift("tokens", []);
+  if (!isChanging) reportDrift("tokens", [problem]);
+  await (await import("../tokens/rotation.ts")).retryRefusedToken(host);
 }

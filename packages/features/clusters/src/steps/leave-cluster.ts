@@ -15,6 +15,7 @@ import {
   uncordon,
 } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, kubeHealthCollection } from "../records.ts";
+import type { RejoinComponents } from "../recovery/prepare-rejoin.ts";
 import { removalNoticeSchema, removalNoticesCollection } from "../removal-notices.ts";
 import type { StepComponents } from "./run-k3s.ts";
 import { waitUntil, withKubeRetries } from "./waiting.ts";
@@ -114,7 +115,8 @@ async function waitUntilNotReady(kube: KubeClient, kubeName: string, context: St
  * a new member at its next start. Uninstalling it then would leave an unreachable voting member, which a cluster of two
  * does not survive.
  */
-export function retireServer({ host }: StepComponents) {
+export function retireServer(components: RejoinComponents) {
+  const { host } = components;
   return stepAction({
     name: "clusters.retire-server",
     input: z.object({}),
@@ -123,6 +125,8 @@ export function retireServer({ host }: StepComponents) {
       // A later step may have uninstalled it.
       if ((await host.k3s()).role === null) return;
       await host.setK3sAutoStart(true);
+      if ((await host.inspectEtcdFiles()).isRemoved)
+        await (await import("../recovery/prepare-rejoin.ts")).prepareRejoin(components);
       await host.startK3s();
     },
   });

@@ -115,4 +115,15 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
     await shell(server, `ip route replace ${route}`);
     await expect.poll(view, PATIENTLY).toMatchObject({ state: "ready" });
   });
+
+  it("leaves K3s stopped when it exits with etcd's tombstone", async () => {
+    const etcd = `${DATA}/server/db/etcd`;
+    await shell(
+      server,
+      `mkdir -p ${etcd}; touch ${etcd}/tombstone; systemctl kill --kill-who=main --signal=KILL k3s`,
+    );
+    await expect
+      .poll(() => shell(server, "systemctl show k3s --property=ActiveState"), PATIENTLY)
+      .toContain("=inactive");
+  });
 });

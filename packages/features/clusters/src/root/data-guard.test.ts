@@ -23,7 +23,7 @@ function machineWith(files: Readonly<Record<string, string>>) {
   }
   const script = dataGuardScript({ data: `${root}/k3s`, settings: root });
   const env = { PATH: process.env["PATH"], LIBMOUNT_FSTAB: `${root}/fstab` };
-  const guard = async (verb: "check" | "remember"): Promise<string> =>
+  const guard = async (verb: "check" | "remember" | "wait"): Promise<string> =>
     (await promisify(execFile)("sh", ["-c", script, "guard", verb], { env })).stdout
       .trim()
       .replace(root, "ROOT");
@@ -87,4 +87,11 @@ it("lets a server without a database join another one", async () => {
     "config.yaml": 'server: "https://pi-a:6443"\n',
   });
   expect(await guard("check")).toBe("");
+});
+
+it("refuses to start a server only once etcd has removed it", async () => {
+  const { guard, root } = machineWith({ "k3s/server/db/etcd/member/wal/0.wal": "data" });
+  expect(await guard("wait")).toBe("");
+  writeFileSync(`${root}/k3s/server/db/etcd/tombstone`, "");
+  await expect(guard("wait")).rejects.toMatchObject({ code: 1 });
 });

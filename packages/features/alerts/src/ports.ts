@@ -60,8 +60,8 @@ export interface PageAddress {
 export interface AlertsPorts {
   /** One for each app. It is called every few seconds. */
   readonly appProblems: () => readonly AppProblems[];
-  /** It is called every few seconds. */
-  readonly clusterChecks: () => readonly ClusterCheck[];
+  /** Undefined outside a cluster. It is called every few seconds. */
+  readonly clusterChecks: () => readonly ClusterCheck[] | undefined;
   /** The certificates that this node loads from files. It is called every few seconds. */
   readonly ownCertificates: () => readonly OwnCertificateView[];
   readonly devices: Pick<DeviceDirectory, "get" | "list" | "stateOf" | "watchLocal">;

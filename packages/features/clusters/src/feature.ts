@@ -49,8 +49,8 @@ export interface Clusters
   };
   /** Shows a problem of another feature as drift of this node, so that its cluster is `degraded`; undefined clears it. */
   reportProblem(problem: string | undefined): void;
-  /** The latest results of this node's health checks, for alerts. Empty outside a cluster. */
-  readonly conditions: () => readonly ClusterCondition[];
+  /** The latest results of this node's health checks, for alerts. Undefined outside a cluster. */
+  readonly conditions: () => readonly ClusterCondition[] | undefined;
   /** The cluster that this node is in or is joining, with all its nodes. */
   place():
     | {

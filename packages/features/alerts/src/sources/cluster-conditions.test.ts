@@ -44,3 +44,14 @@ it("does not report a cluster's problem that a planned shutdown explains", async
   await mesh.minutes(20);
   expect(mesh.receiver.titles).toEqual([]);
 });
+
+it("ends the alert of a node that was removed from its cluster while it was off", async () => {
+  const mesh = await meshWithChannel("a");
+  mesh.pi("a").clusterChecks = [broken];
+  await mesh.minutes(7);
+  mesh.crash("a");
+  mesh.pi("a").clusterChecks = undefined;
+  await mesh.start("a");
+  await mesh.minutes(20);
+  expect(mesh.receiver.titles.flat()).toEqual([broken.title, "a has left its cluster"]);
+});

@@ -2,6 +2,7 @@ import { zonedTimeText } from "@pi-controller/runtime";
 import type { OwnCertificateView } from "@pi-controller/schema";
 import type { Severity, Topic } from "../contract/index.ts";
 import type { Alarms, AlertsContext, AlertsPorts } from "../ports.ts";
+import type { AlertState } from "../queue/alert-state.ts";
 import { factsOf } from "./outages.ts";
 import type { SensorWarnings } from "./sensor-warnings.ts";
 
@@ -30,6 +31,7 @@ export interface ConditionSources
     Pick<AlertsPorts, "appProblems" | "clusterChecks" | "devices" | "downtimeOf" | "ownCertificates"> {
   readonly alarms: Readonly<Alarms>;
   readonly sensorWarnings: SensorWarnings;
+  readonly state: Pick<AlertState, "channels" | "reported">;
 }
 
 export const CLUSTER_KEY_PREFIX = "cluster ";
@@ -132,8 +134,11 @@ function deviceConditions({ devices, nodes, sensorWarnings }: ConditionSources):
 }
 
 /** Clusters use the topic `nodes`. The effects of a planned restart or shutdown are not reported. */
-function clusterConditions({ clusterChecks, downtimeOf }: ConditionSources): Condition[] {
-  return clusterChecks().map(({ causedBy, cluster, isBad, isCritical, key, ...rest }) => ({
+function clusterConditions(sources: ConditionSources): Condition[] {
+  const { clusterChecks, downtimeOf } = sources;
+  const checks = clusterChecks();
+  if (checks === undefined) return formerClusterConditions(sources);
+  return checks.map(({ causedBy, cluster, isBad, isCritical, key, ...rest }) => ({
     ...rest,
     key: CLUSTER_KEY_PREFIX + key,
     page: `clusters/${cluster}`,
@@ -142,6 +147,24 @@ function clusterConditions({ clusterChecks, downtimeOf }: ConditionSources): Con
     isBad:
       causedBy.length > 0 && causedBy.every((node) => downtimeOf(node) !== undefined) ? undefined : isBad,
   }));
+}
+
+/** Ends the alerts that were open when this node left its cluster. */
+function formerClusterConditions({ nodes, state }: ConditionSources): Condition[] {
+  const reported = new Set(state.channels().flatMap((channel) => state.reported(channel)));
+  return [...reported]
+    .filter((key) => key.startsWith(CLUSTER_KEY_PREFIX))
+    .map((key) => ({
+      key,
+      page: "clusters",
+      topic: "nodes",
+      severity: "warning",
+      isBad: false,
+      title: "",
+      text: "",
+      recoveryTitle: `${nodes.nameOf(nodes.self)} has left its cluster`,
+      recoveryText: "Its earlier alert about the cluster no longer applies.",
+    }));
 }
 
 /** Apps have no topic of their own: release ca314f6b would refuse a channel that has it, and existing channels would lack it. */

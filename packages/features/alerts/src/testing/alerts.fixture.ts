@@ -56,7 +56,7 @@ export class Pi {
   /** The latest that was started. */
   alerting!: Alerting;
   apps: readonly AppProblems[] = [];
-  clusterChecks: readonly ClusterCheck[] = [];
+  clusterChecks: readonly ClusterCheck[] | undefined = [];
   certificates: readonly OwnCertificateView[] = [];
   downtime: "restart" | "shutdown" | undefined;
   hasInternet = true;

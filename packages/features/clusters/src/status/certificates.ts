@@ -15,21 +15,27 @@ export async function firstCertificateEnd(
   if (address === null) return undefined;
   const ports = role === "server" ? [KUBELET_PORT, API_PORT] : [KUBELET_PORT];
   const ends = await Promise.all(ports.map((port) => certificateEnd(address, port)));
-  if (role === "server" && ends.some((end) => end !== undefined)) ends.push(await adminCertificateEnd(host));
+  // K3s issues its client certificates together; those on its ports can be much newer.
+  if (role === "server" && ends.some((end) => end !== undefined))
+    ends.push(await kubeconfigEnd(host, "certificate"));
   return ends.filter((end) => end !== undefined).sort((a, b) => a - b)[0];
 }
 
 /**
- * When a server's client certificates expire. K3s issues them together; those on its ports can be much newer.
+ * When a certificate in a server's kubeconfig expires.
  *
- * @returns ms since 1970; undefined if there is no kubeconfig
+ * @returns ms since 1970; undefined if the kubeconfig cannot be read, as while K3s writes it
  */
-function adminCertificateEnd(host: Pick<K3sClient, "kubeconfig">): Promise<number | undefined> {
-  return host.kubeconfig().then(
-    (text) =>
-      Date.parse(new X509Certificate(Buffer.from(parseKubeconfig(text).certificate, "base64")).validTo),
-    () => undefined,
-  );
+export function kubeconfigEnd(
+  host: Pick<K3sClient, "kubeconfig">,
+  part: "authority" | "certificate",
+): Promise<number | undefined> {
+  return host
+    .kubeconfig()
+    .then((text) =>
+      Date.parse(new X509Certificate(Buffer.from(parseKubeconfig(text)[part], "base64")).validTo),
+    )
+    .catch(() => undefined);
 }
 
 const WITHIN_MS = 5_000;

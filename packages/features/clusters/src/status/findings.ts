@@ -1,4 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
+import type { Membership } from "./observe-node.ts";
 
 export interface Problem {
   /** What is wrong, and what to do. It is stored in a document, so it has no times or counts that keep changing. */
@@ -13,6 +14,14 @@ export interface Problem {
 
 /** The result of a check: null if all is well, and undefined if that is not known. */
 export type Finding = Problem | null | undefined;
+
+/** A problem that several servers may have. Only the first of them sends its alert. */
+export function commonProblem({ nodes, record }: Membership, text: string): Problem {
+  const first = nodes.find(
+    (node) => node.record.node === record.node || (node.isAlive && node.health?.drift.includes(text)),
+  );
+  return { text, isSilent: first?.record.node !== record.node };
+}
 
 /** Loading images from a slow card takes minutes. */
 export const SLOW_START_MS = 10 * 60_000;
@@ -46,6 +55,10 @@ export const CHECKS = {
   database: { title: "the database on NODE is too large", recoveryTitle: "the database on NODE has shrunk" },
   disk: { title: "NODE is low on storage", recoveryTitle: "NODE has enough storage again" },
   certificates: { title: "NODE needs new certificates", recoveryTitle: "NODE has new certificates" },
+  authority: {
+    title: "its certificate authorities need renewing",
+    recoveryTitle: "its certificate authorities were renewed",
+  },
   address: { title: "NODE is cut off", recoveryTitle: "NODE is connected again" },
 } as const satisfies Readonly<Record<string, Wording>>;
 
@@ -69,16 +82,14 @@ export interface ClusterCondition extends Required<Wording> {
 export function conditionOf(
   check: string,
   finding: Finding,
-  {
-    cluster,
-    nodeName,
-  }: { readonly cluster: { readonly id: string; readonly uid: string }; readonly nodeName: string },
+  { cluster, nodeName }: { readonly cluster: { readonly id: string }; readonly nodeName: string },
 ): ClusterCondition {
   const wordings: Readonly<Record<string, Wording>> = CHECKS;
   const { isCritical = false, recoveryTitle, title } = wordings[check] ?? OTHER;
   const fill = (text: string): string => `Cluster ${cluster.id}: ${text.replace("NODE", nodeName)}`;
   return {
-    key: `${cluster.uid} ${check}`,
+    // Independent of the cluster, so that a restored one ends the alerts of its predecessor.
+    key: check,
     cluster: cluster.id,
     isBad: finding === undefined || finding?.isSilent ? undefined : finding !== null,
     isCritical,

@@ -40,6 +40,7 @@ const HEALTHY: Observation = {
   etcd: ETCD,
   podNetwork: { address: "10.42.0.0", isWorking: true },
   certificateEndMs: NOW_MS + 300 * 86_400_000,
+  authorityEndMs: NOW_MS + 300 * 86_400_000,
   addressDrift: undefined,
   blockedPorts: [],
   template: undefined,
@@ -53,7 +54,7 @@ function monitorOf(self: string, datastore: "etcd" | "sqlite" = "etcd") {
   const nodes = ["a", "b", "c", "d"].map((name) => ({
     name,
     isAlive: true,
-    health: { storage: {}, isApiDown: false },
+    health: { storage: {}, isApiDown: false, drift: [] as string[] },
     record: { ...common, node: name, kubeName: name, role: name === "d" ? "agent" : "server" },
   }));
   const put = vi.fn<(id: string, record: KubeHealthRecord) => Promise<void>>();
@@ -110,6 +111,7 @@ it.each<[string, Changes, RegExp]>([
   ["a broken pod network", { podNetwork: { address: undefined, isWorking: false } }, /UDP port 8472/],
   ["a disk that is close to evictions", unit({}, 4 * GIB), /nearly full/],
   ["an expiring certificate", { certificateEndMs: NOW_MS + 1 }, /expire soon/],
+  ["an expiring authority", { authorityEndMs: NOW_MS + 80 * 86_400_000 }, /rotate-ca/],
 ])("reports %s as one problem until it ends", async (_, changes, text) => {
   const { check, monitor, put } = monitorOf("a");
   expect(await check(changes)).toEqual([expect.stringMatching(text)]);
@@ -168,6 +170,15 @@ it("leaves the alert about a missing member to the first working server", async 
   expect(await check({ etcd })).toEqual([]);
   for (const node of nodes) node.isAlive = node.name !== "a";
   expect(await check({ etcd })).toEqual([expect.stringContaining("start or replace a")]);
+});
+
+it("leaves the alert about a nearly full etcd to the first server that has it", async () => {
+  const { check, nodes } = monitorOf("b");
+  const etcd = { ...ETCD, databaseBytes: 1.7 * GIB };
+  const texts = await check({ etcd });
+  expect(texts).toHaveLength(1);
+  for (const { health } of nodes) health.drift = texts;
+  expect(await check({ etcd })).toEqual([]);
 });
 
 it("alerts even if the card is too full for its record", async () => {

@@ -1,6 +1,6 @@
 import { DATA_FOLDER } from "@pi-controller/hosts/k3s";
 import type { EtcdStatus } from "./etcd-status.ts";
-import { type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
+import { commonProblem, type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
 import type { Membership, Observation } from "./observe-node.ts";
 
 /** A USB disk may need a while to spin up. */
@@ -12,6 +12,7 @@ const LARGE_SQLITE_BYTES = 1024 ** 3;
 const LARGE_QUOTA_SHARE = 0.8;
 /** K3s defragments etcd and clears its space alarm at every start (pkg/etcd/etcd.go, `Test`). */
 const SHRINK_ETCD = "restart K3s on one server after another";
+const LARGE_ETCD = `etcd's database is above 80% of its quota: delete objects that you do not need, then ${SHRINK_ETCD}`;
 
 /** Judges whether this node has the cluster's data, and the state of its SQLite or etcd. */
 export function judgeDatastore(membership: Membership, seen: Observation): Findings {
@@ -30,7 +31,7 @@ function dataFinding({ cluster, record }: Membership, { api, data, facts }: Obse
       ? `run pictl clusters restore ${cluster.id}`
       : "remove this node from the cluster and add it again";
   const then = facts.k3s.state === "running" ? "restart this node" : "K3s starts by itself";
-  const advice = `Connect the disk with its data, and ${then}. If the data is lost, ${ifLost}`;
+  const advice = `Connect the disk with its data, and ${then}. If the data is lost, take a dead disk out of /etc/fstab, then ${ifLost}`;
   if (data.missing !== null)
     return { text: `K3s is missing its data: ${data.missing}. ${advice}`, graceMs: LATE_DISK_MS };
   if (api === undefined) return undefined;
@@ -41,7 +42,8 @@ function dataFinding({ cluster, record }: Membership, { api, data, facts }: Obse
   };
 }
 
-function judgeEtcd({ cluster, nodes, record }: Membership, etcd: EtcdStatus): Findings {
+function judgeEtcd(membership: Membership, etcd: EtcdStatus): Findings {
+  const { cluster, nodes, record } = membership;
   const servers = nodes.filter((node) => node.record.role === "server");
   const offline = servers.filter(({ isAlive }) => !isAlive);
   const causedBy = offline.map((node) => node.record.node);
@@ -75,10 +77,6 @@ function judgeEtcd({ cluster, nodes, record }: Membership, etcd: EtcdStatus): Fi
     alarm: etcd.alarm === undefined ? null : shared({ text: alarm }),
     members: etcd.reachable < members ? shared({ text: missing, causedBy, graceMs: SLOW_START_MS }) : null,
     // Each member has a file of its own, and only some may have been defragmented.
-    database: isLarge
-      ? {
-          text: `etcd's database is above 80% of its quota: delete objects that you do not need, then ${SHRINK_ETCD}`,
-        }
-      : null,
+    database: isLarge ? commonProblem(membership, LARGE_ETCD) : null,
   };
 }

@@ -2,10 +2,11 @@ import type { HostFacts } from "@pi-controller/hosts";
 import { unitOf } from "@pi-controller/hosts/k3s";
 import { isUp, type KubeNode } from "../kube/kube-nodes.ts";
 import { NOT_REGISTERED } from "../views/cluster-view.ts";
-import { type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
+import { commonProblem, type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
 import type { Membership, Observation } from "./observe-node.ts";
 
 const EXPIRES_SOON_MS = 30 * 24 * 3_600_000;
+const AUTHORITY_EXPIRES_SOON_MS = 90 * 24 * 3_600_000;
 const LEAST_FREE_BYTES = 1024 ** 3;
 /** K3s evicts pods at 5 %. */
 const LEAST_FREE_SHARE = 0.08;
@@ -35,6 +36,7 @@ export function judgeNode(membership: Membership, seen: Observation, unit: Probl
     network: seen.api && networkFinding(membership, seen),
     disk: diskFinding(membership, seen.facts),
     certificates: certificatesFinding(membership, seen),
+    authority: authorityFinding(membership, seen),
     address: seen.addressDrift === undefined ? null : { text: seen.addressDrift },
   };
 }
@@ -97,4 +99,15 @@ function certificatesFinding(membership: Membership, { certificateEndMs, facts }
   return {
     text: `Its certificates ${leftMs > 0 ? "expire soon" : "have expired"}: to renew them, ${restartAdvice(membership)}`,
   };
+}
+
+/** The authorities last ten years, and no restart renews them. */
+function authorityFinding(membership: Membership, { authorityEndMs, facts }: Observation): Finding {
+  if (authorityEndMs === undefined) return undefined;
+  if (authorityEndMs - facts.nowMs >= AUTHORITY_EXPIRES_SOON_MS) return null;
+  const day = new Date(authorityEndMs).toISOString().slice(0, 10);
+  return commonProblem(
+    membership,
+    `The cluster's certificate authorities are only valid until ${day}: renew them with k3s certificate rotate-ca, as https://docs.k3s.io/cli/certificate describes`,
+  );
 }

@@ -8,7 +8,7 @@ import type { HealthComponents } from "./observe-node.ts";
 const FIRST_CHECK_MS = 20_000;
 
 export interface NodeHealth extends Pick<NodeComponents, "publishHealth" | "reportDrift"> {
-  readonly conditions: () => readonly ClusterCondition[];
+  readonly conditions: () => readonly ClusterCondition[] | undefined;
 }
 
 /** This node's health checks, which are loaded only once it is in a cluster. */
@@ -44,7 +44,7 @@ export function nodeHealth(components: HealthComponents): NodeHealth {
       reported.set(source, problems);
       if (hasChanged) void publishHealth();
     },
-    conditions: () => monitor?.conditions() ?? [],
+    conditions: () => (own.get() === undefined ? undefined : (monitor?.conditions() ?? [])),
   };
 }
 

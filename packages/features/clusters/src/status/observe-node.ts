@@ -8,7 +8,7 @@ import type { NodeComponents } from "../steps/run-k3s.ts";
 import { ingressFindings } from "../survey/ingress-ports.ts";
 import type { ViewedNode } from "../views/cluster-view.ts";
 import { addressDrift } from "./address-drift.ts";
-import { firstCertificateEnd } from "./certificates.ts";
+import { firstCertificateEnd, kubeconfigEnd } from "./certificates.ts";
 import { ETCD_METRICS_PORT, type EtcdStatus, readEtcdStatus } from "./etcd-status.ts";
 import { type PodNetwork, probePodNetwork } from "./pod-network.ts";
 
@@ -43,6 +43,8 @@ export interface Observation {
   readonly addressDrift: string | undefined;
   /** In ms since 1970. */
   readonly certificateEndMs: number | undefined;
+  /** In ms since 1970. K3s creates all its certificate authorities together. */
+  readonly authorityEndMs: number | undefined;
   /** Advice for each program that listens on an ingress port. */
   readonly blockedPorts: readonly string[];
   readonly template:
@@ -90,6 +92,7 @@ export async function observeNode(
     etcd,
     podNetwork,
     certificateEndMs,
+    authorityEndMs: record.role === "server" ? await kubeconfigEnd(host, "authority") : undefined,
     blockedPorts,
     template,
   };

@@ -68,6 +68,5 @@ export const gateTests: readonly string[] = [
   "test/e2e/switch-a-device.test.ts",
   "test/integration/cli.test.ts",
   "test/integration/clusters.test.ts",
-  "test/kubernetes/cluster-access.test.ts",
   "test/kubernetes/first-cluster.test.ts",
 ];

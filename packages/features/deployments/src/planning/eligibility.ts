@@ -43,10 +43,14 @@ export function isAssumedSsd(node: PlanNode): boolean {
   return volumesDisk(node) === "usb" && syncMsOf(node) === null;
 }
 
+/** The system disk counts too: earlier releases judged only that, and volumes tie their apps to those nodes. */
 function hasDisk(node: PlanNode, wanted: keyof typeof DISK_NAMES): boolean {
-  const type = volumesDisk(node);
-  if (wanted === "card") return type === "sd-card" || type === "emmc";
-  return isAssumedSsd(node) || isSsd({ type, syncMs: syncMsOf(node) });
+  const storage = node.board?.storage ?? [];
+  const system = storage.find(({ root }) => root);
+  if (wanted === "card") return system?.type === "sd-card" || system?.type === "emmc";
+  const isSeparate = system !== undefined && system !== volumesDiskOf(storage);
+  if (isSeparate && ["nvme", "ssd", "usb"].includes(system.type)) return true;
+  return isAssumedSsd(node) || isSsd({ type: volumesDisk(node), syncMs: syncMsOf(node) });
 }
 
 /**
@@ -69,7 +73,7 @@ export function functionProblem(
     return `${board.cpuCores * 1_000}m of CPU, but ${requestedCpu(resources)}m are needed`;
   }
   if (placement.disk !== undefined && !hasDisk(node, placement.disk)) {
-    return `data disk is not ${DISK_NAMES[placement.disk]}`;
+    return `system disk is not ${DISK_NAMES[placement.disk]}`;
   }
   return imageProblem(image, node) ?? deviceProblem(placement, node);
 }

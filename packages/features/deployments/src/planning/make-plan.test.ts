@@ -140,7 +140,7 @@ describe("placement", () => {
     ],
     ["1024 MiB of memory, but 2048 MiB are needed", { placement: { ...none, minMemoryBytes: 2 * GIBIBYTE } }],
     ["1024 MiB of memory, but 3072 MiB are needed", { resources: { memoryLimitBytes: 3 * GIBIBYTE } }],
-    ["data disk is not an SSD", { placement: { ...none, disk: "ssd" } }],
+    ["system disk is not an SSD", { placement: { ...none, disk: "ssd" } }],
   ])("excludes a node: %s", (reason, web = {}) => {
     const result = plan([mixed], { web });
     expect(result.units[0]?.functions[0]?.nodes).toEqual(["a-1"]);
@@ -160,6 +160,18 @@ describe("placement", () => {
     const nodes = edge.nodes.map((it) => ({ ...it, dataDisk, board: it.board && { ...it.board, storage } }));
     const { obstacles } = plan([{ ...edge, nodes }], { web: { placement: { ...none, disk: "ssd" } } });
     expect(obstacles.length === 0).toBe(isAccepted);
+  });
+
+  it.each([
+    ["card", "sd-card", "nvme"],
+    ["ssd", "nvme", "hdd"],
+  ] as const)("accepts a system on the wanted %s, wherever the volumes are", (disk, system, data) => {
+    const storage = [
+      { name: "one", type: system, bytes: 32e9, root: true },
+      { name: "two", type: data, bytes: 64e9, root: false, volumes: true },
+    ];
+    const nodes = edge.nodes.map((it) => ({ ...it, board: it.board && { ...it.board, storage } }));
+    expect(plan([{ ...edge, nodes }], { web: { placement: { ...none, disk } } }).obstacles).toEqual([]);
   });
 
   it("does not restrict the nodes if all of them are eligible", () => {

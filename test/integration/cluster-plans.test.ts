@@ -6,6 +6,7 @@ import {
   applyTemplate,
   createCluster,
   getCluster,
+  restoreCluster,
   setClusterTemplate,
 } from "@pi-controller/clusters";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -48,6 +49,22 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
       dryRun: true,
     });
     expect(nodes.map(({ role }) => role)).toEqual(["server", "server", "server"]);
+  });
+
+  it.each([
+    [["pi-a", "pi-b", "pi-c"], true],
+    [["pi-a", "pi-b"], false],
+  ])("are advised to get a virtual address only if a server may fail: %j", async (names, isAdvised) => {
+    const nodes = idsOf(...names).map((each) => ({ ...each, role: "server" as const }));
+    const { operation } = await mesh.call(createCluster, { id, nodes, dryRun: true });
+    expect(operation.remarks.join().includes("virtual address")).toBe(isAdvised);
+  });
+
+  it("use their own choice of interface before the cluster's", async () => {
+    const nodes = [...idsOf("pi-a"), { node: mesh.machine("pi-b").node, interface: "wlan0" }];
+    const plan = await mesh.call(createCluster, { id, nodes, interface: "eth0", dryRun: true });
+    const used = plan.nodes.map(({ networks }) => networks?.find(({ isUsed }) => isUsed)?.interface);
+    expect(used).toEqual(["eth0", "wlan0"]);
   });
 
   it("get a warning about Wi-Fi", async () => {
@@ -93,6 +110,12 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
     await expect(mesh.call(addClusterNodes, { id, nodes: idsOf("pi-c") })).rejects.toThrow(
       "pi-c: Longhorn needs",
     );
+  });
+
+  it("cannot restore a cluster with Longhorn without open-iscsi", async () => {
+    await mesh.backups.save(mesh.machine("pi-a"));
+    const restore = mesh.call(restoreCluster, { id, nodes: idsOf("pi-c"), kitKey: "on paper" });
+    await expect(restore).rejects.toThrow("pi-c: Longhorn needs");
   });
 
   it("can join if their release is too old to check for Longhorn", async () => {

@@ -26,7 +26,7 @@ import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation, planRestore } from "./plans/create-cluster.ts";
 import { planDrain } from "./plans/drain-node.ts";
-import type { ClusterMember } from "./plans/members.ts";
+import { type ClusterMember, serversOf } from "./plans/members.ts";
 import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
 import { remarksOnVolumes } from "./plans/volume-remarks.ts";
@@ -112,7 +112,10 @@ export async function create(
   };
   const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "create" });
   const creation = planCreation({ ...survey, record, leftOver, nodes: planned });
-  const plan = withRemarks(creation, remarksOnRanges(asked.network, ranges));
+  const plan = withRemarks(creation, [
+    ...remarksOnRanges(asked.network, ranges),
+    ...remarksOnFailover(components, planned),
+  ]);
   const volumes = await volumesOn(components, survey.withLeftovers, { id: record.id }, context);
   const nodes = await withTemplateFindings(components, record, planned, context);
   return carryOut(components, { record, nodes, plan, volumes }, dryRun, context);
@@ -163,10 +166,16 @@ export async function restore(
     { id },
     context,
   );
+  const nodes = await withTemplateFindings(components, record, planned, context);
   if (!dryRun) await backups.give(saved.id, key, first.node, context);
   return carryOut(
     components,
-    { record, nodes: planned, plan: withRemarks(plan, remarks), volumes },
+    {
+      record,
+      nodes,
+      plan: withRemarks(plan, [...remarks, ...remarksOnFailover(components, nodes)]),
+      volumes,
+    },
     dryRun,
     context,
   );
@@ -262,7 +271,8 @@ export async function addNodes(
     takenKubeNames: new Set(members.map(({ kubeName }) => kubeName)),
   });
   const snapshot = snapshotName(clock, "before-etcd");
-  const plan = planAddition({ ...survey, record, members, nodes: planned, snapshot });
+  const addition = planAddition({ ...survey, record, members, nodes: planned, snapshot });
+  const plan = withRemarks(addition, remarksOnFailover(components, planned, members));
   const volumes = await volumesOn(components, survey.withLeftovers, { id }, context);
   const nodes = await withTemplateFindings(components, record, planned, context);
   return carryOut(components, { record, nodes, plan, volumes }, dryRun, context);
@@ -323,19 +333,24 @@ function volumesOn(
 const NO_VIRTUAL_ADDRESS =
   "Give the mesh a virtual address (pictl mesh-address set), so that kubectl keeps working on any computer when a server is off.";
 
+function remarksOnFailover(
+  { virtualAddress }: ChangeComponents,
+  joining: readonly PlannedNode[],
+  members: readonly ClusterMember[] = [],
+): string[] {
+  const added = joining.filter(({ role }) => role === "server").length;
+  const hasSpareServer = added > 0 && added + serversOf(members).length > 2;
+  return hasSpareServer && virtualAddress() === undefined ? [NO_VIRTUAL_ADDRESS] : [];
+}
+
 /** Starts the planned operation, or only previews it in a dry run. */
 async function carryOut(
-  { operations, templates, virtualAddress }: ChangeComponents,
+  { operations, templates }: ChangeComponents,
   { record, nodes, volumes = [], ...planned }: Planned,
   dryRun: boolean,
   context: CallContext,
 ): Promise<ClusterChange> {
-  const needsAddress =
-    nodes.filter(({ role }) => role === "server").length > 1 && virtualAddress() === undefined;
-  const plan = withRemarks(planned.plan, [
-    ...remarksOnVolumes(volumes),
-    ...(needsAddress ? [NO_VIRTUAL_ADDRESS] : []),
-  ]);
+  const plan = withRemarks(planned.plan, remarksOnVolumes(volumes));
   const problems = nodes.flatMap(({ name, findings }) =>
     findings
       .filter(({ kind }) => kind === "problem")

@@ -105,6 +105,11 @@ describe("a plan to add nodes", () => {
     ]);
   });
 
+  it("takes agents but no server while a server is down", () => {
+    expect(() => add("ss.s", "s", "etcd")).toThrow("no new server while pi-3 is down");
+    expect(() => add("ss.s", "a", "etcd")).not.toThrow();
+  });
+
   it("needs a quorum of servers", () => {
     expect(() => add("s.ss", "a", "etcd")).toThrow("Only 1 of 3 servers");
   });

@@ -1,5 +1,5 @@
 // Features: clusters
-import { addClusterNodes, upgradeCluster } from "@pi-controller/clusters";
+import { addClusterNodes, clusterKubeconfig, upgradeCluster } from "@pi-controller/clusters";
 import { kubeHealthCollection, listKubeNodes } from "@pi-controller/clusters/testing";
 import { withKube } from "@pi-controller/kube";
 import type { Board } from "@pi-controller/schema";
@@ -65,6 +65,11 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with several se
     await host.startK3s();
     await waitFor("it is back", () => kubectl("--context=home@pi-a", "get", "--raw=/readyz"), PATIENTLY);
     await waitFor("all are ready", async () => (await viewHome(mesh)).state === "ready", PATIENTLY);
+  });
+
+  it("gives a program no proxy unless it asks for failover", async () => {
+    const via = mesh.machine("pi-a").address;
+    expect(await mesh.call(clusterKubeconfig, { ...HOME, via })).not.toContain("proxy-url");
   });
 
   it("rolls back a server that does not start with the new version, while a client writes", async () => {

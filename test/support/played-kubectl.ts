@@ -30,6 +30,8 @@ export async function playedKubectl(
   mesh.apiUrls.set(node, [`http://${address}:${(server.address() as AddressInfo).port}`]);
   const directory = cleanup.temporaryDirectory();
   const file = join(directory, "kubeconfig");
-  writeFileSync(file, await mesh.call(clusterKubeconfig, { ...HOME, via: address }), { mode: 0o600 });
+  writeFileSync(file, await mesh.call(clusterKubeconfig, { ...HOME, via: address, failover: true }), {
+    mode: 0o600,
+  });
   return (...args) => runKubectl(file, `--cache-dir=${directory}`, ...args);
 }

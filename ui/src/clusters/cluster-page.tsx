@@ -155,7 +155,7 @@ function Access({ cluster }: { readonly cluster: ClusterView }) {
     const { hostname } = window.location;
     // Unlike the browser, kubectl for Linux cannot resolve mDNS names.
     const via = hostname.endsWith(".local") && navigator.userAgent.includes("Linux") ? undefined : hostname;
-    const text = await client.call(clusterKubeconfig, { id: cluster.id, via });
+    const text = await client.call(clusterKubeconfig, { id: cluster.id, via, failover: true });
     saveText(file, text);
     setWarning(kubeconfigWarning(text));
   };

@@ -44,7 +44,7 @@ import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 
 export type * from "./signatures.ts";
 
-/** The proxy credentials of an HTTP CONNECT request; empty if it has none. The host that it asks for is ignored. */
+/** The proxy credentials of an HTTP CONNECT request. The host that it asks for is ignored. */
 export interface TunnelRequest {
   readonly user: string;
   readonly password: string;

@@ -455,6 +455,11 @@ describe("a tunnel", () => {
     expect(await sendRaw((await startWithEcho()).url, request("other"))).toMatch(/^HTTP\/1\.1 404 /);
   });
 
+  it("challenges a client that sends no password", async () => {
+    const answer = await sendRaw((await startWithEcho()).url, request("home").replace(/Proxy-.*\r\n/, ""));
+    expect(answer).toMatch(/^HTTP\/1\.1 407 .*--no-failover.*\r\nProxy-Authenticate: Basic/);
+  });
+
   it("is refused once tunnels have half of all connections", async () => {
     const { url } = await startWithEcho({ ...defaultLimits, maxConnections: 2 });
     await open(url);

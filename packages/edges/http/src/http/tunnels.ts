@@ -7,6 +7,14 @@ import { endsOf } from "./connection-info.ts";
 /** Tunnels may be idle for hours, so only TCP's probes find out that one end has lost power. */
 const KEEP_ALIVE_MS = 15_000;
 
+/** Some clients send a password only after this challenge. Python's never does, and shows only the status line. */
+const CHALLENGE = [
+  "HTTP/1.1 407 No proxy password was sent. Use pictl clusters kubeconfig --no-failover for this client",
+  'Proxy-Authenticate: Basic realm="kubectl"',
+  "Connection: close",
+  "Content-Length: 0",
+].join("\r\n");
+
 const privateNetworks = new BlockList();
 privateNetworks.addSubnet("10.0.0.0", 8);
 privateNetworks.addSubnet("100.64.0.0", 10);
@@ -28,9 +36,11 @@ export async function serveTunnel(open: OpenTunnel, request: IncomingMessage, he
     throw new MeshError("PERMISSION_DENIED", "This node opens no tunnels for clients on the internet");
   }
   const credentials = /^Basic (\S+)$/i.exec(headers["proxy-authorization"] ?? "")?.[1];
-  const [user = "", password = ""] = Buffer.from(credentials ?? "", "base64")
-    .toString()
-    .split(":");
+  if (credentials === undefined) {
+    client.end(`${CHALLENGE}\r\n\r\n`, () => client.destroy());
+    return;
+  }
+  const [user = "", password = ""] = Buffer.from(credentials, "base64").toString().split(":");
   const server = await open({ user, password });
   if (client.destroyed) {
     server.destroy();

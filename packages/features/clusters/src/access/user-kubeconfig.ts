@@ -18,6 +18,13 @@ interface Components
   readonly directory: ClusterDirectory;
 }
 
+export interface KubeconfigRequest {
+  readonly id: string;
+  readonly via?: string | undefined;
+  /** Off by default, because Python's client follows `proxy-url` but drops its password (kubernetes 37.0.3, `rest.py`). */
+  readonly failover?: boolean | undefined;
+}
+
 interface Proxy {
   readonly url: string;
   /** Whether another node takes over its host. */
@@ -25,13 +32,13 @@ interface Proxy {
 }
 
 /**
- * Writes the kubeconfig that users get. With several servers, it reaches them through a peer, and has a spare context for each.
+ * Writes the kubeconfig that users get. With several servers, it can reach them through a peer, and has a spare context for each.
  *
  * @throws MeshError NOT_FOUND; UNAVAILABLE if no server answers
  */
 export async function userKubeconfig(
   components: Components,
-  { id, via }: { readonly id: string; readonly via?: string | undefined },
+  { id, via, failover = false }: KubeconfigRequest,
   context: CallContext,
 ): Promise<string> {
   const { calls, directory, nodes } = components;
@@ -47,7 +54,7 @@ export async function userKubeconfig(
 
   const host = new URL(server).hostname.replace(/^\[|\]$/g, "");
   const named = live.find(({ address, tlsNames }) => address === host || tlsNames.includes(host));
-  const proxy = named && (await chooseProxy(components, { host, named }, context));
+  const proxy = failover && named ? await chooseProxy(components, { host, named }, context) : undefined;
   const spareServers = servers.flatMap(({ record: { address, kubeName } }) =>
     // A member writes its own address, and could otherwise add lines to the file.
     address === null || !isIPv4(address) ? [] : [{ name: kubeName, server: urlOf(address) }],
@@ -58,9 +65,11 @@ export async function userKubeconfig(
 
 function failoverComment(host: string, proxy: Proxy | undefined): string {
   if (proxy?.isShared) return "# This file keeps working when a server is down.\n";
-  const needed = proxy === undefined ? `K3s on ${host}` : host;
   const advice =
-    'For automatic failover, give the mesh a virtual address ("pictl mesh-address set") and download it again.';
+    proxy === undefined
+      ? `For automatic failover, use "pictl clusters kubeconfig" on a computer that reaches the nodes' web port directly.`
+      : 'For automatic failover, give the mesh a virtual address ("pictl mesh-address set") and download it again.';
+  const needed = proxy === undefined ? `K3s on ${host}` : host;
   return `# Warning: While ${needed} is down, this kubeconfig works only with its other contexts. ${advice}\n`;
 }
 

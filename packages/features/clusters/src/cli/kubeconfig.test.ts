@@ -1,20 +1,34 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import { expect, it } from "vitest";
+import type { KubeconfigRequest } from "../access/user-kubeconfig.ts";
 import { downloadKubeconfig } from "./kubeconfig.ts";
 
-const PLAIN = "# Warning: It needs pi-a.\n";
+const DIRECT = "# Warning: It needs K3s on pi-a.\n";
+const PROXIED = "# Warning: It needs pi-a.\n  proxy-url: http://home:key@pi-a:8080\n";
 const NAMED = "  proxy-url: http://home:key@pi-controller.local:8080\n";
 const client = {
-  call: async (_: unknown, { via }: { readonly via?: string }) =>
-    via === "pi-controller.local" ? NAMED : PLAIN,
+  call: async (_: unknown, { failover, via }: KubeconfigRequest) => {
+    if (!failover) return DIRECT;
+    return via === "pi-controller.local" ? NAMED : PROXIED;
+  },
 } as unknown as Caller;
 
 it.each([
-  ["uses the shared name where it works", undefined, true, true, NAMED],
-  ["keeps the address if kubectl has no mDNS", undefined, false, true, PLAIN],
-  ["keeps the address if another mesh has the shared name", undefined, true, false, PLAIN],
-  ["keeps the host that the user chose", "pi-a.lan", true, true, PLAIN],
-])("the downloaded kubeconfig %s", async (_, via, resolves, opens, expected) => {
-  const network = { mayResolve: async () => resolves, opensTunnel: async () => opens };
-  expect(await downloadKubeconfig(client, { id: "home", via }, network)).toBe(expected);
+  ["uses the shared name where it works", {}, true, /@/, NAMED],
+  ["keeps the address if kubectl has no mDNS", {}, false, /@/, PROXIED],
+  ["keeps the address if another mesh has the shared name", {}, true, /@pi-a/, PROXIED],
+  ["keeps the host that the user chose", { via: "pi-a.lan" }, true, /@/, PROXIED],
+  ["has no proxy that this computer cannot reach", {}, true, /nowhere/, DIRECT],
+  ["has no proxy if the user wants none", { failover: false }, true, /@/, DIRECT],
+])("the downloaded kubeconfig %s", async (_, input, resolves, reachable, expected) => {
+  const network = {
+    mayResolve: async () => resolves,
+    opensTunnel: async (url: string) => reachable.test(url),
+  };
+  expect(await downloadKubeconfig(client, { id: "home", ...input }, network)).toBe(expected);
+});
+
+it("sends an earlier release no field that it would refuse", async () => {
+  const older = { call: async (_: unknown, input: object) => Object.keys(input).join() } as unknown as Caller;
+  expect(await downloadKubeconfig(older, { id: "home", failover: true })).toBe("id");
 });

@@ -2,6 +2,7 @@ import { Resolver } from "node:dns/promises";
 import type { Caller } from "@pi-controller/cli-kit";
 import { MESH_HOST_NAME } from "@pi-controller/schema";
 import { opensTunnel } from "../access/check-proxy.ts";
+import type { KubeconfigRequest } from "../access/user-kubeconfig.ts";
 import { clusterKubeconfig, kubeconfigWarning } from "../contract/index.ts";
 
 /** The network as `kubectl` on this computer sees it. */
@@ -10,19 +11,24 @@ interface KubectlNetwork {
   readonly opensTunnel: (proxyUrl: string) => Promise<boolean>;
 }
 
-/** Downloads a kubeconfig. If it would depend on one Pi, prefers one with the shared name, provided that it works here. */
+/** Downloads the kubeconfig with the best proxy that works on this computer, or else one without a proxy. */
 export async function downloadKubeconfig(
   client: Caller,
-  input: { readonly id: string; readonly via?: string | undefined },
+  { failover = true, ...input }: KubeconfigRequest,
   network: KubectlNetwork = { mayResolve, opensTunnel },
 ): Promise<string> {
-  const plain = await client.call(clusterKubeconfig, input);
-  if (input.via !== undefined || kubeconfigWarning(plain) === undefined) return plain;
-  if (!(await network.mayResolve(MESH_HOST_NAME))) return plain;
-  const named = await client.call(clusterKubeconfig, { ...input, via: MESH_HOST_NAME });
-  const proxyUrl = /^ +proxy-url: (\S+)$/m.exec(named)?.[1];
-  if (proxyUrl === undefined || kubeconfigWarning(named) !== undefined) return plain;
-  return (await network.opensTunnel(proxyUrl)) ? named : plain;
+  const direct = await client.call(clusterKubeconfig, input);
+  // There is no warning for a single server, or from an earlier release, which would refuse `failover`.
+  if (!failover || kubeconfigWarning(direct) === undefined) return direct;
+  const withProxy = async (via: string | undefined): Promise<string | undefined> => {
+    const text = await client.call(clusterKubeconfig, { ...input, via, failover });
+    const proxyUrl = /^ +proxy-url: (\S+)$/m.exec(text)?.[1];
+    return proxyUrl !== undefined && (await network.opensTunnel(proxyUrl)) ? text : undefined;
+  };
+  const usual = (await withProxy(input.via)) ?? direct;
+  if (input.via !== undefined || kubeconfigWarning(usual) === undefined) return usual;
+  const named = (await network.mayResolve(MESH_HOST_NAME)) ? await withProxy(MESH_HOST_NAME) : undefined;
+  return named !== undefined && kubeconfigWarning(named) === undefined ? named : usual;
 }
 
 /** On Linux, a static Go program asks only the servers in `resolv.conf`, of which systemd-resolved can answer for mDNS. */

@@ -251,6 +251,12 @@ export const clusterKubeconfigInputSchema = z.strictObject({
     .describe(
       "The host name or address that you use to reach the mesh; the kubeconfig uses the same kind of address",
     ),
+  failover: z
+    .boolean()
+    .optional()
+    .describe(
+      "Reach several servers through a proxy, which Python's client cannot use; pictl does so by default",
+    ),
 });
 
 const clusters = "/api/v1/clusters";

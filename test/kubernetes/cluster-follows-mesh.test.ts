@@ -172,3 +172,32 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster on real etcd", 
     expect(await writer.lost()).toEqual([]);
   });
 });
+
+describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster with one server on SQLite", () => {
+  const cleanup = new Cleanup();
+  let mesh: PlayedMesh;
+
+  beforeAll(async () => {
+    mesh = await PlayedMesh.start(cleanup, { machines: { "pi-a": {} }, hasRealControlPlane: true });
+    await createHome(mesh, { servers: ["pi-a"] });
+  });
+  afterAll(() => cleanup.run());
+
+  it("keeps its data under a new token", async () => {
+    const machine = mesh.machine("pi-a");
+    const writer = new KubeWriter([machine]);
+    await writer.write(3);
+    const before = await machine.host.serverToken();
+    await mesh.ended(await mesh.call(rotateClusterTokens, HOME));
+    expect(await machine.host.serverToken()).not.toBe(before);
+    expect(await writer.lost()).toEqual([]);
+  });
+
+  it("stops K3s and keeps its files when the server is revoked", async () => {
+    const { host, root } = mesh.machine("pi-a");
+    mesh.revoke("pi-a");
+    await stopPeer(mesh, "pi-a");
+    expect((await host.k3s()).state).toBe("stopped");
+    expect(existsSync(join(root, SERVER_TOKEN))).toBe(true);
+  });
+});

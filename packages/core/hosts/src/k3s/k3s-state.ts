@@ -152,13 +152,24 @@ function stateFrom(active: string | undefined, detail: string): K3sState["state"
   return active === "activating" ? "starting" : "stopped";
 }
 
-/** The last error lines of K3s' log, or its last lines if there are no errors. */
+/** The last error lines of K3s' log, or its last lines if there are no errors. They include the cause of its last exit. */
+export function reasonLines(log: string): string[] {
+  const lines = log.split("\n").filter((line) => line.trim() !== "");
+  const complaints = lines.filter((line) =>
+    /level=(fatal|error)|^(FATA|ERRO)\b|\bError:|^panic: /.test(line),
+  );
+  const last = (complaints.length > 0 ? complaints : lines).slice(-REASON_LINES);
+  // A shutdown causes further errors.
+  const cause = complaints.findLast((line) =>
+    /level=fatal|^FATA|^panic: |Shutdown request received/.test(line),
+  );
+  return cause === undefined || last.includes(cause) ? last : [...last.slice(1), cause];
+}
+
 async function failureReason(access: RootAccess, unit: string): Promise<string | null> {
   const args = [`--unit=${unit}`, `--lines=${LOG_LINES}`, "--output=cat", "--no-pager", "--quiet"];
   const { stdout } = await access.run("journalctl", args);
-  const lines = stdout.split("\n").filter((line) => line.trim() !== "");
-  const complaints = lines.filter((line) => /level=(fatal|error)|^(FATA|ERRO)\b|\bError:/.test(line));
-  const text = (complaints.length > 0 ? complaints : lines).slice(-REASON_LINES).join("\n");
+  const text = reasonLines(stdout).join("\n");
   const token = await configuredToken(access);
   return text === "" ? null : withoutSecrets(text, [token]).slice(-REASON_LENGTH);
 }

@@ -3,12 +3,15 @@ import type { KubeNode } from "./kube-nodes.ts";
 
 /** Names a server's etcd member. K3s deletes the annotation once it has removed that member. */
 const MEMBER_NAME = "etcd.k3s.cattle.io/node-name";
+const REMOVED_NAME = "etcd.k3s.cattle.io/removed-node-name";
 const REMOVE_MEMBER = "etcd.k3s.cattle.io/remove";
 
 type StoredMetadata = KubeNode["metadata"] & { readonly resourceVersion: string };
 
 export function isEtcdMember({ metadata }: KubeNode): boolean {
-  return metadata.annotations?.[MEMBER_NAME] !== undefined;
+  const name = metadata.annotations?.[MEMBER_NAME];
+  // A running server may put its name back just after its removal, which K3s' member controller then ignores.
+  return name !== undefined && name !== metadata.annotations?.[REMOVED_NAME];
 }
 
 /** A kubelet cannot give its own node this label. */

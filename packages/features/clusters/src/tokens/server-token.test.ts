@@ -12,6 +12,16 @@ it.each<[string, Partial<K3sState>, boolean]>([
     { reason: 'level=fatal msg="cred/passwd newer than datastore"' },
     true,
   ],
+  [
+    "counts as refused when K3s shuts down over it",
+    { reason: REFUSED.replace('fatal msg="', 'error msg="Shutdown request received: ') },
+    true,
+  ],
+  [
+    "counts as refused when K3s panics over it",
+    { reason: "panic: bootstrap data already found and encrypted with different token" },
+    true,
+  ],
   ["is not blamed for the log of the previous token", { state: "starting", restarts: 0 }, false],
   ["is not blamed for a later failure", { reason: `${REFUSED}\nlevel=fatal msg="no space left"` }, false],
 ])("a server token %s", (_title, changes, expected) => {

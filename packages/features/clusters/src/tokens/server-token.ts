@@ -9,6 +9,8 @@ export function passwordOf(token: string): string {
 export function isTokenRefused({ reason, restarts = 0, state }: K3sState): boolean {
   // During a first attempt, the log still ends with the errors of the previous token.
   if (state !== "failed" && !(state === "starting" && restarts > 0)) return false;
-  const fatal = reason?.split("\n").findLast((line) => /level=fatal|^FATA/.test(line));
+  const fatal = reason
+    ?.split("\n")
+    .findLast((line) => /level=fatal|^FATA|^panic: |Shutdown request received/.test(line));
   return /encrypted with different token|passwd newer than datastore/.test(fatal ?? "");
 }

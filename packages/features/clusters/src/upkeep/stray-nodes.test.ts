@@ -20,7 +20,10 @@ async function requestsFor(nodes: Readonly<Record<string, string>>): Promise<str
       name,
       resourceVersion: "7",
       labels: { [NODE_LABEL]: traits.includes("namesake") ? "newer" : name },
-      annotations: traits.includes("etcd") ? { "etcd.k3s.cattle.io/node-name": name } : {},
+      annotations: {
+        ...(traits.includes("etcd") && { "etcd.k3s.cattle.io/node-name": name }),
+        ...(traits.includes("demoted") && { "etcd.k3s.cattle.io/removed-node-name": name }),
+      },
     },
     status: { conditions: [{ type: "Ready", status: traits.includes("dead") ? "Unknown" : "True" }] },
   }));
@@ -50,6 +53,11 @@ describe("a server", () => {
   it.each<[string, Readonly<Record<string, string>>, string[]]>([
     ["deletes a revoked agent", { b: "revoked" }, ["delete b"]],
     ["deletes a removed agent that has registered again", { b: "removed" }, ["delete b"]],
+    [
+      "deletes a server that has left etcd but put its name back",
+      { b: "revoked etcd demoted" },
+      ["delete b"],
+    ],
     ["keeps an unknown node", { b: "dead" }, []],
     ["keeps a member that is down", { b: "offline dead" }, []],
     ["keeps a newer node with a revoked node's name", { b: "revoked namesake" }, []],

@@ -46,8 +46,8 @@ export function backupPartHandover(components: HandoverComponents, options: Opti
         ...(saved?.doubts ?? []).filter(
           ({ isInEffect, name }) => (stolen || !isInEffect) && !isRenewed(name),
         ),
-        // What a thief has signed may have arrived after the node was saved.
-        ...signed.filter(({ isSignedThere }) => stolen && isSignedThere),
+        // Since the node was saved, a thief's record may have arrived, or a signer may have been removed.
+        ...signed.filter(({ isInEffect, isSignedThere }) => (isSignedThere ? stolen : !isInEffect)),
       ];
       const objects = await part.ofNode?.({ id: oldNode, name: oldName }, saved?.data);
       const comparison = await part.compare?.(objects, {

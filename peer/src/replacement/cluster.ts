@@ -26,6 +26,8 @@ export function clusterHandover(components: Components): Handover<Place> {
   return {
     name: "cluster",
     schema: placeSchema,
+    // A server that joins after a failed rotation may get a token that no longer opens the data.
+    isOrdered: true,
     save(node) {
       const record = clusters.recordOf(node);
       return record && placeSchema.parse({ ...record, servers: serversOf(components, record.cluster.id) });

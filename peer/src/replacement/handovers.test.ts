@@ -1,7 +1,9 @@
 // The handovers whose real procedures need machines. test/e2e and test/kubernetes have a node-replacement.test.ts each.
 import type { Handover, HandoverRequest } from "@pi-controller/nodes";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
+import * as z from "zod";
 import { appsHandover } from "./apps.ts";
+import { backupPartHandover } from "./backup-parts.ts";
 import { clusterHandover } from "./cluster.ts";
 import type { HandoverComponents } from "./feature.ts";
 import { interfacesHandover } from "./machine.ts";
@@ -108,4 +110,24 @@ it.each<[string, Facts]>([
   const { changes, said } = await handOver(appsHandover, { backups: [{ id: "own", node: OLD }], ...facts });
   expect(changes).toEqual([]);
   expect(said).toContain(reason);
+});
+
+it("holds back a job that was suspended after its node was revoked", async () => {
+  const job = { key: "tidy", isInEffect: true };
+  const compare = vi.fn<(saved: unknown, request: object) => undefined>();
+  const feature = {
+    backupParts: [{ name: "jobs", schema: z.unknown(), ofNode: () => [], compare }],
+    signedRecords: [{ kind: "job", list: async () => [job] }],
+  };
+  const components = {
+    features: () => [feature],
+    isSignedThrough: () => false,
+    nodes: { nameOf: () => "old" },
+    trust: { view: {} },
+  } as unknown as HandoverComponents;
+  const handover = backupPartHandover(components, { part: "jobs", title: "Move", signedKind: "job" });
+  const saved = await handover.save?.(OLD);
+  job.isInEffect = false;
+  await handover.tasks({ oldNode: OLD, newNode: NEW, stolen: false } as HandoverRequest, saved);
+  expect(compare.mock.lastCall?.[1]).toMatchObject({ suspects: ["tidy"] });
 });

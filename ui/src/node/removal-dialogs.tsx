@@ -108,12 +108,16 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           <li>the mesh secrets it knew are replaced on all other nodes.</li>
         </ul>
         <p>
-          It also leaves its Kubernetes cluster, which stops without a majority of its servers.{" "}
-          <b>A server's disk holds the cluster's keys and Secrets</b>, and revoking does not replace them.{" "}
+          If it is in a Kubernetes cluster, it leaves that too. A cluster stops without a majority of its
+          servers. <b>A server's disk holds the cluster's keys and Secrets</b>, and revoking does not replace
+          them.{" "}
           <ManualLink manual="guides/clusters#lost-or-stolen-nodes">Lost or stolen cluster nodes</ManualLink>
         </p>
         <p>
-          <b>Its devices and rules are removed too,</b> until a new node replaces it.{" "}
+          <b>Its devices and rules are removed too,</b>{" "}
+          {node.self
+            ? "for good. To keep them for a new node, revoke it on another node's page."
+            : "until a new node replaces it."}{" "}
           <ManualLink manual="recipes/replace-a-card">Replace a dead card</ManualLink>
         </p>
         <p>

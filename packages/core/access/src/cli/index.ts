@@ -30,9 +30,10 @@ const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes st
   - jobs that were submitted through it are suspended, on whichever node they run;
     restart schedules and services with pictl signatures renew, or one with pictl jobs resume NAME
   - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
-  - its devices and rules are removed, until you give them to a new node with pictl nodes replace
+  - its devices and rules are removed, until you give them to a new node with pictl nodes replace;
+    they are not kept if you are connected to the node that you revoke
   - roles and tokens keep their rights to the names of its devices; first delete those that will not come back
-  - it leaves its Kubernetes cluster. A server's disk holds the cluster's keys and Secrets: if it was stolen,
+  - it leaves its Kubernetes cluster, if any. A server's disk holds the cluster's keys and Secrets: if it was stolen,
     run pictl clusters rotate-tokens. Without its only server, a cluster needs pictl clusters restore,
     and without a majority of its servers, pictl clusters recover
 `;

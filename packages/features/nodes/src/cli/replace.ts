@@ -18,6 +18,7 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import {
+  continuationOf,
   deleteReplacement,
   getReplacement,
   listReplacements,
@@ -29,8 +30,6 @@ import {
 
 const SLOW = { timeoutMs: 120_000 };
 const POLL_MS = 500;
-/** The coordinator may be the new node, which restarts once for its interfaces and once for K3s. */
-const MAX_CONTINUATIONS = 3;
 
 const flags = {
   stolen: { help: "Somebody else may have the old card. Implies --keep-name" },
@@ -118,7 +117,8 @@ async function follow(
   const oldNode = current.node;
   const poll = tolerateOutages(() => client.call(getReplacement, { oldNode }, SLOW), current);
   const printed = new Set<string>();
-  for (let continuations = 0; ; ) {
+  const keepGoing = continuationOf(start);
+  for (;;) {
     for (const step of current.steps) {
       const line = stepText(step);
       const isNews = step.state === "done" || (step.state === "running" && step.operation !== null);
@@ -126,8 +126,7 @@ async function follow(
       printed.add(line);
       terminal.note(line);
     }
-    if (current.state === "interrupted" && continuations++ < MAX_CONTINUATIONS) current = await start();
-    if (current.state !== "running") return current;
+    if (!(await keepGoing(current))) return current;
     await sleep(POLL_MS, undefined, { signal });
     current = await poll();
   }

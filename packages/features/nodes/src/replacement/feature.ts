@@ -38,11 +38,11 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
           { node, error },
           "Could not save the settings of a node that is being revoked",
         );
-      const store = await load()
+      const finish = await load()
         .then((loaded) => loaded.prepareRevocation(node, call))
         .catch(warn);
       const result = await revoke();
-      await store?.().catch(warn);
+      await finish?.().catch(warn);
       return result;
     },
   };

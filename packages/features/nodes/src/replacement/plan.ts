@@ -129,12 +129,26 @@ async function findOldNode(
   const meansFormer = member === undefined || newNode === undefined || member === newNode;
   if (meansFormer && former !== undefined && !nodes.all().includes(former.node)) return former;
   if (meansFormer && findFormer(ignored, oldNode) !== undefined)
-    throw refused(`The signature on the saved settings of ${oldNode} has lapsed: run pictl signatures renew`);
-  if (member !== undefined)
-    return { ...(await saveNode(components, member)), progress: findFormer(inEffect, member)?.progress };
+    throw refused(
+      `The signature on the saved settings of ${oldNode} has lapsed. Run pictl signatures renew only if no thief can have written them, because their rules would run in your name. Otherwise restore from a backup`,
+    );
+  if (member !== undefined) {
+    const progress = beforeRevocation(inEffect.find(({ node }) => node === member));
+    return { ...(await saveNode(components, member)), progress };
+  }
   throw new MeshError("NOT_FOUND", `${oldNode} is not a member, and the mesh has no saved settings of it`, {
     manual: "recipes/replace-a-card",
   });
+}
+
+/** A stolen member may hold an admin's login, and must not be able to mark steps of its own replacement as done or running. */
+function beforeRevocation(former: FormerNode | undefined): Progress | undefined {
+  const progress = former?.progress;
+  if (progress === undefined || isDone(progress) || progress.coordinator === former?.node) return undefined;
+  const steps = progress.steps.map(
+    (step): ReplacementStep => ({ ...step, state: "waiting", operation: null }),
+  );
+  return { ...progress, steps };
 }
 
 /** @returns undefined if the replacement starts from the beginning */

@@ -1,8 +1,9 @@
 import { hash } from "node:crypto";
 import { defineCollection } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
 import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, parseJson } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { REPLACE_NODES, replacementSchema, replacementStepSchema } from "../contract/replacement.ts";
 
@@ -35,7 +36,9 @@ export const formerNodesCollection = defineCollection({ name: "former-nodes", sc
 
 export type FormerNodes = SignedCollection<z.infer<typeof recordSchema>, FormerNode>;
 
-export function createFormerNodes(components: SignedCollectionComponents): FormerNodes {
+export function createFormerNodes(
+  components: SignedCollectionComponents & Pick<FeatureContext, "nodes">,
+): FormerNodes {
   const records: FormerNodes = new SignedCollection(components, {
     kind: "former-node",
     collection: formerNodesCollection,
@@ -47,13 +50,18 @@ export function createFormerNodes(components: SignedCollectionComponents): Forme
     rightsOf: () => [REPLACE_NODES],
     describe: ({ name }) => `Saved settings of the revoked node ${name}`,
     removerOf: (former) => (call) => records.discard(former, call),
-    isObsolete: ({ progress }) => isDone(progress),
+    isObsolete: (former) => isDone(former.progress) || isLeftOver(former, components.nodes.all()),
   });
   return records;
 }
 
 export function isDone(progress: Progress | undefined): boolean {
   return progress?.coordinator === null && progress.steps.every(({ state }) => state === "done");
+}
+
+/** Whether it says that a member was revoked or replaced. */
+export function isLeftOver({ node, progress }: FormerNode, members: readonly NodeId[]): boolean {
+  return members.includes(node) && (progress === undefined || isDone(progress));
 }
 
 export const inspectReplacement = procedure({

@@ -1,4 +1,5 @@
 import "./replacements.ts";
+import { hash } from "node:crypto";
 import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { manifest } from "@pi-controller/roster/manifest";
 import { sleep } from "@pi-controller/runtime";
@@ -6,6 +7,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import * as z from "zod";
 import {
+  continuationOf,
   deleteReplacement,
   getReplacement,
   planReplacement,
@@ -71,10 +73,12 @@ class Scene {
     return this.mesh.call(getReplacement, { oldNode: "old" });
   }
 
-  revokeByHand(): Promise<void> {
+  revokeByHand(around = (revoke: () => Promise<void>): Promise<void> => revoke()): Promise<void> {
     const { mesh } = this;
     return mesh.run(
-      mesh.peer("a").features.replacement.aroundRevocation(OLD, mesh.caller(), () => this.#revoke()),
+      mesh
+        .peer("a")
+        .features.replacement.aroundRevocation(OLD, mesh.caller(), () => around(() => this.#revoke())),
     );
   }
 
@@ -264,4 +268,69 @@ it("refuses a second new node while the first is taking over", async () => {
   const scene = await Scene.start();
   await scene.begin();
   await expect(scene.begin({ newNode: "node-id-b" }, "b")).rejects.toMatchObject({ code: "ABORTED" });
+});
+
+it("keeps the settings if the revoking node fails right after the revocation", async () => {
+  const scene = await Scene.start();
+  const revoking = scene.revokeByHand((revoke) => revoke().then(() => Promise.reject(new Error("Killed"))));
+  await expect(revoking).rejects.toThrow("Killed");
+  await scene.replace();
+  expect(scene.placed).toEqual(ALL_MOVED);
+});
+
+it("does not show a node as revoked after a refused revocation", async () => {
+  const scene = await Scene.start();
+  await expect(scene.revokeByHand(() => Promise.reject(new Error("Refused")))).rejects.toThrow("Refused");
+  await expect(scene.get()).rejects.toMatchObject({ code: "NOT_FOUND" });
+});
+
+it.each([null, "node-id-b"])(
+  "skips no step on the word of a member's record with the coordinator %s",
+  async (coordinator) => {
+    const scene = await Scene.start();
+    const steps = [{ id: "things/lamp", title: "", state: "done", problem: null, operation: null }];
+    const progress = { newNode: NEW, stolen: true, keepName: true, coordinator, steps, remarks: [] };
+    const text = JSON.stringify({ node: OLD, name: "old", savedAtMs: 0, saved: {}, progress });
+    const signature = await scene.mesh.caller().signIntent(hash("sha256", `former node\n${text}`), 1_000);
+    await scene.mesh.node("b").documents.mesh.collection(formerNodesCollection).put(OLD, { signature, text });
+    await scene.replace({ stolen: true });
+    expect(scene.placed).toEqual(ALL_MOVED);
+  },
+);
+
+it.each(killTimesMs)(
+  "is continued by its client if the coordinating new node reboots after %i ms",
+  async (afterMs) => {
+    const scene = await Scene.start();
+    const { mesh } = scene;
+    const keepGoing = continuationOf(
+      () => scene.begin(),
+      () => mesh.clock.monotonic(),
+    );
+    await scene.begin({}, "new");
+    await mesh.clock.advance(afterMs);
+    mesh.powerOff("new");
+    await keepGoing(await scene.get());
+    await mesh.start("new");
+    await mesh.clock.advance(15_000);
+    await keepGoing(await scene.get());
+    await mesh.clock.advance(60_000);
+    expect(await scene.get()).toMatchObject({ state: "done" });
+    expect(scene.placed).toEqual(ALL_MOVED);
+  },
+);
+
+it("is given up by its client if the new node stays down", async () => {
+  const scene = await Scene.start();
+  const { mesh } = scene;
+  const keepGoing = continuationOf(
+    () => scene.begin(),
+    () => mesh.clock.monotonic(),
+  );
+  await scene.begin({}, "new");
+  mesh.powerOff("new");
+  const follow = async (): Promise<void> => {
+    while (await keepGoing(await scene.get())) await mesh.clock.advance(15_000);
+  };
+  await expect(follow()).rejects.toThrow("new is down");
 });

@@ -4,7 +4,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Replacement, ReplacementRequest, ReplacementStep } from "../contract/replacement.ts";
 import { findFormer, makePlan, type ReplacementComponents, saveNode } from "./plan.ts";
-import { type FormerNode, formerNodesCollection, inspectReplacement, isDone } from "./records.ts";
+import { type FormerNode, formerNodesCollection, inspectReplacement, isDone, isLeftOver } from "./records.ts";
 import { ReplacementRun } from "./replacement-run.ts";
 
 /** For each call that a step makes. */
@@ -63,13 +63,12 @@ export class Replacements implements Service {
   }
 
   async list(call: CallContext): Promise<Replacement[]> {
-    const { inEffect } = await this.#components.records.read();
-    const newestFirst = inEffect.toSorted((one, other) => other.savedAtMs - one.savedAtMs);
+    const newestFirst = (await this.#all()).toSorted((one, other) => other.savedAtMs - one.savedAtMs);
     return Promise.all(newestFirst.map((former) => this.#view(former, call)));
   }
 
   async get(nameOrId: string, call: CallContext): Promise<Replacement> {
-    const former = findFormer((await this.#components.records.read()).inEffect, nameOrId);
+    const former = findFormer(await this.#all(), nameOrId);
     if (former === undefined) throw new MeshError("NOT_FOUND", `There is no replacement of ${nameOrId}`);
     return this.#view(former, call);
   }
@@ -85,20 +84,30 @@ export class Replacements implements Service {
     const former = await this.#components.records.get(oldNode);
     return {
       steps,
-      stored: former === undefined ? null : { hasEnded: former.progress?.coordinator === null },
+      stored: former?.progress === undefined ? null : { hasEnded: former.progress.coordinator === null },
     };
   }
 
   /**
-   * Reads and signs a member's settings.
+   * Stores a member's settings before its revocation, so that a crash in between cannot lose them.
    *
-   * @returns a function that stores them, for when the revocation has succeeded; undefined if there is no need
+   * @returns a function that stores them again afterwards, as the member may have overwritten them; undefined if there is no need
    */
   async prepareRevocation(node: NodeId, call: CallContext): Promise<(() => Promise<void>) | undefined> {
     const { documents, nodes, records } = this.#components;
     if (this.#runs.has(node) || node === nodes.self || !nodes.all().includes(node)) return undefined;
     const record = await records.sign({ text: JSON.stringify(await saveNode(this.#components, node)) }, call);
-    return async () => documents.mesh.collection(formerNodesCollection).put(node, record);
+    const store = (): Promise<void> => documents.mesh.collection(formerNodesCollection).put(node, record);
+    // The revocation may still be refused, and must then leave a replacement alone.
+    if ((await records.get(node))?.progress === undefined) await store();
+    return store;
+  }
+
+  /** Omits the settings that were saved for a revocation that did not happen. */
+  async #all(): Promise<FormerNode[]> {
+    const { nodes, records } = this.#components;
+    const { inEffect } = await records.read();
+    return inEffect.filter((former) => !isLeftOver(former, nodes.all()));
   }
 
   async #view(former: FormerNode, call: CallContext): Promise<Replacement> {

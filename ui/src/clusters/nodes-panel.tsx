@@ -93,7 +93,7 @@ function NodeTable({ cluster, actions }: TableProperties) {
             <>
               <ClusterBadge state={state} />
               {drift.map((text) => (
-                <small key={text} class="problem">
+                <small key={text} class="problem node-drift">
                   {text}
                 </small>
               ))}

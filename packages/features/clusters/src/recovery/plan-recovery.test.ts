@@ -40,7 +40,7 @@ describe("the plan of a recovery", () => {
     );
   });
 
-  it.each([MOVED, { isRemoved: true }, { isUnfinished: true }])(
+  it.each([MOVED, { isRemoved: true }, { hasData: false }, { isUnfinished: true }])(
     "joins a server with %o to the quorum",
     (c) => {
       expect(order([HEALTHY, HEALTHY, c])).toBe(

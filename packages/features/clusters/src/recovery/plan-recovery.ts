@@ -53,7 +53,7 @@ const hasMoved = ({ address, formerAddress }: LiveServer) => address !== formerA
 export function planRecovery(options: RecoveryOptions): OperationPlan {
   const { copy, live, lost, record } = options;
   const { disable, id, network, uid } = record;
-  const healthy = live.find((server) => server.hasQuorum && !hasMoved(server));
+  const healthy = live.find((server) => server.hasQuorum && server.hasData && !hasMoved(server));
   const { remarks, source, steps } = healthy === undefined ? reset(options) : rejoin(options, healthy);
   const idOf = ([action, on, , about = on]: Step) => `${action}.${about.kubeName}`;
   const inputOf = ([action, on, , about = on]: Step): RecoveryInput => ({
@@ -92,7 +92,9 @@ export function planRecovery(options: RecoveryOptions): OperationPlan {
 }
 
 function rejoin({ from, live, lost, record: { id } }: RecoveryOptions, source: LiveServer): Course {
-  const outside = live.filter((it) => hasMoved(it) || it.isRemoved || (it.isUnfinished && !it.hasQuorum));
+  const outside = live.filter(
+    (it) => hasMoved(it) || it.isRemoved || !it.hasData || (it.isUnfinished && !it.hasQuorum),
+  );
   const late = live.filter((it) => it.isUnfinished && !outside.includes(it));
   if (lost.length > 0) {
     // etcd accepts no new member while another is down.

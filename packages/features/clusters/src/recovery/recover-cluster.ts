@@ -8,6 +8,7 @@ import { readServerCondition, type ServerCondition } from "../node-procedures.ts
 import type { ClustersComponents } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
 import { signRemovalNotice } from "../removal-notices.ts";
+import { isDiskMissing } from "../root/inspect-data.ts";
 import { nodeAddress } from "../survey/node-address.ts";
 import type { ViewedNode } from "../views/cluster-view.ts";
 import { type LiveServer, type LostServer, planRecovery } from "./plan-recovery.ts";
@@ -62,12 +63,17 @@ async function askServer(
   return { ...condition, node, name, kubeName, formerAddress: address, isUnfinished: recovery !== undefined };
 }
 
-/** @throws MeshError FAILED_PRECONDITION if this server has no address */
+/** @throws MeshError FAILED_PRECONDITION if this server has no address, or its data disk is missing */
 export async function ownCondition(
   components: RecoveryComponents,
   cluster: ClusterRecord,
 ): Promise<ServerCondition> {
   const { directory, host, nodes } = components;
+  const data = await host.inspectK3sData();
+  if (isDiskMissing(data)) {
+    const message = `On ${nodes.nameOf(nodes.self)}, ${data.missing}: connect it. If the disk is dead, turn that node off to continue without it`;
+    throw new MeshError("FAILED_PRECONDITION", message);
+  }
   const record = directory.recordOf(nodes.self);
   const withinMs = PROBE_WITHIN_MS;
   // K3s may still run on a machine whose peer is down.

@@ -74,7 +74,7 @@ const copyEtcd: Run = async (components, input, context) => {
     if (k3s.recordOf(input.cluster).recovery === undefined) await host.restartK3s();
     throw asStepFailure(
       error,
-      "No data was changed. Make sure that this node has free space, then try again.",
+      "No data was changed. Make sure that this node's disk is connected and has free space, then try again.",
     );
   }
   await holdServer(components, input, context);
@@ -144,6 +144,7 @@ const resumeServer: Run = async (components, input, context) => {
       if (!input.staying.includes(metadata.name)) await deleteKubeNode(kube, metadata.name);
     }
   });
+  await host.pruneK3sSnapshots();
   await mark(components, input, undefined);
 };
 

@@ -210,6 +210,10 @@ export const k3sActions = defineRootActions(
       ...snapshotName,
       run: async (access, name) => (await etcd()).discardEtcd(access, name),
     }),
+    pruneK3sSnapshots: rootAction({
+      effect: "write",
+      run: async (access) => (await etcd()).pruneCopies(access),
+    }),
 
     /** Saves the datastore and the token that opens it, prunes old snapshots, and returns the new one's name. */
     saveK3sSnapshot: rootAction({ effect: "write", ...snapshotName, run: saveSnapshot }),

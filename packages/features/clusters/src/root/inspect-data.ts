@@ -11,6 +11,11 @@ export interface K3sData {
 
 const SQLITE_FILES = ["state.db", "state.db-wal"].map((name) => `${DATA_FOLDER}/server/db/${name}`);
 
+/** Whatever is in the data folder then may be an old copy, which the disk normally hides. */
+export function isDiskMissing({ missing }: K3sData): boolean {
+  return missing?.startsWith("no disk") === true;
+}
+
 export async function inspectData(access: RootAccess): Promise<K3sData> {
   const { stdout } = await access.run(DATA_GUARD, ["check"]);
   let sqliteBytes = 0;

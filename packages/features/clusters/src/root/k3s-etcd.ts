@@ -9,8 +9,11 @@ import {
 import { DATA_FOLDER, k3sState, PROGRAM } from "@pi-controller/hosts/k3s";
 import { MeshError } from "@pi-controller/schema";
 import type { EtcdFiles } from "../contract/k3s-schemas.ts";
+import { inspectData, isDiskMissing } from "./inspect-data.ts";
 import { readSecret } from "./k3s-secrets.ts";
+import { numberSnapshot, pruneSnapshots } from "./prune-snapshots.ts";
 
+const SNAPSHOTS = `${DATA_FOLDER}/snapshots`;
 const ETCD = `${DATA_FOLDER}/server/db/etcd`;
 /** K3s refuses a second reset while this file exists, even if the first was interrupted (`pkg/cluster/managed.go`). */
 const RESET_FLAG = `${DATA_FOLDER}/server/db/reset-flag`;
@@ -57,14 +60,16 @@ async function readAppliedIndex(access: FileReader, path: string): Promise<numbe
 /** An existing copy of that name stays, since the data may have been changed after it was made. */
 export async function copyEtcd(access: RootAccess, name: string): Promise<void> {
   await requireStopped(access);
-  const folder = `${DATA_FOLDER}/snapshots/${name}`;
+  await requireDisk(access);
+  const folder = `${SNAPSHOTS}/${name}`;
   const mark = unfinished(folder);
   const isCopied = (await access.exists(folder)) && !(await access.exists(mark));
-  if (isCopied || !(await access.exists(ETCD))) return;
+  if (isCopied || !(await access.exists(`${ETCD}/member`))) return;
   await access.write(mark, "", 0o600);
   await access.remove(folder);
   try {
     await access.write(`${folder}/token`, `${await readSecret(access, "server token")}\n`, 0o600);
+    await numberSnapshot(access, SNAPSHOTS, name);
     await runChecked(access, "cp", ["--archive", `${ETCD}/.`, `${folder}/etcd`], { timeoutMs: WITHIN_MS });
     await runChecked(access, "sync", ["--file-system", folder], { timeoutMs: WITHIN_MS });
   } catch (error) {
@@ -73,6 +78,11 @@ export async function copyEtcd(access: RootAccess, name: string): Promise<void> 
     throw error;
   }
   await access.remove(mark);
+}
+
+/** Not part of copying, because retries of a failing reset would push out the only untouched copy. */
+export function pruneCopies(access: RootAccess): Promise<void> {
+  return pruneSnapshots(access, SNAPSHOTS);
 }
 
 export async function discardEtcd(access: RootAccess, copyName: string): Promise<void> {
@@ -108,6 +118,13 @@ export async function resetEtcd(access: RootAccess, copyName: string): Promise<v
   if ((stdout + stderr).includes("restart without --cluster-reset flag now")) return;
   const reason = withoutSecrets(stderr.trim().split("\n").at(-1) ?? "");
   throw new MeshError("INTERNAL", `K3s failed to reset etcd: ${reason || "reason unknown"}`);
+}
+
+/** A node can reboot without its disk after the plan was made, and a reset runs outside the unit that waits for it. */
+async function requireDisk(access: RootAccess): Promise<void> {
+  const data = await inspectData(access);
+  if (isDiskMissing(data))
+    throw new MeshError("FAILED_PRECONDITION", `K3s is missing its data: ${data.missing}`);
 }
 
 async function requireStopped(access: RootAccess): Promise<void> {

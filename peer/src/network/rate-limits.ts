@@ -5,14 +5,16 @@ import type { Config } from "../config/config.ts";
 // A client that has been quiet may use this many seconds of its allowance at once.
 const REQUEST_BURST_SECONDS = 4;
 const CONNECTION_BURST_SECONDS = 5;
+/** One command, such as `pictl status`, makes about a dozen requests at once. */
+const MIN_BURST = 20;
 
 /** The configured limits for each address, which the HTTP server enforces. */
 export function addressRateLimits(config: Config): Partial<ApiLimits> {
   return {
     requestsPerSecond: config.addressRateLimit,
-    requestBurst: config.addressRateLimit * REQUEST_BURST_SECONDS,
+    requestBurst: burstOf(config.addressRateLimit, REQUEST_BURST_SECONDS),
     connectionsPerSecond: config.connectionRateLimit,
-    connectionBurst: config.connectionRateLimit * CONNECTION_BURST_SECONDS,
+    connectionBurst: burstOf(config.connectionRateLimit, CONNECTION_BURST_SECONDS),
     relaysPerSecond: config.functionRateLimit,
   };
 }
@@ -21,7 +23,11 @@ export function addressRateLimits(config: Config): Partial<ApiLimits> {
 export function userRateLimits(config: Config): Partial<GatewayLimits> {
   return {
     requestsPerSecondOfUser: config.userRateLimit,
-    requestBurstOfUser: config.userRateLimit * REQUEST_BURST_SECONDS,
+    requestBurstOfUser: burstOf(config.userRateLimit, REQUEST_BURST_SECONDS),
     highRatePerSecondOfUser: config.functionRateLimit,
   };
+}
+
+function burstOf(perSecond: number, seconds: number): number {
+  return Math.max(MIN_BURST, perSecond * seconds);
 }

@@ -49,7 +49,7 @@ export interface PlayedMachine {
   readonly own: WritableDocument;
   readonly clusters: Clusters;
   /** Injects a fault; see `hostFaults`. */
-  fault(text: string): void;
+  readonly fault: (text: string) => void;
   /** Variables of the stand-in, from its next start on. */
   readonly setVariables: (variables: Readonly<Record<string, string>>) => void;
   /** Keeps its peer's background timers from firing, until the returned function is called. Steps are not affected. */
@@ -64,6 +64,14 @@ export interface PlayedMeshOptions {
   readonly versions?: readonly string[];
   /** Whether servers run the real API server, kine and etcd, which needs `capabilities.kubernetes`. */
   readonly hasRealControlPlane?: boolean;
+}
+
+interface NewMachine {
+  readonly name: string;
+  readonly directory: string;
+  readonly special: Partial<Board>;
+  readonly releases: K3sReleases;
+  readonly variables: Readonly<Record<string, string>>;
 }
 
 /**
@@ -160,22 +168,7 @@ export class PlayedMesh {
     await this.#runs.get(operation.id);
   }
 
-  async #add(
-    cleanup: Cleanup,
-    {
-      name,
-      directory,
-      special,
-      releases,
-      variables,
-    }: {
-      name: string;
-      directory: string;
-      special: Partial<Board>;
-      releases: K3sReleases;
-      variables: Readonly<Record<string, string>>;
-    },
-  ) {
+  async #add(cleanup: Cleanup, { name, directory, special, releases, variables }: NewMachine) {
     const dataDirectory = join(directory, name);
     const board = boardOf(name, special);
     const service = new SimulatedMachine(

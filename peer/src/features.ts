@@ -103,7 +103,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
     interfacesFeature(context(manifests.machine), pins.local),
-    createDoctor(member, context, apps),
+    createDoctor(member, context, apps, clusters),
     releases,
     clusters,
     workloadsFeature(context(manifests.workloads), clusters.access),
@@ -369,11 +369,16 @@ function createApps(
   return { apps, deployments, images };
 }
 
-function createDoctor(member: Member, context: Context, { oversight }: AppsFeature): MemberFeature {
+function createDoctor(
+  member: Member,
+  context: Context,
+  { oversight }: AppsFeature,
+  clusters: Clusters,
+): MemberFeature {
   const machine = context(manifests.machine);
   return doctorFeature(machine, {
     setup: peerSetup(member.config),
-    apps: oversight.diagnose,
+    featureChecks: { Apps: oversight.diagnose, Cluster: clusters.diagnose },
     testGuard: member.hardware.testGuard,
     certificateNeed: member.security.certificateNeed,
     ownCertificates: member.ownCertificates,

@@ -91,6 +91,12 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
     expect(await server.run(["ls", "-A", DATA])).toBe("");
   });
 
+  it("shows the problem in the doctor's report", async () => {
+    const id = (await view()).nodes.find(({ name }) => name === "pi-a")?.node;
+    const { checks } = await cluster.command<{ checks: unknown[] }>("GET", `nodes/${id}/doctor`);
+    expect(checks).toContainEqual(expect.objectContaining({ name: "Cluster", status: "warning" }));
+  });
+
   it("starts by itself with its pod's data when the disk arrives", async () => {
     await server.run(["touch", PLUGGED_IN]);
     await expect.poll(() => inPod("cat /data/list"), PATIENTLY).toBe("milk");

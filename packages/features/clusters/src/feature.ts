@@ -28,6 +28,7 @@ import type { FollowingComponents } from "./recovery/follow-addresses.ts";
 import { claimedServers, createRemovalNotices } from "./removal-notices.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
+import type { DoctorFinding } from "./status/doctor-check.ts";
 import type { ClusterCondition } from "./status/findings.ts";
 import type { MembershipComponents } from "./status/membership-events.ts";
 import { nodeHealth, publishFirstHealth } from "./status/node-health.ts";
@@ -51,6 +52,8 @@ export interface Clusters
   reportProblem(problem: string | undefined): void;
   /** The latest results of this node's health checks, for alerts. Undefined outside a cluster. */
   readonly conditions: () => readonly ClusterCondition[] | undefined;
+  /** The doctor's check of this node. Undefined outside a cluster. */
+  readonly diagnose: () => Promise<DoctorFinding | undefined>;
   /** The cluster that this node is in or is joining, with all its nodes. */
   place():
     | {
@@ -149,6 +152,7 @@ export function clustersFeature(
     },
     reportProblem: (problem) => reportDrift(OTHER_FEATURES, problem === undefined ? [] : [problem]),
     conditions: health.conditions,
+    diagnose: async () => own.get() && (await import("./status/doctor-check.ts")).checkForDoctor(components),
     place() {
       const cluster = directory.clusterOf(self);
       return cluster && { cluster, nodes: directory.nodesOf(cluster).map(({ record }) => record) };
@@ -187,7 +191,10 @@ function addressFollowing(components: FollowingComponents): Service {
       if (own.get()?.state !== "member") return stop();
       following ??= import("./recovery/follow-addresses.ts").then(
         ({ followAddresses }) => followAddresses(components),
-        (error: unknown) => void logger.error({ error }, "Could not watch this node's addresses"),
+        (error: unknown) => {
+          logger.error({ error }, "Could not watch this node's addresses");
+          return undefined;
+        },
       );
     };
     subscriptions.add(own.observe(update), stop);

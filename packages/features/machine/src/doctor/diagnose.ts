@@ -62,21 +62,23 @@ const FOR_SIMULATED_BOARDS: readonly Examination[] = [
 /**
  * Runs all checks at once. Never rejects: a check that cannot be made is reported as skipped, with the reason.
  *
- * @param checkApps resolves to undefined if there is nothing to check
+ * @param featureChecks by name; each resolves to undefined if there is nothing to check
  */
 export async function diagnose(
   machine: ExaminedMachine,
-  checkApps?: () => Promise<Finding | undefined>,
+  featureChecks: Readonly<Record<string, () => Promise<Finding | undefined>>> = {},
 ): Promise<Diagnosis> {
   const { kernel, model, operatingSystem, simulated } = machine.board;
-  const checkingApps = checkApps?.().catch(notChecked);
+  const checkingFeatures = Object.entries(featureChecks).map(async ([name, check]) => {
+    const finding = await check().catch(notChecked);
+    return finding === undefined ? [] : [checkOf(name, finding, "reference/doctor")];
+  });
   const checks = await Promise.all(
     Object.entries(examinations).map(async ([name, examination]) =>
       checkOf(name, await run(examination, machine), places.get(examination) ?? "reference/doctor"),
     ),
   );
-  const apps = await checkingApps;
-  if (apps !== undefined) checks.push(checkOf("Apps", apps, "reference/doctor"));
+  checks.push(...(await Promise.all(checkingFeatures)).flat());
   return { version: machine.peer.version, model, operatingSystem, kernel, simulated, checks };
 }
 

@@ -14,8 +14,8 @@ export interface DoctorPorts {
   readonly ports: () => readonly number[];
   /** This node's pins, reserved on behalf of the caller. */
   readonly pins: (context: CallContext) => Promise<TestPins>;
-  /** Checks Compose apps and their programs; undefined on a node that does not allow apps. */
-  readonly apps: () => Promise<Finding | undefined>;
+  /** Other features' checks, by name. Each resolves to undefined on a node that does not use its feature. */
+  readonly featureChecks: Readonly<Record<string, () => Promise<Finding | undefined>>>;
   readonly certificateNeed: () => CertificateNeed | undefined;
   readonly ownCertificates: () => OwnCertificateView[];
   /** Trips the output guard once; undefined on a node without pins. */
@@ -25,7 +25,7 @@ export interface DoctorPorts {
 /** Checks a node. The checks are loaded on first use. */
 export function doctorFeature(
   { clock, hasRoot, isSimulated, nodes, rootClient, roster }: FeatureContext,
-  { apps, certificateNeed, ownCertificates, pins, ports, setup, testGuard }: DoctorPorts,
+  { certificateNeed, featureChecks, ownCertificates, pins, ports, setup, testGuard }: DoctorPorts,
 ): Feature {
   const procedures = [
     implement(diagnoseNode, async () => {
@@ -44,7 +44,10 @@ export function doctorFeature(
         ports: ports(),
         user: undefined,
       });
-      const [diagnosis, guard] = await Promise.all([diagnose(machine, apps), checkGuard(machine, testGuard)]);
+      const [diagnosis, guard] = await Promise.all([
+        diagnose(machine, featureChecks),
+        checkGuard(machine, testGuard),
+      ]);
       return {
         ...diagnosis,
         checks: [

@@ -1,7 +1,7 @@
 // Features: clusters
-import { readdirSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { addClusterNodes, recoverCluster } from "@pi-controller/clusters";
+import { addClusterNodes, recoverCluster, rotateClusterTokens } from "@pi-controller/clusters";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import {
@@ -16,6 +16,8 @@ import {
 import { PlayedMesh } from "../support/played-mesh.ts";
 
 const LOST = ["pi-b", "pi-c"];
+const SERVERS = ["pi-a", ...LOST];
+const ALL_READY = [...SERVERS, "pi-d"].map((name) => `${name} ready`);
 
 // The tests share one cluster, and change it in this order.
 describe("recovering a cluster of three servers and an agent", () => {
@@ -110,5 +112,28 @@ describe("recovering a cluster of three servers and an agent", () => {
     await recover();
     const states = async () => (await viewHome(mesh)).nodes.flatMap(({ drift, state }) => [state, ...drift]);
     await expect.poll(states).toEqual(["ready", "ready", "ready", "ready"]);
+  });
+
+  it("rejoins a server that has lost its database and its token", async () => {
+    mesh.operations.onStep = undefined;
+    await hostOf("pi-c").stopK3s();
+    rmSync(join(mesh.machine("pi-c").root, "var/lib/rancher/k3s/server"), { recursive: true });
+    await recover();
+    await expect.poll(() => nodeStates(mesh)).toEqual(ALL_READY);
+  });
+
+  it("recovers from a server that an unfinished rotation has left with the old token", async () => {
+    const old = await hostOf("pi-a").serverToken();
+    mesh.operations.onStep = (id) => {
+      if (id.startsWith("restart")) throw new Error("power cut");
+    };
+    await expect(mesh.ended(await mesh.call(rotateClusterTokens, HOME))).rejects.toThrow("power cut");
+    for (const name of SERVERS) await hostOf(name).stopK3s();
+    const tokens = () => Promise.all(SERVERS.map((name) => hostOf(name).serverToken()));
+    const before = await tokens();
+    const from = mesh.machine(SERVERS[before.indexOf(old)] ?? "").clusters.ownNode.get()?.node;
+    mesh.operations.onStep = (id) => mesh.clock.hurry(id.startsWith("confirm") ? 10 : 1);
+    await mesh.ended(await mesh.call(recoverCluster, { ...HOME, from }));
+    expect(await tokens()).toEqual(SERVERS.map(() => before.find((token) => token !== old)));
   });
 });

@@ -81,6 +81,8 @@ export const readServerCondition = procedure({
     hasQuorum: z.boolean(),
     /** Whether a server that the mesh considers down has a quorum. */
     seesOtherQuorum: z.boolean(),
+    /** Whether etcd has a member that belongs to no Node, as after an interrupted join. */
+    seesOrphanedMember: z.boolean(),
   }),
   right: { verb: "get", resource: "clusters", name: "id" },
   at,

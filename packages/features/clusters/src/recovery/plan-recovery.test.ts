@@ -4,6 +4,7 @@ import { clusterRecord, waves } from "../testing/members.fixture.ts";
 import { type LiveServer, planRecovery } from "./plan-recovery.ts";
 
 const HEALTHY = { hasQuorum: true };
+const ORPHAN = { ...HEALTHY, seesOrphanedMember: true };
 const MOVED = { formerAddress: "192.168.1.9" };
 
 /** @param servers what is special about a, b, c and so on. By default, a server runs without a quorum. */
@@ -13,6 +14,7 @@ function plan(servers: readonly (Partial<LiveServer> | "down")[], from?: string)
     return {
       ...{ node: name, name, kubeName: name, address, formerAddress: address, appliedIndex: 100 },
       ...{ hasData: true, hasQuorum: false, seesOtherQuorum: false, isRemoved: false, isUnfinished: false },
+      seesOrphanedMember: false,
       ...(special === "down" ? {} : special),
     };
   });
@@ -57,6 +59,12 @@ describe("the plan of a recovery", () => {
     expect(order([{ ...HEALTHY, ...MOVED }])).toBe("copy-etcd.a reset-etcd.a resume-server.a");
   });
 
+  it("resets for a member without a Node, after stopping the rest of the quorum", () => {
+    expect(order([ORPHAN, ORPHAN, { appliedIndex: 101 }])).toMatch(
+      /^stop-server.b copy-etcd.a stop-server.c reset-etcd.a/,
+    );
+  });
+
   it("keeps the newest data", () => {
     expect(order([{ appliedIndex: null }, {}, { appliedIndex: 101 }])).toContain("reset-etcd.c");
   });
@@ -67,6 +75,7 @@ describe("the plan of a recovery", () => {
 
   it.each<[string, Parameters<typeof plan>, RegExp]>([
     ["a healthy cluster", [[HEALTHY, HEALTHY, HEALTHY]], /needs no recovery/],
+    ["an extra member that only one server sees", [[ORPHAN, HEALTHY]], /needs no recovery/],
     ["one lost server of three", [[HEALTHY, HEALTHY, "down"]], /still has a quorum: start c/],
     ["a quorum on machines whose peers are down", [[{ seesOtherQuorum: true }, "down", "down"]], /split/],
     ["a survivor without data", [[{ hasData: false }, "down", "down"]], /clusters restore/],

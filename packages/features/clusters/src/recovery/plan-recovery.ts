@@ -54,13 +54,15 @@ export function planRecovery(options: RecoveryOptions): OperationPlan {
   const { copy, live, lost, record } = options;
   const { disable, id, network, uid } = record;
   const healthy = live.find((server) => server.hasQuorum && server.hasData && !hasMoved(server));
-  const { remarks, source, steps } = healthy === undefined ? reset(options) : rejoin(options, healthy);
+  const { remarks, source, steps } =
+    healthy === undefined || hasOrphanedMember(options) ? reset(options) : rejoin(options, healthy);
   const idOf = ([action, on, , about = on]: Step) => `${action}.${about.kubeName}`;
   const inputOf = ([action, on, , about = on]: Step): RecoveryInput => ({
     cluster: { id, uid },
     settings: { network, disable },
     copy,
     kubeName: about.kubeName,
+    source: source.node,
     sourceAddress: source.address,
     staying: live.map(({ kubeName }) => kubeName),
     serverAddresses: [...live, ...lost].flatMap(({ address }) => address ?? []),
@@ -89,6 +91,12 @@ export function planRecovery(options: RecoveryOptions): OperationPlan {
     // Starting the old members again after a reset would split the cluster. Another recovery continues from any point.
     onFailure: "keep",
   };
+}
+
+/** K3s removes a member only through its Node, and admits no server while one is dead. That leaves only a reset. */
+function hasOrphanedMember({ live, lost }: RecoveryOptions): boolean {
+  const working = live.filter((it) => it.hasQuorum);
+  return lost.length === 0 && working.length > 0 && working.every((it) => it.seesOrphanedMember);
 }
 
 function rejoin({ from, live, lost, record: { id } }: RecoveryOptions, source: LiveServer): Course {
@@ -136,14 +144,19 @@ function reset(options: RecoveryOptions): Course {
     source,
     steps: [
       ...(live.some((it) => it.hasQuorum) ? [] : [confirm]),
-      // First, so that a full disk shows while nothing has changed.
+      // These would go on accepting changes that the source never gets.
+      ...others.filter((it) => it.hasQuorum).map(stopStep),
+      // Early, so that a full disk shows while no data has changed.
       ["copy-etcd", source, `Stop K3s on ${source.name}, and copy its data`],
-      ...others.map(stopStep),
+      ...others.filter((it) => !it.hasQuorum).map(stopStep),
       ["reset-etcd", source, `Make ${source.name} the only member of etcd`],
       startStep(source),
       ...others.flatMap(joinSteps),
     ],
     remarks: [
+      ...(hasOrphanedMember(options)
+        ? ["etcd has a member that belongs to no node. Removing it takes a reset, which interrupts the API."]
+        : []),
       `The cluster continues with the data on ${source.name}. Changes that never reached it are lost.`,
       ...(indexOf(newest) > indexOf(source) ? [`${newest.name} has newer data than ${source.name}.`] : []),
       ...lost.map(
@@ -159,9 +172,11 @@ function reset(options: RecoveryOptions): Course {
 
 const indexOf = ({ appliedIndex }: LiveServer) => appliedIndex ?? -1;
 
-/** A server may have dropped out of etcd months ago, so the newest data wins. */
+/** A server may have dropped out of etcd months ago, so the newest data wins. A quorum always has the newest. */
 function chooseSource({ from, live, record }: RecoveryOptions): { newest: LiveServer; source: LiveServer } {
-  const usable = live.filter((it) => it.hasData && !it.isRemoved).sort((a, b) => indexOf(b) - indexOf(a));
+  const usable = live
+    .filter((it) => it.hasData && !it.isRemoved)
+    .sort((a, b) => Number(b.hasQuorum) - Number(a.hasQuorum) || indexOf(b) - indexOf(a));
   const [newest] = usable;
   if (newest === undefined) {
     throw refusal(

@@ -1,14 +1,18 @@
+import { withKube } from "@pi-controller/kube";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { snapshotName } from "../change-clusters.ts";
 import type { ClusterDirectory } from "../cluster-directory.ts";
 import type { ClusterChange, recoverCluster } from "../contract/index.ts";
+import { isEtcdMember } from "../kube/expel-node.ts";
+import { listKubeNodes } from "../kube/kube-nodes.ts";
 import { readServerCondition, type ServerCondition } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
-import type { ClusterRecord } from "../records.ts";
+import type { ClusterRecord, KubeNodeRecord } from "../records.ts";
 import { signRemovalNotice } from "../removal-notices.ts";
 import { isDiskMissing } from "../root/inspect-data.ts";
+import { etcdStatusUrl, readEtcdStatus } from "../status/etcd-status.ts";
 import { nodeAddress } from "../survey/node-address.ts";
 import type { ViewedNode } from "../views/cluster-view.ts";
 import { type LiveServer, type LostServer, planRecovery } from "./plan-recovery.ts";
@@ -89,5 +93,16 @@ export async function ownCondition(
     const message = `${nodes.nameOf(nodes.self)} has no IPv4 address on the cluster's network: check its connection`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
-  return { ...files, address, hasQuorum: own, seesOtherQuorum: others.includes(true) };
+  const seesOrphanedMember = own && (await hasOrphanedMember(components, record));
+  return { ...files, address, hasQuorum: own, seesOtherQuorum: others.includes(true), seesOrphanedMember };
+}
+
+/** False if in doubt, as before etcd 3.6, which does not report its members. */
+async function hasOrphanedMember({ host }: RecoveryComponents, record: KubeNodeRecord): Promise<boolean> {
+  const members = (await readEtcdStatus(etcdStatusUrl(record)))?.members;
+  if (members === undefined) return false;
+  return withKube(host, listKubeNodes).then(
+    (nodes) => members > nodes.filter(isEtcdMember).length,
+    () => false,
+  );
 }

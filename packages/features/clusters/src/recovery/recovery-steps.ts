@@ -17,8 +17,10 @@ import { removalNoticesCollection } from "../removal-notices.ts";
 import type { RecoveryInput, RecoveryStep } from "../steps/datastore.ts";
 import type { StepComponents } from "../steps/run-k3s.ts";
 import { waitUntil, withKubeRetries } from "../steps/waiting.ts";
+import { untilTokenAccepted } from "../tokens/rotation.ts";
 import { urlOf } from "../views/api-urls.ts";
 import { hasQuorum } from "./probe-api.ts";
+import { rejoinToken } from "./rejoin-token.ts";
 
 type Run = (components: StepComponents, input: RecoveryInput, context: StepContext) => Promise<void>;
 
@@ -113,19 +115,23 @@ const removeMember: Run = ({ host }, { kubeName }, context) =>
     ),
   );
 
-const clearEtcd: Run = async ({ host, k3s }, { cluster, copy, settings, sourceAddress }, { report }) => {
-  const joining = { url: urlOf(sourceAddress), token: await host.serverToken() };
+const clearEtcd: Run = async (components, input, context) => {
+  const { host, k3s } = components;
+  const { cluster, copy, settings, sourceAddress } = input;
+  const joining = { url: urlOf(sourceAddress), token: await rejoinToken(components, input, context) };
   // In this order, because a server with neither data nor a URL to join starts an empty cluster.
-  await k3s.configure(cluster, { settings, joining, clusterInit: false });
+  await k3s.configure(cluster, { settings, joining, isTokenCurrent: true, clusterInit: false });
   await host.discardEtcd(copy);
-  report("Its old data is set aside");
+  context.report("Its old data is set aside");
 };
 
 const resumeServer: Run = async (components, input, context) => {
   const { host, k3s } = components;
-  const { dataIdentity, kubeName, recovery } = k3s.recordOf(input.cluster);
+  const { dataIdentity, isRotatingTokens, kubeName, recovery } = k3s.recordOf(input.cluster);
   await host.setK3sAutoStart(true);
   await host.startK3s();
+  if (isRotatingTokens === true)
+    await untilTokenAccepted(host, "Check its log with journalctl -u k3s on this node.", context);
   const findMissing = async () =>
     (await serverProblem(host, { kubeName, network: input.settings.network })) ??
     (await missingAddress(components, k3s.recordOf(input.cluster)).catch(describeKubeFailure));
@@ -184,10 +190,7 @@ export async function runRecoveryStep(
   step: RecoveryStep,
   ...[components, input, context]: Parameters<Run>
 ): Promise<void> {
-  const remedy = components.k3s.recordOf(input.cluster).isRotatingTokens
-    ? "A token rotation is unfinished. Run systemctl restart k3s on this node, give it five minutes to find its token"
-    : "Fix this";
   await STEPS[step](components, input, context).catch((error: unknown) => {
-    throw asStepFailure(error, `${remedy}, then run pictl clusters recover ${input.cluster.id} again.`);
+    throw asStepFailure(error, `Fix this, then run pictl clusters recover ${input.cluster.id} again.`);
   });
 }

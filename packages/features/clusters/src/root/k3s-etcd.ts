@@ -9,8 +9,10 @@ import {
 import { DATA_FOLDER, k3sState, PROGRAM } from "@pi-controller/hosts/k3s";
 import { MeshError } from "@pi-controller/schema";
 import type { EtcdFiles } from "../contract/k3s-schemas.ts";
+import { TOKEN_REFUSAL } from "../tokens/server-token.ts";
 import { inspectData, isDiskMissing } from "./inspect-data.ts";
 import { readSecret } from "./k3s-secrets.ts";
+import { configureNextToken, countStagedTokens } from "./k3s-tokens.ts";
 import { numberSnapshot, pruneSnapshots } from "./prune-snapshots.ts";
 
 const SNAPSHOTS = `${DATA_FOLDER}/snapshots`;
@@ -99,6 +101,11 @@ export async function resetEtcd(access: RootAccess, copyName: string): Promise<v
   // An earlier attempt may have outlived its caller.
   await access.run("systemctl", ["stop", RESET_UNIT], { timeoutMs: STOP_WITHIN_MS });
   await copyEtcd(access, copyName);
+  await runReset(access, await countStagedTokens(access));
+}
+
+/** @param retries how many more tokens to try, since an unfinished rotation may have encrypted the data with any of them */
+async function runReset(access: RootAccess, retries: number): Promise<void> {
   await access.remove(RESET_FLAG);
   // Runs in a unit of its own, because the root helper's unit has no network access.
   const unit = [`--unit=${RESET_UNIT}`, "--property=Delegate=yes", `--property=RuntimeMaxSec=${WITHIN_MS}ms`];
@@ -116,6 +123,10 @@ export async function resetEtcd(access: RootAccess, copyName: string): Promise<v
   const { stderr, stdout } = await access.run("systemd-run", args, { timeoutMs: WITHIN_MS });
   // The exit code proves nothing: some versions log this as a fatal error, and a reset that is stopped may exit with 0.
   if ((stdout + stderr).includes("restart without --cluster-reset flag now")) return;
+  if (retries > 0 && TOKEN_REFUSAL.test(stdout + stderr)) {
+    await configureNextToken(access);
+    return runReset(access, retries - 1);
+  }
   const reason = withoutSecrets(stderr.trim().split("\n").at(-1) ?? "");
   throw new MeshError("INTERNAL", `K3s failed to reset etcd: ${reason || "reason unknown"}`);
 }

@@ -52,18 +52,29 @@ export async function rotateToken(access: RootAccess): Promise<void> {
 }
 
 export async function restartWithToken(access: RootAccess, which: "same" | "new" | "another"): Promise<void> {
-  const { earlier, token } = await requireStaged(access);
+  const { token } = await requireStaged(access);
   if (which === "new") await configureToken(access, token);
   if (which === "another") {
     // A step and the upkeep may both have seen the same failure.
     if (!isTokenRefused(await k3sState(access))) return;
-    const all = [token, ...earlier];
-    await configureToken(access, all[all.indexOf(await configuredToken(access)) + 1] ?? token);
-    // A rotation changes this file before the datastore. K3s then refuses it, and restores it only if it is missing.
-    await access.remove(`${DATA_FOLDER}/server/cred/passwd`);
+    await configureNextToken(access);
   }
   await stopK3s(access);
   await startK3s(access);
+}
+
+/** The number of tokens that K3s' data may be encrypted with; 0 outside a rotation. */
+export async function countStagedTokens(access: RootAccess): Promise<number> {
+  const staged = await findStaged(access);
+  return staged === undefined ? 0 : staged.earlier.length + 1;
+}
+
+export async function configureNextToken(access: RootAccess): Promise<void> {
+  const { earlier, token } = await requireStaged(access);
+  const all = [token, ...earlier];
+  await configureToken(access, all[all.indexOf(await configuredToken(access)) + 1] ?? token);
+  // A rotation changes this file before the datastore. K3s then refuses it, and restores it only if it is missing.
+  await access.remove(`${DATA_FOLDER}/server/cred/passwd`);
 }
 
 export function discardTokens(access: RootAccess): Promise<void> {

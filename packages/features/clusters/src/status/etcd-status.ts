@@ -3,8 +3,9 @@
 import { get, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { json } from "node:stream/consumers";
+import type { KubeNodeRecord } from "../records.ts";
 
-export const ETCD_METRICS_PORT = 2_381;
+const ETCD_METRICS_PORT = 2_381;
 const WITHIN_MS = 10_000;
 
 export interface EtcdStatus {
@@ -24,6 +25,11 @@ interface Sample {
   /** The id of the member that it is about. */
   readonly remote: string | undefined;
   readonly value: number;
+}
+
+/** Where this server's etcd reports its status. Simulated machines share the loopback address, so each uses its own. */
+export function etcdStatusUrl({ address, simulated }: KubeNodeRecord): string {
+  return `http://${simulated ? address : "127.0.0.1"}:${ETCD_METRICS_PORT}`;
 }
 
 /** @returns undefined if etcd does not answer */

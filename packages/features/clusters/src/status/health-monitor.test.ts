@@ -105,7 +105,11 @@ it.each<[string, Changes, RegExp]>([
   ],
   ["a lost quorum", { ...STARTING, etcd: { ...ETCD, hasLeader: false } }, /pictl clusters recover home/],
   ["an unreachable member", { etcd: { ...ETCD, reachable: 2 } }, /2 of etcd's 3 members/],
-  ["a member that the mesh does not know", { etcd: { ...ETCD, members: 4 } }, /3 of etcd's 4 members/],
+  [
+    "a member that the mesh does not know",
+    { etcd: { ...ETCD, members: 4 } },
+    /3 of etcd's 4 members.*recover/,
+  ],
   ["an alarm of etcd", { etcd: { ...ETCD, alarm: "NOSPACE" } }, /NOSPACE/],
   ["a nearly full etcd", { etcd: { ...ETCD, databaseBytes: 1.7 * GIB } }, /80% of its quota/],
   ["a broken pod network", { podNetwork: { address: undefined, isWorking: false } }, /UDP port 8472/],

@@ -62,10 +62,12 @@ function judgeEtcd(membership: Membership, etcd: EtcdStatus): Findings {
     isSilent: first?.record.node !== record.node,
   });
   const members = etcd.members ?? servers.length;
-  const advice =
-    offline.length > 0
-      ? `start or replace ${offline.map(({ name }) => name).join(", ")}`
+  const ifAllOnline =
+    etcd.reachable >= servers.length
+      ? `the others belong to no server, so run pictl clusters recover ${cluster.id}`
       : "check that K3s runs on every server, and that TCP port 2380 is open between them";
+  const advice =
+    offline.length > 0 ? `start or replace ${offline.map(({ name }) => name).join(", ")}` : ifAllOnline;
   const missing = `Only ${etcd.reachable} of etcd's ${members} members are reachable: ${advice}`;
   const alarm =
     etcd.alarm === "NOSPACE"

@@ -9,7 +9,7 @@ import { ingressFindings } from "../survey/ingress-ports.ts";
 import type { ViewedNode } from "../views/cluster-view.ts";
 import { addressDrift } from "./address-drift.ts";
 import { firstCertificateEnd, kubeconfigEnd } from "./certificates.ts";
-import { ETCD_METRICS_PORT, type EtcdStatus, readEtcdStatus } from "./etcd-status.ts";
+import { type EtcdStatus, etcdStatusUrl, readEtcdStatus } from "./etcd-status.ts";
 import { type PodNetwork, probePodNetwork } from "./pod-network.ts";
 
 export interface HealthComponents
@@ -63,12 +63,11 @@ export async function observeNode(
   const hasEtcd = record.role === "server" && cluster.datastore === "etcd";
   // Another plug-in may give nodes no address in its network, or filter what they send.
   const hasFlannel = !record.simulated && cluster.network.flannelBackend !== "none";
-  const loopback = record.simulated ? record.address : "127.0.0.1";
   const others = nodes.filter((node) => node.record.node !== record.node);
   const [data, api, etcd, podNetwork, certificateEndMs, listeners] = await Promise.all([
     host.inspectK3sData(),
     isRunning ? askApi(components, record) : undefined,
-    hasEtcd ? readEtcdStatus(`http://${loopback}:${ETCD_METRICS_PORT}`) : undefined,
+    hasEtcd ? readEtcdStatus(etcdStatusUrl(record)) : undefined,
     isRunning && hasFlannel
       ? probePodNetwork(cluster.network.podCidr, published?.podAddress, others)
       : undefined,

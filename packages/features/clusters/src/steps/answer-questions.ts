@@ -18,7 +18,7 @@ const EXPEL_WITHIN_MS = 5_000;
 
 /** Answers the questions of nodes whose steps are running. `Operations.handle` rejects all others. */
 export function answerQuestions(components: UpkeepComponents): readonly Unsubscribe[] {
-  const { clock, documents, host, operations, own } = components;
+  const { clock, host, operations, own } = components;
   const agentToken = agentTokens(components);
   return [
     answer(questions.time, async () => ({ nowMs: clock.now() })),
@@ -28,12 +28,12 @@ export function answerQuestions(components: UpkeepComponents): readonly Unsubscr
       if (from.isUndoing) throw new MeshError("PERMISSION_DENIED", "A node that is leaving cannot join");
       const { cluster, kubeName, role } = asked;
       const { address } = ownServer(cluster);
-      const { network, disable } = settingsOf(cluster);
+      const { network, disable } = settingsOf(components, cluster);
       const { expelStrays } = await import("../upkeep/stray-nodes.ts");
       await withKube(host, async (kube) => {
         // A revoked node may still hold the name, and etcd accepts no new member while it has a dead one.
         await expelStrays(components, kube, {
-          cluster: settingsOf(cluster),
+          cluster: settingsOf(components, cluster),
           shouldGo: ({ kind }) => kind === "revoked",
           withinMs: EXPEL_WITHIN_MS,
         });
@@ -57,7 +57,7 @@ export function answerQuestions(components: UpkeepComponents): readonly Unsubscr
       return withKube(host, async (kube) => {
         for (;;) {
           const node = await findKubeNode(kube, kubeName);
-          const isReady = node !== undefined && isUp(node, settingsOf(cluster).network);
+          const isReady = node !== undefined && isUp(node, settingsOf(components, cluster).network);
           if (isReady || clock.monotonic() >= untilMs) {
             return node === undefined
               ? null
@@ -86,9 +86,16 @@ export function answerQuestions(components: UpkeepComponents): readonly Unsubscr
       const { sharePassword } = await import("../tokens/rotation.ts");
       return { password: await sharePassword(components, cluster, from) };
     }),
+    answer(questions.rejoinToken, async ({ cluster }, from) => {
+      const { shareToken } = await import("../recovery/rejoin-token.ts");
+      return { token: await shareToken(components, cluster, from) };
+    }),
     answer(questions.serverHealth, async ({ cluster }) => {
       const { kubeName } = ownServer(cluster);
-      const problem = await serverProblem(host, { kubeName, network: settingsOf(cluster).network });
+      const problem = await serverProblem(host, {
+        kubeName,
+        network: settingsOf(components, cluster).network,
+      });
       return { problem: problem ?? null };
     }),
   ];
@@ -99,12 +106,6 @@ export function answerQuestions(components: UpkeepComponents): readonly Unsubscr
     throw new MeshError("FAILED_PRECONDITION", `This node is not a server of cluster ${cluster.id}`);
   }
 
-  function settingsOf(cluster: ClusterKey): ClusterRecord {
-    const record = documents.mesh.collection(clustersCollection).get(cluster.id);
-    if (record?.uid === cluster.uid) return record;
-    throw new MeshError("UNAVAILABLE", `Cluster ${cluster.id} is not known on this node yet`);
-  }
-
   function answer<Payload extends z.ZodType, Answer extends z.ZodType>(
     question: Question<Payload, Answer>,
     reply: (asked: z.output<Payload>, from: AskingNode) => Promise<z.input<Answer>>,
@@ -113,6 +114,12 @@ export function answerQuestions(components: UpkeepComponents): readonly Unsubscr
       reply(parseInput(question.payload, payload, question.name), from),
     );
   }
+}
+
+function settingsOf({ documents }: NodeComponents, cluster: ClusterKey): ClusterRecord {
+  const record = documents.mesh.collection(clustersCollection).get(cluster.id);
+  if (record?.uid === cluster.uid) return record;
+  throw new MeshError("UNAVAILABLE", `Cluster ${cluster.id} is not known on this node yet`);
 }
 
 /**

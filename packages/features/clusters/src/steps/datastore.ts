@@ -1,6 +1,6 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
@@ -74,14 +74,15 @@ const RECOVERY_STEPS = [
 ] as const;
 export type RecoveryStep = (typeof RECOVERY_STEPS)[number];
 
-const recoveryInput = z.object({
+export const recoveryInputSchema = z.object({
   cluster: clusterKeySchema,
   settings: clusterSettingsSchema,
   /** The name under which a server keeps a copy of its data. */
   copy: z.string(),
   /** The server that the step is about. */
   kubeName: z.string(),
-  /** The address of the server that the others join. */
+  /** The server that the others join. */
+  source: nodeIdSchema,
   sourceAddress: z.ipv4(),
   /** The Kubernetes names of the servers that remain. */
   staying: z.array(z.string()),
@@ -89,14 +90,14 @@ const recoveryInput = z.object({
   serverAddresses: z.array(z.string()),
   notices: z.array(removalNoticeSchema),
 });
-export type RecoveryInput = z.infer<typeof recoveryInput>;
+export type RecoveryInput = z.infer<typeof recoveryInputSchema>;
 
 /** The steps of a recovery, whose code is loaded on first use. */
 export const recoverySteps = RECOVERY_STEPS.map(
   (step) => (components: StepComponents) =>
     stepAction({
       name: `clusters.${step}`,
-      input: recoveryInput,
+      input: recoveryInputSchema,
       async run(input, context) {
         const { runRecoveryStep } = await import("../recovery/recovery-steps.ts");
         await runRecoveryStep(step, components, input, context);

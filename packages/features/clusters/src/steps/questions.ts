@@ -39,6 +39,12 @@ export const questions = {
     payload: z.object({ cluster: clusterKeySchema }),
     answer: z.object({ password: z.string() }),
   },
+  /** Answered by the server that the others join in a recovery. The token is a secret. */
+  rejoinToken: {
+    name: "clusters.rejoin-token",
+    payload: z.object({ cluster: clusterKeySchema }),
+    answer: z.object({ token: z.string() }),
+  },
   /** A server's own report of its problem; null if it is healthy. */
   serverHealth: {
     name: "clusters.server-health",

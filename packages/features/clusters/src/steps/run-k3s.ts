@@ -45,6 +45,8 @@ interface Configuring {
   readonly joining: { readonly url: string; readonly token: string } | null;
   /** The token with which the first server decrypts existing data. */
   readonly token?: string;
+  /** Whether the token is known to be right, even during a rotation. */
+  readonly isTokenCurrent?: boolean;
   /** Whether the server uses etcd from the start. */
   readonly clusterInit: boolean;
 }
@@ -88,7 +90,7 @@ export class LocalK3s {
   /** Writes the K3s configuration, and publishes the parts that other nodes need. */
   async configure(cluster: ClusterKey, configuring: Configuring): Promise<void> {
     const { boardOf, host, nodes, own } = this.#components;
-    const { clusterInit, joining, settings, token } = configuring;
+    const { clusterInit, isTokenCurrent = false, joining, settings, token } = configuring;
     const { network, disable } = settings;
     const record = this.recordOf(cluster);
     const facts = await host.facts();
@@ -108,7 +110,7 @@ export class LocalK3s {
       joinUrl: joining?.url ?? null,
       token: joining?.token ?? token ?? null,
       // During a rotation, K3s' token file may be outdated, while the upkeep corrects the configuration.
-      ...(record.isRotatingTokens === true && { keepToken: true }),
+      ...(record.isRotatingTokens === true && !isTokenCurrent && { keepToken: true }),
       clusterInit,
       tlsNames,
       clusterCidr: network.podCidr,

@@ -101,12 +101,21 @@ async function restart(
   if ((await host.k3s()).state === "running") await k3s.untilServersReady(cluster, others, ADVICE, context);
   context.report("Restarting K3s");
   await host.restartK3sWithToken(token).catch(explain);
-  await waitUntil(context, START_WITHIN_MS, ADVICE, async () => {
+  await untilTokenAccepted(host, ADVICE, context);
+  const { network } = directory.get(cluster.id);
+  await k3s.untilReady(context, () => serverProblem(host, { kubeName, network }));
+}
+
+/** Waits until K3s runs, trying each staged token in turn. @throws StepFailure */
+export async function untilTokenAccepted(
+  host: NodeComponents["host"],
+  advice: string,
+  context: StepContext,
+): Promise<void> {
+  await waitUntil(context, START_WITHIN_MS, advice, async () => {
     if (await retryRefusedToken(host)) return "K3s refuses all of its tokens";
     return (await host.k3s()).state === "running" ? undefined : "K3s has not started";
   });
-  const { network } = directory.get(cluster.id);
-  await k3s.untilReady(context, () => serverProblem(host, { kubeName, network }));
 }
 
 /** Restarts K3s with another staged token if it has refused the current one. @returns whether it had */
@@ -131,11 +140,15 @@ export async function sharePassword(
       action === "clusters.rotate-tokens" ? rotationInputSchema.safeParse(input).data : undefined;
     return planned?.cluster.uid === cluster.uid && planned.first === nodes.self;
   });
-  // The plan goes by the nodes' own records, in which any node can claim to be a server.
-  const kubeNodes = isPlanned && !from.isUndoing ? await withKube(host, listKubeNodes) : [];
-  if (!kubeNodes.some((node) => isServer(node) && node.metadata.labels?.[NODE_LABEL] === from.node))
+  if (!isPlanned || !(await isAskedByServer(host, from)))
     throw new MeshError("PERMISSION_DENIED", `Only the servers of cluster ${cluster.id} get its new token`);
   return host.stageServerToken({ operation: from.operation });
+}
+
+/** Asks Kubernetes, because a plan goes by the nodes' own records, in which any node can claim to be a server. */
+export async function isAskedByServer(host: NodeComponents["host"], from: AskingNode): Promise<boolean> {
+  const kubeNodes = from.isUndoing ? [] : await withKube(host, listKubeNodes);
+  return kubeNodes.some((node) => isServer(node) && node.metadata.labels?.[NODE_LABEL] === from.node);
 }
 
 function explain(error: unknown): never {

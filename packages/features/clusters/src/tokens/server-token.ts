@@ -1,5 +1,8 @@
 import type { K3sState } from "@pi-controller/hosts";
 
+/** Matches K3s' errors for a token that does not fit its data. */
+export const TOKEN_REFUSAL = /encrypted with different token|passwd newer than datastore/;
+
 /** The secret part of `K10<CA hash>::server:<password>`. */
 export function passwordOf(token: string): string {
   return token.replace(/^K10[0-9a-f]*::[^:]*:/, "");
@@ -12,5 +15,5 @@ export function isTokenRefused({ reason, restarts = 0, state }: K3sState): boole
   const fatal = reason
     ?.split("\n")
     .findLast((line) => /level=fatal|^FATA|^panic: |Shutdown request received/.test(line));
-  return /encrypted with different token|passwd newer than datastore/.test(fatal ?? "");
+  return TOKEN_REFUSAL.test(fatal ?? "");
 }

@@ -23,3 +23,11 @@ it.each<[string, (components: UpkeepComponents, isChanging: boolean) => Promise<
   for (const isChanging of [true, false, true]) await follow(components, isChanging);
   expect(reportDrift.mock.calls.map(([, problems]) => problems.length)).toEqual([1]);
 });
+
+it("tries no other token on a server that a recovery has stopped", async () => {
+  const restartK3sWithToken = vi.fn<() => void>();
+  const k3s = async () => ({ state: "failed", reason: "level=fatal encrypted with different token" });
+  const components = { host: { k3s, restartK3sWithToken } } as unknown as UpkeepComponents;
+  await followRotation(components, { ...record, recovery: "held" }, true);
+  expect(restartK3sWithToken).not.toHaveBeenCalled();
+});

@@ -56,11 +56,13 @@ export function followBoard(
 /** Keeps a server running whose token rotation was interrupted, and reports that the old token may still work. */
 export async function followRotation(
   { host, reportDrift }: UpkeepComponents,
-  { cluster, isRotatingTokens = false }: KubeNodeRecord,
+  { cluster, isRotatingTokens = false, recovery }: KubeNodeRecord,
   isChanging: boolean,
 ): Promise<void> {
   const problem = `Its tokens were not fully replaced, so it makes no backups: run pictl clusters rotate-tokens ${cluster.id} again`;
   if (!isRotatingTokens) return reportDrift("tokens", []);
   if (!isChanging) reportDrift("tokens", [problem]);
+  // A server that a recovery has stopped must not start with its old members.
+  if (recovery !== undefined) return;
   await (await import("../tokens/rotation.ts")).retryRefusedToken(host);
 }

@@ -92,6 +92,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     terminals: jobs.terminals,
   });
   const offers = createServiceOffers(member, context, clusters);
+  const [security, replacement] = createMembership(member, context, { clusters, features: () => features });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -126,26 +127,44 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       pins: pins.local,
       clusterChecks: clusters.conditions,
       downtimeOf: power.downtimeOf,
+      replacements: replacement.unfinished,
       appProblems: () => [...apps.oversight.problems(), ...deployments.backupProblems()],
     }),
     address,
     flags,
     topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
     linksFeature(context(manifests.topology), { network: member.network, connector: member.connector }),
-    firewallFeature(context(manifests.firewall), {
-      ownPorts: () => peerPorts(member.config, member.ports()),
-      clusterPlace: () => clusters.place(),
-      offeredPorts: offers.offeredPorts,
-      addressPeers: () => address.peers(),
-      apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort, () =>
-        hasDeployments(member.documents),
-      ),
-    }),
+    createFirewall(member, context, { address, clusters, offers }),
     createNodes(member, context, power),
-    ...createMembership(member, context, { clusters, features: () => features }),
+    security,
+    replacement,
     createSignatures(member, context, () => features),
   ];
   return features;
+}
+
+function createFirewall(
+  member: Member,
+  context: Context,
+  {
+    address,
+    clusters,
+    offers,
+  }: {
+    readonly address: ReturnType<typeof meshAddressFeature>;
+    readonly clusters: Clusters;
+    readonly offers: ServiceOffers;
+  },
+): MemberFeature {
+  return firewallFeature(context(manifests.firewall), {
+    ownPorts: () => peerPorts(member.config, member.ports()),
+    clusterPlace: () => clusters.place(),
+    offeredPorts: offers.offeredPorts,
+    addressPeers: () => address.peers(),
+    apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort, () =>
+      hasDeployments(member.documents),
+    ),
+  });
 }
 
 function createSignatures(
@@ -272,9 +291,13 @@ function createMembership(
   member: Member,
   context: Context,
   ports: { readonly clusters: Clusters; readonly features: () => readonly MemberFeature[] },
-): readonly MemberFeature[] {
+): readonly [MemberFeature, ReturnType<typeof createReplacement>] {
   const calls = member.gateway.callsFor("replacement");
-  const replacement = createReplacement(context(manifests.roster), { ...ports, calls });
+  const replacement = createReplacement(context(manifests.roster), {
+    ...ports,
+    calls,
+    gateway: member.gateway,
+  });
   const security = createSecurity(member, ports.features);
   return [
     { ...security, procedures: savingRevokedNodes(security.procedures ?? [], replacement) },

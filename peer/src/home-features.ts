@@ -34,13 +34,14 @@ export interface HomePorts {
   readonly appProblems: AlertsPorts["appProblems"];
   readonly clusterChecks: AlertsPorts["clusterChecks"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
+  readonly replacements: AlertsPorts["replacements"];
 }
 
 /** In the order in which their services start. */
 export function createHomeFeatures(
   member: Member,
   context: Context,
-  { appProblems, clusterChecks, downtimeOf, pins, jobs }: HomePorts,
+  { appProblems, clusterChecks, downtimeOf, pins, jobs, replacements }: HomePorts,
 ): readonly MemberFeature[] {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const devicesContext = context(manifests.devices);
@@ -73,6 +74,7 @@ export function createHomeFeatures(
     devices: devices.directory,
     appProblems,
     clusterChecks,
+    replacements,
     downtimeOf,
     pageAddress: () => pageAddressOf(member),
     ownCertificates: member.ownCertificates,

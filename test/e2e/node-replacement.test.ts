@@ -131,3 +131,29 @@ it("replaces the first of two nodes, which had the only vote on locks and issued
   expect(openSteps(await endOf(send, "pi-a"))).toEqual([]);
   await expect.poll(() => send("GET", "lock-voters")).toMatchObject({ items: [{ id: newNode }] });
 });
+
+it("is finished by the new node if its coordinator is killed after the revocation", async () => {
+  const [a, old, fresh] = await startMesh(cleanup, 3);
+  const [oldId, node, atA, send] = await Promise.all([
+    furnishAndKill(old, fresh),
+    nodeOf(fresh),
+    loggedInAt(a),
+    loggedInAt(fresh),
+  ]);
+  await revoke(fresh, oldId);
+  await waitFor("the coordinator knows of the revocation", () => atA("GET", "replacements/pi-b"));
+  await atA("POST", "replacements", { oldNode: "pi-b", newNode: node, password: a.access.password });
+  await a.kill("SIGKILL");
+  expect(await send("GET", "signatures?lapsed=true")).not.toMatchObject({ items: [] });
+
+  const result = await waitFor("the new node has continued", async () => {
+    const replacement = (await send("GET", `replacements/${oldId}`)) as Replacement;
+    return ["done", "incomplete"].includes(replacement.state) && replacement;
+  });
+  expect.soft(openSteps(result)).toEqual([]);
+  expect
+    .soft(await send("GET", "rules/pump-off"))
+    .toMatchObject({ runsOn: node, enabled: true, problem: null });
+  expect.soft(await send("GET", "jobs/tidy")).toMatchObject({ spec: { placement: { nodes: [node] } } });
+  expect.soft(await send("GET", "signatures?lapsed=true")).toMatchObject({ items: [] });
+});

@@ -1,4 +1,4 @@
-import { readClaims } from "@pi-controller/access";
+import { type Gateway, readClaims } from "@pi-controller/access";
 import { revokeNode } from "@pi-controller/access/contract";
 import type { Clusters } from "@pi-controller/clusters";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
@@ -10,6 +10,7 @@ interface Ports {
   /** Calls through the gateway, so that each change is authorized and audited. */
   readonly calls: FeatureContext["calls"];
   readonly clusters: Pick<Clusters, "find" | "recordOf">;
+  readonly gateway: Pick<Gateway, "authenticate" | "contextOf">;
   readonly features: () => readonly Feature[];
 }
 
@@ -28,11 +29,13 @@ export function createReplacement(context: Context, ports: Ports): ReplacementFe
       [claims.node, context.trust.view.apiTokens.get(claims.cred)?.node].includes(node)
     );
   };
+  const components = { ...context, ...ports, isSignedThrough };
   return replacementFeature(context, {
     isSignedThrough,
     revoke: (request, call) => ports.calls.call(revokeNode, request, call),
-    handovers: async () =>
-      (await import("./handovers.ts")).handovers({ ...context, ...ports, isSignedThrough }),
+    createToken: async (...args) => (await import("./token.ts")).createToken(components, ...args),
+    callWith: async (...args) => (await import("./token.ts")).callWith(components, ...args),
+    handovers: async () => (await import("./handovers.ts")).handovers(components),
   });
 }
 

@@ -1,10 +1,14 @@
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Handover, Task } from "@pi-controller/nodes";
+import { REPLACE_NODES } from "@pi-controller/nodes/contract";
 import { MeshError } from "@pi-controller/schema";
 import { listSignatures, renewSignatures, type SignatureView } from "@pi-controller/signatures/contract";
 import { signedRecordId } from "@pi-controller/signatures/list";
 import * as z from "zod";
 import type { HandoverComponents } from "./feature.ts";
+
+/** The gateway refuses a scoped token any change that names no right. Each record's own rights are checked in addition. */
+const scopedRenewal = { ...renewSignatures, right: REPLACE_NODES };
 
 /** Renews what was signed through the old node. A record that may be a thief's or a forgery is left for the user to review. */
 export function signaturesHandover({
@@ -39,7 +43,7 @@ export function signaturesHandover({
             title: `${stolen ? "Review" : "Renew"} the signature of: ${view.description}`,
             problem: doubtAbout(view, stolen),
             async run() {
-              const [failure] = (await calls.call(renewSignatures, { ids: [view.id] }, call)).failed;
+              const [failure] = (await calls.call(scopedRenewal, { ids: [view.id] }, call)).failed;
               if (failure !== undefined) throw new MeshError("FAILED_PRECONDITION", failure.reason);
             },
           }),

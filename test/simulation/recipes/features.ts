@@ -60,6 +60,7 @@ export function createFeatures(
     downtimeOf: () => undefined,
     pageAddress: () => undefined,
     clusterChecks: () => [],
+    replacements: () => [],
     appProblems: () => [],
     ownCertificates: () => [],
     observeEvents: (listener) => eventLog.observe(({ event }) => listener(event)),

@@ -1,22 +1,20 @@
-import { planReplacement, type Replacement } from "@pi-controller/nodes/contract";
+import { planReplacement, type Replacement, replaceNode } from "@pi-controller/nodes/contract";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
 import { Checkbox, SelectField } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
 import { useNodes } from "../session/session-context.ts";
 import { ReplacementSteps } from "./replacement-panel.tsx";
-import type { Replace } from "./use-replace.ts";
 
 interface Properties extends DialogCallbacks {
   readonly oldNode: string;
   readonly name: string;
   /** The replacement to continue. */
   readonly earlier: Replacement | undefined;
-  readonly replace: Replace;
 }
 
 /** Asks for the new node, shows the plan, and starts it. */
-export function ReplaceDialog({ earlier, name, oldNode, onClose, onDone, replace }: Properties) {
+export function ReplaceDialog({ earlier, name, oldNode, onClose, onDone }: Properties) {
   const client = useClient();
   const candidates = useNodes().filter(
     ({ id, kind, membership }) => kind === "peer" && id !== oldNode && membership.state === "alive",
@@ -34,7 +32,7 @@ export function ReplaceDialog({ earlier, name, oldNode, onClose, onDone, replace
         busyText="Starting…"
         danger
         wide
-        onSubmit={(password) => replace({ ...request, password })}
+        onSubmit={(password) => client.call(replaceNode, { ...request, password }, CONFIRMED_AT_OTHER_NODE)}
         onDone={onDone}
         onClose={onClose}
       >

@@ -10,9 +10,9 @@ import { FormDialog } from "../forms/form.tsx";
 const stateTexts: Readonly<Record<Replacement["state"], string>> = {
   waiting: "It was revoked. Its settings are kept for a new node.",
   planned: "Its replacement is planned.",
-  running:
-    "It is being replaced. Stay logged in, and keep this page open so that it can continue after a restart.",
-  interrupted: "Its replacement was interrupted. Nothing is lost, and you can continue it.",
+  running: "It is being replaced. You can close this page.",
+  interrupted:
+    "Its replacement was interrupted. Nothing is lost. Continue it if the new node does not within a few minutes.",
   incomplete: "Some steps need your help. Continue once you have dealt with them.",
   done: "It was replaced.",
 };

@@ -10,7 +10,6 @@ import { useChanges, useNodes } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { ReplaceDialog } from "./replace-dialog.tsx";
 import { ReplacementPanel } from "./replacement-panel.tsx";
-import { useReplace } from "./use-replace.ts";
 
 /** The nodes that are down or revoked, and the replacements that have begun. `?node=ID` opens the dialog for one. */
 export function ReplacementsPage() {
@@ -20,7 +19,6 @@ export function ReplacementsPage() {
     (client, call) => client.call(listReplacements, {}, { ...call, ...CONFIRMED }),
     changes,
   );
-  const replace = useReplace(changes);
   const [chosen, setChosen] = useState(query.value.get("node"));
   return (
     <>
@@ -59,7 +57,6 @@ export function ReplacementsPage() {
                   oldNode={chosen}
                   name={name}
                   earlier={earlier}
-                  replace={replace}
                   onDone={loaded.reload}
                   onClose={() => setChosen(null)}
                 />

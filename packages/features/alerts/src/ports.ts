@@ -57,7 +57,16 @@ export interface PageAddress {
   readonly isConfigured: boolean;
 }
 
+export interface UnfinishedReplacement {
+  /** The old node's name. */
+  readonly name: string;
+  /** Undefined while it runs, or if another node reports it. */
+  readonly problem: "failed" | "stalled" | undefined;
+}
+
 export interface AlertsPorts {
+  /** It is called every few seconds. */
+  readonly replacements: () => readonly UnfinishedReplacement[];
   /** One for each app. It is called every few seconds. */
   readonly appProblems: () => readonly AppProblems[];
   /** Undefined outside a cluster. It is called every few seconds. */

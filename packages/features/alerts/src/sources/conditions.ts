@@ -28,13 +28,19 @@ export interface Condition {
 
 export interface ConditionSources
   extends Pick<AlertsContext, "clock" | "nodes" | "roster" | "timeZone">,
-    Pick<AlertsPorts, "appProblems" | "clusterChecks" | "devices" | "downtimeOf" | "ownCertificates"> {
+    Pick<
+      AlertsPorts,
+      "appProblems" | "clusterChecks" | "devices" | "downtimeOf" | "ownCertificates" | "replacements"
+    > {
   readonly alarms: Readonly<Alarms>;
   readonly sensorWarnings: SensorWarnings;
   readonly state: Pick<AlertState, "channels" | "reported">;
 }
 
 export const CLUSTER_KEY_PREFIX = "cluster ";
+const REPLACEMENT_KEY_PREFIX = "replacement ";
+/** Enough for the new node to restart, and continue by itself. */
+const REPLACEMENT_GRACE_MS = 5 * 60_000;
 
 const DISK_FULL = 0.9;
 const DISK_RECOVERED = 0.85;
@@ -50,6 +56,7 @@ export function ownConditions(sources: ConditionSources): readonly Condition[] {
     ...deviceConditions(sources),
     ...appConditions(sources),
     ...clusterConditions(sources),
+    ...replacementConditions(sources),
     ...ownCertificates().flatMap((each) => certificateConditions(each, nodes.nameOf(nodes.self), timeZone())),
   ];
 }
@@ -165,6 +172,32 @@ function formerClusterConditions({ nodes, state }: ConditionSources): Condition[
       recoveryTitle: `${nodes.nameOf(nodes.self)} has left its cluster`,
       recoveryText: "Its earlier alert about the cluster no longer applies.",
     }));
+}
+
+/** The alert lasts until the replacement is done, or the user has given it up. */
+function replacementConditions({ replacements, state }: ConditionSources): Condition[] {
+  const problems = new Map(replacements().map(({ name, problem }) => [name, problem]));
+  const reported = state
+    .channels()
+    .flatMap((channel) => state.reported(channel))
+    .filter((key) => key.startsWith(REPLACEMENT_KEY_PREFIX))
+    .map((key) => key.slice(REPLACEMENT_KEY_PREFIX.length));
+  return [...new Set([...problems.keys(), ...reported])].map((name) => {
+    const problem = problems.get(name);
+    const cause =
+      problem === "failed" ? "Some steps have failed." : "It was interrupted, and cannot go on by itself.";
+    return {
+      key: REPLACEMENT_KEY_PREFIX + name,
+      page: "replacements",
+      topic: "nodes",
+      severity: "warning",
+      isBad: problem !== undefined || (problems.has(name) ? undefined : false),
+      graceMs: problem === "failed" ? 0 : REPLACEMENT_GRACE_MS,
+      title: `The replacement of ${name} needs your help`,
+      text: `${cause} To see what is left and continue, open Nodes, Replace a node, or run: pictl nodes replace ${name}`,
+      recoveryTitle: `The replacement of ${name} no longer needs your help`,
+    };
+  });
 }
 
 /** Apps have no topic of their own: release ca314f6b would refuse a channel that has it, and existing channels would lack it. */

@@ -10,7 +10,14 @@ import { type ChannelEntry, channelEntrySchema } from "../channels/channel-file.
 import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import type { Alarms, AppProblems, ClusterCheck, PageAddress, SealedFile } from "../ports.ts";
+import type {
+  Alarms,
+  AppProblems,
+  ClusterCheck,
+  PageAddress,
+  SealedFile,
+  UnfinishedReplacement,
+} from "../ports.ts";
 import { type SavedState, savedStateSchema } from "../queue/alert-state.ts";
 import type { Message } from "../queue/message.ts";
 import { DeliveryError, type Receipt } from "../queue/transport.ts";
@@ -56,6 +63,7 @@ export class Pi {
   /** The latest that was started. */
   alerting!: Alerting;
   apps: readonly AppProblems[] = [];
+  replacements: readonly UnfinishedReplacement[] = [];
   clusterChecks: readonly ClusterCheck[] | undefined = [];
   certificates: readonly OwnCertificateView[] = [];
   downtime: "restart" | "shutdown" | undefined;
@@ -121,6 +129,7 @@ function alertsOn(
     },
     pageAddress: () => pi.address ?? { url: `https://${pi.name}.invalid`, isConfigured: false },
     appProblems: () => pi.apps,
+    replacements: () => pi.replacements,
     clusterChecks: () => pi.clusterChecks,
     ownCertificates: () => pi.certificates,
     downtimeOf: (id) => pis.get(id)?.downtime,

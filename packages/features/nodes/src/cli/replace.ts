@@ -18,7 +18,6 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import {
-  continuationOf,
   deleteReplacement,
   getReplacement,
   listReplacements,
@@ -30,6 +29,8 @@ import {
 
 const SLOW = { timeoutMs: 120_000 };
 const POLL_MS = 500;
+/** Enough for a slow restart of the new node, which then continues. */
+const MAX_INTERRUPTION_MS = 5 * 60_000;
 
 const flags = {
   stolen: { help: "Somebody else may have the old card. Implies --keep-name" },
@@ -86,10 +87,12 @@ export const replaceCommand: CustomCommand = {
       terminal.note(`${fullText(plan)}\n`);
       if (values.yes !== true && !(await confirm(plan, terminal))) return exitCodes.failed;
       const request = { ...choices, oldNode: plan.node, password: await askPassword(environment) };
-      const start = () => mesh.call(replaceNode, request, SLOW);
       return interruptible(
         async (signal) => {
-          const result = await follow(mesh, start, { signal, terminal });
+          const result = await follow(mesh, await mesh.call(replaceNode, request, SLOW), {
+            signal,
+            terminal,
+          });
           await printAs(values.output, { data: result, text: resultText(result) }, terminal);
           return result.state === "done" ? exitCodes.done : exitCodes.failed;
         },
@@ -107,17 +110,17 @@ function confirm({ name }: Replacement, terminal: Terminal): Promise<boolean> {
   return askYesOrNo(terminal, `Replace ${plainText(name)}? This cannot be undone.`);
 }
 
-/** Prints each finished step, and starts the replacement again if its coordinator goes down. */
+/** Prints each finished step, until the replacement has ended or stalled. */
 async function follow(
   client: Caller,
-  start: () => Promise<Replacement>,
+  started: Replacement,
   { signal, terminal }: { readonly signal: AbortSignal; readonly terminal: Terminal },
 ): Promise<Replacement> {
-  let current = await start();
+  let current = started;
   const oldNode = current.node;
   const poll = tolerateOutages(() => client.call(getReplacement, { oldNode }, SLOW), current);
   const printed = new Set<string>();
-  const keepGoing = continuationOf(start);
+  let ranAtMs = performance.now();
   for (;;) {
     for (const step of current.steps) {
       const line = stepText(step);
@@ -126,7 +129,9 @@ async function follow(
       printed.add(line);
       terminal.note(line);
     }
-    if (!(await keepGoing(current))) return current;
+    if (current.state === "running") ranAtMs = performance.now();
+    else if (current.state !== "interrupted" || performance.now() - ranAtMs > MAX_INTERRUPTION_MS)
+      return current;
     await sleep(POLL_MS, undefined, { signal });
     current = await poll();
   }

@@ -1,5 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
-import { MeshError, nodeIdSchema, passwordSchema, ulidSchema } from "@pi-controller/schema";
+import { nodeIdSchema, passwordSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const replacementStepSchema = z.object({
@@ -66,7 +66,7 @@ export const replaceNode = procedure({
   summary: "Revoke a node, and have another one take over from it",
   description:
     "The new node gets the old one's name, labels, interfaces, devices, rules, jobs, apps and place in its cluster. Poll the " +
-    "replacement while it is `running`. If it ends up `interrupted` or `incomplete`, repeat the request at any node.",
+    "replacement while it is `running`. The new node continues an `interrupted` one. If it cannot, or the result is `incomplete`, repeat the request at any node.",
   input: requestSchema.extend({ password: passwordSchema }),
   output: replacementSchema,
   right: REPLACE_NODES,
@@ -113,37 +113,3 @@ export const deleteReplacement = procedure({
   errors: ["NOT_FOUND", "ABORTED"],
   http: { method: "DELETE", path: `${path}/{oldNode}` },
 });
-
-/** Enough for two slow restarts of the new node: one for its interfaces, and one for K3s. */
-const MAX_CONTINUATIONS = 40;
-const CONTINUE_EVERY_MS = 15_000;
-
-/**
- * Lets a client continue a replacement whose coordinator has gone down. No node can do that, as the steps need the user's login.
- *
- * @param start repeats the client's `nodes.replace`
- * @returns a function to call with each poll's result, which says whether to poll again. It throws the last error of `start`
- */
-export function continuationOf(
-  start: () => Promise<unknown>,
-  monotonicMs: () => number = () => performance.now(),
-): (current: Replacement) => Promise<boolean> {
-  let attempts = 0;
-  let nextAtMs = -Infinity;
-  return async ({ state }) => {
-    if (state !== "interrupted") return state === "running";
-    if (monotonicMs() < nextAtMs) return true;
-    if (attempts++ >= MAX_CONTINUATIONS) return false;
-    nextAtMs = Infinity;
-    try {
-      await start();
-    } catch (error) {
-      const mayPass =
-        error instanceof MeshError &&
-        ["DEADLINE_EXCEEDED", "FAILED_PRECONDITION", "UNAVAILABLE"].includes(error.code);
-      if (!mayPass || attempts >= MAX_CONTINUATIONS) throw error;
-    }
-    nextAtMs = monotonicMs() + CONTINUE_EVERY_MS;
-    return true;
-  };
-}

@@ -1,12 +1,32 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type CallContext, implement } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as contract from "../contract/replacement.ts";
 import type { ReplacementContext, ReplacementPorts } from "./ports.ts";
-import { createFormerNodes, inspectReplacement } from "./records.ts";
+import {
+  createFormerNodes,
+  DEPOSIT,
+  type FormerNode,
+  inspectReplacement,
+  isDone,
+  isUnderway,
+  standBy,
+  WITHDRAW,
+} from "./records.ts";
+
+const MAX_DEPOSIT_BYTES = 8_192;
+
+interface UnfinishedReplacement {
+  /** The old node's name. */
+  readonly name: string;
+  /** Undefined while it runs, or if another node reports it. */
+  readonly problem: "failed" | "stalled" | undefined;
+}
 
 export interface ReplacementFeature extends Feature {
+  /** For alerts. */
+  readonly unfinished: () => readonly UnfinishedReplacement[];
   /** Runs a revocation, and keeps what it deletes for a later replacement. A failure to do that never stops the revocation. */
   readonly aroundRevocation: <T>(node: NodeId, call: CallContext, revoke: () => Promise<T>) => Promise<T>;
 }
@@ -19,7 +39,25 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     return new Replacements({ ...context, ...ports, records });
   });
   const load = () => service.load();
+  let unfinished: readonly FormerNode[] = [];
+  records.observe(({ ignored, inEffect }) => {
+    // A lapsed signature stops a replacement too, and must not end its alert.
+    unfinished = [...inEffect, ...ignored].filter(
+      ({ progress }) => progress !== undefined && !isDone(progress),
+    );
+    if (!inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self)) return;
+    load().then(
+      ({ standby }) => standby.watch(),
+      (error: unknown) => context.logger.warn({ error }, "Could not watch a node's replacement"),
+    );
+  });
+  keepDeposits(context);
   return {
+    unfinished: () =>
+      unfinished.map((former) => ({
+        name: former.name,
+        problem: service.loaded?.isCoordinating(former.node) ? undefined : problemOf(former, context),
+      })),
     procedures: [
       implement(contract.planReplacement, async (input, call) => (await load()).plan(input, call)),
       implement(contract.replaceNode, async (input, call) => (await load()).replace(input, call)),
@@ -29,8 +67,9 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
         (await load()).delete(oldNode, call),
       ),
       implement(inspectReplacement, async ({ oldNode }) => (await load()).inspect(oldNode)),
+      implement(standBy, async ({ grant }) => (await load()).standby.accept(grant)),
     ],
-    services: [records, service],
+    services: [service, records],
     signedRecords: [records],
     async aroundRevocation(node, call, revoke) {
       const warn = (error: unknown): undefined =>
@@ -46,4 +85,29 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
       return result;
     },
   };
+}
+
+/** Keeps each node's sealed grants, which only that node can open. See `Standby`. */
+function keepDeposits({ network }: ReplacementContext): void {
+  const deposits = new Map<NodeId, Uint8Array>();
+  network.handle(DEPOSIT, async ({ from, payload }) => {
+    if (payload.length > MAX_DEPOSIT_BYTES)
+      throw new MeshError("INVALID_ARGUMENT", "The deposit is too large");
+    deposits.set(from, Uint8Array.from(payload));
+    return new Uint8Array();
+  });
+  network.handle(WITHDRAW, async ({ from }) => deposits.get(from) ?? new Uint8Array());
+}
+
+/** Judges a replacement that is not running here. One node reports it: its coordinator, or else the new node, or else the first. */
+function problemOf(
+  { node, progress }: FormerNode,
+  { nodes }: ReplacementContext,
+): UnfinishedReplacement["problem"] {
+  const alive = nodes.all().filter((id) => id !== node && nodes.isAlive(id));
+  const reporter = [progress?.coordinator, progress?.newNode, ...alive.toSorted()].find((id) =>
+    alive.some((each) => each === id),
+  );
+  if (reporter !== nodes.self) return undefined;
+  return progress?.coordinator === null ? "failed" : "stalled";
 }

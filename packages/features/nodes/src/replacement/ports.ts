@@ -1,4 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -51,6 +52,13 @@ export interface ReplacementPorts {
     request: { id: NodeId; reason: string; password: string },
     call: CallContext,
   ) => Promise<unknown>;
+  /** Creates a short-lived API token of the caller, with which the new node can continue. */
+  readonly createToken: (
+    request: { name: string; password: string },
+    call: CallContext,
+  ) => Promise<{ readonly token: string }>;
+  /** @throws MeshError UNAUTHENTICATED if the token has expired or was revoked */
+  readonly callWith: (token: string, correlationId: string) => Promise<CallContext>;
   /** Whether revoking a node would end the login behind a signature. */
   readonly isSignedThrough: (signature: string, node: NodeId) => boolean;
 }
@@ -62,6 +70,7 @@ export type ReplacementContext = Pick<
   | "confirm"
   | "documents"
   | "logger"
+  | "network"
   | "nodes"
   | "now"
   | "operations"
@@ -69,4 +78,4 @@ export type ReplacementContext = Pick<
   | "roster"
   | "signatures"
   | "trust"
->;
+> & { readonly vault: Vault };

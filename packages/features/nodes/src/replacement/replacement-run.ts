@@ -9,7 +9,7 @@ import { isDone } from "./records.ts";
 const RETRY_DELAYS_MS = [500, 1_000, 2_000, 4_000, 8_000];
 const POLL_MS = 500;
 
-/** One pass through a replacement's steps, on the node to which the user is connected. */
+/** One pass through a replacement's steps, on the node to which the user is connected, or on the new node after an interruption. */
 export class ReplacementRun {
   readonly #components: ReplacementComponents;
   readonly #plan: Plan;
@@ -26,7 +26,7 @@ export class ReplacementRun {
       password,
       plan,
       signal,
-    }: { readonly password: string; readonly plan: Plan; readonly signal: AbortSignal },
+    }: { readonly password: string | undefined; readonly plan: Plan; readonly signal: AbortSignal },
   ) {
     this.#components = components;
     this.#plan = plan;
@@ -41,10 +41,11 @@ export class ReplacementRun {
     return [...this.#steps.values()].flat();
   }
 
-  /** Signs and stores the progress, if it has changed. @throws MeshError if the login has ended, or the disk is full */
+  /** Signs and stores the progress, if it has changed. @throws MeshError if the login has ended, the disk is full, or the new node has taken over */
   async store({ hasEnded = false } = {}): Promise<void> {
     const { nodes, records } = this.#components;
     const { former, request } = this.#plan;
+    if (this.#storedText !== "") await this.#requireTurn();
     const progress = { ...this.#plan.progress, steps: this.steps, coordinator: hasEnded ? null : nodes.self };
     const text = JSON.stringify({ ...former, progress, ...(isDone(progress) && { saved: {} }) });
     if (text !== this.#storedText) await records.put({ text }, request.call);
@@ -62,6 +63,16 @@ export class ReplacementRun {
       await this.store();
     }
     await this.store({ hasEnded: true });
+  }
+
+  /** A coordinator that was only cut off or paused must not overwrite the new node's progress. */
+  async #requireTurn(): Promise<void> {
+    const { nodes, records } = this.#components;
+    const { newNode, oldNode } = this.#plan.request;
+    if (newNode === nodes.self || nodes.all().includes(oldNode)) return;
+    const progress = (await records.get(oldNode))?.progress;
+    if (progress?.coordinator === newNode || isDone(progress))
+      throw new MeshError("ABORTED", `${nodes.nameOf(newNode)} has taken over the replacement`);
   }
 
   async #attempt(handover: Handover): Promise<"ended" | "retry"> {

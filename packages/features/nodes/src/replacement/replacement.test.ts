@@ -4,10 +4,9 @@ import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { manifest } from "@pi-controller/roster/manifest";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import {
-  continuationOf,
   deleteReplacement,
   getReplacement,
   planReplacement,
@@ -17,10 +16,11 @@ import {
 } from "../contract/index.ts";
 import { type ReplacementFeature, replacementFeature } from "./feature.ts";
 import type { Handover, ReplacementContext } from "./ports.ts";
-import { formerNodesCollection } from "./records.ts";
+import { formerNodesCollection, WITHDRAW } from "./records.ts";
 
 const OLD = "node-id-old";
 const NEW = "node-id-new";
+const TOKEN = "pic_secret";
 const STEP_MS = 1_000;
 const ALL_MOVED = { lamp: NEW, pump: NEW, app: NEW };
 
@@ -33,7 +33,10 @@ class Scene {
     ["app", OLD],
   ]);
   readonly broken = new Set<string>();
+  /** The objects whose steps need the password. */
+  readonly guarded = new Set<string>();
   isLoggedInAtOldNode = false;
+  isTokenRevoked = false;
   readonly mesh: TestMesh<typeof manifest, { replacement: ReplacementFeature }>;
 
   constructor(options: { readonly syncsDocuments?: boolean }) {
@@ -53,6 +56,25 @@ class Scene {
 
   get placed(): Record<string, string> {
     return Object.fromEntries(this.places);
+  }
+
+  /** The problems that the running nodes pass to their alerts. */
+  get problems(): string[] {
+    return this.mesh.peers.flatMap(({ features }) =>
+      features.replacement.unfinished().flatMap(({ problem }) => problem ?? []),
+    );
+  }
+
+  /** Starts the replacement, and cuts its coordinator's power. */
+  async interrupt(at: string, afterMs = STEP_MS): Promise<void> {
+    await this.begin({}, at);
+    await this.mesh.clock.advance(afterMs);
+    this.mesh.powerOff(at);
+  }
+
+  async outcome(): Promise<object> {
+    await this.mesh.clock.advance(120_000);
+    return { state: (await this.get()).state, placed: this.placed, problems: this.problems };
   }
 
   begin(request: Partial<ReplacementRequest> = {}, at?: string): Promise<Replacement> {
@@ -88,6 +110,7 @@ class Scene {
   }
 
   #featureOf(context: ReplacementContext): ReplacementFeature {
+    const { guarded } = this;
     const place = async (name: string, node: string): Promise<void> => {
       await sleep(context.clock, STEP_MS / 2);
       if (this.broken.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
@@ -107,7 +130,8 @@ class Scene {
             key,
             title: `Restore ${key}`,
             subject: key,
-            async run() {
+            async run(password) {
+              if (guarded.has(key)) password();
               if (key !== "app") return place(key, node);
               const access = { verb: "update", resource: "nodes" } as const;
               return (
@@ -121,6 +145,11 @@ class Scene {
     };
     const feature = replacementFeature(context, {
       handovers: async () => [handover],
+      createToken: async () => ({ token: TOKEN }),
+      callWith: async (token) => {
+        if (token !== TOKEN || this.isTokenRevoked) throw new MeshError("UNAUTHENTICATED", "Not valid");
+        return this.mesh.caller({ at: context.nodes.self });
+      },
       isSignedThrough: () => this.isLoggedInAtOldNode,
       revoke: () =>
         sleep(context.clock, STEP_MS / 2)
@@ -298,39 +327,115 @@ it.each([null, "node-id-b"])(
   },
 );
 
-it.each(killTimesMs)(
-  "is continued by its client if the coordinating new node reboots after %i ms",
-  async (afterMs) => {
-    const scene = await Scene.start();
-    const { mesh } = scene;
-    const keepGoing = continuationOf(
-      () => scene.begin(),
-      () => mesh.clock.monotonic(),
-    );
-    await scene.begin({}, "new");
-    await mesh.clock.advance(afterMs);
-    mesh.powerOff("new");
-    await keepGoing(await scene.get());
-    await mesh.start("new");
-    await mesh.clock.advance(15_000);
-    await keepGoing(await scene.get());
-    await mesh.clock.advance(60_000);
-    expect(await scene.get()).toMatchObject({ state: "done" });
-    expect(scene.placed).toEqual(ALL_MOVED);
-  },
-);
+const FINISHED = { state: "done", placed: ALL_MOVED, problems: [] };
+const STALLED = { state: "interrupted", placed: {}, problems: ["stalled"] };
 
-it("is given up by its client if the new node stays down", async () => {
+describe.each([...killTimesMs.slice(1), 20_000, 34_000])("unattended, with a kill after %i ms", (afterMs) => {
+  it("finishes if the coordinator stays dead", async () => {
+    const scene = await Scene.start();
+    await scene.interrupt("a", afterMs);
+    expect(await scene.outcome()).toEqual(FINISHED);
+    expect(scene.mesh.events.filter(({ type }) => type === "operation.started")).toHaveLength(1);
+  });
+
+  it.each(["a", "new"])("finishes if the coordinator %s restarts", async (name) => {
+    const scene = await Scene.start({ names: ["a", "new"] });
+    await scene.interrupt(name, afterMs);
+    await scene.mesh.start(name);
+    expect(await scene.outcome()).toEqual(FINISHED);
+  });
+
+  it("finishes if the coordinator dies while the new node restarts", async () => {
+    const scene = await Scene.start();
+    await scene.interrupt("a", afterMs);
+    scene.mesh.crash("new");
+    await scene.mesh.start("new");
+    expect(await scene.outcome()).toEqual(FINISHED);
+  });
+});
+
+it("changes nothing and asks for help if its coordinator dies before the revocation", async () => {
+  const scene = await Scene.start();
+  await scene.interrupt("a", 0);
+  expect(await scene.outcome()).toEqual({ ...STALLED, placed: { lamp: OLD, pump: OLD, app: OLD } });
+});
+
+it("leaves only the steps that need the password to the user", async () => {
+  const scene = await Scene.start();
+  scene.guarded.add("pump");
+  await scene.interrupt("a");
+  expect(await scene.outcome()).toEqual({
+    state: "incomplete",
+    placed: { lamp: NEW, app: NEW },
+    problems: ["failed"],
+  });
+});
+
+it("asks for help if the new node stays down", async () => {
+  const scene = await Scene.start();
+  await scene.interrupt("new");
+  expect(await scene.outcome()).toEqual(STALLED);
+});
+
+it("asks for help after all nodes have lost power, as no card has its token", async () => {
+  const scene = await Scene.start({ names: ["a", "new"] });
+  await scene.interrupt("a");
+  scene.mesh.powerOff("new");
+  await scene.mesh.start("a");
+  await scene.mesh.start("new");
+  expect(await scene.outcome()).toEqual(STALLED);
+});
+
+it("does not continue with a revoked token", async () => {
+  const scene = await Scene.start();
+  await scene.interrupt("a");
+  scene.isTokenRevoked = true;
+  expect(await scene.outcome()).toEqual(STALLED);
+});
+
+it("does not continue with settings that another user has signed since", async () => {
+  const scene = await Scene.start();
+  await scene.interrupt("a");
+  const records = scene.mesh.node("b").documents.mesh.collection(formerNodesCollection);
+  const text = (records.get(OLD) ?? expect.unreachable()).text.replace("lamp", "fan");
+  const signature = await scene.mesh
+    .caller({ user: "eve" })
+    .signIntent(hash("sha256", `former node\n${text}`), 1_000);
+  await records.put(OLD, { signature, text });
+  expect(await scene.outcome()).toEqual(STALLED);
+});
+
+it("asks for help with a failed step until it is done", async () => {
+  const scene = await Scene.start();
+  scene.broken.add("lamp");
+  await scene.replace();
+  expect(scene.problems).toEqual(["failed"]);
+  scene.broken.clear();
+  await scene.replace();
+  expect(scene.mesh.peer("new").features.replacement.unfinished()).toEqual([]);
+});
+
+it("stops at a coordinator that was cut off, once the new node has taken over", async () => {
+  const scene = await Scene.start();
+  await scene.begin();
+  await scene.mesh.clock.advance(10_000);
+  scene.mesh.partition(["a"]);
+  await scene.mesh.clock.advance(90_000);
+  scene.mesh.heal();
+  expect(await scene.outcome()).toEqual(FINISHED);
+  expect(scene.mesh.problems.filter(({ node }) => node === "a")).toMatchObject([
+    { fields: { error: { code: "ABORTED" } } },
+  ]);
+});
+
+it("leaves its sealed token with other nodes only for the new node, and only until the end", async () => {
   const scene = await Scene.start();
   const { mesh } = scene;
-  const keepGoing = continuationOf(
-    () => scene.begin(),
-    () => mesh.clock.monotonic(),
-  );
-  await scene.begin({}, "new");
-  mesh.powerOff("new");
-  const follow = async (): Promise<void> => {
-    while (await keepGoing(await scene.get())) await mesh.clock.advance(15_000);
-  };
-  await expect(follow()).rejects.toThrow("new is down");
+  const withdraw = (by: string): Promise<Uint8Array> =>
+    mesh.run(mesh.peer(by).network.request("node-id-b", WITHDRAW, new Uint8Array(), { timeoutMs: 1_000 }));
+  await scene.begin();
+  expect(await withdraw("new")).not.toHaveLength(0);
+  expect(await withdraw("a")).toHaveLength(0);
+  await scene.outcome();
+  expect(await withdraw("new")).toHaveLength(0);
 });

@@ -3,9 +3,18 @@ import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Replacement, ReplacementRequest, ReplacementStep } from "../contract/replacement.ts";
-import { findFormer, makePlan, type ReplacementComponents, saveNode } from "./plan.ts";
-import { type FormerNode, formerNodesCollection, inspectReplacement, isDone, isLeftOver } from "./records.ts";
+import { findFormer, makePlan, type Plan, type ReplacementComponents, saveNode } from "./plan.ts";
+import {
+  type FormerNode,
+  formerNodesCollection,
+  type Grant,
+  inspectReplacement,
+  isDone,
+  isLeftOver,
+  standBy,
+} from "./records.ts";
 import { ReplacementRun } from "./replacement-run.ts";
+import { grantDigest, Standby } from "./standby.ts";
 
 /** For each call that a step makes. */
 const STEP_TIMEOUT_MS = 30_000;
@@ -13,6 +22,7 @@ const STEP_TIMEOUT_MS = 30_000;
 /** Starts, continues and shows replacements. Its methods throw the errors of their procedures. */
 export class Replacements implements Service {
   readonly name = "replacements";
+  readonly standby: Standby;
   readonly #components: ReplacementComponents;
   readonly #stopping = new AbortController();
   /** Those that this node coordinates, by the old node. */
@@ -20,12 +30,18 @@ export class Replacements implements Service {
 
   constructor(components: ReplacementComponents) {
     this.#components = components;
+    this.standby = new Standby(components, (former, grant) => this.#resume(former, grant));
   }
 
   async start(): Promise<void> {}
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.standby.stop();
+  }
+
+  isCoordinating(oldNode: NodeId): boolean {
+    return this.#runs.has(oldNode);
   }
 
   async plan(input: ReplacementRequest, call: CallContext): Promise<Replacement> {
@@ -37,9 +53,7 @@ export class Replacements implements Service {
     { password, ...input }: ReplacementRequest & { readonly password: string },
     call: CallContext,
   ): Promise<Replacement> {
-    const { confirm, logger } = this.#components;
-    const { signal } = this.#stopping;
-    await confirm(password, call);
+    await this.#components.confirm(password, call);
     const plan = await makePlan(this.#components, input, outlastingRequest(call));
     const { former, progress } = plan;
     const current = await this.#view(former, call);
@@ -48,9 +62,18 @@ export class Replacements implements Service {
       if (current.newNode === progress.newNode && current.stolen === progress.stolen) return current;
       throw stillRunning(former);
     }
+    await this.#begin(plan, password);
+    return viewOf({ ...former, progress }, "running");
+  }
+
+  /** Resolves once the replacement is stored. @param password undefined if the new node continues by itself */
+  async #begin(plan: Plan, password: string | undefined): Promise<void> {
+    const { logger } = this.#components;
+    const { signal } = this.#stopping;
+    const { former } = plan;
     const run = new ReplacementRun(this.#components, { password, plan, signal });
     this.#runs.set(former.node, run);
-    const stored = run.store();
+    const stored = run.store().then(() => (password === undefined ? undefined : this.#grant(plan, password)));
     void stored
       .then(() => run.run())
       .catch((error: unknown) => {
@@ -59,7 +82,31 @@ export class Replacements implements Service {
       })
       .finally(() => this.#runs.delete(former.node));
     await stored;
-    return viewOf({ ...former, progress }, "running");
+  }
+
+  /** A failure does not stop the replacement, which then needs the user after an interruption. */
+  async #grant({ former, progress, request: { call } }: Plan, password: string): Promise<void> {
+    const { calls, createToken, logger } = this.#components;
+    try {
+      const { token } = await createToken({ name: `Replacement of ${former.name}`, password }, call);
+      const digest = grantDigest({ ...former, progress });
+      const grant = { oldNode: former.node, token, digest, correlationId: call.correlationId };
+      await calls.call(standBy, { node: progress.newNode, grant }, call);
+    } catch (error) {
+      logger.warn({ node: former.node, error }, "The new node will not be able to continue this replacement");
+    }
+  }
+
+  async #resume(former: FormerNode, { correlationId, token }: Grant): Promise<void> {
+    const { callWith, nodes, records } = this.#components;
+    const { node: oldNode } = former;
+    // Before the revocation, which needs the password, nothing has changed.
+    if (this.#runs.has(oldNode) || nodes.all().includes(oldNode)) return;
+    const call = await callWith(token, correlationId);
+    if ((await this.#view(former, call)).state !== "interrupted") return;
+    const plan = await makePlan(this.#components, { oldNode }, outlastingRequest(call));
+    const isUnchanged = plan.former === former && (await records.get(oldNode)) === former;
+    if (isUnchanged && !this.#runs.has(oldNode)) await this.#begin(plan, undefined);
   }
 
   async list(call: CallContext): Promise<Replacement[]> {

@@ -54,3 +54,25 @@ it("does not start a check until the node has caught up with the mesh", async ()
   await clock.advance(0);
   expect(onChange).toHaveBeenCalledOnce();
 });
+
+it("starts a check within a second of a revocation", async () => {
+  const clock = new VirtualClock();
+  const document = { collection: memoryCollection };
+  const members = ["pi-a", "pi-b"];
+  const onChange = vi.fn<() => void>();
+  const observe = vi.fn<(listener: () => void) => () => void>(() => () => {});
+  await backupWatch({
+    documents: { mesh: document, node: () => document } as unknown as BackupWatchComponents["documents"],
+    nodes: { all: () => members },
+    trust: { observe: (listener) => observe(listener as () => void) },
+    clock,
+    caughtUp: Promise.resolve(),
+    onChange,
+  }).start(new AbortController().signal);
+  await clock.advance(1_000);
+  onChange.mockClear();
+  members.pop();
+  for (const [listener] of observe.mock.calls) listener();
+  await clock.advance(1_000);
+  expect(onChange).toHaveBeenCalledOnce();
+});

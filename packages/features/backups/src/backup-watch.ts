@@ -24,7 +24,7 @@ export interface BackupWatchComponents {
   readonly clock: Clock;
   /** Until this resolves, an outdated schedule could delete backups that should be kept. */
   readonly caughtUp: Promise<void>;
-  /** Called soon after any node has created, adopted or deleted a backup. */
+  /** Called soon after any node has created, adopted or deleted a backup, or has left the mesh. */
   readonly onChange: () => void;
 }
 
@@ -51,10 +51,15 @@ export function backupWatch(components: BackupWatchComponents): Service {
       if (members.has(node)) continue;
       subscriptions.end();
       followed.delete(node);
+      // Its backups are unlisted until another node has adopted them.
+      notify();
     }
   };
   const followAll = () => follow(new Set(nodes.all()));
-  const followNone = () => follow(new Set());
+  const followNone = () => {
+    for (const subscriptions of followed.values()) subscriptions.end();
+    followed.clear();
+  };
   return backgroundService("backup watch", (subscriptions) => {
     subscriptions.add(documents.mesh.collection(deletionsCollection).observe(notify), news, followNone);
     followAll();

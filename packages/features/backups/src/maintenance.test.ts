@@ -13,7 +13,7 @@ import {
   patiently,
 } from "@pi-controller/files/testing";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { DeletedBackups, deletionsCollection } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { BackupMaintenance } from "./maintenance.ts";
@@ -170,6 +170,23 @@ it("keeps backups and their copies when the node that made them is revoked", asy
     [idOf(2), idOf(1)],
   ]);
   expect(readdirSync(usb)).toHaveLength(2);
+});
+
+it("lists a revoked node's backup again while a check is waiting for a slow target", async () => {
+  const node = nodes[2] as Started;
+  const { id, sha256 } = await make(0, 1);
+  await expect.poll(() => node.maintenance.check().then(() => node.files.has(sha256)), SOON).toBe(true);
+  const target = Promise.withResolvers<void>();
+  const copy = vi.spyOn(node.targets, "copy").mockReturnValue(target.promise);
+  node.maintenance.checkSoon();
+  await expect.poll(() => copy).toHaveBeenCalled();
+
+  members.shift();
+  const checked = node.maintenance.check();
+  await expect.poll(() => node.directory.all(), SOON).toMatchObject([{ id, node: node.self }]);
+  target.resolve();
+  await checked;
+  expect(node.files.has(sha256)).toBe(true);
 });
 
 it("keeps the newest backup although a stale clock puts it in the future", async () => {

@@ -60,6 +60,8 @@ export class BackupMaintenance implements Service {
   #timer: Timer | undefined;
   #isFailing = false;
   readonly #queue = new SerialQueue();
+  /** Separate, because a check can spend minutes on a new backup, a target or a node that has died. */
+  readonly #adoptions = new SerialQueue();
 
   constructor(components: BackupMaintenanceComponents) {
     this.#components = components;
@@ -89,7 +91,13 @@ export class BackupMaintenance implements Service {
   }
 
   check(): Promise<void> {
+    const adopted = this.#adoptions
+      .run(() => this.#adoptOrphans())
+      .catch((error: unknown) => {
+        this.#components.logger.warn({ error }, "Could not adopt the backups of a former member");
+      });
     return this.#queue.run(async () => {
+      await adopted;
       if (!this.#stopped.signal.aborted) await this.#check();
     });
   }
@@ -163,7 +171,7 @@ export class BackupMaintenance implements Service {
     await targets.copy(copied, this.#stopped.signal);
     await own.forgetBut(ids);
     await ownClusters.forgetBut(new Set(wantedClusters.map(({ id }) => id)));
-    await this.#forget(new Set(files.map(({ sha256 }) => sha256)), alive);
+    await this.#forget(new Set(files.map(({ sha256 }) => sha256)));
   }
 
   /** A snapshot of this node's own records. */
@@ -177,7 +185,7 @@ export class BackupMaintenance implements Service {
     };
   }
 
-  async #forget(wanted: ReadonlySet<string>, alive: readonly NodeId[]): Promise<void> {
+  async #forget(wanted: ReadonlySet<string>): Promise<void> {
     const { deleted, nodes } = this.#components;
     const members = new Set(nodes.all());
     const deletedFiles = deleted?.files() ?? [];
@@ -185,7 +193,7 @@ export class BackupMaintenance implements Service {
     const forget = async (file: BackupFile) => {
       const { sha256 } = file;
       const isGone = deletedFiles.some((each) => each.sha256 === sha256);
-      if (!members.has(file.node) && !isGone) return this.#takeOver(file, alive);
+      if (!members.has(file.node) && !isGone) return;
       await this.#remove(file);
       this.#seen.delete(sha256);
     };
@@ -203,7 +211,21 @@ export class BackupMaintenance implements Service {
   }
 
   /** The records of a node that was revoked or has left disappear with it, so a node that has a copy lists the backup instead. */
-  async #takeOver(file: BackupFile, alive: readonly NodeId[]): Promise<void> {
+  async #adoptOrphans(): Promise<void> {
+    const { clusters, deleted, directory, nodes } = this.#components;
+    const members = new Set(nodes.all());
+    const orphans = [...this.#seen.values()].filter(({ node }) => !members.has(node));
+    if (orphans.length === 0 || this.#stopped.signal.aborted) return;
+    const listed = [...directory.all(), ...(clusters?.all() ?? []).flatMap(clusterBackupFiles)];
+    const settled = new Set([...listed, ...(deleted?.files() ?? [])].map(({ sha256 }) => sha256));
+    const alive = [...members].filter((node) => nodes.isAlive(node));
+    await attemptEach(
+      orphans.filter(({ sha256 }) => !settled.has(sha256)),
+      (file) => this.#adopt(file, alive),
+    );
+  }
+
+  async #adopt(file: BackupFile, alive: readonly NodeId[]): Promise<void> {
     const { files, nodes, own } = this.#components;
     const { id, sha256 } = file;
     if (!files.has(sha256)) {

@@ -51,7 +51,8 @@ export function clusterHandover(components: Components): Handover<Place> {
           run,
         });
       }
-      if (clusters.find(id)?.nodes.some(({ node }) => node === newNode) === true) return tasks;
+      if (roleIn(components, id, newNode) !== undefined)
+        return noServer === undefined ? tasks : [...tasks, restoreTask(id, noServer)];
       const joining = { node: newNode, role: place.role, interface: place.interface };
       tasks.push({
         key: "join",
@@ -62,11 +63,13 @@ export function clusterHandover(components: Components): Handover<Place> {
       });
       return tasks;
     },
-    remarks({ oldName, oldNode, stolen }, place) {
+    remarks({ newNode, oldName, oldNode, stolen }, place) {
       if (place === undefined) return [];
       const { cluster, role, servers } = place;
       const alive = servers.filter((node) => node !== oldNode && nodes.isAlive(node)).length;
       const hasLostMajority = alive > 0 && alive <= servers.length / 2;
+      const staysAgent =
+        role === "server" && alive > 0 && roleIn(components, cluster.id, newNode) === "agent";
       return [
         `Kubernetes volumes that were stored only on ${oldName} are lost. Restore their apps from their backups.`,
         ...(hasLostMajority
@@ -74,10 +77,23 @@ export function clusterHandover(components: Components): Handover<Place> {
               `Cluster ${cluster.id} has lost its majority. No node can join until you have run pictl clusters recover ${cluster.id}.`,
             ]
           : []),
+        ...(staysAgent
+          ? [`The new node stays an agent of cluster ${cluster.id}, which will have one server fewer.`]
+          : []),
         ...(stolen && role === "server" ? KEYS_THAT_STAY : []),
       ];
     },
   };
+}
+
+/** Keeps the replacement open. Only the user can restore a cluster, because that needs the emergency kit. */
+function restoreTask(id: string, problem: string): Task {
+  const run = (): Promise<never> => Promise.reject(new MeshError("FAILED_PRECONDITION", problem));
+  return { key: "restore", title: `Restore cluster ${id}`, subject: id, problem, run };
+}
+
+function roleIn({ clusters }: Components, id: string, node: string): Place["role"] | undefined {
+  return clusters.find(id)?.nodes.find((member) => member.node === node)?.role;
 }
 
 function serversOf({ clusters }: Components, id: string): string[] {

@@ -18,6 +18,7 @@ const BOARD = {
 
 interface Facts {
   readonly servers?: readonly string[];
+  readonly agents?: readonly string[];
   readonly appNodes?: readonly string[];
   readonly backups?: readonly { readonly id: string; readonly node: string }[];
   readonly oldBoard?: object;
@@ -45,7 +46,12 @@ async function handOver(create: (components: HandoverComponents) => Handover, fa
     features: () => [{ signedRecords: [{ kind: "app", list: async () => [{ key: "wiki" }] }] }],
     isSignedThrough: () => true,
     clusters: {
-      find: () => ({ nodes: servers.map((node) => ({ node, role: "server" })) }),
+      find: () => ({
+        nodes: [
+          ...servers.map((node) => ({ node, role: "server" })),
+          ...(facts.agents ?? []).map((node) => ({ node, role: "agent" })),
+        ],
+      }),
       recordOf: () => ({
         cluster: { id: "home", uid: "1" },
         role: "server",
@@ -82,6 +88,13 @@ it.each([
   ["recover", [OLD, OTHER]],
 ])("says to %s a cluster whose servers were %j", async (command, servers) => {
   expect((await handOver(clusterHandover, { servers })).said).toContain(`pictl clusters ${command} home`);
+});
+
+it.each([
+  ["pictl clusters restore home", [OLD]],
+  ["stays an agent", [OLD, OTHER]],
+])("says '%s' if an agent replaces one of the servers %j", async (text, servers) => {
+  expect((await handOver(clusterHandover, { servers, agents: [NEW] })).said).toContain(text);
 });
 
 it("never joins a cluster under a stolen node's name", async () => {

@@ -23,6 +23,7 @@ export {
 } from "./limited-read.ts";
 export { type Logger, LogLimiter, limitedLogger, silentLogger } from "./logger.ts";
 export {
+  containerAddresses,
   dockerAddresses,
   hasUsableAddress,
   isLoopback,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import {
+  containerAddresses,
   dockerAddresses,
   hasUsableAddress,
   plainAddress,
@@ -85,6 +86,18 @@ describe("virtualAddressesIn", () => {
       ppp0: [at("203.0.113.7/32")],
     };
     expect(virtualAddressesIn(interfaces)).toEqual(["192.168.1.50"]);
+  });
+});
+
+describe("containerAddresses", () => {
+  it("returns the addresses on the pod network and Docker's, and not those on the LAN", () => {
+    const interfaces = {
+      eth0: [at("10.42.7.7/24")],
+      cni0: [at("10.42.0.1/24")],
+      "flannel.1": [at("10.42.0.0/32")],
+      docker0: [at("172.17.0.1/16")],
+    };
+    expect(containerAddresses(interfaces)).toEqual(["10.42.0.1", "10.42.0.0", "172.17.0.1"]);
   });
 });
 

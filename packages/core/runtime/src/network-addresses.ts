@@ -86,6 +86,14 @@ export function dockerAddresses(interfaces = networkInterfaces()): readonly stri
     .flatMap(([, infos = []]) => infos.map(({ address }) => address));
 }
 
+/** Like `dockerAddresses`, but also those of Podman and of Kubernetes' pod networks. */
+export function containerAddresses(interfaces = networkInterfaces()): readonly string[] {
+  return Object.entries(interfaces)
+    .filter(([name]) => /^(?:cni|flannel|podman|cilium_|kube-|vxlan\.calico)/.test(name))
+    .flatMap(([, infos = []]) => infos.map(({ address }) => address))
+    .concat(dockerAddresses(interfaces));
+}
+
 /** This machine's addresses on tunnels, such as those of WireGuard and Tailscale, which have no MAC address. */
 export function tunnelAddresses(interfaces = networkInterfaces()): readonly string[] {
   return Object.values(interfaces)
@@ -99,10 +107,9 @@ export function tunnelAddresses(interfaces = networkInterfaces()): readonly stri
  * containers do not count, because they exist without a router. Node does not list interfaces that have no carrier.
  */
 export function hasUsableAddress(interfaces = lastingInterfaces()): boolean {
-  const local = new Set([...dockerAddresses(interfaces), ...tunnelAddresses(interfaces)]);
-  return Object.entries(interfaces)
-    .filter(([name]) => !/^(?:cni|flannel|podman)/.test(name))
-    .flatMap(([, infos = []]) => infos)
+  const local = new Set([...containerAddresses(interfaces), ...tunnelAddresses(interfaces)]);
+  return Object.values(interfaces)
+    .flatMap((infos = []) => infos)
     .some(
       ({ address, internal }) => !internal && !local.has(address) && !/^(?:169\.254\.|fe80:)/.test(address),
     );

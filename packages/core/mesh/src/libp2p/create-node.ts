@@ -15,7 +15,7 @@ import { tcp } from "@libp2p/tcp";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
 import {
   type Clock,
-  dockerAddresses,
+  containerAddresses,
   errorMessage,
   type Logger,
   transientAddresses,
@@ -169,14 +169,14 @@ export async function createNode(
 }
 
 /**
- * Drops temporary addresses and Docker's, unless they were configured explicitly. The former change daily and would have
+ * Drops temporary addresses and those of container networks, unless they were configured explicitly. The former change daily and would have
  * to be re-announced each time. A node that dials one of the latter may reach itself. Tunnels come last, so that nodes at one
  * site connect over their LAN, and do not depend on the VPN.
  */
 function lasting(own: readonly Multiaddr[], listen: readonly string[]): Multiaddr[] {
   const asked = new Set(listen.map(machineOf));
   const interfaces = networkInterfaces();
-  const hidden = new Set([...transientAddresses(interfaces), ...dockerAddresses(interfaces)]);
+  const hidden = new Set([...transientAddresses(interfaces), ...containerAddresses(interfaces)]);
   const tunnels = new Set(tunnelAddresses(interfaces));
   const ipOf = (address: Multiaddr) => address.toString().split("/")[2] ?? "";
   return own

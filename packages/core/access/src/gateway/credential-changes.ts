@@ -54,12 +54,23 @@ const CHANGES: Readonly<Record<string, string | null>> = {
   "users.update": null,
 };
 
+/** Changes to credentials that give no access to the mesh. They are announced, although the gate treats them as configuration. */
+const OUTSIDE_CHANGES: Readonly<Record<string, string>> = {
+  "clusters.rotate-tokens": "began to replace a cluster's tokens",
+};
+
 /** @returns undefined if the gateway has nothing to announce for this procedure */
 export function describeCredentialChange(
   definition: ProcedureDefinition,
   input: unknown,
 ): string | undefined {
+  const outside = OUTSIDE_CHANGES[definition.name];
+  if (outside !== undefined) return isDryRun(input) ? undefined : outside;
   const known = CHANGES[definition.name];
   if (changeKindOf(definition, input) !== "credentials" || known === null) return undefined;
   return known ?? `ran “${definition.summary}”`;
+}
+
+function isDryRun(input: unknown): boolean {
+  return typeof input === "object" && input !== null && "dryRun" in input && input.dryRun === true;
 }

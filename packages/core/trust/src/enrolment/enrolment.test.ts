@@ -202,6 +202,17 @@ describe("a revoked member", () => {
     return { member, pending };
   }
 
+  it("is named in the event, although only members have names", async () => {
+    const { pending } = await twoMembers();
+    const emitted: unknown[] = [];
+    const { acting, enrolment } = await fixture.member(mesh, {
+      nameOf: (id) => (mesh.trust.view.members.has(id) ? "second" : id),
+      events: { emit: (_type, { data }) => void emitted.push(data) },
+    });
+    await fixture.until(enrolment.revoke(pending.node.node, { password }, acting));
+    expect(emitted).toMatchObject([{ name: "second" }]);
+  });
+
   it("is removed, and the other members get a new mesh secret", async () => {
     const { member, pending } = await twoMembers();
     const id = pending.node.node;

@@ -82,6 +82,8 @@ export interface TestMember {
 type MemberOverrides = Partial<
   Pick<
     EnrolmentComponents,
+    | "events"
+    | "nameOf"
     | "tellBeforeCut"
     | "spread"
     | "enterNode"

@@ -29,11 +29,12 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
     const revoke = async (authority: AuthorityKey) => {
       const view = viewToRevoke(node);
       if (view === undefined) return;
+      // Read first, because only members have names.
+      const data = { name: nameOf(node), by: acting.principal.userName, reason };
       const statements = await revocationStatements(trust, view, node, reason, authority);
       // Notify the node first: publishing cuts it off everywhere, and an honest node should learn why.
       await tell(node, statements);
       await trust.publish(statements);
-      const data = { name: nameOf(node), by: acting.principal.userName, reason };
       events.emit("security.node.revoked", { node, data, correlationId: acting.correlationId });
     };
     await withAuthority(keyring, acting, password, (authority) => turns.run(() => revoke(authority)));
@@ -149,8 +150,9 @@ export function createDeparture(components: EnrolmentComponents): Departure {
     const { node } = nodeKey;
     if (!trust.view.members.has(node)) return;
     const goodbye = departureStatement(trust, trust.view, nodeKey);
+    const name = nameOf(node);
     await trust.publish([goodbye]);
-    events.emit("security.node.left", { node, data: { name: nameOf(node) }, correlationId });
+    events.emit("security.node.left", { node, data: { name }, correlationId });
     await spread([goodbye]);
   }
 

@@ -118,8 +118,9 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
       ...(present.length === 0
         ? []
         : [
-            `All changes since then will be lost. The cluster is first removed from ${present.length} nodes.`,
+            `All changes since then will be lost. The cluster is first removed from ${present.length === 1 ? present[0]?.name : `${present.length} nodes`}.`,
           ]),
+      `The backup brings back its tokens. If you have replaced them since, or a server was stolen, run pictl clusters rotate-tokens ${id} afterwards.`,
       "Backups do not include volumes. Pods keep their current files if the node that stores them is in the restored cluster.",
       ...remarksOnServers(nodes.filter(({ role }) => role === "server").length, nodes.length),
     ],

@@ -67,6 +67,14 @@ describe("a plan to restore a cluster", () => {
     ]);
   });
 
+  it("warns that replaced tokens return", () => {
+    expect(restore("s", "s").remarks?.join()).toContain("pictl clusters rotate-tokens home");
+  });
+
+  it("names the old cluster's only node", () => {
+    expect(restore("s", "s").remarks?.join()).toContain("removed from pi-1.");
+  });
+
   it("is refused while a server of the old cluster is down", () => {
     expect(() => restore("sa.s", "s")).toThrow("pi-3 is down, and may still have cluster home installed");
     expect(restore("s.a", "s").steps).toHaveLength(6);

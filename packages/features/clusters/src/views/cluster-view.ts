@@ -121,7 +121,12 @@ function stateOf(
   const recover = `pictl clusters recover ${record.id}`;
   if (seen.nodes === undefined) {
     const canRecover = record.datastore === "etcd" && servers.some(({ isAlive }) => isAlive);
-    const advice = canRecover ? `. If servers are lost for good or have new addresses, run ${recover}` : "";
+    const ifLost = servers.some(({ isAlive }) => isAlive)
+      ? ""
+      : `. If they are lost for good, replace or revoke them, and run pictl clusters restore ${record.id}`;
+    const advice = canRecover
+      ? `. If servers are lost for good or have new addresses, run ${recover}`
+      : ifLost;
     return { state: "unreachable", summary: `None of its servers is responding${advice}` };
   }
   const stranded = nodes.find(({ drift }) => drift.some((text) => text.includes(recover)));

@@ -45,7 +45,7 @@ interface Session extends Environment {
 export async function run(args: readonly string[], environment: CommandEnvironment): Promise<number> {
   const { env, terminal, withMesh } = environment;
   const options = await readOptions(args, terminal);
-  const script = options.script === undefined ? options.scriptText : await readText(options.script, terminal);
+  const script = await readScript(options, terminal);
   const submit = async (mesh: Mesh): Promise<number> => {
     const nodeIds: string[] = [];
     for (const name of listOf(options.node ?? [])) nodeIds.push(await mesh.names.id("node", name));
@@ -82,6 +82,19 @@ async function readOptions(args: readonly string[], terminal: Terminal): Promise
   // Most jobs have no file, and start faster without the YAML parser.
   const { parseJobFile } = await import("./job-file.ts");
   return mergeOptions(parseJobFile(values.file, await readText(values.file, terminal)), typed);
+}
+
+async function readScript(
+  { file, script, scriptText }: RunOptions,
+  terminal: Terminal,
+): Promise<string | undefined> {
+  try {
+    return script === undefined ? scriptText : await readText(script, terminal);
+  } catch (error) {
+    if (file === undefined || !(error instanceof UsageError)) throw error;
+    const hint = 'In a job file, a script of one line is a path: put commands on the lines below "script: |"';
+    throw new UsageError(`${error.message}. ${hint}`, { cause: error });
+  }
 }
 
 async function preview(

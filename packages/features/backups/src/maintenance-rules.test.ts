@@ -138,10 +138,26 @@ describe("the overall backup status", () => {
 });
 
 describe("a cluster backup", () => {
+  const saved = (id: string | null, cluster = "home", state: "passed" | "failed" = "passed") => ({
+    backup: id,
+    cluster,
+    file: { sha256: "", bytes: 1, header: "" },
+    trial: { ...backup(1).trial, state },
+  });
+
+  it("outlives its mesh backup if it is the cluster's last good one", () => {
+    const all = [backup(1), backup(24), backup(48), backup(72)];
+    const clusters = [saved("999", "lab"), saved("976", "home", "failed"), saved("952"), saved("928")];
+    expect(clusterBackupsToKeep(clusters, { all, wanted: all.slice(0, 1) })).toEqual([
+      saved("999", "lab"),
+      saved("952"),
+    ]);
+  });
+
   it("is kept as long as its mesh backup, even while that one is not listed", () => {
     const all = [backup(1), backup(24), backup(48)];
-    const clusters = [...all, backup(12), backup(72)].map(({ id }) => ({ backup: id }));
-    const found = clusterBackupsToKeep([...clusters, { backup: null }], { all, wanted: all.slice(0, 2) });
+    const clusters = [...all, backup(12), backup(72)].map(({ id }) => saved(id));
+    const found = clusterBackupsToKeep([...clusters, saved(null)], { all, wanted: all.slice(0, 2) });
     expect(found.map((each) => each.backup)).toEqual(["999", "976", "988", null]);
   });
 });

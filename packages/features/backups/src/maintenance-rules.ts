@@ -114,9 +114,12 @@ export function kept(
 
 /**
  * The cluster backups to keep: each as long as its mesh backup, and uploads until a user deletes them. An unlisted mesh backup may
- * belong to a revoked node, and still be adopted by another.
+ * belong to a revoked node, and still be adopted by another. Each cluster's last good backup always stays, because a
+ * cluster that is broken gets no new ones.
+ *
+ * @param clusters newest first
  */
-export function clusterBackupsToKeep<T extends { readonly backup: string | null }>(
+export function clusterBackupsToKeep<T extends Pick<ListedCluster, "backup" | "cluster" | "file" | "trial">>(
   clusters: readonly T[],
   {
     all,
@@ -127,9 +130,13 @@ export function clusterBackupsToKeep<T extends { readonly backup: string | null 
   const ids = wanted.map(({ id }) => id).toSorted();
   // Ids sort by time.
   const isRecent = (id: string) => ids[0] === undefined || id > ids[0];
-  return clusters.filter(
-    ({ backup }) => backup === null || ids.includes(backup) || (!listed.has(backup) && isRecent(backup)),
+  const isWanted = ({ backup }: T): boolean =>
+    backup === null || ids.includes(backup) || (!listed.has(backup) && isRecent(backup));
+  const good = clusters.filter(
+    ({ backup, file, trial }) => backup !== null && file !== null && trial.state !== "failed",
   );
+  const goodByCluster = Map.groupBy(good, ({ cluster }) => cluster);
+  return clusters.filter((each) => isWanted(each) || each === goodByCluster.get(each.cluster)?.[0]);
 }
 
 /** The nodes that should hold a copy of a backup. One is at another site if possible, in case of fire or theft. */

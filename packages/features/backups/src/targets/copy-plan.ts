@@ -84,8 +84,8 @@ export function obsoleteCopies(
   const newest = [...new Set([...held, ...kept])].toSorted().slice(-keep);
   return present.filter(({ backup, id }) => {
     if (isDeleted(id) || isDeleted(backup)) return true;
-    if (held.includes(backup)) return !newest.includes(backup) && !kept.includes(backup);
-    return clusters.every((each) => each.id !== id);
+    if (clusters.some((each) => each.id === id)) return false;
+    return !held.includes(backup) || (!newest.includes(backup) && !kept.includes(backup));
   });
 }
 

@@ -72,11 +72,9 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     services: [service, records],
     signedRecords: [records],
     async aroundRevocation(node, call, revoke) {
-      const warn = (error: unknown): undefined =>
-        void context.logger.warn(
-          { node, error },
-          "Could not save the settings of a node that is being revoked",
-        );
+      const warn = (error: unknown): undefined => {
+        context.logger.warn({ node, error }, "Could not save the settings of a node that is being revoked");
+      };
       const finish = await load()
         .then((loaded) => loaded.prepareRevocation(node, call))
         .catch(warn);

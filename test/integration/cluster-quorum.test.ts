@@ -131,7 +131,7 @@ describe("recovering a cluster of three servers and an agent", () => {
     for (const name of SERVERS) await hostOf(name).stopK3s();
     const tokens = () => Promise.all(SERVERS.map((name) => hostOf(name).serverToken()));
     const before = await tokens();
-    const from = mesh.machine(SERVERS[before.indexOf(old)] ?? "").clusters.ownNode.get()?.node;
+    const from = mesh.machine(SERVERS[before.indexOf(old)] ?? "").node;
     mesh.operations.onStep = (id) => mesh.clock.hurry(id.startsWith("confirm") ? 10 : 1);
     await mesh.ended(await mesh.call(recoverCluster, { ...HOME, from }));
     expect(await tokens()).toEqual(SERVERS.map(() => before.find((token) => token !== old)));

@@ -94,9 +94,10 @@ function missingKubelet(
 
 /** A manifest may have to wait for a Helm chart or for other nodes. So one that takes longer is drift, unless Kubernetes has refused it. */
 async function awaitManifests(host: StepComponents["host"], context: StepContext): Promise<void> {
-  const { templateDrift } = await import("../templates/node-files.ts");
+  const { pendingAddons } = await import("../templates/node-files.ts");
+  const { addons } = await host.inspectK3sTemplate();
   for (let waitedMs = 0; waitedMs < APPLIED_WITHIN_MS; waitedMs += APPLIED_POLL_MS) {
-    if ((await templateDrift(host)).manifests === undefined) return;
+    if ((await pendingAddons(host, addons))?.length === 0) return;
     context.report("Waiting for K3s to apply the manifests");
     await sleep(context.clock, APPLIED_POLL_MS, context.signal);
   }

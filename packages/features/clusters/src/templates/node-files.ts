@@ -82,7 +82,8 @@ export async function templateDrift(
   host: ClustersComponents["host"],
 ): Promise<{ readonly files: string | undefined; readonly manifests: string | undefined }> {
   const { addons, changed } = await host.inspectK3sTemplate();
-  const [pending] = await pendingAddons(host, addons);
+  // The other checks report an API that is down.
+  const [pending] = (await pendingAddons(host, addons)) ?? [];
   return {
     files:
       changed.length === 0
@@ -94,11 +95,15 @@ export async function templateDrift(
   };
 }
 
-/** K3s stores a manifest's hash in its Addon once all its objects have been applied. */
+/**
+ * K3s stores a manifest's hash in its Addon once all its objects have been applied.
+ *
+ * @returns the names of the other Addons; undefined if the API does not answer
+ */
 export async function pendingAddons(
   host: ClustersComponents["host"],
   hashes: Readonly<Record<string, string>>,
-): Promise<readonly string[]> {
+): Promise<readonly string[] | undefined> {
   const names = Object.keys(hashes);
   if (names.length === 0) return [];
   try {
@@ -109,8 +114,7 @@ export async function pendingAddons(
     );
   } catch (error) {
     if (error instanceof KubeError && error.status === 404) return names;
-    // The other checks report an API that is down.
-    if (error instanceof KubeError || error instanceof MeshError) return [];
+    if (error instanceof KubeError || error instanceof MeshError) return undefined;
     throw error;
   }
 }

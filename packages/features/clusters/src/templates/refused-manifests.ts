@@ -29,7 +29,8 @@ interface Attempt {
 
 /** @throws StepFailure with Kubernetes' reason, if it has refused a manifest that is still not applied */
 export async function failIfRefused(host: ClustersComponents["host"], attempt: Attempt): Promise<void> {
-  for (const addon of await pendingAddons(host, (await host.inspectK3sTemplate()).addons)) {
+  const { addons } = await host.inspectK3sTemplate();
+  for (const addon of (await pendingAddons(host, addons)) ?? []) {
     const reason = refusalOf(addon, await readFailures(host), attempt);
     if (reason === undefined) continue;
     const advice = `Correct it, and roll out the template again. For details, run: kubectl -n kube-system describe addon ${addon}`;

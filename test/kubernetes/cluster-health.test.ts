@@ -2,16 +2,13 @@
 import type { ClusterView } from "@pi-controller/clusters/contract";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
+import { K3S_DATA, moveDataToUnpluggedDisk, plugInDisk } from "../support/machines/data-disk.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { type MachineCluster, startMachineCluster } from "../support/machines/machine-cluster.ts";
 import { podSpec, workload } from "../support/machines/pod-manifests.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
-const DATA = "/var/lib/rancher/k3s";
-/** Test machines have no block devices, so the disk is a folder that fstab binds, and a file says whether it is plugged in. */
-const DISK = "/var/lib/rancher/ssd";
-const PLUGGED_IN = "/etc/ssd-is-plugged-in";
 const PATIENTLY = { timeout: 240_000, interval: 2_000 };
 const RECEIVER = `require("node:http").createServer(async (request, response) => {
   require("node:fs").appendFileSync("/run/alerts", await require("node:stream/consumers").text(request) + "\\n");
@@ -37,7 +34,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
     await cluster.pictl("alerts", "create-channel", "hook", "webhook", "--url", url, "--delay", "1s");
     const container = { volumeMounts: [{ name: "data", mountPath: "/data" }] };
     const volumes = [
-      { name: "data", hostPath: { path: `${DATA}/storage/notes`, type: "DirectoryOrCreate" } },
+      { name: "data", hostPath: { path: `${K3S_DATA}/storage/notes`, type: "DirectoryOrCreate" } },
     ];
     await cluster.apply(
       ["pi-a", "pi-b"].map((node) =>
@@ -76,19 +73,12 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
   });
 
   it("sends an alert instead of starting an empty cluster when the disk is missing at boot", async () => {
-    await shell(
-      server,
-      `systemctl stop k3s
-      mv ${DATA} ${DISK}
-      mkdir ${DATA} /etc/systemd/system/var-lib-rancher-k3s.mount.d
-      echo '${DISK} ${DATA} none bind,nofail 0 0' >> /etc/fstab
-      printf '[Unit]\\nAssertPathExists=${PLUGGED_IN}\\n' > /etc/systemd/system/var-lib-rancher-k3s.mount.d/plug.conf`,
-    );
+    await moveDataToUnpluggedDisk(server);
     await cluster.cutPower("pi-a");
     await expect.poll(alerts, PATIENTLY).toContain("Cluster home: K3s on pi-a is missing its data");
-    expect(await alerts()).toContain(`no disk is mounted at ${DATA}. Connect the disk`);
+    expect(await alerts()).toContain(`no disk is mounted at ${K3S_DATA}. Connect the disk`);
     expect(await drift()).toContain("no disk is mounted");
-    expect(await server.run(["ls", "-A", DATA])).toBe("");
+    expect(await server.run(["ls", "-A", K3S_DATA])).toBe("");
   });
 
   it("shows the problem in the doctor's report", async () => {
@@ -98,7 +88,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
   });
 
   it("starts by itself with its pod's data when the disk arrives", async () => {
-    await server.run(["touch", PLUGGED_IN]);
+    await plugInDisk(server);
     await expect.poll(() => inPod("cat /data/list"), PATIENTLY).toBe("milk");
   });
 
@@ -123,7 +113,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
   });
 
   it("leaves K3s stopped when it exits with etcd's tombstone", async () => {
-    const etcd = `${DATA}/server/db/etcd`;
+    const etcd = `${K3S_DATA}/server/db/etcd`;
     await shell(
       server,
       `mkdir -p ${etcd}; touch ${etcd}/tombstone; systemctl kill --kill-who=main --signal=KILL k3s`,

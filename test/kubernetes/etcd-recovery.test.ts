@@ -5,6 +5,7 @@ import type { NodePage } from "@pi-controller/schema";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { ClusterDiary, PATIENTLY } from "../support/machines/cluster-diary.ts";
+import { K3S_DATA, moveDataToUnpluggedDisk, plugInDisk } from "../support/machines/data-disk.ts";
 import { type MachineCluster, startMachineCluster } from "../support/machines/machine-cluster.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
@@ -68,6 +69,20 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with th
 
   it("refuses a recovery while it has a quorum", async () => {
     await expect(recover()).rejects.toThrow(/has a quorum/);
+  });
+
+  it("keeps its data when its first server boots without its disk", async () => {
+    const server = cluster.machine("pi-a");
+    await diary.fetchKubeconfig("pi-c");
+    await moveDataToUnpluggedDisk(server);
+    await cluster.cutPower("pi-a");
+    await expect.poll(async () => JSON.stringify(await diary.view()), POLL).toContain("no disk is mounted");
+    expect(await server.run(["ls", "-A", K3S_DATA])).toBe("");
+    await expectAllEntries();
+    await plugInDisk(server);
+    await expect.poll(() => diary.view(), POLL).toMatchObject({ state: "ready" });
+    await diary.fetchKubeconfig("pi-a");
+    await expectAllEntries();
   });
 
   it("is recovered in one operation after every address has changed", async () => {

@@ -90,7 +90,7 @@ describe("virtualAddressesIn", () => {
 });
 
 describe("containerAddresses", () => {
-  it("returns the addresses on the pod network and Docker's, and not those on the LAN", () => {
+  it("returns only the addresses of pod and Docker interfaces", () => {
     const interfaces = {
       eth0: [at("10.42.7.7/24")],
       cni0: [at("10.42.0.1/24")],

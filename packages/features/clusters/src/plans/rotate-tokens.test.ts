@@ -8,7 +8,7 @@ const rotation = planRotation(clusterRecord(), clusterMembers("ssa.a"));
 const removal = planUnknownRemoval(clusterRecord(), "laptop", "node-1-0000");
 
 describe("a token rotation", () => {
-  it("keeps both tokens on all servers for as long as any of them needs either", () => {
+  it("stages the new token on every server before it rotates", () => {
     expect(waves(rotation).join(" ")).toBe(
       "check.pi-1 stage.pi-1 stage.pi-2 rotate.pi-1 restart.pi-1 restart.pi-2 sweep.pi-1 finish.pi-1 finish.pi-2",
     );

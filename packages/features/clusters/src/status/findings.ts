@@ -2,7 +2,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { Membership } from "./observe-node.ts";
 
 export interface Problem {
-  /** What is wrong, and what to do. It is stored in a document, so it has no times or counts that keep changing. */
+  /** The problem and its fix. Leave out times and counts, because every change of this text is written to the card. */
   readonly text: string;
   /** How long it must last before it is worth an alert, if not the usual time. */
   readonly graceMs?: number;

@@ -428,7 +428,7 @@ it("stops at a coordinator that was cut off, once the new node has taken over", 
   ]);
 });
 
-it("leaves its sealed token with other nodes only for the new node, and only until the end", async () => {
+it("lets only the new node fetch its token during a replacement", async () => {
   const scene = await Scene.start();
   const { mesh } = scene;
   const withdraw = (by: string): Promise<Uint8Array> =>

@@ -280,7 +280,7 @@ describe("a keeper", () => {
     const { keeper, world } = await startKeeper();
     const { offer } = await keeper.open(request, NODE);
     world.isFull = true;
-    expect(await send(offer, "POST", pack, content)).toBe(507);
+    expect(await send(offer, "POST", pack, content)).toBe(403);
     expect(await keeper.close({ id: request.id, token: offer.token, backups: null })).toEqual({
       problem: "The drive is full",
     });

@@ -54,6 +54,8 @@ export interface ImagesPort {
 
 /** A backup target or a local folder. Paths may include subfolders. Methods throw MeshError. */
 export interface Storage {
+  /** The path on this machine; undefined for a server. */
+  readonly folder?: string | undefined;
   /** The files in a folder and below it, relative to it. A folder that does not exist is empty. */
   list(folder: string): Promise<readonly { readonly path: string; readonly bytes: number }[]>;
   /** @returns undefined if the file does not exist */

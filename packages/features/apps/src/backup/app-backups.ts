@@ -195,12 +195,15 @@ export class AppBackups {
         revision: revision.number,
         digest: revision.digest,
       };
-      const { backups, problem } = await runTask({ kind: "backup", app, repository, ...details }, signal);
+      const { backups, failure, problem } = await runTask(
+        { kind: "backup", app, repository, ...details },
+        signal,
+      );
       if (problem !== null) problems.push(`older ones were not removed: ${problem}`);
       // The latest trial stays even when its backup has gone, because it decides when the next one is due.
       for (const [id, at] of Object.entries(trials))
         if (at !== lastTrial && !backups.some((backup) => backup.id === id)) delete trials[id];
-      const snapshot = backups[0]?.id;
+      const snapshot = failure === undefined ? backups[0]?.id : undefined;
       try {
         if (needsTrial && snapshot !== undefined) {
           verified(app, await runTask({ kind: "trial", app, repository, snapshot }, signal));
@@ -213,6 +216,7 @@ export class AppBackups {
       report(
         backups.slice(0, MAX_LISTED_BACKUPS).map((each) => ({ ...each, testedAt: trials[each.id] ?? null })),
       );
+      if (failure !== undefined) throw new MeshError("UNAVAILABLE", failure);
     });
     if (this.#repositories.get(app)?.id === own.id) await this.setRepository(app, { ...own, trials, last });
     if (problems.length > 0)

@@ -20,6 +20,7 @@ import {
   type RepositoryPlace,
   recover,
   removeAll,
+  requireReserve,
 } from "./repository-storage.ts";
 import { restProtocol } from "./rest-protocol.ts";
 
@@ -294,7 +295,11 @@ export class Keeper {
         failures.last = problem.slice(0, 1_024);
       };
       const transfer = await this.#components.transfers.open(
-        restProtocol(storage, { isReadOnly, onFailure }),
+        restProtocol(storage, {
+          isReadOnly,
+          onFailure,
+          admit: (pack) => requireReserve(storage, place, pack),
+        }),
       );
       this.#sessions.set(place.id, { transfer, storage, isReadOnly, failures });
       void transfer.ended.then(() => {

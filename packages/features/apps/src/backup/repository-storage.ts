@@ -4,6 +4,10 @@ import type { BackupsPort, Storage } from "../ports.ts";
 
 /** Other nodes' backups must not fill the keeper's own card. */
 const RESERVED_BYTES = 500e6;
+/** A target's drive needs only enough for pruning, so a small one reserves this share instead. */
+const RESERVED_SHARE = 0.05;
+/** The share of the reserve that stays free even while restic prunes. */
+const UNTOUCHED_SHARE = 0.2;
 
 export interface RepositoryPlace {
   readonly id: string;
@@ -23,25 +27,35 @@ export async function openRepository(
   const storage = await (target === null ? backups.openFolder(ownFolder) : backups.openTarget(target));
   const inside = (path: string): string => `${folderOfApp(app)}/${id}/${path}`;
   return {
+    folder: storage.folder,
     list: (folder) => storage.list(inside(folder).replace(/\/$/, "")),
     sizeOf: (path) => storage.sizeOf(inside(path)),
     read: (path, range) => storage.read(inside(path), range),
-    async write(path, content) {
-      // Locks and indexes are small, and restic needs them to free space.
-      if (target === null && path.startsWith("data/")) await requireReserve(ownFolder, content.length);
-      await storage.write(inside(path), content);
-    },
+    write: (path, content) => storage.write(inside(path), content),
     remove: (path) => storage.remove(inside(path)),
     close: () => storage.close(),
   };
 }
 
-async function requireReserve(folder: string, bytes: number): Promise<void> {
-  const { bavail, bsize } = await statfs(folder);
-  if (bavail * bsize - bytes >= RESERVED_BYTES) return;
+/** @throws MeshError RESOURCE_EXHAUSTED if a pack of this size would use a drive's reserved space */
+export async function requireReserve(
+  { folder }: Storage,
+  { target }: RepositoryPlace,
+  { bytes, isPruning }: { readonly bytes: number; readonly isPruning: boolean },
+): Promise<void> {
+  // The write itself explains a missing drive. Some network file systems report no size.
+  const disk = folder === undefined ? undefined : await statfs(folder).catch(() => undefined);
+  if (disk === undefined || disk.blocks === 0) return;
+  const reserved =
+    target === null ? RESERVED_BYTES : Math.min(RESERVED_BYTES, disk.blocks * disk.bsize * RESERVED_SHARE);
+  if (disk.bavail * disk.bsize - bytes >= reserved * (isPruning ? UNTOUCHED_SHARE : 1)) return;
+  const [place, remedy] =
+    target === null
+      ? ["The node that keeps the backups", "a backup target"]
+      : [`The drive that holds ${folder}`, "a larger drive"];
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
-    `The node that keeps the backups has less than ${RESERVED_BYTES / 1e6} MB free. Keep fewer backups, or use a backup target`,
+    `${place} would have less than ${Math.ceil(reserved / 1e6)} MB free. Keep fewer backups, or use ${remedy}`,
   );
 }
 

@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { errorMessage, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Storage } from "../ports.ts";
-import type { TransferHandler } from "../transfer/transfers.ts";
+import { PRUNING_USER, type TransferHandler } from "../transfer/transfers.ts";
 
 /** A file is held in memory until its hash is checked. Our tasks write packs of about 8 MiB. */
 export const MAX_FILE_BYTES = 64 * 1_024 ** 2;
@@ -21,10 +21,15 @@ export interface RestOptions {
   readonly isReadOnly: boolean;
   /** Called with each error of the storage, since restic reports only the status code. */
   readonly onFailure: (problem: string) => void;
+  /** Rejects if there is no room for a pack. Other files are small, and restic needs them to free space. */
+  readonly admit: (pack: { readonly bytes: number; readonly isPruning: boolean }) => Promise<void>;
 }
 
 /** Serves one repository, in the layout of restic's local backend, so that restic can also open it directly. */
-export function restProtocol(storage: Storage, { isReadOnly, onFailure }: RestOptions): TransferHandler {
+export function restProtocol(
+  storage: Storage,
+  { admit, isReadOnly, onFailure }: RestOptions,
+): TransferHandler {
   /** One upload at a time, which bounds memory. */
   const uploads = new SerialQueue();
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -40,7 +45,7 @@ export function restProtocol(storage: Storage, { isReadOnly, onFailure }: RestOp
       id === undefined ? "config" : type === "data" ? `data/${id.slice(0, 2)}/${id}` : `${type}/${id}`;
     if (method === "GET" || method === "HEAD") return download(storage, path, request, response);
     if (method === "POST")
-      return finish(response, await uploads.run(() => upload(storage, { path, id }, request)));
+      return finish(response, await uploads.run(() => upload({ admit, storage }, { path, id }, request)));
     if (method !== "DELETE") return finish(response, 405);
     await storage.remove(path);
     finish(response, 200);
@@ -52,8 +57,8 @@ export function restProtocol(storage: Storage, { isReadOnly, onFailure }: RestOp
       if (!(error instanceof MeshError)) throw error;
       onFailure(errorMessage(error));
       if (response.headersSent) throw error;
-      // restic retries any other status for minutes.
-      finish(response, error.code === "RESOURCE_EXHAUSTED" ? 507 : 500);
+      // restic 0.18.0 would retry the proper status, 507, for a quarter of an hour.
+      finish(response, error.code === "RESOURCE_EXHAUSTED" ? 403 : 500);
     }
   };
 }
@@ -71,7 +76,7 @@ async function list(storage: Storage, type: string, response: ServerResponse): P
 
 /** @param file `id` is the SHA-256 of its content; undefined for `config`. @returns the status */
 async function upload(
-  storage: Storage,
+  { admit, storage }: Pick<RestOptions, "admit"> & { readonly storage: Storage },
   { id, path }: { readonly path: string; readonly id: string | undefined },
   request: IncomingMessage,
 ): Promise<number> {
@@ -81,8 +86,16 @@ async function upload(
   const content = await buffer(request);
   if (id === undefined && (await storage.sizeOf(path)) !== undefined) return 403;
   if (id !== undefined && hash("sha256", content) !== id) return 400;
+  if (path.startsWith("data/"))
+    await admit({ bytes: content.length, isPruning: userOf(request) === PRUNING_USER });
   await storage.write(path, content);
   return 200;
+}
+
+function userOf({ headers }: IncomingMessage): string | undefined {
+  return Buffer.from(headers.authorization?.replace(/^Basic /, "") ?? "", "base64")
+    .toString()
+    .split(":")[0];
 }
 
 async function download(

@@ -133,9 +133,9 @@ export class ClusterBackups implements DataBackups {
     const problems: string[] = [];
     await usingRepository(this.#components, opened, signal, async (repository, report) => {
       const details = { app, repository, source, isNew, revision, keep: policy.keep, node: nodes.self };
-      const { backups, problem } = await runTask({ kind: "cluster-backup", ...details }, signal);
+      const { backups, failure, problem } = await runTask({ kind: "cluster-backup", ...details }, signal);
       if (problem !== null) problems.push(`older ones were not removed: ${problem}`);
-      const snapshot = backups[0]?.id;
+      const snapshot = failure === undefined ? backups[0]?.id : undefined;
       if (needsTrial && snapshot !== undefined)
         await runTask({ kind: "cluster-trial", app, repository, snapshot }, signal).then(
           () => trials.set(snapshot, new Date(now()).toISOString()),
@@ -144,6 +144,7 @@ export class ClusterBackups implements DataBackups {
         );
       const listed = backups.slice(0, MAX_LISTED_BACKUPS);
       report(listed.map((each) => ({ ...each, testedAt: trials.get(each.id) ?? null })));
+      if (failure !== undefined) throw new MeshError("UNAVAILABLE", failure);
     });
     this.#madeMs.set(placeOf(dataSet), now());
     if (usedKeepers.get(app)?.keeper !== opened.keeper) await usedKeepers.put(app, { keeper: opened.keeper });

@@ -1,14 +1,18 @@
 // restic's command line, from version 0.14 (Debian 12) on.
+import { totalmem } from "node:os";
 import { cleanText, NOT_FOUND_EXIT_CODE, type RootAccess } from "@pi-controller/hosts";
 import { urlHost } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { PRUNING_USER } from "../transfer/transfers.ts";
 import { LONG } from "./app-data.ts";
 import type { RepositoryAccess } from "./inputs.ts";
 
 /** `restic backup` has saved a snapshot, but could not read every file. */
 export const INCOMPLETE = 3;
+/** A keeper's answer when its storage is full. Release 0.2.0 sends 507. */
+const FULL = /\b(?:403 Forbidden|507 Insufficient Storage)\b/;
 
-/** Runs a command. @returns its standard output @throws MeshError with restic's own message */
+/** Runs a command. @returns its standard output @throws MeshError with restic's own message; RESOURCE_EXHAUSTED if the keeper is full */
 export type Restic = (
   args: readonly string[],
   options?: { readonly timeoutMs?: number; readonly tolerated?: number },
@@ -30,13 +34,10 @@ export async function withRestic<T>(
   use: (restic: Restic) => Promise<T>,
 ): Promise<T> {
   const { address, certificate, password, port, token } = repository;
-  const files = {
-    "repository-file": `rest:https://app:${token}@${urlHost(address)}:${port}/`,
-    "password-file": password,
-    cacert: certificate,
-  };
+  const urlFor = (user: string): string => `rest:https://${user}:${token}@${urlHost(address)}:${port}/`;
+  const files = { url: urlFor("app"), "pruning-url": urlFor(PRUNING_USER), password, certificate };
   const flags = [
-    ...Object.keys(files).map((name) => `--${name}=${secrets}/${name}`),
+    ...[`--password-file=${secrets}/password`, `--cacert=${secrets}/certificate`],
     ...(cache === undefined ? ["--no-cache"] : [`--cache-dir=${cache}`, "--cleanup-cache"]),
     // Both bound the memory that a small keeper needs.
     ...["--option=rest.connections=2", "--pack-size=8"],
@@ -44,8 +45,9 @@ export async function withRestic<T>(
   ];
   const restic: Restic = async (args, { timeoutMs = LONG.timeoutMs, tolerated = 0 } = {}) => {
     signal.throwIfAborted();
+    const url = `--repository-file=${secrets}/${args[0] === "prune" ? "pruning-url" : "url"}`;
     // A proxy for the internet cannot reach the keeper.
-    const command = ["NO_PROXY=*", "restic", ...flags, ...args];
+    const command = ["NO_PROXY=*", ...memorySettings(totalmem()), "restic", url, ...flags, ...args];
     const { exitCode, stderr, stdout } = await access.run("env", command, { timeoutMs });
     if (exitCode === 0 || exitCode === tolerated) return stdout;
     if (exitCode === NOT_FOUND_EXIT_CODE)
@@ -59,7 +61,10 @@ export async function withRestic<T>(
       .slice(-3)
       .join(" ")
       .slice(-600);
-    throw new MeshError("UNAVAILABLE", `restic ${args[0]} failed: ${message || `exit code ${exitCode}`}`);
+    throw new MeshError(
+      FULL.test(stderr) ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE",
+      `restic ${args[0]} failed: ${message || `exit code ${exitCode}`}`,
+    );
   };
   try {
     for (const [name, text] of Object.entries(files)) await access.write(`${secrets}/${name}`, text, 0o600);
@@ -67,6 +72,20 @@ export async function withRestic<T>(
   } finally {
     await access.remove(secrets);
   }
+}
+
+/**
+ * The environment that fits restic into a small board. It has buffers for each thread: version 0.18 backs up 100 MB with about
+ * 180 MB of memory on four threads, 100 MB on two, and 70 MB on one.
+ */
+export function memorySettings(totalBytes: number): readonly string[] {
+  if (totalBytes < 0.75e9) return ["GOMAXPROCS=1", "GOGC=20", "RESTIC_READ_CONCURRENCY=1"];
+  return totalBytes < 1.5e9 ? ["GOMAXPROCS=2", "GOGC=20"] : [];
+}
+
+/** Whether `restic restore` has `--sparse`, which came with version 0.15. */
+export async function canRestoreHoles(restic: Restic): Promise<boolean> {
+  return (await restic(["restore", "--help"])).includes("--sparse");
 }
 
 export interface Snapshot {

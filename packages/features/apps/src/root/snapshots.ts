@@ -7,7 +7,15 @@ import * as z from "zod";
 import { type AppData, flush, hasRoomFor, LONG, type Part, requireRoom, sizeOf } from "./app-data.ts";
 import { writeJson } from "./json-files.ts";
 import { isInScratch, type KeptLabel, type KeptSummary, keep, withScratch } from "./kept.ts";
-import { INCOMPLETE, listSnapshots, type Restic, type Snapshot, savedSnapshot } from "./restic.ts";
+import { forgetAndPrune, isKeeperFull } from "./pruning.ts";
+import {
+  canRestoreHoles,
+  INCOMPLETE,
+  listSnapshots,
+  type Restic,
+  type Snapshot,
+  savedSnapshot,
+} from "./restic.ts";
 
 /** Only a snapshot with this tag is a backup. Others were taken while the app was writing, or lack files. */
 const COMPLETE = "complete";
@@ -40,6 +48,14 @@ export interface BackupResult {
   readonly backups: readonly ListedBackup[];
   /** Why old backups could not be removed. */
   readonly problem: string | null;
+  /** Why no backup was made. It is returned rather than thrown if the list may have changed. */
+  readonly failure?: string;
+}
+
+interface BackupComponents {
+  readonly clock: Clock;
+  readonly data: AppData;
+  readonly restic: Restic;
 }
 
 const descriptionSchema = z.object({
@@ -50,17 +66,34 @@ const descriptionSchema = z.object({
 const descriptionFile = ({ folder }: AppData): string => `${folder}/backup.json`;
 
 /** Backs up an app's data consistently, and removes backups beyond `keep`. A running app runs again afterwards, whatever fails. */
-export async function backUp(
-  { clock, data, restic }: { readonly clock: Clock; readonly data: AppData; readonly restic: Restic },
-  { app, bundle, isNew, keep, node, record, revision }: BackupRequest,
+export async function backUp(components: BackupComponents, request: BackupRequest): Promise<BackupResult> {
+  const { restic } = components;
+  if (request.isNew) await restic(["init"]);
+  const earlier = request.isNew ? [] : (await listSnapshots(restic)).filter(isComplete);
+  // Lowering `keep` must free a full keeper. If this fails, it is tried again after the backup.
+  const surplus = earlier.slice(request.keep);
+  if (surplus.length > 0) await forgetAndPrune(restic, surplus);
+  try {
+    return await addBackup(components, request);
+  } catch (error) {
+    if (surplus.length === 0 && !isKeeperFull(error)) throw error;
+    const snapshots = await listSnapshots(restic).catch(() => Promise.reject(error));
+    // After other failures, the next attempt continues with the data that has already arrived.
+    const problem = isKeeperFull(error)
+      ? await forgetAndPrune(
+          restic,
+          snapshots.filter((each) => !isComplete(each)),
+        )
+      : null;
+    return { backups: snapshots.filter(isComplete).map(listed), problem, failure: errorMessage(error) };
+  }
+}
+
+async function addBackup(
+  { clock, data, restic }: BackupComponents,
+  { app, bundle, keep, node, record, revision }: BackupRequest,
 ): Promise<BackupResult> {
   const { access } = data;
-  if (isNew) await restic(["init"]);
-  else {
-    // Lowering `keep` must free a full keeper. If this fails, it is tried again after the backup.
-    const surplus = (await listSnapshots(restic)).filter(isComplete).slice(keep);
-    await forget(restic, surplus);
-  }
   const parts = await data.parts();
   const paths = parts.map(({ path }) => path);
   const command = ["backup", "--json", `--host=${app}`, descriptionFile(data), ...paths];
@@ -71,23 +104,27 @@ export async function backUp(
   } finally {
     await access.remove(descriptionFile(data));
   }
-  const tags = [COMPLETE, `node=${node}`, `revision=${revision}`, `bytes=${await sizeOf(access, paths)}`];
+  const tags = [
+    COMPLETE,
+    `node=${node}`,
+    `revision=${revision}`,
+    `bytes=${await sizeOf(access, paths)}`,
+    `length=${await lengthOf(data, paths)}`,
+  ];
   await restic(["tag", `--set=${tags.join(",")}`, saved]);
   const snapshots = await listSnapshots(restic);
   const made = snapshots.find(({ original }) => original?.startsWith(saved));
   if (made === undefined) throw new MeshError("DATA_LOSS", "The repository does not list the new backup");
   // Not restic's `--keep-last`, which would remove the new backup if the clock was once ahead.
   const kept = [made, ...snapshots.filter((each) => each !== made && isComplete(each))].slice(0, keep);
-  const problem = await forget(
-    restic,
-    snapshots.filter((each) => !kept.includes(each)),
-  );
+  const surplus = snapshots.filter((each) => !kept.includes(each));
+  const problem = surplus.length === 0 ? null : await forgetAndPrune(restic, surplus);
   return { backups: kept.map(listed), problem };
 }
 
 /** Saves most data while the app runs, and stops it only for what has changed meanwhile. @returns the snapshot's id */
 async function takeSnapshot(
-  { clock, data, restic }: Parameters<typeof backUp>[0],
+  { clock, data, restic }: BackupComponents,
   command: readonly string[],
   paths: readonly string[],
 ): Promise<string> {
@@ -110,17 +147,12 @@ async function takeSnapshot(
   }
 }
 
-/** @returns why it failed, or null */
-async function forget(restic: Restic, snapshots: readonly Snapshot[]): Promise<string | null> {
-  if (snapshots.length === 0) return null;
-  return restic(["forget", "--prune", ...snapshots.map(({ id }) => id)]).then(() => null, errorMessage);
-}
-
 /** Restores a backup into scratch space and verifies it. Without room for that, it reads and verifies the whole repository. */
 export function tryRestore(data: AppData, restic: Restic, snapshot: string): Promise<SavedApp> {
   return withScratch(data, async (scratch) => {
-    const backup = await findBackup(restic, snapshot);
-    const hasRoom = await hasRoomFor(scratch, backup.bytes);
+    const { backup, fullBytes } = await findBackup(restic, snapshot);
+    // restic fills small holes even with `--sparse`, and an unattended trial must never fill the disk.
+    const hasRoom = await hasRoomFor(scratch, fullBytes);
     if (!hasRoom) await restic(["check", "--no-lock", "--read-data"]);
     const only = hasRoom ? [] : [`--include=${descriptionFile(data)}`];
     const { bundle, record } = await extract({ data, restic, scratch }, backup, only);
@@ -141,8 +173,8 @@ export function restore(
   label: KeptLabel,
 ): Promise<SavedApp & { readonly backup: ListedBackup; readonly kept: KeptSummary }> {
   return withScratch(data, async (scratch) => {
-    const backup = await findBackup(restic, snapshot);
-    await requireRoom(scratch, backup.bytes);
+    const { backup, fullBytes } = await findBackup(restic, snapshot);
+    await requireRoom(scratch, (await canRestoreHoles(restic)) ? backup.bytes : fullBytes);
     const { bundle, parts, record } = await extract({ data, restic, scratch }, backup, []);
     return { record, bundle, backup, kept: await keep(data, parts, label) };
   });
@@ -154,7 +186,8 @@ async function extract(
   flags: readonly string[],
 ): Promise<SavedApp & { readonly parts: readonly Part[] }> {
   const root = `${scratch}/restored`;
-  await restic(["restore", id, "--no-lock", "--verify", `--target=${root}`, ...flags]);
+  const sparse = (await canRestoreHoles(restic)) ? ["--sparse"] : [];
+  await restic(["restore", id, ...sparse, "--no-lock", "--verify", `--target=${root}`, ...flags]);
   const file = root + descriptionFile(data);
   const found = (await isInScratch(data, file)) ? await stat(file) : undefined;
   if (found?.isFile() !== true || found.size > MAX_DESCRIPTION_BYTES)
@@ -163,11 +196,25 @@ async function extract(
   return { record, bundle, parts: parts.map(({ name, path }) => ({ name, path: root + path })) };
 }
 
-async function findBackup(restic: Restic, start: string | undefined): Promise<ListedBackup> {
+/** The size of folders in bytes, including the holes in sparse files. */
+async function lengthOf({ access }: AppData, paths: readonly string[]): Promise<number> {
+  const { stdout } = await access.run("du", ["--summarize", "--total", "--bytes", "--", ...paths], LONG);
+  return Number(/(\d+)\ttotal\n$/.exec(stdout)?.[1] ?? 0);
+}
+
+/** @returns the backup, and its size with all holes filled */
+async function findBackup(
+  restic: Restic,
+  start: string | undefined,
+): Promise<{ backup: ListedBackup; fullBytes: number }> {
   const found = (await listSnapshots(restic)).find(
     (each) => isComplete(each) && each.id.startsWith(start ?? ""),
   );
-  if (found !== undefined) return listed(found);
+  if (found !== undefined)
+    return {
+      backup: listed(found),
+      fullBytes: Math.max(listed(found).bytes, Number(tagOf(found, "length"))),
+    };
   throw new MeshError(
     "NOT_FOUND",
     start === undefined ? "The repository has no backup yet" : `Backup ${start} not found`,
@@ -178,9 +225,13 @@ function isComplete({ tags }: Snapshot): boolean {
   return tags?.includes(COMPLETE) === true;
 }
 
-function listed({ id, tags = [], time }: Snapshot): ListedBackup {
-  const tag = (name: string): string =>
-    tags.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
+function tagOf({ tags = [] }: Snapshot, name: string): string {
+  return tags.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
+}
+
+function listed(snapshot: Snapshot): ListedBackup {
+  const { id, time } = snapshot;
+  const tag = (name: string): string => tagOf(snapshot, name);
   return {
     id: id.slice(0, 12),
     at: new Date(time).toISOString(),

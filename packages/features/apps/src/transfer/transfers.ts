@@ -4,6 +4,8 @@ import * as z from "zod";
 import { pemSchema, portSchema } from "../contract/index.ts";
 
 export const MAX_ADDRESSES = 16;
+/** The user name with which restic prunes. A keeper lets it use reserved space, because pruning writes before it deletes. */
+export const PRUNING_USER = "prune";
 
 const addressSchema = z.union([z.ipv4(), z.ipv6()]);
 export const tokenSchema = z.string().regex(/^[\w-]{43}$/, "must be 32 bytes in base64url");

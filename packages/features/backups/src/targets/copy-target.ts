@@ -19,6 +19,8 @@ export interface LargeFile {
  * File names consist of letters, digits, hyphens and dots, and may include subfolders.
  */
 export interface CopyTarget {
+  /** The path on this machine; undefined for a server. */
+  readonly folder?: string | undefined;
   /** The mount point of the drive that holds a folder; undefined on the system disk, and for servers. */
   readonly mountPoint?: string | undefined;
   /** Creates or replaces a file atomically. */

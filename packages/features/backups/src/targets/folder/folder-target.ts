@@ -44,6 +44,7 @@ export async function folderTarget(folder: string, drives: KnownDrives = {}): Pr
       await writeAtomically(pathOf(name), { temporary, content, signal });
     });
   return {
+    folder,
     mountPoint,
     write: (name, content) => store(name, content.length, () => content),
     writeFile: (name, { bytes, path }) => store(name, bytes, () => createReadStream(path)),

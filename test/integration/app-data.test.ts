@@ -27,7 +27,7 @@ import { Keeper } from "../../packages/features/apps/src/backup/keeper.ts";
 import { type Bundle, bundleDigest } from "../../packages/features/apps/src/bundle.ts";
 import type { BackupsPort } from "../../packages/features/apps/src/ports.ts";
 import type { AppRecord, RepositoryReport } from "../../packages/features/apps/src/records.ts";
-import { activate } from "../../packages/features/apps/src/root/kept.ts";
+import { activate } from "../../packages/features/apps/src/root/activation.ts";
 import { withRestic } from "../../packages/features/apps/src/root/restic.ts";
 import { backUp, restore, tryRestore } from "../../packages/features/apps/src/root/snapshots.ts";
 import type { TaskOf } from "../../packages/features/apps/src/root/task-context.ts";

@@ -2,7 +2,14 @@ import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson } from "@pi-controller/document";
 import * as z from "zod";
-import { appFilesSchema, pemSchema, projectSchema } from "./contract/index.ts";
+import { type AppFile, appFilesSchema, pemSchema, projectSchema } from "./contract/index.ts";
+
+/** The bundle's file with the owner's choices for the mounts. See `mounts/choices.ts`. */
+export const CHOICES_FILE = ".pi-controller-mounts.json";
+
+export function withoutChoices(files: readonly AppFile[]): AppFile[] {
+  return files.filter(({ path }) => path !== CHOICES_FILE);
+}
 
 const keyPairSchema = z.object({ certificate: pemSchema, key: pemSchema });
 
@@ -27,8 +34,12 @@ export function bundleDigest(bundle: Bundle): string {
 export const pinsSchema = z.record(z.string().max(512), z.string().regex(/^sha256:[0-9a-f]{64}$/));
 export type Pins = z.infer<typeof pinsSchema>;
 
-/** Whether two bundles start the same containers. Their certificates may differ. */
+/** Whether two bundles start the same containers. Their certificates and choices for mounts may differ. */
 export function hasSameFiles(one: Bundle, other: Bundle): boolean {
-  const essenceOf = ({ composeFiles, files, profiles }: Bundle) => [composeFiles, profiles, new Set(files)];
+  const essenceOf = ({ composeFiles, files, profiles }: Bundle) => [
+    composeFiles,
+    profiles,
+    new Set(withoutChoices(files)),
+  ];
   return isDeepStrictEqual(essenceOf(one), essenceOf(other));
 }

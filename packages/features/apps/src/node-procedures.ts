@@ -4,8 +4,10 @@ import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema
 import * as z from "zod";
 import { bundleSchema } from "./bundle.ts";
 import {
+  acceptAppLoss,
   appFilesSchema,
   appLogLineSchema,
+  appMountSchema,
   appNameSchema,
   appViewSchema,
   getAppFiles,
@@ -62,6 +64,24 @@ export const readInstance = procedure({
   output: appViewSchema.shape.instances.element,
   right: { verb: "get", resource: "apps", name: "name" },
   at,
+});
+
+export const readMountsHere = procedure({
+  name: "apps.read-mounts",
+  summary: "Measure an app's mounts on this node",
+  input: onNode,
+  output: z.object({ items: z.array(appMountSchema) }),
+  right: { verb: "get", resource: "app-contents", name: "name" },
+  ...slowRead,
+});
+
+export const acceptLossHere = procedure({
+  name: "apps.accept-loss-here",
+  summary: "Let an app run on this node without its missing disk or data",
+  input: onNode,
+  output: acceptAppLoss.output,
+  right: { verb: "delete", resource: "apps", name: "name" },
+  ...part,
 });
 
 export const readLogsHere = procedure({

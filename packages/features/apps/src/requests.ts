@@ -7,6 +7,7 @@ import type { AppsComponents } from "./components.ts";
 import { AppPlanner } from "./deploy/app-planner.ts";
 import { BundleOffers } from "./deploy/bundle-offers.ts";
 import { Deployer } from "./deploy/deployer.ts";
+import { MountRequests } from "./mounts/mount-requests.ts";
 import { type MoveRequest, startMove } from "./move/move-request.ts";
 import { type RestoreRequest, startRestore } from "./move/restore-request.ts";
 import type { NamesPort } from "./ports.ts";
@@ -20,6 +21,7 @@ export interface Requests extends Service {
   readonly status: AppStatus;
   readonly daily: DailyRequests;
   readonly backups: BackupRequests;
+  readonly mounts: MountRequests;
   move(request: MoveRequest, call: CallContext): Promise<OperationView>;
   restore(request: RestoreRequest, call: CallContext): Promise<OperationView>;
 }
@@ -36,6 +38,7 @@ export function createRequests(components: AppsComponents, names: NamesPort): Re
     deployer: new Deployer({ ...components, names, offers, planner }),
     daily: new DailyRequests(components, status),
     backups: new BackupRequests(components),
+    mounts: new MountRequests(components),
     move: (request, call) => startMove(components, request, call),
     restore: (request, call) => startRestore(components, request, call),
     start: async () => undefined,

@@ -35,6 +35,14 @@ export const planFlags = {
   "backup-every": { value: "DURATION", help: "The time between backups, in whole hours (default: 24h)" },
   "backup-keep": { value: "N", help: "How many backups to keep (default: 14)" },
   "no-backups": { help: "Turn backups off" },
+  mount: {
+    value: "SOURCE=USES",
+    multiple: true,
+    help: "When to copy a mount: any of backup,rollback,move, or else all, leave or default",
+  },
+  "no-save-data": {
+    help: "Do not copy the data first; a rollback then brings back only the files and images",
+  },
   "wait-seconds": { value: "N", help: "How long the app may take to become healthy (default: 300)" },
   output: outputFlag,
   context: contextFlag,
@@ -42,9 +50,6 @@ export const planFlags = {
 
 export const upFlags = {
   ...planFlags,
-  "no-save-data": {
-    help: "Do not copy the data first; a rollback then brings back only the files and images",
-  },
   "dry-run": { help: "Show the plan, and change nothing" },
   yes: { ...yes, help: "Deploy without showing the plan or asking anything" },
   "no-wait": noWait,

@@ -14,6 +14,7 @@ import {
   updateApp,
 } from "../contract/index.ts";
 import { filesFlags, logsFlags, planFlags, restoreFlags, upFlags } from "./flags.ts";
+import { mountCommands } from "./mounts.ts";
 import { SLOW_CALL } from "./operation.ts";
 import { tables } from "./tables.ts";
 
@@ -91,6 +92,7 @@ export const cli: FeatureCli = {
   references: { "apps name": "app" },
   commands: [
     ...tables,
+    ...mountCommands,
     command([backUpApp, deleteApp, moveApp, undoApp, updateApp], SLOW_CALL),
     command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),
     command([startApp, stopApp], SLOW_CALL),
@@ -98,7 +100,7 @@ export const cli: FeatureCli = {
     command(deleteApp, {
       plan: async (_client, { deleteData, name }) =>
         deleteData === true
-          ? `Delete ${name} and all of its data. Its volumes and folders can then only be restored from a backup.\n`
+          ? `Delete ${name} and all of its data. Its volumes and folders can then only be restored from a backup. Absolute paths, linked folders and mounted disks keep their files.\n`
           : `Delete ${name}. Its data is kept, and is used again if you deploy the same name.\n`,
     }),
     command(undoApp, {

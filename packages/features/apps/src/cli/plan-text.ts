@@ -1,5 +1,6 @@
 import { plainText } from "@pi-controller/cli-kit";
 import type { AppPlan, NodePlan } from "../contract/index.ts";
+import { mountLines } from "./mounts.ts";
 import { portText } from "./tables.ts";
 
 type Service = NodePlan["services"][number];
@@ -12,6 +13,7 @@ const CHANGES: Readonly<Record<Service["change"], string>> = {
   remove: "removed",
 };
 
+/** For the plans of earlier releases, which do not list the data. */
 const MOUNT_NOTES: Readonly<Record<Service["volumes"][number]["kind"], readonly string[]>> = {
   volume: [],
   folder: [],
@@ -32,7 +34,11 @@ export function planText(plan: AppPlan, names: ReadonlyMap<string, string>): str
   const sections = [
     ...plan.nodes
       .filter(({ services }) => services.length > 0)
-      .map(({ node, services }) => [`${plan.name} on ${nameOf(node)}:`, ...services.flatMap(serviceLines)]),
+      .map(({ mounts, node, services }) => [
+        `${plan.name} on ${nameOf(node)}:`,
+        ...services.flatMap((service) => serviceLines(service, mounts !== undefined)),
+        ...mountLines(mounts ?? []),
+      ]),
     plan.isAccepted ? [webLine(plan), backupLine(plan, nameOf)] : [],
     [...new Set([...remarks, ...plan.remarks.map((text) => `Note: ${text}`)])],
     plan.nodes.flatMap(({ node, refusals }) =>
@@ -45,21 +51,30 @@ export function planText(plan: AppPlan, names: ReadonlyMap<string, string>): str
     .join("\n");
 }
 
-function serviceLines({ change, devices, image, name, ports, rootGrants, volumes }: Service): string[] {
+function serviceLines(
+  { change, devices, image, name, ports, rootGrants, volumes }: Service,
+  isDataListed: boolean,
+): string[] {
   const rows = (title: string, texts: readonly string[]): string[] =>
     texts.map((text, index) => `    ${(index === 0 ? title : "").padEnd(13)}${text}`);
   return [
     `  ${name} (${CHANGES[change]})`,
     ...rows("Image", [image]),
     ...rows("Ports", ports.length === 0 ? [] : [ports.map(portText).join(", ")]),
-    ...rows("Volumes", volumes.map(volumeText)),
+    ...rows(
+      "Volumes",
+      volumes.map((volume) => volumeText(volume, isDataListed)),
+    ),
     ...rows("Devices", devices),
     ...rows("Grants root", rootGrants),
   ];
 }
 
-function volumeText({ isReadOnly, kind, source, target }: Service["volumes"][number]): string {
-  const notes = [...(isReadOnly ? ["read-only"] : []), ...MOUNT_NOTES[kind]];
+function volumeText(
+  { isReadOnly, kind, source, target }: Service["volumes"][number],
+  isDataListed: boolean,
+): string {
+  const notes = [...(isReadOnly ? ["read-only"] : []), ...(isDataListed ? [] : MOUNT_NOTES[kind])];
   return `${source || "anonymous"} at ${target}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
 }
 

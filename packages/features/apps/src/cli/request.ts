@@ -12,6 +12,7 @@ import { MeshError } from "@pi-controller/schema";
 import { type AppRequest, appRequestSchema, backupPolicySchema } from "../contract/index.ts";
 import { checked, wholeNumber } from "./arguments.ts";
 import type { planFlags } from "./flags.ts";
+import { parseChoice } from "./mounts.ts";
 import { parseWeb, WEB_FORM } from "./web.ts";
 
 export type PlanValues = ReturnType<typeof readArguments<typeof planFlags>>["values"];
@@ -40,6 +41,11 @@ export async function readRequest(
     web: readWeb(values.web),
     domain: await readDomain(values),
     backup: readBackup(values),
+    mounts: checked(
+      "--mount",
+      fields.mounts,
+      values.mount && Object.fromEntries(values.mount.map(parseChoice)),
+    ),
     waitSeconds: wholeNumber("wait-seconds", fields.waitSeconds.unwrap(), values["wait-seconds"]),
   };
   return { ...settings, ...(await readFiles([...words, ...(values.file ?? [])], values, terminal)) };

@@ -73,7 +73,11 @@ async function run(
 async function planFirst(request: AppRequest, session: Session): Promise<number> {
   const { mesh, terminal, values } = session;
   const [planned, names] = await Promise.all([
-    mesh.call(planApp, request, SLOW_CALL),
+    mesh.call(
+      planApp,
+      values["no-save-data"] === true ? { ...request, saveData: false } : request,
+      SLOW_CALL,
+    ),
     mesh.names.labels("node"),
   ]);
   const text = planText(planned, names);

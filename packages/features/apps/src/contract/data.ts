@@ -4,7 +4,7 @@ import { nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appPath, instanceSchema, namedSchema } from "./named.ts";
 import { snapshotIdSchema } from "./settings.ts";
-import { appBackupSchema } from "./views.ts";
+import { appBackupSchema, appMountSchema } from "./views.ts";
 
 const relocationSchema = namedSchema.extend({
   node: nodeIdSchema.describe("The node that is to run the app"),
@@ -12,6 +12,33 @@ const relocationSchema = namedSchema.extend({
     .boolean()
     .default(false)
     .describe("Go ahead although the app mounts host folders or external volumes, which are not copied"),
+});
+
+export const listAppMounts = procedure({
+  name: "apps.mounts",
+  summary: "List where an app's data is, and what is backed up, rolled back and moved",
+  input: instanceSchema,
+  output: z.object({ items: z.array(appMountSchema.extend({ node: nodeIdSchema })) }),
+  right: { verb: "get", resource: "app-contents", name: "name" },
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
+  http: { method: "GET", path: `${appPath}/mounts` },
+});
+
+export const acceptAppLoss = procedure({
+  name: "apps.accept-loss",
+  summary: "Let an app run without its missing disk or data",
+  description: "Backups resume too, and in time replace those that still have the data.",
+  input: instanceSchema,
+  output: z.object({
+    sources: z.array(appMountSchema.shape.source).describe("The mounts that were missing"),
+  }),
+  right: { verb: "delete", resource: "apps", name: "name" },
+  changes: "state",
+  effect: "destructive",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED", "UNAVAILABLE"],
+  http: { method: "POST", path: `${appPath}/accept-loss` },
 });
 
 export const listAppBackups = procedure({

@@ -47,7 +47,12 @@ export const getAppFiles = procedure({
 export const planApp = procedure({
   name: "apps.plan",
   summary: "Show what deploying a Compose file would do",
-  input: appRequestSchema,
+  input: appRequestSchema.extend({
+    saveData: saveDataSchema
+      .unwrap()
+      .optional()
+      .describe("False plans a change that does not copy the data first"),
+  }),
   output: appPlanSchema,
   right: { verb: "create", resource: "apps" },
   effect: "read",

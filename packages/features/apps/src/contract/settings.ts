@@ -83,6 +83,11 @@ export const backupPolicySchema = z.object({
   keep: z.int().min(1).max(365).describe("How many backups to keep"),
 });
 
+export const MAX_MOUNTS = 256;
+export const MOUNT_USES = ["backup", "rollback", "move"] as const;
+export type MountUse = (typeof MOUNT_USES)[number];
+export const mountUsesSchema = z.array(z.enum(MOUNT_USES)).max(MOUNT_USES.length);
+
 /** An omitted field keeps its value, or gets its default in a new app. */
 export const appRequestSchema = z.strictObject({
   name: appNameSchema,
@@ -120,6 +125,13 @@ export const appRequestSchema = z.strictObject({
     .nullable()
     .optional()
     .describe("Null turns backups off. By default, 14 daily backups are kept on another node"),
+  mounts: z
+    .record(z.string().min(1).max(1_024), mountUsesSchema.nullable())
+    .refine((mounts) => Object.keys(mounts).length <= MAX_MOUNTS, `must have at most ${MAX_MOUNTS} entries`)
+    .optional()
+    .describe(
+      "When to copy each mount, by its source, such as ./library. An empty list leaves it alone, and null restores its default",
+    ),
   waitSeconds: z
     .int()
     .min(5)

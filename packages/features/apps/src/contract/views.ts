@@ -1,7 +1,14 @@
 // What the API says about apps. Any text in here may come from a Compose file or a container, and must be shown as text.
 import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { appNameSchema, backupPolicySchema, portSchema, snapshotIdSchema, webSchema } from "./settings.ts";
+import {
+  appNameSchema,
+  backupPolicySchema,
+  mountUsesSchema,
+  portSchema,
+  snapshotIdSchema,
+  webSchema,
+} from "./settings.ts";
 
 const text = z.string().max(1_024);
 const bytes = z.int().nonnegative();
@@ -23,7 +30,7 @@ const plannedServiceSchema = z.object({
     z.object({
       kind: z
         .enum(["volume", "folder", "host", "external"])
-        .describe("Only volumes and the app's own folders are backed up and moved"),
+        .describe("A `folder` is below the app's own folder, and `host` is an absolute path"),
       source: text,
       target: text,
       isReadOnly: z.boolean(),
@@ -33,9 +40,45 @@ const plannedServiceSchema = z.object({
   rootGrants: z.array(text).describe("What gives the service root on its node, such as Docker's socket"),
 });
 
+const dataProblemSchema = z.object({
+  kind: z.enum(["disk", "vanished"]).describe("Whether the disk is missing, or the data on it"),
+  message: text,
+});
+export type DataProblem = z.infer<typeof dataProblemSchema>;
+
+export const appMountSchema = z.object({
+  source: text.describe("As the Compose file names it; `.` is the rest of the app's folder"),
+  kind: plannedServiceSchema.shape.volumes.element.shape.kind,
+  path: text.nullable().describe("Its place on the node, with links resolved; null for a network volume"),
+  disk: z
+    .object({
+      id: text.describe("The same for all mounts of one file system"),
+      mountPoint: text,
+      device: text,
+      freeBytes: z.number(),
+      totalBytes: z.number(),
+    })
+    .nullable(),
+  bytes: bytes
+    .nullable()
+    .describe("Without the mounts inside it; null if it was not measured, or that took too long"),
+  exists: z.boolean(),
+  isEmpty: z.boolean(),
+  isReadOnly: z.boolean(),
+  users: z
+    .array(z.object({ name: text, app: text.nullable(), isRunning: z.boolean(), isReadOnly: z.boolean() }))
+    .describe("The other containers that mount it, by any name"),
+  uses: mountUsesSchema.describe("When it is copied; empty if it is left alone"),
+  isChosen: z.boolean().describe("Whether the owner has chosen the uses"),
+  reason: text.nullable().describe("Why it lacks a use that the owner has not excluded"),
+  problem: dataProblemSchema.nullable().describe("Why the app cannot run"),
+});
+export type AppMount = z.infer<typeof appMountSchema>;
+
 export const nodePlanSchema = z.object({
   node: nodeIdSchema,
   services: z.array(plannedServiceSchema),
+  mounts: z.array(appMountSchema).optional().describe("The app's data; absent if the node cannot list it"),
   refusals: z.array(
     z.object({
       cause: z.enum(["node", "file", "name", "port", "image", "architecture", "device", "memory", "disk"]),

@@ -3,9 +3,10 @@ import { labelMatcher } from "@pi-controller/roster";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { choosePolicy, policyRemarks } from "../backup/policy.ts";
-import type { Bundle } from "../bundle.ts";
+import { type Bundle, hasSameFiles } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
 import type { AppPlan, AppRequest } from "../contract/index.ts";
+import { withDataChecks } from "../mounts/plan-checks.ts";
 import { checkDomainCertificate } from "../names/domain-certificate.ts";
 import { hostRefusals, urlsOf } from "../names/hosts.ts";
 import { planHere } from "../node-procedures.ts";
@@ -38,7 +39,10 @@ export class AppPlanner {
   }
 
   /** @throws MeshError INVALID_ARGUMENT; NOT_FOUND; FAILED_PRECONDITION if no node can be asked */
-  async plan(request: AppRequest, call: CallContext): Promise<Planned> {
+  async plan(
+    request: AppRequest & { readonly saveData?: boolean | undefined },
+    call: CallContext,
+  ): Promise<Planned> {
     const { nodes, now, registry } = this.#components;
     const { name } = request;
     if (request.domain) checkDomainCertificate(request.domain, now());
@@ -47,7 +51,11 @@ export class AppPlanner {
     const running = record && (await findRevision(this.#components, record, call));
     const bundle = bundleFor(request, running?.bundle);
     const keptWeb = record?.isNameless === true ? null : (running?.revision.web ?? undefined);
-    const offers = await this.#collectOffers(request, bundle, keptWeb, candidates, call);
+    const offers = (await this.#collectOffers(request, bundle, keptWeb, candidates, call)).map((offer) => {
+      const isSaved =
+        request.saveData !== false && running !== undefined && !hasSameFiles(bundle, running.bundle);
+      return { ...offer, plan: withDataChecks(offer.plan, { bundle, isSaved, choices: request.mounts }) };
+    });
     const chosen = choosePlans(candidates, offers);
     const first = offers.find(({ plan }) => plan === chosen.nodes[0]);
     const web = first?.web ?? null;

@@ -6,6 +6,7 @@ import type * as z from "zod";
 import { type Bundle, bundleDigest, hasSameFiles } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
 import type { certifyApp, deleteApp, deployApp, undoApp, updateApp } from "../contract/index.ts";
+import { remarksOnData } from "../mounts/mount-requests.ts";
 import { localHostOf } from "../names/hosts.ts";
 import { checkImagesHere } from "../node-procedures.ts";
 import { requireAccepted } from "../plan/requirements.ts";
@@ -61,7 +62,10 @@ export class Deployer {
     const { name } = request;
     requireIdle(this.#components, name);
     const before = registry.get(name);
-    const { candidates, domain, running, view, ...planned } = await planner.plan(request, call);
+    const { candidates, domain, running, view, ...planned } = await planner.plan(
+      { ...request, saveData },
+      call,
+    );
     requireAccepted(view.nodes, (node) => nodes.nameOf(node));
     const bundle =
       view.needsPassword && password !== undefined
@@ -123,7 +127,9 @@ export class Deployer {
       takesNewest ? undefined : running,
     );
     const record = await this.#sign(before, { ...before, ...revisions }, call);
-    const remarks = takesNewest ? [] : [`${name} already has the newest images.`];
+    const remarks = takesNewest
+      ? await remarksOnData(this.#components, { name, nodes, action: "update" }, call)
+      : [`${name} already has the newest images.`];
     const title = `Update app ${name}`;
     return this.#rollOut(
       { kind: "apps.update", title, record, bundle, nodes, takesNewest, saveData, remarks },
@@ -142,7 +148,12 @@ export class Deployer {
     const prepare = (node: NodeId) =>
       step(node, "apps.prepare-undo", { name, record, keepData }, `Prepare revision ${previous.number}`);
     const title = `Return app ${name} to revision ${previous.number}`;
-    const remarks = keepData ? [] : ["The current data is set aside. A second undo brings it back."];
+    const remarks = keepData
+      ? []
+      : [
+          "The current data is set aside. A second undo brings it back.",
+          ...(await remarksOnData(this.#components, { name, nodes, action: "undo" }, call)),
+        ];
     return startOperation(
       this.#components,
       { kind: "apps.undo", name, title, stages: stagesOf(name, nodes, prepare), remarks },
@@ -165,6 +176,10 @@ export class Deployer {
     const remarks = members
       .filter((node) => !alive.includes(node))
       .map((node) => `${nodes.nameOf(node)} is down, and removes the app when it returns.`);
+    if (deleteData)
+      remarks.push(
+        ...(await remarksOnData(this.#components, { name, nodes: alive, action: "delete" }, call)),
+      );
     const access = { verb: "delete", resource: "apps", name } as const;
     const title = `Delete app ${name}`;
     const operation = await startOperation(

@@ -4,10 +4,11 @@ import { isDeepStrictEqual } from "node:util";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { type Bundle, bundleDigest } from "../bundle.ts";
+import { type Bundle, bundleDigest, withoutChoices } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
 import { type AppRequest, appFilesSchema } from "../contract/index.ts";
 import { defaultComposeFiles } from "../files/index.ts";
+import { choicesFileFor } from "../mounts/choices.ts";
 import { readRevision } from "../node-procedures.ts";
 import type { AppRecord } from "../records.ts";
 
@@ -65,7 +66,11 @@ export async function requireRevision(...args: Parameters<typeof findRevision>):
  * @throws MeshError INVALID_ARGUMENT
  */
 export function bundleFor(request: AppRequest, current: Bundle | undefined): Bundle {
-  const files = filesFor(request, current);
+  const all = [
+    ...withoutChoices(filesFor(request, current)),
+    ...choicesFileFor(current?.files ?? [], request.mounts),
+  ];
+  const { files } = parseInput(z.object({ files: appFilesSchema }), { files: all }, "app");
   const has = (path: string): boolean => files.some((file) => file.path === path);
   const kept =
     request.files === undefined || request.keepFiles !== undefined ? current?.composeFiles : undefined;
@@ -104,7 +109,7 @@ function filesFor({ files, keepFiles = [] }: AppRequest, current: Bundle | undef
       if (file === undefined) throw invalid("keepFiles", `the app has no file ${path}`);
       return file;
     });
-  return parseInput(z.object({ files: appFilesSchema }), { files: [...files, ...kept] }, "app").files;
+  return [...files, ...kept];
 }
 
 const invalid = (field: string, message: string): MeshError => fieldError("Invalid app", field, message);

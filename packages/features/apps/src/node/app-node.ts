@@ -10,6 +10,7 @@ import { ImageWatch } from "./image-watch.ts";
 import type { KeeperService } from "./keeper-service.ts";
 import { LocalApps } from "./local-apps.ts";
 import { cancelOrphanedBackups, createBackups, createSchedule, recordToBackUp } from "./node-backups.ts";
+import { NodeMounts } from "./node-mounts.ts";
 import { NodeNames } from "./node-names.ts";
 import { NodePlanner } from "./node-planner.ts";
 import { Preparation } from "./preparation.ts";
@@ -28,6 +29,7 @@ export interface AppNode extends Service {
   readonly planner: NodePlanner;
   readonly steps: Steps;
   readonly queries: Queries;
+  readonly mounts: NodeMounts;
   readonly removal: Removal;
   readonly supervisor: Supervisor;
   readonly imageWatch: ImageWatch;
@@ -106,6 +108,7 @@ export async function createAppNode(
     steps,
     supervisor,
     planner: parts.planner,
+    mounts: new NodeMounts(parts),
     queries: new Queries({ ...parts, reporter }),
     answers: {
       "apps.bundle": (_, from) => moves.handOverFiles(from),

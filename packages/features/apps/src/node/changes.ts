@@ -10,6 +10,7 @@ import type { LogLine } from "../root/index.ts";
 import type { TaskOptions } from "../root/task-client.ts";
 import type { NodeComponents } from "./components.ts";
 import type { Change, Deployment, LocalApp } from "./local-apps.ts";
+import { checkData } from "./node-mounts.ts";
 import type { NodeNames } from "./node-names.ts";
 import { stage } from "./revision-files.ts";
 
@@ -58,7 +59,7 @@ export class Changes {
     const options = { signal, onProgress: (text: string) => report(apps.maskOf(name)(text)) };
     const { committed, current } = apps.get(name);
     if (committed?.operation === operation) return this.#start(committed.record, options);
-    const change = this.changeOf(name, operation);
+    let change = this.changeOf(name, operation);
     const { kind, record } = change;
     if (this.#needsNoRestart(name, change)) {
       const isInstalled = current?.record.revision.digest === change.next.record.revision.digest;
@@ -69,6 +70,10 @@ export class Changes {
       );
       return this.#start(record, options);
     }
+    if (!change.hasBegun) {
+      change = { ...(await checkData(this.#components, change)), hasBegun: true };
+      await apps.update(name, { change });
+    }
     const installed = await this.#replace(name, change, options);
     // A restore takes the app from a node that is down. That node must learn of it before there is a second copy.
     const commitsFirst = kind === "restore" || (kind === "update" && current === undefined);
@@ -78,7 +83,7 @@ export class Changes {
       await this.#start(record, options, kind === "move" || commitsFirst ? "other" : "update");
     } catch (error) {
       if (!commitsFirst && !signal.aborted)
-        await apps.update(name, { change: { ...change, hasBegun: true, problem: errorMessage(error) } });
+        await apps.update(name, { change: { ...change, problem: errorMessage(error) } });
       throw error;
     }
     if (!commitsFirst) await this.#commit(name, change, installed);
@@ -138,14 +143,13 @@ export class Changes {
 
   /** Stops the app, saves its data, and installs the new revision. */
   async #replace(name: string, change: Change, options: TaskOptions): Promise<Deployment> {
-    const { apps, root, tasks } = this.#components;
-    const { incoming, kind, next, record, saved } = change;
-    if (!change.hasBegun) await apps.update(name, { change: { ...change, hasBegun: true } });
+    const { root, tasks } = this.#components;
+    const { incoming, kind, layout, next, record, saved } = change;
     await tasks.cancelBackups(name);
     await root.setAppMode({ app: name, copy: this.#copyIn(record), mode: "held" });
     if (saved !== null && incoming === null) {
       options.onProgress?.("Saving the data");
-      await tasks.run({ kind: "save", app: name, kept: saved, reason: kind }, options);
+      await tasks.run({ kind: "save", app: name, kept: saved, reason: kind, next: layout }, options);
     }
     const installed = await this.#install(next, record, options);
     // After `install`, which would overwrite files that the app has edited.

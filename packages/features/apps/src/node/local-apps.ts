@@ -10,6 +10,7 @@ import { portSchema } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
 import { createMask, type Mask } from "../plan/index.ts";
 import { appRecordSchema } from "../records.ts";
+import { layoutSchema } from "../root/inputs.ts";
 import { makeStateDirectory, stateFile } from "../state-files.ts";
 
 const imageSchema = z.object({
@@ -58,6 +59,10 @@ const changeSchema = z.object({
   formerCopy: ulidSchema.nullable(),
   /** Whether the node had data under this name, also in the volumes of a Compose project that was no app. */
   hadData: z.boolean(),
+  /** The mounts of `next`. Once the change has begun, every mount has a choice. Absent in changes of version 0.2.0. */
+  layout: layoutSchema.optional(),
+  /** The sources of the mounts that the app writes to, and that a rollback does not bring back. */
+  unsaved: z.array(z.string()).optional(),
   /** The repository that comes with the data. */
   repository: ownRepositorySchema.nullable(),
   /** Whether the app may have been stopped or altered. */

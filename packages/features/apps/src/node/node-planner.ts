@@ -3,6 +3,8 @@ import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { NodePlan } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
+import { choicesIn } from "../mounts/choices.ts";
+import { layoutOf } from "../mounts/layout.ts";
 import { chooseProxyPorts } from "../names/proxy-ports.ts";
 import type { planHere } from "../node-procedures.ts";
 import { createMask, needsOf, type PlanInput, planOnNode, refusedPlan } from "../plan/index.ts";
@@ -59,8 +61,23 @@ export class NodePlanner {
     const inspection = await root.inspectAppNode({ paths, images: references });
     if (inspection.problem !== null) throw new MeshError("FAILED_PRECONDITION", inspection.problem);
     const node = factsOf(this.#components, name, inspection, proxy.ports);
-    const images = await describeImages(this.#components, name, references, inspection.images);
-    const { plan, web } = await this.#plan({ ...request, folder, resolution, node, images, previous });
+    const [images, mounts] = await Promise.all([
+      describeImages(this.#components, name, references, inspection.images),
+      config &&
+        root.inspectAppMounts({
+          app: name,
+          next: layoutOf({ name, folder, config }, choicesIn(request.files)),
+        }),
+    ]);
+    const { plan, web } = await this.#plan({
+      ...request,
+      folder,
+      resolution,
+      node,
+      images,
+      mounts,
+      previous,
+    });
     const published = plan.services.flatMap((service) =>
       service.ports.flatMap((port) => port.published ?? []),
     );

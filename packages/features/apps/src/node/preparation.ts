@@ -5,9 +5,12 @@ import * as z from "zod";
 import { ownRepositorySchema } from "../backup/app-backups.ts";
 import { type Bundle, bundleDigest, bundleSchema, pinsSchema } from "../bundle.ts";
 import { secretFilesOf } from "../files/index.ts";
+import { choicesIn } from "../mounts/choices.ts";
+import { layoutOf } from "../mounts/layout.ts";
 import { type ComposeConfig, createMask } from "../plan/index.ts";
 import { publishedPortsOf } from "../plan/ports.ts";
 import type { AppRecord } from "../records.ts";
+import { placesOf } from "../root/places.ts";
 import type { StepInput } from "../step-inputs.ts";
 import type { NodeComponents } from "./components.ts";
 import { fetchImages, type ImageChoice, imagesToFind } from "./images.ts";
@@ -143,6 +146,10 @@ export class Preparation {
         repository,
         formerCopy,
         hadData,
+        layout: layoutOf(
+          { name, folder: placesOf(name).project, config: resolution.config },
+          choicesIn(bundle.files),
+        ),
         operation: step.operation,
         record: intent.record,
         next: { record, bundle, images, ports, loopbackPort, upstreamPort: null },

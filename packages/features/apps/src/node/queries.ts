@@ -1,6 +1,7 @@
 // What this node tells users about its apps.
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
+import { withoutChoices } from "../bundle.ts";
 import type { AppNode, getAppFiles } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
 import type { readInstance, readLogsHere, readRevision } from "../node-procedures.ts";
@@ -75,7 +76,7 @@ export class Queries {
       composeFiles,
       profiles,
       secretFiles,
-      files: files.filter(({ path }) => !secretFiles.includes(path)),
+      files: withoutChoices(files).filter(({ path }) => !secretFiles.includes(path)),
     };
   }
 

@@ -136,11 +136,13 @@ export class Reporter {
     };
   }
 
-  #healthOf({ app, containers, mode }: CopyStatus, last: InstanceReport | undefined): AppHealth {
+  #healthOf({ app, containers, dataProblem, mode }: CopyStatus, last: InstanceReport | undefined): AppHealth {
     const { apps, tasks } = this.#components;
     // An app stays unhealthy until it is known to work, so that restarts do not end and repeat its alert.
     const starting: AppHealth =
       last !== undefined && isBad(last) ? last : { state: "starting", problem: null };
+    if (dataProblem !== undefined)
+      return { state: mode === "stopped" ? "stopped" : "unhealthy", problem: dataProblem.message };
     const failure = this.#failures.get(app);
     if (failure !== undefined) return { state: "unhealthy", problem: failure };
     if (isHeld(apps.get(app))) return starting;

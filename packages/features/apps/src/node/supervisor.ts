@@ -178,7 +178,15 @@ export class Supervisor {
   }
 
   /** The mode that a copy has to be put in now; undefined if nothing is to be done. */
-  #dueMode({ app, containers, copy, installation, isGateOpen, mode }: CopyStatus): AppMode | undefined {
+  #dueMode({
+    app,
+    containers,
+    copy,
+    dataProblem,
+    installation,
+    isGateOpen,
+    mode,
+  }: CopyStatus): AppMode | undefined {
     const { apps, clock, hasSynced, nodes, registry, reporter } = this.#components;
     const record = registry.get(app);
     // Without a verified record, nobody has decided anything.
@@ -191,6 +199,13 @@ export class Supervisor {
     // The helper stores the mode before it stops the containers, so they may still run after a failure.
     if (record.state === "stopped")
       return mode !== "stopped" || (reporter.hasFailed(app) && mayRetry) ? "stopped" : undefined;
+    // The helper then closes the gate and stops the app.
+    if (dataProblem !== undefined)
+      return mode !== "active" ||
+        isGateOpen ||
+        (mayRetry && containers.some(({ state }) => state === "running"))
+        ? "active"
+        : undefined;
     if (installation === null || !hasSynced()) return undefined;
     if (reporter.hasFailed(app)) return mayRetry ? "active" : undefined;
     if (mode !== "active" || !isGateOpen || containers.length === 0) return "active";

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import type { NodePlan } from "../contract/index.ts";
-import { isWithin, looksLikeFile } from "../files/index.ts";
+import { isWithin, looksLikeFile } from "../files/paths.ts";
 import type { ComposeMount, ComposeService } from "./compose-config.ts";
-import { type ComposeApp, type Finding, listed, type NodeFacts, refusal, remark } from "./facts.ts";
+import { type ComposeApp, type Finding, type NodeFacts, refusal, remark } from "./facts.ts";
 
 export type Mount = NodePlan["services"][number]["volumes"][number] & {
   /** The absolute path on the node, for a `folder` or `host` mount. */
@@ -10,10 +10,6 @@ export type Mount = NodePlan["services"][number]["volumes"][number] & {
   /** Set if Docker does not create a missing path. */
   readonly mustExist?: boolean;
 };
-
-/** Mounted to tell the time, or to talk to the node. They hold no data. */
-const SYSTEM_PATH =
-  /^\/(?:etc\/(?:localtime|timezone|machine-id)$|(?:dev|proc|sys|run|var\/run|lib\/modules)(?:\/|$)|$)/;
 
 /** A service's volumes, bind mounts, and the files of its secrets and configs. */
 export function mountsOf(app: ComposeApp, service: ComposeService): Mount[] {
@@ -53,16 +49,13 @@ function placeOf({ folder }: ComposeApp, source: string): Source {
 }
 
 /**
- * Refuses mounts that cannot work, and says which data is not backed up.
+ * Refuses mounts that cannot work.
  *
  * @param files the paths of the app's files
  */
 export function* checkMounts(app: ComposeApp, node: NodeFacts, files: readonly string[]): Generator<Finding> {
-  const unsaved = new Set<string>();
   for (const service of app.config.services) {
-    for (const { kind, source, path, mustExist, isReadOnly } of mountsOf(app, service)) {
-      const isOutside = kind === "host" || kind === "external";
-      if (isOutside && !isReadOnly && !SYSTEM_PATH.test(source)) unsaved.add(source);
+    for (const { kind, source, path, mustExist } of mountsOf(app, service)) {
       if (path === undefined) continue;
       const subject = `${service.name} mounts ${source}`;
       if (kind === "host" && isWithin(path, posix.dirname(posix.dirname(app.folder)))) {
@@ -93,10 +86,6 @@ export function* checkMounts(app: ComposeApp, node: NodeFacts, files: readonly s
       else yield remark(`${source} does not exist on ${node.name}, so Docker creates it as an empty folder.`);
     }
   }
-  if (unsaved.size > 0)
-    yield remark(
-      `Data in ${listed(unsaved)} is not backed up, moved or rolled back. Named volumes and paths such as ./data are.`,
-    );
 }
 
 /** Warns of data that an update disconnects, as renaming a volume does. */

@@ -375,12 +375,6 @@ describe("remarks", () => {
   });
 
   it.each([
-    ["data outside the app", webWith("volumes: [/mnt/photos:/p]"), "Data in /mnt/photos is not backed up"],
-    [
-      "a network share",
-      webWith("volumes: [nas:/n]", 'volumes: { nas: { driver_opts: { type: nfs, device: ":/x" } } }'),
-      "Data in wiki_nas is not backed up",
-    ],
     ["a home folder", webWith("volumes: [~/data:/d]"), "root's home folder"],
     ["an unset variable", webWith(`user: "\${PUID}"`), "will be empty: PUID"],
     ["a missing restart policy", "services: { other: { image: nginx } }", "does not restart other"],

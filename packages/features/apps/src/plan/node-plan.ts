@@ -1,8 +1,9 @@
 import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "@pi-controller/schema";
-import type { AppFile, NodePlan } from "../contract/index.ts";
+import type { AppFile, AppMount, NodePlan } from "../contract/index.ts";
 import { findReferences, isWithin, secretFilesOf } from "../files/index.ts";
+import { mountRemarks } from "../mounts/checks.ts";
 import type { ComposeConfig, ComposeService, Resolution } from "./compose-config.ts";
 import { checkNames, checkSubnets, checkVolumeChanges } from "./docker-objects.ts";
 import { type ComposeApp, type Finding, type Images, type NodeFacts, remark } from "./facts.ts";
@@ -33,6 +34,8 @@ export interface PlanInput extends Revision {
   readonly folder: string;
   readonly node: NodeFacts;
   readonly images: Images;
+  /** The app's data, as the node has resolved it. */
+  readonly mounts?: readonly AppMount[] | undefined;
   /** What the node runs now. */
   readonly previous?: Revision | undefined;
   /** The user's choice; null for none, and undefined to guess. */
@@ -112,6 +115,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
       node,
       files.map(({ path }) => path),
     ),
+    ...mountRemarks(input.mounts ?? []).map(remark),
     ...checkPorts(app, node),
   ];
   const removed = before?.config.services.filter(
@@ -128,7 +132,22 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
       );
     ports.splice(MAX_LISTED_PORTS);
   }
-  return { plan: { node: node.id, services, ...summarize(findings, show) }, web };
+  const mounts = input.mounts && { mounts: input.mounts.map((mount) => showMount(mount, mask)) };
+  return { plan: { node: node.id, services, ...mounts, ...summarize(findings, show) }, web };
+}
+
+/** Masks and shortens the texts of a mount. */
+export function showMount(mount: AppMount, mask: Mask): AppMount {
+  const { bytes, disk, exists, isChosen, isEmpty, isReadOnly, kind, path, problem, reason, uses } = mount;
+  const show: Mask = (text) => shorten(mask(text));
+  return {
+    source: show(mount.source),
+    path: path && show(path),
+    disk: disk && { ...disk, mountPoint: show(disk.mountPoint), device: show(disk.device) },
+    ...{ kind, bytes, exists, isEmpty, isReadOnly, uses, isChosen, reason },
+    users: mount.users.map((user) => ({ ...user, name: show(user.name) })),
+    problem: problem && { ...problem, message: show(problem.message) },
+  };
 }
 
 function describe(

@@ -1,30 +1,65 @@
-import { statfs } from "node:fs/promises";
+import { readdir, statfs } from "node:fs/promises";
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import type { MountUse } from "../contract/index.ts";
+import { RESERVED_BYTES } from "../mounts/checks.ts";
 
 /** Copying gigabytes on an SD card takes hours. */
 export const LONG = { timeoutMs: 24 * 3_600_000 };
-/** What a copy must leave free, so that the node and its apps keep working. */
-const RESERVED_BYTES = 200e6;
-const PART_NAME = /^(?:project|volumes\/[a-z0-9][\w.-]{0,254})$/i;
+/** The folder at a disk's mount point that has the apps' stores. */
+export const STORES_NAME = ".pi-controller";
+/** Entries at a mount point that are no app's data. */
+export const DISK_ENTRIES: readonly string[] = [STORES_NAME, "lost+found"];
+const PART_NAME = /^(?:project|host\/[^/]+|(?:volumes|external)\/[a-zA-Z0-9][\w.-]{0,254})(?:\/|$)/;
 
 /** One folder of an app's data. */
 export interface Part {
-  /** `project` or `volumes/NAME`. It is the same on every node. */
+  /** `project`, `project/PATH`, `volumes/NAME`, `external/NAME` or `host/PATH`. It is the same on every node. */
   readonly name: string;
   readonly path: string;
+  /** Relative paths inside it that do not belong to it, such as other mounts. */
+  readonly excluded?: readonly string[];
 }
 
-/** Port: an app's data on this node, and the containers that write to it. */
+export interface LiveMount extends Part {
+  /** Whether it is neither a link nor a mount point. */
+  readonly isPlain: boolean;
+  /** Whether its contents must never be replaced. */
+  readonly isProtected: boolean;
+  /** Whether its data has vanished. */
+  readonly isLost: boolean;
+}
+
+/** Port: an app's data on this node, and the containers that write to it. Data in plain folders needs no optional method. */
 export interface AppData {
   readonly access: RootAccess;
   /** The app's own folder, which only root can enter. */
   readonly folder: string;
   /** Where data is set aside. */
   readonly kept: string;
-  parts(): Promise<readonly Part[]>;
-  /** Creates a part if necessary. @returns its path @throws MeshError ALREADY_EXISTS if it is not this app's */
-  claim(name: string): Promise<string>;
+  /** The existing folders that are copied for this use; by default for a backup. */
+  parts(use?: MountUse): Promise<readonly Part[]>;
+  /**
+   * Creates a part if necessary.
+   *
+   * @param isTrusted whether this node itself has named it. Otherwise the installed revision must mount it
+   * @returns its path
+   * @throws MeshError ALREADY_EXISTS or DATA_LOSS if it is not this app's; and as `locate`
+   */
+  claim(name: string, isTrusted?: boolean): Promise<string>;
+  /** The real path that a part has or would have here. @throws MeshError FAILED_PRECONDITION if its disk is missing */
+  locate?(name: string): Promise<string>;
+  /** Every mount, copied or not, with outer ones first. */
+  mounts?(): Promise<readonly LiveMount[]>;
+  /** The names of other running containers that can write to these parts. */
+  writersOf?(parts: readonly Part[]): Promise<readonly string[]>;
+  /** @throws MeshError FAILED_PRECONDITION if a disk is missing, or data has vanished */
+  requirePresent?(): Promise<void>;
+  /** Accepts the new contents of these mounts. @param origin.lost those that had already vanished in the copy */
+  noteReplaced?(
+    names: readonly string[],
+    origin: { readonly isBackup: boolean; readonly lost: readonly string[] },
+  ): Promise<void>;
 
   isRunning(): Promise<boolean>;
   stop(): Promise<void>;
@@ -33,17 +68,55 @@ export interface AppData {
 }
 
 export function isPartName(name: string): boolean {
-  return PART_NAME.test(name);
+  return PART_NAME.test(name) && isRelativePath(name);
+}
+
+/** Whether a path is normalized, and stays inside its folder. */
+export function isRelativePath(path: string): boolean {
+  return path.split("/").every((name) => !["", ".", ".."].includes(name) && !name.includes("\0"));
+}
+
+/** Makes the paths that lie inside a folder relative to it, and drops the others. */
+export function pathsBelow(folder: string, paths: readonly string[]): string[] {
+  return paths.filter((path) => path.startsWith(`${folder}/`)).map((path) => path.slice(folder.length + 1));
+}
+
+/** Makes a pattern for du, find, tar or restic that matches only this text. */
+export function escapeGlob(text: string): string {
+  return text.replaceAll(/[\\*?[\]]/g, "\\$&");
+}
+
+export async function liveMountsOf(data: AppData): Promise<readonly LiveMount[]> {
+  if (data.mounts !== undefined) return data.mounts();
+  return (await data.parts()).map((part) => ({ ...part, isPlain: true, isProtected: false, isLost: false }));
+}
+
+/** The absolute paths to skip when all these parts are read in one pass. None of them contains a part. */
+export async function skippedPaths(parts: readonly Part[]): Promise<string[]> {
+  const paths = parts.map(({ path }) => path);
+  const expand = async (skipped: string): Promise<string[]> => {
+    if (paths.includes(skipped)) return [];
+    if (pathsBelow(skipped, paths).length === 0) return [skipped];
+    return (await Promise.all((await readdir(skipped)).map((name) => expand(`${skipped}/${name}`)))).flat();
+  };
+  const all = parts.flatMap(({ excluded = [], path }) => excluded.map((each) => `${path}/${each}`));
+  return [...new Set((await Promise.all(all.map(expand))).flat())];
 }
 
 /** The space that existing folders take, in bytes. */
-export async function sizeOf(access: RootAccess, paths: readonly string[]): Promise<number> {
+export function sizeOf(access: RootAccess, paths: readonly string[]): Promise<number> {
+  return diskUsage(access, ["--", ...paths], LONG);
+}
+
+/** The space that a part takes, in bytes. @throws MeshError DEADLINE_EXCEEDED */
+export function sizeOfPart(access: RootAccess, { excluded = [], path }: Part, limit = LONG): Promise<number> {
+  const flags = excluded.map((each) => `--exclude=${escapeGlob(`${path}/${each}`)}`);
+  return diskUsage(access, [...flags, "--", path], limit);
+}
+
+async function diskUsage(access: RootAccess, args: readonly string[], limit: typeof LONG): Promise<number> {
   // `du` fails if a file vanishes while it counts, but still prints the total.
-  const { stdout } = await access.run(
-    "du",
-    ["--summarize", "--total", "--block-size=1", "--", ...paths],
-    LONG,
-  );
+  const { stdout } = await access.run("du", ["--summarize", "--total", "--block-size=1", ...args], limit);
   return Number(/(\d+)\ttotal\n$/.exec(stdout)?.[1] ?? 0);
 }
 

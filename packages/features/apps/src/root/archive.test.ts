@@ -6,8 +6,9 @@ import { expect, it, onTestFinished } from "vitest";
 import { folderData } from "../testing/folder-data.ts";
 import { TransferListener } from "../transfer/listener.ts";
 import { relay } from "../transfer/relay.ts";
+import { activate } from "./activation.ts";
 import { exportData, importData } from "./archive.ts";
-import { activate, listKept } from "./kept.ts";
+import { listKept } from "./kept.ts";
 
 const label = (digit: number) =>
   ({ id: `0${String(digit).repeat(25)}`, reason: "move", at: new Date(0).toISOString() }) as const;

@@ -18,7 +18,7 @@ const EXACT_COPY = ["--file=-", "--numeric-owner", "--xattrs", "--xattrs-include
 /** Stops the app and sends its data. The stream ends properly only if tar has read everything. @throws MeshError */
 export async function exportData(data: AppData, endpoint: Endpoint, signal: AbortSignal): Promise<void> {
   await data.stop();
-  const parts = await data.parts();
+  const parts = await data.parts("move");
   await withScratch(data, async (scratch) => {
     await mkdir(`${scratch}/volumes`);
     for (const { name, path } of parts) await symlink(path, `${scratch}/${name}`);

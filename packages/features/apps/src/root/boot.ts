@@ -16,6 +16,9 @@ After=docker.service
 [Service]
 Type=oneshot
 ExecStart=${APPS_PROGRAM.join(" ")} boot
+# An app may be waiting for its disk.
+Restart=on-failure
+RestartSec=60
 `,
   [BOOT_TIMER]: `${UNIT_MARK}
 [Unit]
@@ -31,7 +34,8 @@ WantedBy=timers.target
 };
 
 export async function installBootUnits(access: RootAccess): Promise<void> {
-  if (await access.exists(`${UNIT_FOLDER}/timers.target.wants/${BOOT_TIMER}`)) return;
+  const isCurrent = (await access.read(`${UNIT_FOLDER}/${BOOT_SERVICE}`)) === UNITS[BOOT_SERVICE];
+  if (isCurrent && (await access.exists(`${UNIT_FOLDER}/timers.target.wants/${BOOT_TIMER}`))) return;
   for (const [unit, text] of Object.entries(UNITS)) await access.write(`${UNIT_FOLDER}/${unit}`, text, 0o644);
   await enableUnit(access, BOOT_TIMER);
 }

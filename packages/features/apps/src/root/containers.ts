@@ -4,7 +4,9 @@ import { MeshError } from "@pi-controller/schema";
 import { composeArguments, composeEnvironment } from "./compose.ts";
 import { type ContainerDescription, inStopOrder, statusOf, withNetworkUsers } from "./container-status.ts";
 import { dockerFailure, dockerOn, inspect, list } from "./docker.ts";
+import { siteOf } from "./mount-site.ts";
 import { APP_LABEL, placesOf, revisionFolder } from "./places.ts";
+import { noteUse, requireData } from "./presence.ts";
 import type { ContainerStatus } from "./results.ts";
 import { requireInstallation } from "./state.ts";
 
@@ -47,12 +49,13 @@ export async function takeDown(access: RootAccess, app: string): Promise<void> {
 /**
  * Creates and starts the containers of the installed revision, without waiting for their health. Only a task can call it.
  *
- * @throws MeshError FAILED_PRECONDITION if the app's gate is closed, or with Compose's error
+ * @throws MeshError FAILED_PRECONDITION if the app's gate is closed or its data is missing, or with Compose's error
  */
 export async function startApp(access: RootAccess, app: string, timeoutMs = START_TIMEOUT_MS): Promise<void> {
   const installation = await requireInstallation(access, app);
   const { override, project } = placesOf(app);
   await requireOpenGate(access, app);
+  await requireData(siteOf(access, app));
   // Compose's `--remove-orphans` would also remove containers without our label.
   const orphans = (await listContainers(access, app)).filter(
     ({ service }) => !Object.hasOwn(installation.imageIds, service ?? ""),
@@ -70,6 +73,7 @@ export async function startApp(access: RootAccess, app: string, timeoutMs = STAR
     ],
     { timeoutMs },
   );
+  await noteUse(siteOf(access, app));
   if (result.exitCode !== 0) throw dockerFailure(result);
 }
 

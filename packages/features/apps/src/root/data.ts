@@ -1,21 +1,26 @@
 // The tasks that copy an app's data: aside, to another node, and into backups.
 import { MeshError } from "@pi-controller/schema";
 import { MAX_APP_FILE_BYTES } from "../contract/index.ts";
+import { activate } from "./activation.ts";
 import type { AppData } from "./app-data.ts";
 import { exportData, importData } from "./archive.ts";
 import { listContainers, startApp, stopApp } from "./containers.ts";
-import { list } from "./docker.ts";
-import { activate, discard, type KeptLabel, save } from "./kept.ts";
+import type { MountLayout } from "./inputs.ts";
+import { discard, type KeptLabel, save } from "./kept.ts";
+import { siteOf } from "./mount-site.ts";
+import { mountedData, noteBackup } from "./mounted-data.ts";
 import { placesOf, revisionFolder, taskPlacesOf } from "./places.ts";
+import { requireData } from "./presence.ts";
 import { type Restic, withRestic } from "./restic.ts";
 import { backUp, restore, tryRestore } from "./snapshots.ts";
 import { createAppFolder, readMode, requireInstallation, requireWholeData } from "./state.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
-import { createAppVolume, listAppVolumes } from "./volumes.ts";
 
 export const dataTasks = {
-  save: async (context: TaskContext, { app, kept, reason }: TaskOf<"save">) =>
-    save(await wholeDataOf(context, app), labelOf(context, kept, reason)),
+  async save(context: TaskContext, { app, kept, next, reason }: TaskOf<"save">) {
+    await requireWholeData(context.access, app);
+    return save(dataOf(context, app, next), labelOf(context, kept, reason));
+  },
 
   async activate(context: TaskContext, { app, kept, reason, setAsideAs }: TaskOf<"activate">) {
     await requireInactive(context, app);
@@ -28,6 +33,7 @@ export const dataTasks = {
 
   async export(context: TaskContext, { app, endpoint }: TaskOf<"export">) {
     await requireInactive(context, app);
+    await requireData(siteOf(context.access, app));
     await exportData(await wholeDataOf(context, app), endpoint, context.signal);
   },
 
@@ -42,6 +48,7 @@ export const dataTasks = {
     const data = await wholeDataOf(context, app);
     if ((await requireInstallation(access, app)).digest !== digest)
       throw new MeshError("ABORTED", `App ${app} is being updated`);
+    await noteBackup(siteOf(access, app));
     const files = [];
     for (const file of task.bundle.files) {
       const content = await access.readPart(
@@ -66,28 +73,11 @@ export const dataTasks = {
   },
 };
 
-export function dataOf({ access }: TaskContext, app: string): AppData {
-  const { folder, gate, kept, project } = placesOf(app);
-  const parts = async () => [
-    { name: "project", path: project },
-    ...(await listAppVolumes(access, app)).map(({ name, path }) => ({ name: `volumes/${name}`, path })),
-  ];
+/** @param next a revision that is about to be installed */
+export function dataOf({ access }: Pick<TaskContext, "access">, app: string, next?: MountLayout): AppData {
+  const { gate } = placesOf(app);
   return {
-    access,
-    folder,
-    kept,
-    parts,
-    async claim(name) {
-      const own = (await parts()).find((part) => part.name === name);
-      if (own !== undefined) return own.path;
-      const volume = name.slice("volumes/".length);
-      if ((await list(access, "volume")).includes(volume))
-        throw new MeshError(
-          "ALREADY_EXISTS",
-          `This node has a volume ${volume} that is not part of app ${app}`,
-        );
-      return (await createAppVolume(access, app, volume)).path;
-    },
+    ...mountedData(siteOf(access, app), next),
     isRunning: async () =>
       (await listContainers(access, app)).some(({ state }) => state !== "exited" && state !== "created"),
     stop: () => stopApp(access, app),

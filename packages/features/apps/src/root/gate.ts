@@ -2,15 +2,17 @@
 import { type RootAccess, removeUnit, runChecked } from "@pi-controller/hosts";
 import { stopApp, takeDown } from "./containers.ts";
 import type { ModeChange } from "./inputs.ts";
+import { siteOf } from "./mount-site.ts";
 import { requireAllowed } from "./permission.ts";
 import { BOOT_SERVICE, BOOT_TIMER, placesOf } from "./places.ts";
+import { noteUse, requireData } from "./presence.ts";
 import { removeProxy } from "./proxy.ts";
 import { createAppFolder, listApps, readMode, requireWholeData, writeMode } from "./state.ts";
 
 /**
  * Stores the mode, and then opens the gate or stops the app. It starts nothing: an `up` task does that.
  *
- * @throws MeshError PERMISSION_DENIED for `active`, unless the node allows apps; and as `requireWholeData`
+ * @throws MeshError PERMISSION_DENIED for `active`, unless the node allows apps; and as `requireWholeData` and `requireData`
  */
 export async function setMode(access: RootAccess, { app, copy, mode }: ModeChange): Promise<void> {
   if (mode === "active") {
@@ -19,9 +21,22 @@ export async function setMode(access: RootAccess, { app, copy, mode }: ModeChang
   }
   await createAppFolder(access, app);
   await writeMode(access, app, { copy, mode });
-  if (mode === "active") return openGate(access, app);
+  if (mode === "active") return openGateIfDataIsThere(access, app);
   await closeGate(access, app);
   await (mode === "fenced" ? takeDown(access, app) : stopApp(access, app));
+  if (mode === "stopped") await noteUse(siteOf(access, app));
+}
+
+/** An app without its data is stopped, but stays active, so that it starts after a boot that brings its disk back. */
+async function openGateIfDataIsThere(access: RootAccess, app: string): Promise<void> {
+  try {
+    await requireData(siteOf(access, app));
+  } catch (error) {
+    await closeGate(access, app);
+    await stopApp(access, app);
+    throw error;
+  }
+  await openGate(access, app);
 }
 
 export async function fence(access: RootAccess, app: string): Promise<void> {
@@ -41,6 +56,7 @@ export async function fenceAll(access: RootAccess): Promise<void> {
 export async function openUndecidedGate(access: RootAccess, app: string): Promise<boolean> {
   const isActive = async (): Promise<boolean> => (await readMode(access, app))?.mode === "active";
   if ((await access.exists(placesOf(app).gate)) || !(await isActive())) return false;
+  await requireData(siteOf(access, app));
   await openGate(access, app);
   // The helper may have changed the mode meanwhile.
   if (await isActive()) return true;

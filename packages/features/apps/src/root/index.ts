@@ -12,8 +12,10 @@ import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appNameSchema } from "../contract/index.ts";
 import {
+  keptInput,
   logsInput,
   modeInput,
+  mountsInput,
   nodeInput,
   proxyPortsInput,
   resolveInput,
@@ -55,6 +57,27 @@ export const appActions = defineRootActions(
     listKeptAppData: rootAction({
       effect: "read",
       run: async (access) => (await import("./kept.ts")).listAllKept(access),
+    }),
+    inspectAppMounts: rootAction({
+      effect: "read",
+      input: mountsInput,
+      inputName: "mounts",
+      run: async (access, query) => (await import("./mount-actions.ts")).inspectAppMounts(access, query),
+    }),
+    /** Fails if kept data could not become the current data. */
+    checkKeptAppData: rootAction({
+      effect: "read",
+      input: keptInput,
+      inputName: "kept data",
+      run: async (access, input) => (await import("./mount-actions.ts")).checkKeptAppData(access, input),
+    }),
+    acceptAppDataLoss: rootAction({
+      ...concurrentWrite,
+      input: z.strictObject({ app: appNameSchema }),
+      inputName: "app",
+      summarize,
+      run: (access, { app }) =>
+        inTurn(`app/${app}`, async () => (await import("./mount-actions.ts")).acceptAppDataLoss(access, app)),
     }),
     measureAppUsage: rootAction({
       effect: "read",

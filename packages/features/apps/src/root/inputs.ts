@@ -7,6 +7,8 @@ import {
   hostNameSchema,
   keptDataSchema,
   MAX_APP_FILES,
+  MAX_MOUNTS,
+  mountUsesSchema,
   pemSchema,
   portSchema,
   projectSchema,
@@ -36,6 +38,31 @@ export const nodeInput = z.strictObject({
   images: z.array(imageSchema).max(100).default([]),
 });
 export type NodeQuery = z.infer<typeof nodeInput>;
+
+const declaredMountSchema = z.strictObject({
+  // See `Part.name`.
+  name: z
+    .string()
+    .max(1_024)
+    .regex(/^(?:project|volumes|external|host)(?:\/(?!\.\.?(?:\/|$))[^/]+)*$/, "must be the name of a mount"),
+  source: z.string().max(1_024),
+  isReadOnly: z.boolean(),
+});
+export type DeclaredMount = z.infer<typeof declaredMountSchema>;
+
+/** The mounts of a revision, and the owner's choices by source. */
+export const layoutSchema = z.strictObject({
+  mounts: z.array(declaredMountSchema).max(MAX_MOUNTS),
+  choices: z.record(z.string().max(1_024), mountUsesSchema),
+});
+export type MountLayout = z.infer<typeof layoutSchema>;
+
+/** `inspectAppMounts`. `next` is a revision that is not installed yet. `isExact` waits for the sizes of all that is rolled back. */
+export const mountsInput = app.extend({ next: layoutSchema.optional(), isExact: z.boolean().optional() });
+export type MountQuery = z.infer<typeof mountsInput>;
+
+/** `checkKeptAppData` */
+export const keptInput = app.extend({ kept: ulidSchema, next: layoutSchema.optional() });
 
 /**
  * `setAppMode`: stored on disk, so that the boot unit obeys it. Only an `active` copy has an open gate. A `held` one waits
@@ -118,7 +145,12 @@ const taskSchema = z.discriminatedUnion("kind", [
   // `keep` has the ids of further images to spare.
   z.strictObject({ ...kind("prune-images"), keep: z.array(imageSchema).max(1_000).optional() }),
   // Stops the app, and copies its data to `kept/`.
-  app.extend({ ...kind("save"), kept: ulidSchema, reason: keptDataSchema.shape.reason }),
+  app.extend({
+    ...kind("save"),
+    kept: ulidSchema,
+    reason: keptDataSchema.shape.reason,
+    next: layoutSchema.optional(),
+  }),
   // Makes kept, received or restored data current, after setting the current data aside. A null `kept` only sets it aside.
   app.extend({
     ...kind("activate"),

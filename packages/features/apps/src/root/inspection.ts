@@ -5,8 +5,10 @@ import { listContainers } from "./containers.ts";
 import { docker, dockerOn, linesOf } from "./docker.ts";
 import { findImage } from "./images.ts";
 import type { NodeQuery } from "./inputs.ts";
+import { findDockerRoot, siteOf } from "./mount-site.ts";
 import { allowsApps, NOT_ALLOWED } from "./permission.ts";
-import { APP_LABEL, APPS_FOLDER, placesOf } from "./places.ts";
+import { APP_LABEL, placesOf } from "./places.ts";
+import { watchData } from "./presence.ts";
 import { findVersions, type Versions } from "./programs.ts";
 import type { ContainerUsage, CopyStatus, NodeInspection } from "./results.ts";
 import { listApps, readInstallation, readMode } from "./state.ts";
@@ -18,16 +20,16 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { aarch64: "arm64", x86_
 const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 
 export async function inspectNode(access: RootAccess, { images, paths }: NodeQuery): Promise<NodeInspection> {
-  const [isAllowed, versions, facts] = await Promise.all([
+  const [isAllowed, versions, facts, folder] = await Promise.all([
     allowsApps(access),
     findVersions(access),
     inspectDocker(access, images),
+    findDockerRoot(access).catch(() => ""),
   ]);
   const memory = (await access.read("/proc/meminfo")) ?? "";
   const bytesOf = (field: string): number =>
     1_024 * Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(memory)?.[1] ?? 0);
-  const folder = (await access.exists(APPS_FOLDER)) ? APPS_FOLDER : "/var/lib";
-  const disk = await runChecked(access, "df", ["--block-size=1", "--output=avail", folder]);
+  const disk = await runChecked(access, "df", ["--block-size=1", "--output=avail", folder || "/var/lib"]);
   const machine = (await runChecked(access, "uname", ["-m"])).trim().replace(/.* /, "");
   const found = await Promise.all(paths.map((path) => access.exists(path)));
   return {
@@ -94,10 +96,17 @@ export async function listCopies(access: RootAccess): Promise<readonly CopyStatu
   for (const app of apps) {
     const mode = await readMode(access, app);
     if (mode === undefined) continue;
+    const isGateOpen = await access.exists(placesOf(app).gate);
+    const isRunning = isGateOpen && containers.some((each) => each.app === app && each.state === "running");
+    const dataProblem =
+      mode.mode === "active" || mode.mode === "stopped"
+        ? await watchData(siteOf(access, app), isRunning)
+        : undefined;
     copies.push({
       app,
       ...mode,
-      isGateOpen: await access.exists(placesOf(app).gate),
+      isGateOpen,
+      ...(dataProblem && { dataProblem }),
       installation: (await readInstallation(access, app)) ?? null,
       containers: containers.filter((container) => container.app === app),
     });

@@ -7,6 +7,7 @@ import { describeImage } from "./images.ts";
 import type { InstallTask } from "./inputs.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { findNewMounts, giveMountsToOwners } from "./mount-owners.ts";
+import { readLayout } from "./mount-site.ts";
 import {
   type ComposeConfig,
   changesNetworks,
@@ -65,7 +66,16 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   });
   const imageIds = Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id]));
   const previous = previousOf(last, { digest, imageIds });
-  const installation: Installation = { ...settings, imageIds, volumes, subnets, upstreamPort, previous };
+  const layout = await readLayout(access, { ...task, volumes }, resolved);
+  const installation: Installation = {
+    ...settings,
+    layout,
+    imageIds,
+    volumes,
+    subnets,
+    upstreamPort,
+    previous,
+  };
 
   const places = placesOf(app);
   const newMounts = await findNewMounts(access, places.project, { config, images });

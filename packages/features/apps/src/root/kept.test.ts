@@ -1,16 +1,26 @@
-import { chmodSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+} from "node:fs";
 import type { RootAccess } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
-import { folderData, temporaryFolder } from "../testing/folder-data.ts";
-import { activate, discard, finishActivation, keep, listKept, save, withScratch } from "./kept.ts";
+import { folderData } from "../testing/folder-data.ts";
+import { activate, finishActivation } from "./activation.ts";
+import { discard, keep, listKept, save, withScratch } from "./kept.ts";
 
 const label = (digit: number) =>
   ({ id: `0${String(digit).repeat(25)}`, reason: "update", at: new Date(0).toISOString() }) as const;
 const [SAVED, ASIDE] = [label(1), label(2)];
 const UNDO = { kept: SAVED.id, setAside: ASIDE };
 
-async function updatedApp(volumes?: string) {
-  const data = folderData({ "project/settings": "old", "volumes/db/rows": "old" }, volumes);
+async function updatedApp() {
+  const data = folderData({ "project/settings": "old", "volumes/db/rows": "old" });
   chmodSync(data.pathOf("volumes/db"), 0o700);
   await save(data, SAVED);
   for (const path of ["project/settings", "volumes/db/rows", "volumes/cache/added"]) data.write(path, "new");
@@ -40,31 +50,22 @@ it("does not overwrite a saved copy when the step is repeated", async () => {
   expectUndone(data);
 });
 
-it.for([
-  ["the same disk", undefined],
-  ["another disk", "/dev/shm"],
-] as const)(
-  "loses nothing wherever a swap is interrupted, with volumes on %s",
-  { timeout: 60_000 },
-  async ([, disk], { skip }) => {
-    skip(disk !== undefined && !existsSync(disk));
-    for (let allowed = 0, isDone = false; !isDone; allowed++) {
-      const data = await updatedApp(temporaryFolder(disk));
-      let left = allowed;
-      // The swap flushes after each change.
-      const run: RootAccess["run"] = (program, ...rest) =>
-        program === "sync" && left-- <= 0
-          ? Promise.reject(new Error("power cut"))
-          : data.access.run(program, ...rest);
-      isDone = await activate({ ...data, access: { ...data.access, run } }, UNDO).then(
-        () => true,
-        () => false,
-      );
-      await activate(data, UNDO);
-      expectUndone(data);
-    }
-  },
-);
+it("brings back data that version 0.2.0 has kept", async () => {
+  const data = await updatedApp();
+  data.write(`kept/${SAVED.id}/summary.json`, JSON.stringify({ ...SAVED, bytes: 1 }));
+  await activate(data, UNDO);
+  expectUndone(data);
+});
+
+it("finishes a swap that version 0.2.0 has begun", async () => {
+  const data = await updatedApp();
+  data.write(`kept/${SAVED.id}/summary.json`, JSON.stringify({ ...SAVED, bytes: 1 }));
+  data.write("activation.json", JSON.stringify(UNDO));
+  mkdirSync(`${data.kept}/${ASIDE.id}`);
+  renameSync(data.pathOf("project"), `${data.kept}/${ASIDE.id}/project`);
+  await finishActivation(data);
+  expectUndone(data);
+});
 
 it("loses nothing if files are installed after an interrupted swap was finished", async () => {
   const data = await updatedApp();

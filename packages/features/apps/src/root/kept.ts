@@ -1,7 +1,8 @@
-// Data that is set aside. `kept/ID/` has `project/` and `volumes/NAME/`, and counts only once it has `summary.json`.
-import { mkdir, readdir, realpath, rename, rmdir, stat } from "node:fs/promises";
-import { dirname } from "node:path";
-import { listFolder, type RootAccess, runChecked } from "@pi-controller/hosts";
+// Data that is set aside. Each part is in `kept/ID/` of the store on its own disk. The whole counts only while the app's folder
+// has `kept/ID/summary.json`.
+import { readdir, realpath, rename, rmdir, stat } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import { listFolder, type RootAccess } from "@pi-controller/hosts";
 import { errorCode, ifThere } from "@pi-controller/runtime";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import type { AppNode } from "../contract/index.ts";
@@ -9,27 +10,61 @@ import {
   type AppData,
   flush,
   isPartName,
-  LONG,
+  isRelativePath,
+  liveMountsOf,
   type Part,
   removeFolder,
-  requireRoom,
   sizeOf,
+  sizeOfPart,
 } from "./app-data.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { activationFile, placesOf } from "./places.ts";
 import { listApps } from "./state.ts";
+import {
+  createInStore,
+  listStores,
+  type PartSize,
+  removeAroundDisks,
+  removeIfEmpty,
+  requireRoomFor,
+} from "./stores.ts";
+import { copyContents, entryKind } from "./trees.ts";
 
 export type KeptSummary = Omit<AppNode["keptData"][number], "app"> & { readonly bytes: number };
 export type KeptLabel = Omit<KeptSummary, "bytes">;
 
-interface Activation {
-  /** The id of the data that becomes current; null for none. */
-  readonly kept: string | null;
-  readonly setAside: KeptLabel;
+export interface KeptData extends KeptSummary {
+  readonly parts: readonly Part[];
+  /** Whether this node has taken it from the app's mounts. Anything else may be forged. */
+  readonly isLocal: boolean;
+  /** The names of the mounts that it leaves out on purpose. */
+  readonly untouched: readonly string[];
+  /** The names of the mounts whose data had vanished. */
+  readonly lost: readonly string[];
 }
 
-/** For work in progress. An app runs one task at a time, so whatever is in it at the start is left over. */
-const scratchOf = (data: AppData): string => `${data.folder}/scratch`;
+/** Version 0.2.0 stored only the summary. */
+type StoredKept = KeptSummary & Partial<KeptData>;
+
+export const summaryOf = ({ at, bytes, id, reason }: KeptSummary): KeptSummary => ({ id, reason, at, bytes });
+
+export async function readKept({ access, kept }: AppData, id: string): Promise<KeptData | undefined> {
+  const stored = await readJson<StoredKept>(access, `${kept}/${id}/summary.json`);
+  if (stored === undefined) return undefined;
+  return {
+    isLocal: false,
+    untouched: [],
+    lost: [],
+    ...stored,
+    parts: stored.parts ?? (await partsIn(`${kept}/${id}`)),
+  };
+}
+
+/** Makes kept data count, durably. Its parts must be on their disks. */
+export async function writeKept({ access, kept }: AppData, stored: StoredKept): Promise<void> {
+  await writeJson(access, `${kept}/${stored.id}/summary.json`, stored);
+  await flush(access, kept);
+}
 
 /** @param kept the folder `kept` of an app */
 export async function listKept(access: RootAccess, kept: string): Promise<readonly KeptSummary[]> {
@@ -37,7 +72,7 @@ export async function listKept(access: RootAccess, kept: string): Promise<readon
   const summaries = await Promise.all(
     ids.map((id) => readJson<KeptSummary>(access, `${kept}/${id}/summary.json`)),
   );
-  return summaries.filter((summary) => summary !== undefined);
+  return summaries.filter((summary) => summary !== undefined).map(summaryOf);
 }
 
 /** What all apps on this node have set aside. */
@@ -48,35 +83,60 @@ export async function listAllKept(access: RootAccess): Promise<AppNode["keptData
   return all;
 }
 
-/** Lends an empty folder on the disk of `kept`. */
+/**
+ * Lends an empty folder on the disk of the app's folder; `scratchFor` adds some on other disks. An app runs one task at a time, so
+ * whatever is there at the start is left over.
+ */
 export async function withScratch<T>(data: AppData, use: (scratch: string) => Promise<T>): Promise<T> {
-  const scratch = scratchOf(data);
-  await removeFolder(data.access, scratch);
-  await mkdir(scratch, { recursive: true, mode: 0o700 });
+  await cleanStores(data);
   try {
-    return await use(scratch);
+    return await use(await createInStore(data, data.folder, "scratch"));
   } finally {
-    await removeFolder(data.access, scratch);
+    await cleanStores(data);
   }
 }
 
-/** Stops the app and copies its data. Does nothing if that copy exists. @throws MeshError RESOURCE_EXHAUSTED before stopping it */
+/** Removes scratch space, and the parts of kept data that is unfinished or was discarded. */
+async function cleanStores(data: AppData): Promise<void> {
+  const { access, folder } = data;
+  const journal = await readJson<{ readonly setAside: KeptLabel }>(access, activationFile(folder));
+  for (const store of await listStores(data)) {
+    const ids = (await entryKind(store, "kept")) === "folder" ? await readdir(`${store}/kept`) : [];
+    await removeAroundDisks(access, `${store}/scratch`);
+    for (const id of ids.filter(
+      (each) => ulidSchema.safeParse(each).success && each !== journal?.setAside.id,
+    ))
+      if ((await ifThere(stat(`${data.kept}/${id}/summary.json`))) === undefined)
+        await removeAroundDisks(access, `${store}/kept/${id}`);
+    if (store !== folder) await removeIfEmpty(store);
+  }
+}
+
+/**
+ * Stops the app and copies the mounts that are rolled back. Does nothing if that copy exists.
+ *
+ * @throws MeshError RESOURCE_EXHAUSTED before stopping it
+ */
 export async function save(data: AppData, label: KeptLabel): Promise<KeptSummary> {
-  const existing = await summaryOf(data, label.id);
-  if (existing !== undefined) return existing;
-  const parts = await data.parts();
-  return withScratch(data, async (scratch) => {
-    await requireRoom(
-      scratch,
-      await sizeOf(
-        data.access,
-        parts.map(({ path }) => path),
-      ),
-    );
+  const { access } = data;
+  const existing = await readKept(data, label.id);
+  if (existing !== undefined) return summaryOf(existing);
+  const parts = await data.parts("rollback");
+  const untouched: string[] = [];
+  for (const { name, path } of await liveMountsOf(data))
+    if (!parts.some((part) => part.name === name) && (await access.exists(path))) untouched.push(name);
+  return withScratch(data, async () => {
+    const sizes: PartSize[] = [];
+    for (const part of parts) sizes.push({ name: part.name, bytes: await sizeOfPart(access, part) });
+    await requireRoomFor(data, sizes);
     await data.stop();
-    const copies = parts.map(({ name }, index) => ({ name, path: `${scratch}/${index}` }));
-    for (const [index, { path }] of parts.entries()) await copy(data.access, path, `${scratch}/${index}`);
-    return keep(data, copies, label);
+    const copies: Part[] = [];
+    for (const part of parts) {
+      const to = await createInStore(data, part.path, `scratch/${copies.length}`);
+      await copyContents(access, { from: part.path, to, spared: part.excluded ?? [] });
+      copies.push({ ...part, path: to });
+    }
+    return assemble(data, copies, { ...label, untouched, isLocal: true });
   });
 }
 
@@ -86,92 +146,55 @@ export async function save(data: AppData, label: KeptLabel): Promise<KeptSummary
  * @throws MeshError DATA_LOSS if a part has an invalid name, is missing, or leads out of the scratch space
  */
 export async function keep(data: AppData, parts: readonly Part[], label: KeptLabel): Promise<KeptSummary> {
-  const { access } = data;
-  const existing = await summaryOf(data, label.id);
-  if (existing !== undefined) return existing;
-  const assembled = `${scratchOf(data)}/assembled`;
-  await mkdir(`${assembled}/volumes`, { recursive: true });
+  const existing = await readKept(data, label.id);
+  if (existing !== undefined) return summaryOf(existing);
   if (!parts.some(({ name }) => name === "project"))
     throw new MeshError("DATA_LOSS", "The app's own folder is missing");
-  for (const { name, path } of parts) {
-    if (!isPartName(name) || !(await isInScratch(data, path)) || !(await stat(path)).isDirectory())
+  return assemble(data, parts, label);
+}
+
+async function assemble(
+  data: AppData,
+  parts: readonly Part[],
+  label: KeptLabel & Partial<KeptData>,
+): Promise<KeptSummary> {
+  const kept: Part[] = [];
+  // A part may have arrived inside another one.
+  for (const { excluded = [], name, path } of parts.toSorted(
+    (one, other) => other.path.length - one.path.length,
+  )) {
+    const isValid =
+      isPartName(name) && excluded.every(isRelativePath) && !kept.some((part) => part.name === name);
+    if (!isValid || !(await isInScratch(data, path)) || !(await stat(path)).isDirectory())
       throw new MeshError("DATA_LOSS", "The app's data has a missing or invalid folder");
-    await rename(path, `${assembled}/${name}`);
+    // No part goes inside another, which may have a link at that place.
+    const slot = /^(?:project|volumes\/[^/]+)$/.test(name) ? name : `mounts/${kept.length}/${basename(name)}`;
+    const to = await createInStore(data, path, `kept/${label.id}/${slot}`);
+    await rename(path, to);
+    kept.push({ name, excluded, path: to });
   }
-  const summary = { ...label, bytes: await sizeOf(access, [assembled]) };
-  await writeJson(access, `${assembled}/summary.json`, summary);
-  await mkdir(data.kept, { recursive: true });
-  await flush(access, assembled);
-  await rename(assembled, `${data.kept}/${label.id}`);
-  await flush(access, data.kept);
-  return summary;
+  const paths = kept.map(({ path }) => path);
+  const stored = { ...label, parts: kept, bytes: await sizeOf(data.access, paths) };
+  await flush(data.access, ...paths);
+  await writeKept(data, stored);
+  return summaryOf(stored);
 }
 
-/** Whether a path exists below the scratch space, and passes through no symbolic link there. */
+/** Whether a path exists below the scratch space of any disk, and passes through no symbolic link there. */
 export async function isInScratch(data: AppData, path: string): Promise<boolean> {
-  const scratch = scratchOf(data);
-  const expected = (await realpath(scratch)) + path.slice(scratch.length);
-  return path.startsWith(`${scratch}/`) && (await realpath(path).catch(() => undefined)) === expected;
+  const store = (await listStores(data)).find((each) => path.startsWith(`${each}/scratch/`));
+  if (store === undefined) return false;
+  return (await realpath(path).catch(() => undefined)) === (await realpath(store)) + path.slice(store.length);
 }
 
-/**
- * Sets the current data aside, and puts kept data in its place. Nothing is deleted, and on one disk nothing is copied. After an
- * interruption, the next call first finishes this one. Repeating a finished call does nothing.
- *
- * @returns what was set aside
- * @throws MeshError NOT_FOUND; ALREADY_EXISTS if the kept data has a volume whose name another program uses here
- */
-export async function activate(data: AppData, activation: Activation): Promise<KeptSummary> {
-  const { access, folder } = data;
-  const { kept, setAside } = activation;
-  await finishActivation(data);
-  const done = await summaryOf(data, setAside.id);
-  if (done !== undefined) return done;
-  if (kept !== null && (await summaryOf(data, kept)) === undefined)
-    throw new MeshError("NOT_FOUND", `Kept data ${kept} not found`);
-  for (const { name } of kept === null ? [] : await partsIn(`${data.kept}/${kept}`)) await data.claim(name);
-  await data.stop();
-  await writeJson(access, activationFile(folder), activation);
-  await flush(access, folder);
-  return swap(data, activation);
-}
-
-/**
- * Finishes an interrupted `activate`, if there is one. Nothing may be written to the app's folders before that, or the swap
- * would take them for the kept data that it has already moved, and delete that.
- */
-export async function finishActivation(data: AppData): Promise<void> {
-  const interrupted = await readJson<Activation>(data.access, activationFile(data.folder));
-  if (interrupted !== undefined) await swap(data, interrupted);
-}
-
-async function swap(data: AppData, { kept, setAside }: Activation): Promise<KeptSummary> {
-  const { access } = data;
-  const aside = `${data.kept}/${setAside.id}`;
-  const current = await data.parts();
-  let summary = await summaryOf(data, setAside.id);
-  if (summary === undefined) {
-    await mkdir(`${aside}/volumes`, { recursive: true });
-    for (const { name, path } of current) await move(access, path, `${aside}/${name}`);
-    summary = { ...setAside, bytes: await sizeOf(access, [aside]) };
-    await writeJson(access, `${aside}/summary.json`, summary);
-    await flush(access, aside);
+/** Deletes kept data, if it exists. It needs no free space. A disk that is missing is cleaned by a later task. */
+export async function discard(data: AppData, id: string): Promise<void> {
+  const summary = `${data.kept}/${id}/summary.json`;
+  if (await data.access.exists(summary)) {
+    await data.access.remove(summary);
+    await flush(data.access, data.kept);
   }
-  for (const { name, path } of kept === null ? [] : await partsIn(`${data.kept}/${kept}`))
-    await move(access, path, await data.claim(name));
-  // Docker expects each volume to have its folder.
-  for (const { path } of current) await mkdir(path, { recursive: true, mode: 0o755 });
-  if (kept !== null) await discard(data, kept);
-  await access.remove(activationFile(data.folder));
-  await flush(access, data.folder);
-  return summary;
-}
-
-/** Deletes kept data, if it exists. An interruption never leaves a partial copy that looks complete. */
-export function discard(data: AppData, id: string): Promise<void> {
-  return withScratch(data, async (scratch) => {
-    await ifThere(rename(`${data.kept}/${id}`, `${scratch}/discarded`));
-  });
+  await cleanStores(data);
 }
 
 /** The parts that a folder in the layout of kept data has. */
@@ -180,10 +203,6 @@ export async function partsIn(folder: string): Promise<readonly Part[]> {
   const hasProject = (await ifThere(readdir(folder)))?.includes("project") === true;
   const names = [...(hasProject ? ["project"] : []), ...volumes.map((name) => `volumes/${name}`)];
   return names.map((name) => ({ name, path: `${folder}/${name}` }));
-}
-
-function summaryOf({ access, kept }: AppData, id: string): Promise<KeptSummary | undefined> {
-  return readJson(access, `${kept}/${id}/summary.json`);
 }
 
 /** Moves a folder, also between disks. It can be repeated after an interruption: a `to` that is not empty is complete. */
@@ -195,21 +214,11 @@ export async function move(access: RootAccess, from: string, to: string): Promis
       if (errorCode(error) !== "EXDEV") throw error;
       const unfinished = `${to}.unfinished`;
       await removeFolder(access, unfinished);
-      await copy(access, from, unfinished);
+      await copyContents(access, { from, to: unfinished, spared: [] });
       await flush(access, unfinished);
       await rename(unfinished, to);
     });
   }
   await flush(access, dirname(to));
   await removeFolder(access, from);
-}
-
-/** Keeps owners, modes, times, links, holes and extended attributes. */
-async function copy(access: RootAccess, from: string, to: string): Promise<void> {
-  await runChecked(
-    access,
-    "cp",
-    ["--archive", "--reflink=auto", "--no-target-directory", "--", from, to],
-    LONG,
-  );
 }

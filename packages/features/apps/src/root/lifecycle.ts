@@ -7,7 +7,10 @@ import { listContainers, startApp } from "./containers.ts";
 import { dockerOn, list } from "./docker.ts";
 import { fence } from "./gate.ts";
 import { judgeApp } from "./health.ts";
+import { siteOf } from "./mount-site.ts";
 import { APP_LABEL, placesOf } from "./places.ts";
+import { forgetSightings } from "./presence.ts";
+import { eraseAppFolder } from "./stores.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
 
 const POLL_MS = 250;
@@ -70,6 +73,7 @@ export async function remove({ access }: TaskContext, { app, deleteData }: TaskO
   const { folder, installation, lastInstallation } = placesOf(app);
   await fence(access, app);
   if (await access.exists(installation)) await runChecked(access, "mv", [installation, lastInstallation]);
+  await forgetSightings(siteOf(access, app));
   if (!deleteData) return;
   // Only those with our label: any other existed before the app.
   await dockerOn(
@@ -78,5 +82,5 @@ export async function remove({ access }: TaskContext, { app, deleteData }: TaskO
     await list(access, "volume", `${APP_LABEL}=${app}`),
     DELETE_TIMEOUT_MS,
   );
-  await runChecked(access, "rm", ["-rf", "--one-file-system", folder], { timeoutMs: DELETE_TIMEOUT_MS });
+  await eraseAppFolder({ access, folder });
 }

@@ -1,7 +1,7 @@
 // The results of the root actions and tasks.
 import type { ErrorCode } from "@pi-controller/schema";
-import type { AppLogLine, AppNode, PublishedPort } from "../contract/index.ts";
-import type { AppMode, InstallTask } from "./inputs.ts";
+import type { AppLogLine, AppMount, AppNode, DataProblem, PublishedPort } from "../contract/index.ts";
+import type { AppMode, InstallTask, MountLayout } from "./inputs.ts";
 
 export type TaskState<Result = unknown> =
   /** It was never started, or the node has booted since. Starting it again is safe. */
@@ -41,6 +41,8 @@ export interface Installation extends Omit<InstallTask, "kind" | "avoidNetworks"
   readonly imageIds: Readonly<Record<string, string>>;
   /** The Docker volumes that are the app's data. */
   readonly volumes: readonly string[];
+  /** Absent if version 0.2.0 installed it. */
+  readonly layout?: MountLayout;
   /** The subnets that were chosen, by the Docker network's name. */
   readonly subnets: Readonly<Record<string, string>>;
   /** The port on 127.0.0.1 at which the web service answers. With the host's network, that is the service's own port. */
@@ -83,9 +85,17 @@ export interface CopyStatus {
   readonly mode: AppMode;
   /** False after a boot, until the mode is set again. */
   readonly isGateOpen: boolean;
+  /** Set while the app cannot run, because a disk is missing or data has vanished. */
+  readonly dataProblem?: DataProblem;
   /** Null if the app was removed, and only its data is left. */
   readonly installation: Installation | null;
   readonly containers: readonly ContainerStatus[];
+}
+
+/** Its texts may contain secrets. */
+export interface InspectedMount extends AppMount {
+  /** See `Part.name`. */
+  readonly name: string;
 }
 
 export interface ContainerUsage {
@@ -111,7 +121,7 @@ export interface NodeInspection extends Pick<AppNode, "isAllowed" | "problem" | 
     readonly availableBytes: number;
     readonly canLimit: boolean;
   };
-  /** On the disk that has the apps' folders. */
+  /** On the disk that has Docker's images. */
   readonly freeDiskBytes: number;
   /** Includes loopback sockets. */
   readonly listening: readonly ListeningPort[];

@@ -1,6 +1,7 @@
 // Runs a task inside its unit.
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { finishActivation } from "./activation.ts";
 import { clusterTasks } from "./cluster-data.ts";
 import { restartApp } from "./containers.ts";
 import { dataOf, dataTasks } from "./data.ts";
@@ -8,7 +9,6 @@ import { pruneImages, pull } from "./images.ts";
 import type { AppTask } from "./inputs.ts";
 import { install } from "./install.ts";
 import { readJson, writeJson } from "./json-files.ts";
-import { finishActivation } from "./kept.ts";
 import { remove, up } from "./lifecycle.ts";
 import { taskPlacesOf } from "./places.ts";
 import { setUp } from "./programs.ts";

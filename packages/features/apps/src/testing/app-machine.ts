@@ -2,13 +2,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { AppFile } from "../contract/index.ts";
+import type { AppFile, DataProblem } from "../contract/index.ts";
 import { type ComposeConfig, readComposeOutput } from "../plan/compose-config.ts";
 import type { AppMode, AppRoute, ModeChange, ProxyPorts } from "../root/inputs.ts";
 import type { KeptLabel } from "../root/kept.ts";
 import { NOT_ALLOWED } from "../root/permission.ts";
 import type {
   ContainerStatus,
+  InspectedMount,
   Installation,
   ListeningPort,
   LogLine,
@@ -38,6 +39,7 @@ export interface AppFolder {
   /** Set while data is being replaced. */
   activation?: { readonly kept: string | null; readonly setAside: KeptLabel } | undefined;
   data: Data;
+  dataProblem?: DataProblem | undefined;
   readonly kept: Map<string, KeptLabel & { readonly data: Data }>;
   /** By digest. */
   readonly revisions: Map<string, readonly AppFile[]>;
@@ -87,6 +89,8 @@ export class AppMachine {
   listening: readonly ListeningPort[] = [];
   /** Volumes that Docker had before any app, with the data of a Compose project of the same name. */
   formerProject: { readonly name: string; readonly data: Data } | undefined;
+  /** Replaces fields in the descriptions of mounts, by source. */
+  readonly mounts = new Map<string, Partial<InspectedMount>>();
   availableBytes = 3 * GIB;
   isAllowed = true;
   isOn = true;
@@ -126,7 +130,8 @@ export class AppMachine {
     this.isOn = true;
     if (!this.hasBootUnit) return;
     void this.pause(BOOT_UNIT_MS).then(() => {
-      for (const [app, { installation, mode }] of this.apps) {
+      for (const [app, { dataProblem, installation, mode }] of this.apps) {
+        if (dataProblem !== undefined) continue;
         if (!this.isAllowed || !installation || mode?.mode !== "active" || this.memory.gates.has(app))
           continue;
         this.memory.gates.add(app);
@@ -173,10 +178,11 @@ export class AppMachine {
     }
     const folder = this.folderOf(app);
     folder.mode = { copy, mode };
-    if (mode === "active") return void this.memory.gates.add(app);
+    if (mode === "active" && folder.dataProblem === undefined) return void this.memory.gates.add(app);
     this.memory.gates.delete(app);
     await this.stop(app);
     if (mode === "fenced") folder.containers = undefined;
+    if (mode === "active") this.requireData(app);
   }
 
   /** Starts the installed revision. Containers that already run it are left alone. */
@@ -280,6 +286,11 @@ export class AppMachine {
     const installation = this.apps.get(app)?.installation;
     if (installation !== undefined) return installation;
     throw new MeshError("NOT_FOUND", `App ${app} is not installed on this node`);
+  }
+
+  requireData(app: string): void {
+    const problem = this.apps.get(app)?.dataProblem;
+    if (problem !== undefined) throw new MeshError("FAILED_PRECONDITION", problem.message);
   }
 
   requireWholeData(app: string): void {

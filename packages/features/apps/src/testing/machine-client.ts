@@ -5,6 +5,7 @@ import { modeInput, routeInput, stageInput, taskInput } from "../root/inputs.ts"
 import { NOT_ALLOWED } from "../root/permission.ts";
 import type { TaskOutcome } from "../root/results.ts";
 import { type AppMachine, type RunningTask, VERSIONS } from "./app-machine.ts";
+import { mountActionsOf } from "./machine-mounts.ts";
 import { machineTasks, type TaskRun } from "./machine-tasks.ts";
 import { GIB } from "./plans.ts";
 
@@ -18,6 +19,7 @@ export function machineClient(machine: AppMachine, signal: AbortSignal): AppsCli
   const actions = {
     ...inspectionsOf(machine),
     ...changesOf(machine),
+    ...mountActionsOf(machine),
     ...proxyActionsOf(machine),
   } satisfies AppsClient;
   const methods = Object.entries(actions as Record<string, (input: unknown) => Promise<unknown>>);
@@ -68,10 +70,19 @@ function inspectionsOf(machine: AppMachine) {
       images: images.flatMap((reference) => machine.findImage(reference) ?? []),
     }),
     listAppCopies: async () =>
-      [...apps].flatMap(([app, { installation = null, mode }]) => {
+      [...apps].flatMap(([app, { dataProblem, installation = null, mode }]) => {
         const isGateOpen = machine.memory.gates.has(app);
         return mode
-          ? [{ app, ...mode, isGateOpen, installation, containers: machine.containersOf(app) }]
+          ? [
+              {
+                app,
+                ...mode,
+                ...(dataProblem && { dataProblem }),
+                isGateOpen,
+                installation,
+                containers: machine.containersOf(app),
+              },
+            ]
           : [];
       }),
     listKeptAppData: async () =>

@@ -180,6 +180,7 @@ export const machineTasks: Tasks = {
     const { app, digest, node, record, repository, revision } = task;
     const { world } = machine;
     machine.requireWholeData(app);
+    machine.requireData(app);
     if (machine.requireInstallation(app).digest !== digest)
       throw new MeshError("ABORTED", `App ${app} is being updated`);
     const files = machine.filesOf(task);
@@ -239,6 +240,7 @@ async function finishActivation({ work }: TaskRun, folder: AppFolder | undefined
   folder.data = folder.kept.get(kept ?? "")?.data ?? [];
   folder.kept.delete(kept ?? "");
   folder.activation = undefined;
+  if (folder.dataProblem?.kind === "vanished") folder.dataProblem = undefined;
 }
 
 async function download({ machine, work }: TaskRun, task: TaskOf<"restore" | "trial">): Promise<Snapshot> {

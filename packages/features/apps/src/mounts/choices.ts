@@ -1,0 +1,38 @@
+// The owner's choices for an app's mounts. They are a file of the bundle, so they are signed, and follow moves and backups.
+// A new field in the record or the bundle would break its digest on nodes of earlier releases.
+import * as z from "zod";
+import { CHOICES_FILE } from "../bundle.ts";
+import { type AppFile, type AppRequest, MOUNT_USES, type MountUse } from "../contract/index.ts";
+import { appFile, textOf } from "../files/content.ts";
+
+/** By the mount's source. */
+export type MountChoices = Readonly<Record<string, MountUse[]>>;
+
+/** A later release may know more uses. */
+const storedSchema = z.record(z.string(), z.array(z.string()).transform(knownUses));
+
+function knownUses(uses: readonly string[]): MountUse[] {
+  return MOUNT_USES.filter((use) => uses.includes(use));
+}
+
+/** Earlier releases let users send any file under this name, so an invalid one counts as empty. */
+export function parseChoices(text = "{}"): MountChoices {
+  try {
+    return storedSchema.parse(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}
+
+export function choicesIn(files: readonly AppFile[]): MountChoices {
+  const file = files.find(({ path }) => path === CHOICES_FILE);
+  return parseChoices(file && textOf(file));
+}
+
+/** The file with the current choices and the requested changes; none if all mounts have their defaults. */
+export function choicesFileFor(current: readonly AppFile[], changes: AppRequest["mounts"]): AppFile[] {
+  const entries = Object.entries({ ...choicesIn(current), ...changes }).flatMap(([source, uses]) =>
+    uses === null ? [] : [[source, knownUses(uses)] as const],
+  );
+  return entries.length === 0 ? [] : [appFile(CHOICES_FILE, JSON.stringify(Object.fromEntries(entries)))];
+}

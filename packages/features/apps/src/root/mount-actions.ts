@@ -1,0 +1,31 @@
+// The helper's actions on mounts. They look at any path of the node, so they need the owner's permission for apps.
+import type { RootAccess } from "@pi-controller/hosts";
+import type * as z from "zod";
+import { checkActivation } from "./activation.ts";
+import { dataOf } from "./data.ts";
+import type { keptInput, MountQuery } from "./inputs.ts";
+import { inspectMounts } from "./mount-list.ts";
+import { siteOf } from "./mount-site.ts";
+import { requireAllowed } from "./permission.ts";
+import { acceptLoss } from "./presence.ts";
+import type { InspectedMount } from "./results.ts";
+import { requireWholeData } from "./state.ts";
+
+export async function inspectAppMounts(access: RootAccess, query: MountQuery): Promise<InspectedMount[]> {
+  await requireAllowed(access);
+  return inspectMounts(siteOf(access, query.app), query);
+}
+
+export async function checkKeptAppData(
+  access: RootAccess,
+  { app, kept, next }: z.infer<typeof keptInput>,
+): Promise<void> {
+  await requireAllowed(access);
+  await checkActivation(dataOf({ access }, app, next), kept);
+}
+
+export async function acceptAppDataLoss(access: RootAccess, app: string): Promise<string[]> {
+  await requireAllowed(access);
+  await requireWholeData(access, app);
+  return acceptLoss(siteOf(access, app));
+}

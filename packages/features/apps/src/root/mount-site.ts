@@ -1,0 +1,106 @@
+// The facts about an app's mounts that come from Docker and the installed revision.
+import type { RootAccess } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import { CHOICES_FILE } from "../bundle.ts";
+import type { AppMount } from "../contract/index.ts";
+import { parseChoices } from "../mounts/choices.ts";
+import { layoutOf } from "../mounts/layout.ts";
+import { readComposeOutput } from "../plan/compose-config.ts";
+import type { ContainerDescription } from "./container-status.ts";
+import { docker, inspect, list } from "./docker.ts";
+import type { MountLayout, Revision } from "./inputs.ts";
+import { APP_LABEL, placesOf } from "./places.ts";
+import type { ResolvedApp } from "./results.ts";
+import { resolveApp } from "./sandbox.ts";
+import { findFiles } from "./staging.ts";
+import { readInstallation } from "./state.ts";
+import { createAppVolume, describeVolumes, type FoundVolume, findVolumes } from "./volumes.ts";
+
+/** One mount of another container. */
+export type MountUser = AppMount["users"][number] & { readonly path: string };
+
+/** Port: an app's surroundings on this node. */
+export interface MountSite {
+  readonly access: RootAccess;
+  readonly app: string;
+  /** The app's own folder. */
+  readonly folder: string;
+  /** A folder that exists only while the app may run. */
+  readonly gate: string;
+  /** The mounts of the installed revision; none if there is none. */
+  layout(): Promise<MountLayout>;
+  /** The app's own volumes, and those of the named ones that exist. */
+  volumes(names: readonly string[]): Promise<readonly FoundVolume[]>;
+  createVolume(name: string): Promise<void>;
+  dockerRoot(): Promise<string>;
+  /** The mounts of all containers outside the app's Compose project. */
+  users(): Promise<readonly MountUser[]>;
+}
+
+interface MountingContainer extends ContainerDescription {
+  readonly Mounts:
+    | readonly { readonly Name?: string; readonly Source: string; readonly RW: boolean }[]
+    | null;
+}
+
+/** By digest: the layouts of revisions that an earlier release installed, which Compose takes a second to work out. */
+const derivedLayouts = new Map<string, MountLayout>();
+
+export function siteOf(access: RootAccess, app: string): MountSite {
+  const { folder, gate } = placesOf(app);
+  let dockerRoot: Promise<string> | undefined;
+  return {
+    access,
+    app,
+    folder,
+    gate,
+    async layout() {
+      const installation = await readInstallation(access, app);
+      if (installation === undefined) return { mounts: [], choices: {} };
+      if (installation.layout !== undefined) return installation.layout;
+      const layout =
+        derivedLayouts.get(installation.digest) ??
+        (await readLayout(access, installation, await resolveApp(access, installation)));
+      derivedLayouts.set(installation.digest, layout);
+      return layout;
+    },
+    volumes: (names) => findVolumes(access, app, names),
+    createVolume: (name) => createAppVolume(access, app, name),
+    dockerRoot: () => (dockerRoot ??= findDockerRoot(access)),
+    users: () => listUsers(access, app),
+  };
+}
+
+export async function findDockerRoot(access: RootAccess): Promise<string> {
+  return (await docker(access, ["info", "--format={{.DockerRootDir}}"])).trim();
+}
+
+/** @throws MeshError FAILED_PRECONDITION if Compose has refused the files */
+export async function readLayout(
+  access: RootAccess,
+  revision: Revision & { readonly volumes: readonly string[] },
+  resolved: ResolvedApp,
+): Promise<MountLayout> {
+  const { app, volumes } = revision;
+  const { config } = readComposeOutput(resolved);
+  if (config === undefined)
+    throw new MeshError("FAILED_PRECONDITION", `Compose cannot read the files of app ${app}`);
+  const choices = parseChoices(await access.read(`${await findFiles(access, revision)}/${CHOICES_FILE}`));
+  return layoutOf({ name: app, folder: placesOf(app).project, config }, choices, volumes);
+}
+
+async function listUsers(access: RootAccess, app: string): Promise<readonly MountUser[]> {
+  const all = await inspect<MountingContainer>(access, "container", await list(access, "container"));
+  const others = all.filter(({ Config }) => Config.Labels?.["com.docker.compose.project"] !== app);
+  const names = others.flatMap(({ Mounts }) => (Mounts ?? []).flatMap(({ Name }) => Name ?? []));
+  const volumes = await describeVolumes(access, names);
+  return others.flatMap(({ Config, Mounts, Name, State }) =>
+    (Mounts ?? []).map((mount) => ({
+      name: Name.replace(/^\//, ""),
+      app: Config.Labels?.[APP_LABEL] ?? null,
+      isRunning: ["running", "restarting", "paused"].includes(State.Status),
+      isReadOnly: !mount.RW,
+      path: volumes.find(({ name }) => name === mount.Name)?.path ?? mount.Source,
+    })),
+  );
+}

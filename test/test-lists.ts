@@ -19,6 +19,8 @@ export const slowTests: readonly string[] = [
   "packages/features/apps/src/node/supervisor.test.ts",
   "packages/features/apps/src/root/kept.test.ts",
   "test/integration/app-data.test.ts",
+  "test/integration/app-disks.test.ts",
+  "test/integration/app-mounts.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/recovery.test.ts",
   "test/integration/first-node-lost.test.ts",

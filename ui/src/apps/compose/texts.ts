@@ -14,9 +14,13 @@ export function portTexts(ports: readonly PublishedPort[]): string[] {
   return [...new Set(texts)];
 }
 
-export function volumeText({ isReadOnly, kind, source, target }: Volume): string {
+/** @param isDataListed whether the plan says elsewhere what is backed up. Those of earlier releases do not */
+export function volumeText({ isReadOnly, kind, source, target }: Volume, isDataListed = false): string {
   const isOutside = kind === "host" || kind === "external";
-  const notes = [...(isReadOnly ? ["read-only"] : []), ...(isOutside ? ["not backed up"] : [])];
+  const notes = [
+    ...(isReadOnly ? ["read-only"] : []),
+    ...(isOutside && !isDataListed ? ["not backed up"] : []),
+  ];
   return `${source || "volume"} → ${target}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
 }
 

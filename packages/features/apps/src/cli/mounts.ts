@@ -47,8 +47,8 @@ export function mountLines(mounts: readonly AppMount[]): string[] {
 }
 
 export const mountCommands: readonly CommandEntry[] = [
-  command([listAppMounts, acceptAppLoss], SLOW_CALL),
   command(listAppMounts, {
+    ...SLOW_CALL,
     rows: ({ items }) => items,
     columns: [
       { title: "Mount", of: ({ source }) => source },
@@ -66,6 +66,7 @@ export const mountCommands: readonly CommandEntry[] = [
       `To choose: pictl apps up --name NAME ${CHOICE_HINT}`,
   }),
   command(acceptAppLoss, {
+    ...SLOW_CALL,
     rows: ({ sources }) => sources.map((source) => ({ source })),
     columns: [{ title: "Goes on without the data in", of: ({ source }) => source }],
     plan: async (_client, { name }) =>

@@ -1,5 +1,5 @@
 // Notices that an app's disk is missing or its data has vanished. Docker would start the app on a new, empty folder.
-import { link, rm, stat, writeFile } from "node:fs/promises";
+import { link, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { errorCode, ifThere } from "@pi-controller/runtime";
@@ -239,6 +239,9 @@ export async function acceptLoss(site: MountSite): Promise<string[]> {
     const wasOnlyEmptied = (await compare(site, name, { ...seen, mayBeEmptied: true }, disks)) === undefined;
     settled[name] = wasOnlyEmptied ? { mayBeEmptied: true } : {};
     sources.push(seen.source);
+    // Docker cannot create a folder behind a broken link.
+    const { exists, isLinked, obstacle, path } = await placePart(site, name);
+    if (isLinked && !exists && obstacle === undefined) await mkdir(path, { recursive: true });
   }
   if (sources.length > 0) await noteMounts(site, settled);
   return sources;

@@ -11,6 +11,7 @@ import { Form } from "../../../forms/form.tsx";
 import { StartedOperation } from "../../../operations/operation-panel.tsx";
 import { usePolled } from "../../../session/use-polled.ts";
 import { SaveDataChoice } from "../confirmations.tsx";
+import type { ChooseMounts } from "../mounts-table.tsx";
 import { AppLinks, useComposeChanges, WAITS_FOR_DOCKER } from "../parts.tsx";
 import { composeAppPath } from "../paths.ts";
 import { PlanView } from "./plan-view.tsx";
@@ -19,11 +20,12 @@ interface ReviewProperties {
   readonly request: AppRequest;
   readonly plan: AppPlan;
   readonly isNew: boolean;
+  readonly onChoose: ChooseMounts;
   readonly onStarted: (operation: OperationView) => void;
   readonly onBack: () => void;
 }
 
-export function Review({ request, plan, isNew, onStarted, onBack }: ReviewProperties) {
+export function Review({ request, plan, isNew, onChoose, onStarted, onBack }: ReviewProperties) {
   const client = useClient();
   const { canUnseal } = usePrincipal();
   const [password, setPassword] = useState("");
@@ -40,7 +42,7 @@ export function Review({ request, plan, isNew, onStarted, onBack }: ReviewProper
     );
   return (
     <Panel title={`Plan for ${plan.name}`} label="Plan">
-      <PlanView plan={plan} />
+      <PlanView plan={plan} onChoose={onChoose} />
       <div class="app-editor">
         <Form
           action="Deploy"

@@ -18,6 +18,7 @@ import { useClient, useMay } from "../../../context.ts";
 import { Form } from "../../../forms/form.tsx";
 import { NameField } from "../../../forms/name-field.tsx";
 import { useLoaded } from "../../../session/session-context.ts";
+import type { ChooseMounts } from "../mounts-table.tsx";
 import { WAITS_FOR_DOCKER } from "../parts.tsx";
 import { composeAppPath } from "../paths.ts";
 import { Progress, Review } from "./deploy-steps.tsx";
@@ -105,6 +106,11 @@ function Editor({ app, initial }: EditorProperties) {
     setPlanned(null);
     setPlanned({ request, plan: await client.call(planApp, request, WAITS_FOR_DOCKER) });
   };
+  const choose: ChooseMounts = async (mounts) => {
+    if (planned === null) return;
+    const request = { ...planned.request, mounts: { ...planned.request.mounts, ...mounts } };
+    setPlanned({ request, plan: await client.call(planApp, request, WAITS_FOR_DOCKER) });
+  };
   if (planned !== null && started !== null)
     return <Progress name={planned.plan.name} started={started} onDeployed={forget} onBack={back} />;
   if (planned?.plan.isAccepted) {
@@ -112,13 +118,13 @@ function Editor({ app, initial }: EditorProperties) {
       setAttempted(planned.plan.name);
       setStarted(operation);
     };
-    return <Review {...planned} isNew={app === null} onStarted={onStarted} onBack={back} />;
+    return <Review {...planned} isNew={app === null} onChoose={choose} onStarted={onStarted} onBack={back} />;
   }
   return (
     <>
       {planned !== null && (
         <Panel title={`${planned.plan.name} cannot be deployed yet`} label="Plan">
-          <PlanView plan={planned.plan} />
+          <PlanView plan={planned.plan} onChoose={choose} />
         </Panel>
       )}
       <AppForm app={app} draft={draft} onChange={setDraft} onSubmit={showPlan} />

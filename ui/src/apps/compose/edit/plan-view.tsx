@@ -2,13 +2,19 @@ import type { AppPlan, NodePlan } from "@pi-controller/apps/contract";
 import { ListTable } from "../../../components/list-table.tsx";
 import { Facts, List } from "../../../components/panel.tsx";
 import { useNameOf } from "../../../session/session-context.ts";
+import { type ChooseMounts, MountsTable } from "../mounts-table.tsx";
 import { lines } from "../parts.tsx";
 import { backupText, portTexts, volumeText } from "../texts.ts";
 
 const changeTexts = { add: "new", change: "changed", keep: "unchanged", remove: "removed" } as const;
 
+interface Properties<Plan> {
+  readonly plan: Plan;
+  readonly onChoose?: ChooseMounts | undefined;
+}
+
 /** What deploying an app would do on each node, or why it is refused. */
-export function PlanView({ plan }: { readonly plan: AppPlan }) {
+export function PlanView({ plan, onChoose }: Properties<AppPlan>) {
   const { backup, isAccepted, nodes, remarks, urls, web } = plan;
   const nameOf = useNameOf();
   return (
@@ -25,7 +31,7 @@ export function PlanView({ plan }: { readonly plan: AppPlan }) {
       {nodes.map((each) => (
         <div key={each.node} class="rows">
           <h3>On {nameOf(each.node)}</h3>
-          <NodePlanView plan={each} />
+          <NodePlanView plan={each} onChoose={onChoose} />
         </div>
       ))}
       {remarks.length > 0 && <List look="bullets" items={remarks} />}
@@ -33,7 +39,7 @@ export function PlanView({ plan }: { readonly plan: AppPlan }) {
   );
 }
 
-function NodePlanView({ plan: { refusals, remarks, services } }: { readonly plan: NodePlan }) {
+function NodePlanView({ plan: { mounts, refusals, remarks, services }, onChoose }: Properties<NodePlan>) {
   const grants = services.flatMap(({ name, rootGrants }) => rootGrants.map((grant) => `${name}: ${grant}`));
   const hasDevices = services.some(({ devices }) => devices.length > 0);
   type Planned = NodePlan["services"][number];
@@ -60,11 +66,15 @@ function NodePlanView({ plan: { refusals, remarks, services } }: { readonly plan
             },
             { label: "Image", cell: ({ image }) => image },
             { label: "Ports", cell: ({ ports }) => lines(portTexts(ports)) },
-            { label: "Volumes", cell: ({ volumes }) => lines(volumes.map(volumeText)) },
+            {
+              label: "Volumes",
+              cell: ({ volumes }) => lines(volumes.map((volume) => volumeText(volume, mounts !== undefined))),
+            },
             ...(hasDevices ? [{ label: "Devices", cell: ({ devices }: Planned) => lines(devices) }] : []),
           ]}
         />
       )}
+      {mounts !== undefined && mounts.length > 1 && <MountsTable mounts={mounts} onChoose={onChoose} />}
       {grants.length > 0 && (
         <div class="warning rows">
           <p>

@@ -12,6 +12,7 @@ import { AppLinks, useComposeChanges } from "../parts.tsx";
 import { AppHeader } from "./app-header.tsx";
 import { AppNotices } from "./app-notices.tsx";
 import { BackupsPanel } from "./backups-panel.tsx";
+import { DataPanel } from "./data-panel.tsx";
 import { type AppDialog, AppDialogs } from "./dialogs.tsx";
 import { LogPanel } from "./log-panel.tsx";
 import { ManagePanel } from "./manage-panel.tsx";
@@ -85,6 +86,18 @@ function Details({ app, onChange, onStarted, children }: DetailsProperties) {
       ))}
       {may("get", "app-contents", app.name) && <LogPanel app={app} />}
       {may("create", "app-contents", app.name) && <ShellPanel app={app} />}
+      {may("get", "app-contents", app.name) &&
+        app.instances
+          .filter(({ state }) => state !== "unknown" && state !== "pending")
+          .map((instance) => (
+            <DataPanel
+              key={`data ${instance.node}`}
+              app={app}
+              instance={instance}
+              onChange={onChange}
+              onStarted={onStarted}
+            />
+          ))}
       <BackupsPanel app={app} onOpen={setDialog} onStarted={onStarted} />
       <ManagePanel app={app} onOpen={setDialog} />
       {dialog !== null && (

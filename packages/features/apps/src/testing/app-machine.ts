@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { withoutChoices } from "../bundle.ts";
 import type { AppFile, DataProblem } from "../contract/index.ts";
 import { type ComposeConfig, readComposeOutput } from "../plan/compose-config.ts";
 import type { AppMode, AppRoute, ModeChange, ProxyPorts } from "../root/inputs.ts";
@@ -263,7 +264,7 @@ export class AppMachine {
   }
 
   resolve(revision: Pick<Installation, "app" | "digest">): ResolvedApp {
-    const files = this.filesOf(revision)
+    const files = withoutChoices(this.filesOf(revision))
       .map(({ content, isExecutable, path }) => ({ path, content, isExecutable }))
       .toSorted((one, other) => (one.path < other.path ? -1 : 1));
     const key = JSON.stringify(files);

@@ -94,7 +94,9 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
     });
 
     it("rolls back all but the shared folder after a failed update", async () => {
-      await expect(up(`${writeAll("broken")}; false`)).rejects.toThrow("/srv/shared is not rolled back");
+      await expect(up(`find /m/disk -type f -delete; ${writeAll("broken")}; false`)).rejects.toThrow(
+        "/srv/shared is not rolled back",
+      );
       await expect.poll(readAll, SLOWLY).toEqual(contents("one", "broken"));
     });
 

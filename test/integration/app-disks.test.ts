@@ -1,10 +1,24 @@
 // Features: apps
 // Apps on disks that fill up, go missing and lose power.
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import { describe, expect, it } from "vitest";
-import { activate, checkActivation } from "../../packages/features/apps/src/root/activation.ts";
+import {
+  abandonMissingParts,
+  activate,
+  checkActivation,
+} from "../../packages/features/apps/src/root/activation.ts";
 import { discard, keep, save, withScratch } from "../../packages/features/apps/src/root/kept.ts";
 import { inspectMounts } from "../../packages/features/apps/src/root/mount-list.ts";
 import {
@@ -157,6 +171,17 @@ withDisks("replacing an app's data", { timeout: 300_000 }, () => {
     expect(readAll(site)).toBe("old");
   });
 
+  it("rolls back the other mounts once the owner has given up a disk", async () => {
+    const { site, usb } = await photoApp();
+    await save(site.data, SAVED);
+    writeAll(site, "new");
+    site.unplug(usb);
+    await expect(activate(site.data, UNDO)).rejects.toThrow("Mount its disk");
+    await abandonMissingParts(site.data, SAVED.id);
+    await activate(site.data, UNDO);
+    expect(site.read("db/rows")).toBe("old");
+  });
+
   it("keeps a linked library of which version 0.2.0 has saved only the link", async () => {
     const { site } = await photoApp();
     cpSync(site.pathOf("."), `${site.data.kept}/${SAVED.id}/project`, { recursive: true });
@@ -258,6 +283,7 @@ withDisks("an app", () => {
     mkdirSync(site.gate);
     await noteUse(site);
     site.write(`${site.addDisk(usb)}/library/photo`, "old");
+    utimesSync(`${usb}/library/photo`, 0, 0);
     await expect(requireData(site)).rejects.toThrow("was reconnected");
     remove(site.gate);
     await requireData(site);
@@ -276,6 +302,21 @@ withDisks("an app", () => {
     renameSync(site.pathOf("./config"), `${site.root}/old`);
     site.link("./config", `${usb}/config`);
     expect(await findDataProblem(site)).toBeUndefined();
+  });
+
+  it("is held if Docker has recreated a folder, and the app has filled it anew", async () => {
+    const { site, usb } = await photoApp();
+    const { birthtimeMs } = statSync(site.pathOf("./library"));
+    // The kernel's clock for files ticks only every few milliseconds.
+    for (
+      let tries = 0;
+      tries < 1_000 && statSync(site.pathOf("./library")).birthtimeMs === birthtimeMs;
+      tries++
+    ) {
+      remove(`${usb}/library`);
+      site.write(`${usb}/library/index`, "fresh");
+    }
+    expect(await findDataProblem(site)).toMatchObject({ kind: "vanished" });
   });
 
   it("may empty its inbox", async () => {

@@ -3,7 +3,7 @@ import type { AppMount, MountUse } from "../contract/index.ts";
 import { changeRefusals, sourcesWithout } from "../mounts/checks.ts";
 import { showMount } from "../plan/node-plan.ts";
 import type { NodeComponents } from "./components.ts";
-import { type Change, isHeld } from "./local-apps.ts";
+import type { Change } from "./local-apps.ts";
 
 type Components = Pick<NodeComponents, "apps" | "root">;
 
@@ -35,12 +35,12 @@ export class NodeMounts {
     return { items: mounts.map((mount) => showMount(mount, apps.maskOf(name))) };
   }
 
-  /** @throws MeshError ABORTED during an operation */
+  /** Also frees a rollback that waits for a lost disk. */
   async acceptLoss(name: string): Promise<{ sources: string[] }> {
     const { apps, root, supervisor } = this.#components;
-    if (isHeld(apps.get(name)) && apps.isBusy(name))
-      throw new MeshError("ABORTED", `An operation is changing app ${name}`);
-    const sources = await apps.exclusively(name, () => root.acceptAppDataLoss({ app: name }));
+    const sources = await apps.exclusively(name, () =>
+      root.acceptAppDataLoss({ app: name, kept: apps.get(name).change?.saved ?? undefined }),
+    );
     supervisor.recheck(name);
     return { sources: sources.map(apps.maskOf(name)) };
   }

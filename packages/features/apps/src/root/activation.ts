@@ -113,6 +113,37 @@ export async function finishActivation(data: AppData): Promise<void> {
     await ("swaps" in journal ? carryOut(data, journal) : finishRenaming(data, journal));
 }
 
+/**
+ * Gives up the parts that are gone for good, so that an interrupted activation or a rollback can finish with the rest.
+ *
+ * @param kept the data that a rollback is waiting for
+ * @returns the paths of those parts
+ */
+export async function abandonMissingParts(data: AppData, kept: string | undefined): Promise<string[]> {
+  const journal = await readJson<Activation | Journal>(data.access, activationFile(data.folder));
+  if (journal !== undefined && "swaps" in journal) {
+    const disks = await listDisks();
+    const gone = journal.mountPoints.filter((mountPoint) => !isMounted(disks, mountPoint));
+    const lost = journal.swaps.filter((swap) =>
+      foldersOf(swap).some((path) => gone.some((disk) => isWithin(path, disk))),
+    );
+    if (lost.length === 0) return [];
+    await store(data, {
+      ...journal,
+      swaps: journal.swaps.filter((swap) => !lost.includes(swap)),
+      mountPoints: journal.mountPoints.filter((mountPoint) => !gone.includes(mountPoint)),
+      untouched: [...journal.untouched, ...lost.map(({ name }) => name)],
+    });
+    return lost.map(({ path }) => path);
+  }
+  const copy = kept === undefined || journal !== undefined ? undefined : await readKept(data, kept);
+  const lost = copy === undefined ? [] : await missingParts(data, copy);
+  if (copy === undefined || lost.length === 0) return [];
+  const parts = copy.parts.filter((part) => !lost.includes(part));
+  await writeKept(data, { ...copy, parts, untouched: [...copy.untouched, ...lost.map(({ name }) => name)] });
+  return lost.map(({ path }) => path);
+}
+
 async function carryOut(data: AppData, journal: Journal): Promise<KeptSummary> {
   const { kept, lost, mountPoints, setAside, swaps, untouched } = journal;
   for (const [index, phase] of PHASES.entries()) {
@@ -122,7 +153,7 @@ async function carryOut(data: AppData, journal: Journal): Promise<KeptSummary> {
     if (missing !== undefined)
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `The disk at ${missing} went missing while the app's data was being replaced. Mount it again`,
+        `The disk at ${missing} went missing while the app's data was being replaced. Mount it again, or give it up with pictl apps accept-loss`,
       );
     for (const swap of swaps) await phase(data, swap);
     await store(data, { ...journal, done: index + 1 });
@@ -159,12 +190,21 @@ async function store({ access, folder }: AppData, journal: Journal): Promise<voi
 async function requireKept(data: AppData, id: string): Promise<KeptData> {
   const copy = await readKept(data, id);
   if (copy === undefined) throw new MeshError("NOT_FOUND", `Kept data ${id} not found`);
-  for (const { path } of copy.parts) {
-    const base = isWithin(path, data.folder) ? data.folder : "";
-    if ((await entryKind(base, path.slice(base.length + 1))) !== "folder")
-      throw new MeshError("FAILED_PRECONDITION", `Kept data ${id} lacks ${path}. Is its disk mounted?`);
+  const [missing] = await missingParts(data, copy);
+  if (missing === undefined) return copy;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `Kept data ${id} lacks ${missing.path}. Mount its disk. If it is gone for good, a rollback goes on after: pictl apps accept-loss`,
+  );
+}
+
+async function missingParts({ folder }: AppData, { parts }: KeptData): Promise<Part[]> {
+  const missing: Part[] = [];
+  for (const part of parts) {
+    const base = isWithin(part.path, folder) ? folder : "";
+    if ((await entryKind(base, part.path.slice(base.length + 1))) !== "folder") missing.push(part);
   }
-  return copy;
+  return missing;
 }
 
 /** Matches a copy with today's mounts. A folder that it has as part of the project may have become a link or a disk since. */

@@ -14,6 +14,7 @@ import { appNameSchema } from "../contract/index.ts";
 import {
   keptInput,
   logsInput,
+  lossInput,
   modeInput,
   mountsInput,
   nodeInput,
@@ -73,11 +74,13 @@ export const appActions = defineRootActions(
     }),
     acceptAppDataLoss: rootAction({
       ...concurrentWrite,
-      input: z.strictObject({ app: appNameSchema }),
+      input: lossInput,
       inputName: "app",
       summarize,
-      run: (access, { app }) =>
-        inTurn(`app/${app}`, async () => (await import("./mount-actions.ts")).acceptAppDataLoss(access, app)),
+      run: (access, input) =>
+        inTurn(`app/${input.app}`, async () =>
+          (await import("./mount-actions.ts")).acceptAppDataLoss(access, input),
+        ),
     }),
     measureAppUsage: rootAction({
       effect: "read",

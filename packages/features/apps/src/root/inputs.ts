@@ -61,6 +61,9 @@ export type MountLayout = z.infer<typeof layoutSchema>;
 export const mountsInput = app.extend({ next: layoutSchema.optional(), isExact: z.boolean().optional() });
 export type MountQuery = z.infer<typeof mountsInput>;
 
+/** `acceptAppDataLoss`. `kept` is the copy that an unfinished rollback needs. */
+export const lossInput = app.extend({ kept: ulidSchema.optional() });
+
 /** `checkKeptAppData` */
 export const keptInput = app.extend({ kept: ulidSchema, next: layoutSchema.optional() });
 

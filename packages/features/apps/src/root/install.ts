@@ -3,6 +3,7 @@ import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { listContainers, takeDown } from "./containers.ts";
 import { inspect, linesOf, list } from "./docker.ts";
+import { hideStores } from "./hidden-stores.ts";
 import { describeImage } from "./images.ts";
 import type { InstallTask } from "./inputs.ts";
 import { readJson, writeJson } from "./json-files.ts";
@@ -98,7 +99,7 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
     places.gate,
     places.gateLink,
   ]);
-  await writeJson(access, places.override, file);
+  await writeJson(access, places.override, await hideStores({ access, folder: places.folder }, config, file));
   await writeJson(access, places.installation, installation);
   await runChecked(access, "sync", [places.revisions, places.folder]);
   await removeOtherRevisions(access, app, [digest, previous?.digest ?? digest]);

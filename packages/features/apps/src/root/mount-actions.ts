@@ -1,15 +1,15 @@
 // The helper's actions on mounts. They look at any path of the node, so they need the owner's permission for apps.
 import type { RootAccess } from "@pi-controller/hosts";
 import type * as z from "zod";
-import { checkActivation } from "./activation.ts";
+import { abandonMissingParts, checkActivation } from "./activation.ts";
 import { dataOf } from "./data.ts";
-import type { keptInput, MountQuery } from "./inputs.ts";
+import type { keptInput, lossInput, MountQuery } from "./inputs.ts";
 import { inspectMounts } from "./mount-list.ts";
 import { siteOf } from "./mount-site.ts";
 import { requireAllowed } from "./permission.ts";
+import { activationFile, placesOf } from "./places.ts";
 import { acceptLoss } from "./presence.ts";
 import type { InspectedMount } from "./results.ts";
-import { requireWholeData } from "./state.ts";
 
 export async function inspectAppMounts(access: RootAccess, query: MountQuery): Promise<InspectedMount[]> {
   await requireAllowed(access);
@@ -24,8 +24,13 @@ export async function checkKeptAppData(
   await checkActivation(dataOf({ access }, app, next), kept);
 }
 
-export async function acceptAppDataLoss(access: RootAccess, app: string): Promise<string[]> {
+export async function acceptAppDataLoss(
+  access: RootAccess,
+  { app, kept }: z.infer<typeof lossInput>,
+): Promise<string[]> {
   await requireAllowed(access);
-  await requireWholeData(access, app);
-  return acceptLoss(siteOf(access, app));
+  const abandoned = await abandonMissingParts(dataOf({ access }, app), kept);
+  // Halfway through a swap, every mount looks emptied.
+  if (await access.exists(activationFile(placesOf(app).folder))) return abandoned;
+  return [...(await acceptLoss(siteOf(access, app))), ...abandoned];
 }

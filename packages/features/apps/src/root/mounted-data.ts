@@ -114,7 +114,8 @@ async function claim(site: MountSite, name: string, isTrusted: boolean): Promise
   if (volume !== undefined) {
     const found = (await site.volumes([volume])).find((each) => each.name === volume);
     if (kind === "volume" && found === undefined) await site.createVolume(volume);
-    else if (found === undefined) throw new MeshError("NOT_FOUND", `This node has no volume ${volume}`);
+    else if (found === undefined)
+      throw new MeshError("FAILED_PRECONDITION", `This node has no volume ${volume}`);
     else if (kind === "volume" && !found.isOwn && !isTrusted)
       throw new MeshError(
         "ALREADY_EXISTS",

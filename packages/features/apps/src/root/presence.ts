@@ -1,5 +1,5 @@
 // Notices that an app's disk is missing or its data has vanished. Docker would start the app on a new, empty folder.
-import { link, mkdir, rm, stat, writeFile } from "node:fs/promises";
+import { link, lstat, mkdir, opendir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { errorCode, ifThere } from "@pi-controller/runtime";
@@ -24,7 +24,7 @@ import { isEmptyFolder } from "./trees.ts";
 const TRANSIENT =
   /^\/(?:var\/)?tmp\/|(?:^|[/_.-])(?:cache|te?mp|consume|inbox|incoming|incomplete|import|export|transcode|download|queue|spool|watch|log|run|socket)s?$/i;
 /** On these, a folder keeps its time of birth when the disk is mounted again. */
-const STABLE_BIRTH = /^(?:ext4|btrfs|xfs|zfs)$/;
+const STABLE_BIRTH = /^(?:ext4|btrfs|xfs|zfs|tmpfs)$/;
 const AUTOMOUNT_TIMEOUT_MS = 5_000;
 
 /** A mount as it was when the app last started, stopped or was backed up. */
@@ -152,7 +152,7 @@ async function compare(
   const judge = async (path: string): Promise<DataProblem | undefined> => {
     if (!isMounted(disks, mountPoint) && isWithin(path, mountPoint)) return missing;
     try {
-      const loss = await lossAt(site, path, seen);
+      const loss = await lossAt(site, { path, disk: diskOf(disks, path) }, seen);
       if (loss === undefined) return undefined;
       const message = `The data in ${source} is missing: ${loss}. Bring it back with pictl apps restore, or go on without it: ${accept}`;
       return { kind: "vanished", message };
@@ -176,15 +176,34 @@ async function automount({ access }: MountSite, mountPoint: string): Promise<boo
 }
 
 /** @returns how the data was lost, if it was */
-async function lossAt({ access }: MountSite, path: string, seen: Sighting): Promise<string | undefined> {
+async function lossAt(
+  { access }: MountSite,
+  { disk, path }: Pick<PlacedMount, "disk" | "path">,
+  seen: Sighting,
+): Promise<string | undefined> {
   if (seen.isLost === true) return "it was not restored";
   if (seen.content === "none" || TRANSIENT.test(seen.source)) return undefined;
+  // Each boot also removes the folders on a RAM disk.
+  if (seen.mayBeEmptied === true && disk.type === "tmpfs") return undefined;
   const found = await ifThere(stat(path));
   if (found === undefined || (seen.isMarked === true && !(await access.exists(markerOf(path)))))
     return "it was removed";
-  if (!found.isDirectory() || !(await isEmptyFolder(path))) return undefined;
-  if ((seen.birthMs ?? found.birthtimeMs) !== found.birthtimeMs) return "an empty folder is in its place";
-  return seen.content === "files" && seen.mayBeEmptied !== true ? "its folder was emptied" : undefined;
+  if (!found.isDirectory()) return undefined;
+  const isReplaced =
+    (seen.birthMs ?? found.birthtimeMs) !== found.birthtimeMs &&
+    path === seen.path &&
+    disk.mountPoint === seen.mountPoint;
+  if (isReplaced && !(await hasEntryFromBefore(path, found.birthtimeMs)))
+    return "a new folder is in its place";
+  const mustHaveFiles = seen.content === "files" && seen.mayBeEmptied !== true;
+  return mustHaveFiles && (await isEmptyFolder(path)) ? "its folder was emptied" : undefined;
+}
+
+/** Tells a folder that the owner has copied back from one that Docker has created, and the app has filled anew. */
+async function hasEntryFromBefore(folder: string, timeMs: number): Promise<boolean> {
+  for await (const { name } of await opendir(folder))
+    if (((await ifThere(lstat(`${folder}/${name}`)))?.mtimeMs ?? timeMs) < timeMs) return true;
+  return false;
 }
 
 /**
@@ -252,8 +271,8 @@ async function sight(
   { disk, exists, isFile, kind, path, source }: PlacedMount,
 ): Promise<Sighting> {
   const place = { source, path, mountPoint: disk.mountPoint };
-  // Sockets and the like come and go with their programs.
-  if (!exists || isFile) return { ...place, content: "none" };
+  // Sockets come and go with their programs, and the folders in /media with their disks.
+  if (!exists || isFile || /^\/(?:media|mnt)$/.test(path)) return { ...place, content: "none" };
   const content = (await isEmptyFolder(path)) ? "empty" : "files";
   if (kind === "volume" && path.endsWith("/_data")) {
     if (!(await access.exists(markerOf(path)))) await access.write(markerOf(path), "", 0o600);

@@ -21,6 +21,7 @@ export const slowTests: readonly string[] = [
   "test/integration/app-data.test.ts",
   "test/integration/app-disks.test.ts",
   "test/integration/app-mounts.test.ts",
+  "test/integration/app-snapshots.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/recovery.test.ts",
   "test/integration/first-node-lost.test.ts",

@@ -84,18 +84,21 @@ const labelOf = (id: string) => ({ id, reason: "restore", at: new Date().toISOSt
 
 /** @param folder the backups of an earlier keeper */
 async function startKeeper(folder = temporaryFolder()) {
-  const world = { kit: await newAgeKey(), isFull: false };
+  const world = { kit: await newAgeKey(), freeBytes: Number.POSITIVE_INFINITY };
   const real = backupStorage({} as BackupModules);
   const backups: BackupsPort = {
     ...real,
-    kitRecipient: async () => world.kit.recipient,
+    kitRecipient: () => world.kit.recipient,
     async openFolder(path) {
       const storage = await real.openFolder(path);
       const full = new MeshError("RESOURCE_EXHAUSTED", "The drive is full");
       return {
         ...storage,
-        write: (name, content) =>
-          world.isFull && name.includes("/data/") ? Promise.reject(full) : storage.write(name, content),
+        async write(name, content) {
+          if (name.includes("/data/") && content.length > world.freeBytes) throw full;
+          world.freeBytes -= content.length;
+          await storage.write(name, content);
+        },
       };
     },
   };
@@ -219,6 +222,31 @@ describe.skipIf(skipWithout(capabilities.restic))("an app's backup", { timeout: 
     ]);
   });
 
+  it("leaves nothing on a keeper on which it does not fit", async () => {
+    const { keeper, repository, world } = await startKeeper();
+    const data = folderData();
+    data.write("project/video", randomBytes(40e6));
+    world.freeBytes = 20e6;
+    await expect(startNode(keeper, data).backUp(record, { signal })).rejects.toThrow("The drive is full");
+    expect(world.freeBytes).toBeLessThan(15e6);
+    expect(globSync(join(repository(), "data/*/*"))).toEqual([]);
+  });
+
+  it("outlives newer ones from which data has vanished, until the owner accepts the loss", async () => {
+    const { keeper, reports } = await startKeeper();
+    const data = folderData({ "project/photos/wedding": "1" });
+    await data.stop();
+    const node = startNode(keeper, data);
+    await node.backUp(record, { signal });
+    const id = reports.all()[0]?.backups[0]?.id;
+    rmSync(data.pathOf("project/photos/wedding"));
+    await node.backUp(record, { signal });
+    await node.backUp(record, { signal });
+    expect(reports.all()[0]?.backups).toMatchObject([{ lastGood: id }, { id }]);
+    await node.backUp(record, { signal, acceptLoss: true });
+    expect(reports.all()[0]?.backups).toHaveLength(1);
+  });
+
   it("fails its trial restore if the keeper's disk has damaged it", async () => {
     const { keeper, repository } = await startKeeper();
     const data = folderData();
@@ -279,7 +307,7 @@ describe("a keeper", () => {
   it("says why it could not store a file", async () => {
     const { keeper, world } = await startKeeper();
     const { offer } = await keeper.open(request, NODE);
-    world.isFull = true;
+    world.freeBytes = 0;
     expect(await send(offer, "POST", pack, content)).toBe(403);
     expect(await keeper.close({ id: request.id, token: offer.token, backups: null })).toEqual({
       problem: "The drive is full",

@@ -31,6 +31,8 @@ export interface AppProblems {
   readonly cluster?: string;
   readonly health?: { readonly isCrashing: boolean; readonly reason: string } | null | undefined;
   readonly backup: { readonly hasFailed: boolean; readonly reason: string } | null | undefined;
+  /** Why its backups might not bring its data back. */
+  readonly backupRisks?: readonly { readonly kind: string; readonly message: string }[] | undefined;
   readonly certificate?: string | null | undefined;
 }
 

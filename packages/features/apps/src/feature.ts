@@ -147,6 +147,7 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
     implement(here.checkImagesHere, async ({ name }) => (await node.load()).imageWatch.check(name)),
     implement(here.restartHere, async (input) => (await node.load()).supervisor.restart(input)),
     implement(here.adoptBackups, async (input) => (await keeper.load()).adopt(input)),
+    implement(here.findBackupDisk, async ({ target }) => (await keeper.load()).diskOf(target)),
     implement(here.deleteRepository, async (input) => (await keeper.load()).remove(input)),
     implement(here.measureBackupSpace, async () => {
       const disk = await statfs(BACKUPS_FOLDER).catch(() => ({ bavail: 0, bsize: 0 }));

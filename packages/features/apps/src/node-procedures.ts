@@ -127,6 +127,16 @@ export const measureBackupSpace = procedure({
   at,
 });
 
+export const findBackupDisk = procedure({
+  name: "apps.backup-disk",
+  summary: "Return the disk that holds one of this node's backup targets",
+  input: z.strictObject({ node: nodeIdSchema, target: z.string().max(64) }),
+  output: z.object({ mountPoint: z.string(), device: z.string() }).nullable(),
+  right: deploy,
+  effect: "read",
+  at,
+});
+
 export const adoptBackups = procedure({
   name: "apps.adopt-backups",
   summary: "Find an app's backups with the emergency kit's key",

@@ -71,7 +71,7 @@ export interface Storage {
 
 export interface BackupsPort {
   /** The public key of the validly signed emergency kit; undefined if there is none. */
-  kitRecipient(): Promise<string | undefined>;
+  kitRecipient(): string | undefined;
   /** @returns an ASCII-armored age file */
   encrypt(content: Uint8Array, recipient: string): Promise<string>;
   /** @throws MeshError if it is not the right kit's key */

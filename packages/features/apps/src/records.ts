@@ -8,6 +8,7 @@ import {
   appNameSchema,
   appStateSchema,
   backupPolicySchema,
+  backupRiskSchema,
   hostNameSchema,
   portSchema,
   serviceStatusSchema,
@@ -79,6 +80,17 @@ export type InstanceReport = z.infer<typeof instanceReportSchema>;
 export const instanceReportsCollection = defineCollection({
   name: "app-instances",
   schema: instanceReportSchema,
+});
+
+/** In the document of the app's node, by name: the risks that only that node can see. */
+export const backupRisksCollection = defineCollection({
+  name: "app-backup-risks",
+  schema: z.object({
+    copy: ulidSchema,
+    /** The version of the app's record when they were found. */
+    version: z.int(),
+    risks: z.array(backupRiskSchema).max(16),
+  }),
 });
 
 /** More would not fit into one record. Older backups stay in the repository. */

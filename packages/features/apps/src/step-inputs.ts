@@ -31,7 +31,7 @@ export const stepInputs = {
   /** In a move, it first waits for the record with `handOverVersion`. */
   "apps.apply": named.extend({ handOverVersion: z.int().optional() }),
   "apps.remove": toRecord.extend({ deleteData: z.boolean() }),
-  "apps.back-up": named.extend({ test: z.boolean() }),
+  "apps.back-up": named.extend({ test: z.boolean(), acceptLoss: z.boolean().optional() }),
 };
 
 export type StepName = keyof typeof stepInputs;

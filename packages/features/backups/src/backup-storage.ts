@@ -7,7 +7,7 @@ import { openTarget } from "./targets/open-target.ts";
 /** The emergency kit and the backup targets, for features that make backups of their own. */
 export interface BackupStorage {
   /** The public key of the validly signed emergency kit; undefined if there is none. */
-  kitRecipient(): Promise<string | undefined>;
+  kitRecipient(): string | undefined;
   /** @returns an ASCII-armored age file */
   encrypt(content: Uint8Array, recipient: string): Promise<string>;
   /** @param key as typed from the kit. @throws MeshError INVALID_ARGUMENT if it does not decrypt the file */
@@ -24,7 +24,7 @@ export interface BackupStorage {
 
 export function backupStorage({ kit, targets }: Pick<BackupModules, "kit" | "targets">): BackupStorage {
   return {
-    kitRecipient: async () => (await kit.current())?.recipient,
+    kitRecipient: () => kit.state().record?.recipient,
     encrypt: (content, recipient) => encrypt(content, [recipient]),
     decrypt: async (file, key) => decrypt(file, await readAgeKey(key)),
     nodeOfTarget: (target) => targets.all().find(({ id }) => id === target)?.node,

@@ -230,6 +230,20 @@ it("reports an app's overdue backup and its expiring certificate", async () => {
   ]);
 });
 
+it("reports vanished data although the app's backups already have another risk", async () => {
+  const mesh = await meshWithChannel("a");
+  for (const kinds of [["kit"], ["kit", "vanished"]]) {
+    mesh.pi("a").apps = [
+      { name: "wiki", backup: null, backupRisks: kinds.map((kind) => ({ kind, message: "" })) },
+    ];
+    await mesh.minutes(5);
+  }
+  expect(mesh.receiver.titles.flat()).toEqual([
+    "The backups of the app wiki on a need an emergency kit",
+    "The backups of the app wiki on a lack data that has vanished",
+  ]);
+});
+
 it("reports the failing backup of an app in a cluster once, apart from a Compose app of that name", async () => {
   const mesh = await meshWithChannel("a");
   const backup = { hasFailed: true, reason: "Backups need restic" };

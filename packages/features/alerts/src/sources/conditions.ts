@@ -1,7 +1,7 @@
 import { zonedTimeText } from "@pi-controller/runtime";
 import type { OwnCertificateView } from "@pi-controller/schema";
 import type { Severity, Topic } from "../contract/index.ts";
-import type { Alarms, AlertsContext, AlertsPorts } from "../ports.ts";
+import type { Alarms, AlertsContext, AlertsPorts, AppProblems } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { factsOf } from "./outages.ts";
 import type { SensorWarnings } from "./sensor-warnings.ts";
@@ -203,7 +203,7 @@ function replacementConditions({ replacements, state }: ConditionSources): Condi
 /** Apps have no topic of their own: release ca314f6b would refuse a channel that has it, and existing channels would lack it. */
 function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
   const isBad = (problem: unknown) => (problem === undefined ? undefined : problem !== null);
-  return appProblems().flatMap(({ backup, certificate, cluster, health, name }): Condition[] => {
+  return appProblems().flatMap(({ backup, backupRisks, certificate, cluster, health, name }): Condition[] => {
     const app = `app ${name} ${cluster === undefined ? `on ${nodes.nameOf(nodes.self)}` : `in cluster ${cluster}`}`;
     const id = cluster === undefined ? name : `${cluster}/${name}`;
     const page = cluster === undefined ? `apps/compose/${name}` : "apps";
@@ -228,6 +228,7 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
         text: backup?.reason ?? "",
         recoveryTitle: `The ${app} is being backed up again`,
       },
+      ...(backupRisks === undefined ? [] : backupRiskConditions(backupRisks, { app, id, page })),
       {
         key: `app certificate ${id}`,
         page,
@@ -239,6 +240,33 @@ function appConditions({ appProblems, nodes }: ConditionSources): Condition[] {
         recoveryTitle: `The ${app} no longer needs a new certificate`,
       },
     ];
+  });
+}
+
+/** One for each kind, so that a risk that the owner lives with does not hide a new one. */
+function backupRiskConditions(
+  risks: NonNullable<AppProblems["backupRisks"]>,
+  { app, id, page }: Record<"app" | "id" | "page", string>,
+): Condition[] {
+  const claims = {
+    vanished: "lack data that has vanished",
+    kit: "need an emergency kit",
+    disk: "share a disk with it",
+    "left-out": "leave out data",
+    room: "need more room for a restore",
+  };
+  return Object.entries(claims).map(([kind, claim]) => {
+    const risk = risks.find((each) => each.kind === kind);
+    return {
+      key: `app backup ${kind} ${id}`,
+      page,
+      topic: "backups",
+      severity: "warning",
+      isBad: risk !== undefined,
+      title: `The backups of the ${app} ${claim}`,
+      text: risk?.message ?? "",
+      recoveryTitle: `The backups of the ${app} no longer ${claim}`,
+    };
   });
 }
 

@@ -7,7 +7,8 @@ import * as z from "zod";
 import { type Bundle, bundleDigest, bundleSchema, type Pins, pinsSchema } from "../bundle.ts";
 import { type AppRecord, appRecordSchema, MAX_LISTED_BACKUPS, repositoryReportSchema } from "../records.ts";
 import type { AppTask } from "../root/inputs.ts";
-import type { SavedApp } from "../root/snapshots.ts";
+import type { SavedApp } from "../root/snapshot-contents.ts";
+import type { BackupResult } from "../root/snapshots.ts";
 import type { TaskResult } from "../root/task-runner.ts";
 import { type Transfers, tokenSchema } from "../transfer/transfers.ts";
 import { isTrialDue } from "./due.ts";
@@ -49,6 +50,8 @@ export interface AppBackupsComponents {
   readonly bundleOf: (record: AppRecord) => Promise<Bundle & { readonly pins?: Pins }>;
   /** The signed record to save, if this node runs another revision than the newest record names. */
   readonly signedRecordOf?: (record: AppRecord) => AppRecord;
+  /** Called with each new backup. Never rejects. */
+  readonly onSaved?: (record: AppRecord, result: BackupResult) => Promise<void>;
   /** Called after each backup that was not cancelled. @param problem null on success; it may contain secrets */
   readonly onOutcome: (app: string, problem: string | null) => void;
 }
@@ -61,6 +64,15 @@ export interface RestoreRequest {
   readonly snapshot: string | undefined;
   /** The id that the restored data gets. */
   readonly kept: string;
+  /** Leaves out absolute paths and external volumes whose disk is missing or too full. */
+  readonly withoutHostData?: boolean;
+}
+
+export interface BackupOptions {
+  readonly signal: AbortSignal;
+  /** Runs a trial restore even if none is due. */
+  readonly test?: boolean;
+  readonly acceptLoss?: boolean | undefined;
 }
 
 /** What a backup holds besides the data. */
@@ -108,10 +120,7 @@ export class AppBackups {
    *
    * @throws MeshError FAILED_PRECONDITION if backups are off; ABORTED if one is running; the errors of the keeper and the tasks
    */
-  async backUp(
-    record: AppRecord,
-    options: { readonly signal: AbortSignal; readonly test?: boolean },
-  ): Promise<void> {
+  async backUp(record: AppRecord, options: BackupOptions): Promise<void> {
     const { backup: policy, name } = record;
     const { newId, onOutcome } = this.#components;
     if (policy === null) throw new MeshError("FAILED_PRECONDITION", `Backups of app ${name} are turned off`);
@@ -137,20 +146,20 @@ export class AppBackups {
   /**
    * Restores a backup as kept data. The caller must check the record's signature, or compare its digest with a signed one.
    *
-   * @returns what was saved with the data, and the repository for `setRepository` once the data is current
+   * @returns what was saved with the data, the names of the restored parts, and the repository for `setRepository` once the data is current
    */
   async restore(
-    { app, keeper, kept, loan, snapshot }: RestoreRequest,
+    { app, keeper, kept, loan, snapshot, withoutHostData }: RestoreRequest,
     signal: AbortSignal,
-  ): Promise<SavedRevision & { readonly repository: OwnRepository }> {
+  ): Promise<SavedRevision & { readonly repository: OwnRepository; readonly parts: readonly string[] }> {
     const { id, offer, password, target } = loan;
     const own = { id, keeper, target, password, trials: {} };
     const saved = await usingRepository(this.#components, { ...own, offer }, signal, (repository) =>
-      this.#components.runTask({ kind: "restore", app, repository, snapshot, kept }, signal),
+      this.#components.runTask({ kind: "restore", app, repository, snapshot, kept, withoutHostData }, signal),
     );
     // The next backup waits for its usual time, so that restoring the wrong one does not push out the right one.
     const last = { atMs: this.#components.now(), version: -1 };
-    return { ...verified(app, saved), repository: { ...own, last } };
+    return { ...verified(app, saved), parts: saved.parts, repository: { ...own, last } };
   }
 
   #repositoryFor({ backup, name }: AppRecord): OwnRepository | undefined {
@@ -169,7 +178,7 @@ export class AppBackups {
   async #backUp(
     record: AppRecord,
     own: OwnRepository,
-    { keep, signal, test }: { readonly keep: number; readonly signal: AbortSignal; readonly test?: boolean },
+    { acceptLoss, keep, signal, test }: BackupOptions & { readonly keep: number },
   ): Promise<void> {
     const { bundleOf, keepers, now, runTask, self } = this.#components;
     const { name: app, version } = record;
@@ -187,6 +196,7 @@ export class AppBackups {
     const problems: string[] = [];
     await usingRepository(this.#components, { ...used, offer }, signal, async (repository, report) => {
       const details = {
+        acceptLoss,
         isNew,
         keep,
         record: saved,
@@ -195,10 +205,9 @@ export class AppBackups {
         revision: revision.number,
         digest: revision.digest,
       };
-      const { backups, failure, problem } = await runTask(
-        { kind: "backup", app, repository, ...details },
-        signal,
-      );
+      const result = await runTask({ kind: "backup", app, repository, ...details }, signal);
+      const { backups, failure, problem } = result;
+      if (failure === undefined) await this.#components.onSaved?.(record, result);
       if (problem !== null) problems.push(`older ones were not removed: ${problem}`);
       // The latest trial stays even when its backup has gone, because it decides when the next one is due.
       for (const [id, at] of Object.entries(trials))
@@ -213,15 +222,25 @@ export class AppBackups {
         // The backup still counts. Retrying it every few hours would push out older ones, which may be good.
         problems.push(`its trial restore failed: ${errorMessage(error)}`);
       }
-      report(
-        backups.slice(0, MAX_LISTED_BACKUPS).map((each) => ({ ...each, testedAt: trials[each.id] ?? null })),
-      );
+      report(listOf(result, trials));
       if (failure !== undefined) throw new MeshError("UNAVAILABLE", failure);
     });
     if (this.#repositories.get(app)?.id === own.id) await this.setRepository(app, { ...own, trials, last });
     if (problems.length > 0)
       throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
   }
+}
+
+/** The list for the keeper's report. A backup that is kept for vanished data is listed however old it is. */
+function listOf({ backups, losses = [] }: BackupResult, trials: OwnRepository["trials"]): unknown[] {
+  const good = backups.filter(({ id }) => losses.some(({ lastGood }) => lastGood === id));
+  return backups
+    .filter((each, index) => index < MAX_LISTED_BACKUPS - good.length || good.includes(each))
+    .map((each, index) => ({
+      ...each,
+      testedAt: trials[each.id] ?? null,
+      ...(index === 0 && good[0] && { lastGood: good[0].id }),
+    }));
 }
 
 /** @throws MeshError DATA_LOSS unless the bundle is the one that the record names */

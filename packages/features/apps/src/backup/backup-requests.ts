@@ -1,37 +1,14 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { AppsComponents } from "../components.ts";
-import type { appBackupSchema, backUpApp, deleteAppBackups } from "../contract/index.ts";
+import type { BackupRisk, backUpApp, deleteAppBackups } from "../contract/index.ts";
 import { liveNodesOf, startOperation, step } from "../deploy/app-operations.ts";
 import { deleteRepository } from "../node-procedures.ts";
-import { type RepositoryReport, repositoriesCollection } from "../records.ts";
-
-export type KeptRepository = RepositoryReport & { readonly keeper: NodeId };
-export type ListedBackup = z.infer<typeof appBackupSchema>;
-
-/** The repositories of an app that the members report, whether or not those are alive. */
-export function repositoriesOf(
-  { documents, nodes }: Pick<AppsComponents, "documents" | "nodes">,
-  name: string,
-): KeptRepository[] {
-  return nodes.all().flatMap((keeper) =>
-    documents
-      .node(keeper)
-      .collection(repositoriesCollection)
-      .all()
-      .filter(({ app }) => app === name)
-      .map((report) => ({ ...report, keeper })),
-  );
-}
-
-/** Newest first. */
-export function backupsIn(repositories: readonly RepositoryReport[]): ListedBackup[] {
-  return repositories
-    .flatMap(({ backups, id }) => backups.map((backup) => ({ ...backup, repository: id })))
-    .toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at));
-}
+import { backupRisksOf } from "../problems/backup-risks.ts";
+import { backupsIn, type ListedBackup, repositoriesOf } from "./listed-backups.ts";
+import { policyRemarks } from "./policy.ts";
 
 export class BackupRequests {
   readonly #components: AppsComponents;
@@ -41,14 +18,18 @@ export class BackupRequests {
   }
 
   /** Also for a deleted app. @throws MeshError NOT_FOUND */
-  list(name: string): { items: ListedBackup[] } {
+  list(name: string): { items: ListedBackup[]; risks: BackupRisk[] } {
     const repositories = repositoriesOf(this.#components, name);
     if (repositories.length === 0) this.#components.registry.require(name);
-    return { items: backupsIn(repositories) };
+    const record = this.#components.registry.get(name);
+    return {
+      items: backupsIn(repositories),
+      risks: record === undefined ? [] : backupRisksOf(this.#components, record),
+    };
   }
 
   async backUp(
-    { name, node, test }: z.infer<typeof backUpApp.input>,
+    { acceptLoss, name, node, test }: z.infer<typeof backUpApp.input>,
     call: CallContext,
   ): Promise<OperationView> {
     const record = this.#components.registry.require(name);
@@ -58,14 +39,19 @@ export class BackupRequests {
       step(
         each,
         "apps.back-up",
-        { name, test },
+        { name, test, ...(acceptLoss === true && { acceptLoss }) },
         test ? "Back up the app, and try to restore it" : "Back up the app",
       ),
     ]);
+    const remarks = policyRemarks(
+      this.#components,
+      record.backup,
+      record.instances.map((each) => each.node),
+    );
     const access = { verb: "update", resource: "apps", name } as const;
     return startOperation(
       this.#components,
-      { kind: "apps.backup", name, title: `Back up app ${name}`, stages, access },
+      { kind: "apps.backup", name, title: `Back up app ${name}`, stages, access, remarks },
       call,
     );
   }

@@ -35,7 +35,9 @@ const MAX_REPOSITORIES = 1_000;
 export interface KeeperComponents {
   readonly self: NodeId;
   readonly vault: Vault;
-  readonly backups: BackupsPort;
+  readonly backups: Omit<BackupsPort, "kitRecipient"> & {
+    kitRecipient(): Promise<string | undefined> | string | undefined;
+  };
   readonly transfers: Pick<Transfers, "open">;
   /** `repositoriesCollection` in this node's document. */
   readonly reports: Collection<RepositoryReport>;

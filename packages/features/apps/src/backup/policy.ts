@@ -2,8 +2,10 @@
 import { type CallContext, expectMember, within } from "@pi-controller/procedures";
 import { fieldError, type NodeId } from "@pi-controller/schema";
 import type { AppsComponents } from "../components.ts";
-import type { AppRequest } from "../contract/index.ts";
-import { measureBackupSpace } from "../node-procedures.ts";
+import type { AppRequest, NodePlan } from "../contract/index.ts";
+import { findBackupDisk, measureBackupSpace } from "../node-procedures.ts";
+import { policyRisks } from "../problems/backup-risks.ts";
+import { mountRisks } from "../problems/mount-risks.ts";
 import type { AppRecord } from "../records.ts";
 
 type Components = Pick<AppsComponents, "calls" | "clock" | "nodes" | "ports">;
@@ -54,15 +56,44 @@ export async function choosePolicy(
 
 /** What users should know about a policy. */
 export function policyRemarks(
+  components: Pick<Components, "nodes" | "ports">,
   policy: Policy,
   appNodes: readonly NodeId[],
-  nameOf: (node: NodeId) => string,
 ): string[] {
   if (policy === null) return ["The app is not backed up."];
-  if (policy.target !== null || !appNodes.includes(policy.keeper)) return [];
-  return [
-    `The backups of ${nameOf(policy.keeper)} are on its own disk, and are lost with it. Choose another keeper, or a backup target.`,
-  ];
+  return policyRisks(components, policy, appNodes).map(({ message }) => message);
+}
+
+/** The same for a plan, which also knows the app's mounts. A node's own plan already names those that are left out. */
+export async function plannedBackupRemarks(
+  components: Components,
+  policy: Policy,
+  plans: readonly NodePlan[],
+  call: CallContext,
+): Promise<string[]> {
+  const { calls, clock, nodes } = components;
+  const remarks = policyRemarks(
+    components,
+    policy,
+    plans.map(({ node }) => node),
+  );
+  if (policy === null) return remarks;
+  const { keeper, target } = policy;
+  for (const { mounts = [], node } of plans) {
+    // A drive that is missing now is checked again with each backup.
+    const backupDisk =
+      node !== keeper || target === null
+        ? null
+        : await within(
+            clock,
+            ASK_WITHIN_MS,
+            "Finding the disk",
+            calls.call(findBackupDisk, { node, target }, call),
+          ).catch(() => null);
+    const risks = mountRisks(mounts, { backupDisk, nodeName: nodes.nameOf(node) });
+    remarks.push(...risks.filter(({ kind }) => kind !== "left-out").map(({ message }) => message));
+  }
+  return remarks;
 }
 
 /** Nodes of earlier releases do not answer, and so are never chosen. */

@@ -43,7 +43,7 @@ export async function restore(
     const target =
       values.target === undefined ? undefined : await mesh.names.id("backup target", values.target);
     if (values.yes !== true) {
-      const backup = input.backup === undefined ? "its newest backup" : `backup ${input.backup}`;
+      const backup = input.backup === undefined ? "its newest good backup" : `backup ${input.backup}`;
       const source = input.kept === undefined ? backup : `the kept data ${input.kept}`;
       terminal.note(`Restore ${input.name} on ${plainText(nodeName)} from ${source}.\n`);
       terminal.note("Newer data is no longer used, but stays on the node that has it.\n");

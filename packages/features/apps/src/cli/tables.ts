@@ -121,6 +121,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Repository", of: ({ repository }) => repository },
     ],
     emptyText: "The app has no backups yet",
+    note: ({ risks = [] }) => risks.map(({ message }) => message).join(" ") || null,
   }),
   command(inspectAppNode, {
     rows: (node) => [node],
@@ -137,7 +138,13 @@ export const tables: readonly CommandEntry[] = [
   }),
 ];
 
-function appNote({ instances, isCertified, name, operation, problem, web }: AppView): string | null {
+function appNote(app: AppView): string | null {
+  const risks = app.backupRisks?.map(({ message }) => message) ?? [];
+  const state = stateNote({ ...app, problem: app.problem === risks[0] ? null : app.problem });
+  return [...risks, ...(state === null ? [] : [state])].join(" ") || null;
+}
+
+function stateNote({ instances, isCertified, name, operation, problem, web }: AppView): string | null {
   const problems = instances.flatMap((each) =>
     each.problem === null ? [] : [`${each.node}: ${each.problem}`],
   );

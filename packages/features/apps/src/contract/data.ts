@@ -4,7 +4,7 @@ import { nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appPath, instanceSchema, namedSchema } from "./named.ts";
 import { snapshotIdSchema } from "./settings.ts";
-import { appBackupSchema, appMountSchema } from "./views.ts";
+import { appBackupSchema, appViewSchema, appMountSchema } from "./views.ts";
 
 const relocationSchema = namedSchema.extend({
   node: nodeIdSchema.describe("The node that is to run the app"),
@@ -45,7 +45,7 @@ export const listAppBackups = procedure({
   name: "apps.backups",
   summary: "List an app's backups",
   input: namedSchema,
-  output: z.object({ items: z.array(appBackupSchema) }),
+  output: z.object({ items: z.array(appBackupSchema), risks: appViewSchema.shape.backupRisks }),
   right: { verb: "get", resource: "apps", name: "name" },
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${appPath}/backups` },
@@ -55,7 +55,13 @@ export const backUpApp = procedure({
   name: "apps.backup",
   summary: "Back up an app now",
   description: "The app is stopped briefly, so that its data is consistent.",
-  input: instanceSchema.extend({ test: z.boolean().default(false).describe("Also run a trial restore") }),
+  input: instanceSchema.extend({
+    test: z.boolean().default(false).describe("Also run a trial restore"),
+    acceptLoss: z
+      .boolean()
+      .optional()
+      .describe("The data that has vanished was deleted on purpose: let its last backup expire"),
+  }),
   output: operationViewSchema,
   right: { verb: "update", resource: "apps", name: "name" },
   changes: "state",
@@ -95,7 +101,9 @@ export const restoreApp = procedure({
   summary: "Restore an app from a backup",
   description: "The old copy keeps its data, and stops as soon as its node hears of the restore.",
   input: relocationSchema.extend({
-    backup: snapshotIdSchema.optional().describe("The backup to restore; by default the newest"),
+    backup: snapshotIdSchema
+      .optional()
+      .describe("The backup to restore; by default the newest from before any data vanished"),
     kept: ulidSchema.optional().describe("Use data that this node has set aside, instead of a backup"),
     target: z
       .string()

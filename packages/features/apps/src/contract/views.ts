@@ -146,6 +146,9 @@ export const appBackupSchema = z.object({
   at: timestampSchema,
   bytes,
   testedAt: timestampSchema.nullable().describe("When a trial restore last succeeded"),
+  lastGood: snapshotIdSchema
+    .optional()
+    .describe("Set on the newest backup if data has vanished: the last backup that has it"),
 });
 
 export const appSummarySchema = z.object({
@@ -167,7 +170,17 @@ const usage = {
   memoryBytes: bytes.nullable(),
 };
 
+export const backupRiskSchema = z.object({
+  kind: z.enum(["vanished", "kit", "disk", "left-out", "room"]),
+  message: text,
+});
+export type BackupRisk = z.infer<typeof backupRiskSchema>;
+
 export const appViewSchema = appSummarySchema.extend({
+  backupRisks: z
+    .array(backupRiskSchema)
+    .optional()
+    .describe("Why the backups might not bring the app's data back"),
   revision: z.int(),
   labels: text.nullable(),
   web: webSchema.nullable(),

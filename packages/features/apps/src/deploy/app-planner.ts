@@ -2,7 +2,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
-import { choosePolicy, policyRemarks } from "../backup/policy.ts";
+import { choosePolicy, plannedBackupRemarks } from "../backup/policy.ts";
 import { type Bundle, hasSameFiles } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
 import type { AppPlan, AppRequest } from "../contract/index.ts";
@@ -43,7 +43,7 @@ export class AppPlanner {
     request: AppRequest & { readonly saveData?: boolean | undefined },
     call: CallContext,
   ): Promise<Planned> {
-    const { nodes, now, registry } = this.#components;
+    const { now, registry } = this.#components;
     const { name } = request;
     if (request.domain) checkDomainCertificate(request.domain, now());
     const record = registry.get(name);
@@ -87,7 +87,7 @@ export class AppPlanner {
         ...(hasNoPort && isGuessed
           ? [`No port looks like a website, so the app gets no name. ${WEB_ADVICE}`]
           : []),
-        ...(isAccepted ? policyRemarks(backup, appNodes, (node) => nodes.nameOf(node)) : []),
+        ...(isAccepted ? await plannedBackupRemarks(this.#components, backup, chosen.nodes, call) : []),
       ],
     };
     return { view, bundle, domain, candidates, running };

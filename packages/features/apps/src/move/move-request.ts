@@ -64,7 +64,7 @@ export async function startMove(
   ];
   const remarks = [
     `${nameOf(from)} keeps its copy of the data until you discard it: pictl apps node ${nameOf(from)}`,
-    ...policyRemarks(backup, [to], nameOf),
+    ...policyRemarks(components, backup, [to]),
   ];
   const title = `Move app ${name} to ${nameOf(to)}`;
   return startOperation(

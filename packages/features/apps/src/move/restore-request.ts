@@ -6,9 +6,10 @@ import {
   backupsIn,
   type KeptRepository,
   type ListedBackup,
+  lastGoodOf,
   repositoriesOf,
-} from "../backup/backup-requests.ts";
-import { choosePolicy } from "../backup/policy.ts";
+} from "../backup/listed-backups.ts";
+import { choosePolicy, policyRemarks } from "../backup/policy.ts";
 import type { AppsComponents } from "../components.ts";
 import { inspectAppNode, type restoreApp } from "../contract/index.ts";
 import { requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
@@ -21,6 +22,8 @@ interface Source {
   readonly repository: KeptRepository & { readonly record?: AppRecord | null };
   /** Undefined if the repository's list is lost. */
   readonly backup: ListedBackup | undefined;
+  /** A newer backup that was passed over, because data had vanished from it. */
+  readonly skipped: ListedBackup | undefined;
 }
 
 /** Starts a restore from a backup, or from data that the node has kept. @throws MeshError, and then has changed no app */
@@ -76,7 +79,10 @@ export async function startRestore(
             withoutHostData,
             keeper: source.repository.keeper,
             repository: source.repository.id,
-            snapshot: request.backup === undefined ? null : (source.backup?.id ?? request.backup),
+            snapshot:
+              (request.backup ?? source.skipped) === undefined
+                ? null
+                : (source.backup?.id ?? request.backup ?? null),
             isTrusted: key !== undefined,
           },
           "Fetch the backup and the images",
@@ -85,9 +91,17 @@ export async function startRestore(
     [prepare],
     [step(node, "apps.apply", { name }, "Start the app, and wait until it is healthy")],
   ];
-  const remarks = source?.backup === undefined ? [] : [`The backup is from ${source.backup.at}.`];
+  const remarks = [...sourceRemarks(source), ...policyRemarks(components, record.backup, appNodes)];
   const title = `Restore app ${name} on ${nodes.nameOf(node)}`;
   return startOperation(components, { kind: "apps.restore", name, title, stages, remarks }, call);
+}
+
+function sourceRemarks(source: Source | undefined): string[] {
+  if (source?.backup === undefined) return [];
+  const { backup, skipped } = source;
+  const reason =
+    skipped && ` Data vanished after that. To restore the newest backup anyway, add: --backup ${skipped.id}`;
+  return [`The backup is from ${backup.at}.${reason ?? ""}`];
 }
 
 /** The instances that stay. The restored one replaces the destination's own, or else one that is down or stopped. */
@@ -127,11 +141,13 @@ async function findSource(
   const instances = (registry.get(name)?.instances ?? []).map((each) => each.node);
   const isReplaced = ({ node: owner }: ListedBackup): boolean =>
     instances.includes(node) ? owner === node : !nodes.isAlive(owner);
-  const backup = id === undefined && instances.length > 1 ? all.find(isReplaced) : all[0];
+  const newest = id === undefined && instances.length > 1 ? all.find(isReplaced) : all[0];
+  const backup = id === undefined ? lastGoodOf(newest, all) : newest;
   const repository = repositories.find((each) => each.id === backup?.repository) ?? (key && repositories[0]);
   if (!repository)
     throw new MeshError("NOT_FOUND", `App ${name} has no backup${id === undefined ? "" : ` ${id}`}`);
-  if (nodes.isAlive(repository.keeper)) return { repository, backup };
+  if (nodes.isAlive(repository.keeper))
+    return { repository, backup, skipped: backup === newest ? undefined : newest };
   const advice =
     repository.target === null
       ? ""

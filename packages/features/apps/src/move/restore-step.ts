@@ -2,10 +2,12 @@ import type { StepContext } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import type { SavedRevision } from "../backup/app-backups.ts";
 import { loanSchema } from "../backup/methods.ts";
+import type { AppMount, NodePlan } from "../contract/index.ts";
+import { isWithin } from "../files/paths.ts";
 import type { NodeComponents } from "../node/components.ts";
 import type { NodePlanner } from "../node/node-planner.ts";
 import type { Preparation } from "../node/preparation.ts";
-import { requireAccepted, requireNoHostData } from "../plan/requirements.ts";
+import { requireAccepted } from "../plan/requirements.ts";
 import type { StepInput } from "../step-inputs.ts";
 
 export interface RestoreComponents extends NodeComponents {
@@ -29,14 +31,15 @@ export async function prepareRestore(
   const loan = loanSchema.parse(await step.ask(keeper, "apps.loan", null));
   await tasks.run({ kind: "discard", app: name, kept }, { signal: step.signal });
   const saved = await backups.restore(
-    { app: name, keeper, loan, snapshot: snapshot ?? undefined, kept },
+    { app: name, keeper, loan, snapshot: snapshot ?? undefined, kept, withoutHostData },
     step.signal,
   );
   try {
     await requireGenuine(components, saved, input);
     const { plan } = await planner.offer({ ...saved.bundle, name, web: saved.record.revision.web });
     requireAccepted([plan], (node) => nodes.nameOf(node));
-    if (!withoutHostData && apps.get(name).current === undefined) requireNoHostData(plan);
+    if (!withoutHostData && apps.get(name).current === undefined)
+      requireAllData(plan, saved.parts);
     // Two instances must not share a repository.
     const repository = record.instances.length === 1 ? saved.repository : null;
     const intent = {
@@ -59,6 +62,21 @@ export async function prepareRestore(
     await tasks.run({ kind: "discard", app: name, kept }).catch(() => undefined);
     throw error;
   }
+}
+
+/** @throws MeshError FAILED_PRECONDITION if the app would start without a mount's data, which neither the backup nor this node has */
+function requireAllData({ mounts = [] }: NodePlan, parts: readonly string[]): void {
+  // The defaults for an absolute path depend on its size, so its uses here say nothing about the backup.
+  const isRestored = ({ kind, source, uses }: AppMount): boolean =>
+    kind === "host" || kind === "external"
+      ? parts.some((part) => isWithin(`${kind}/${source.replace(/^\//, "")}`, part))
+      : uses.includes("backup");
+  const missing = mounts.filter((mount) => mount.isEmpty && !isRestored(mount)).map(({ source }) => source);
+  if (missing.length === 0) return;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The app also has data in ${missing.join(", ")}, which is not in the backup. Copy that yourself, or add --without-host-data`,
+  );
 }
 
 /** A keeper could forge a backup, whose Compose file would then be root here. */

@@ -3,13 +3,20 @@ import type { AskingNode } from "@pi-controller/operations";
 import { abortable, type Service, Subscriptions, sleepUntilWoken } from "@pi-controller/runtime";
 import type { AppsComponents } from "../components.ts";
 import { MoveSteps } from "../move/move-steps.ts";
+import { RiskReporter } from "../problems/risk-reporter.ts";
 import type { Question } from "../step-inputs.ts";
 import { Changes } from "./changes.ts";
 import type { NodeComponents } from "./components.ts";
 import { ImageWatch } from "./image-watch.ts";
 import type { KeeperService } from "./keeper-service.ts";
 import { LocalApps } from "./local-apps.ts";
-import { cancelOrphanedBackups, createBackups, createSchedule, recordToBackUp } from "./node-backups.ts";
+import {
+  cancelOrphanedBackups,
+  checkRisks,
+  createBackups,
+  createSchedule,
+  recordToBackUp,
+} from "./node-backups.ts";
 import { NodeMounts } from "./node-mounts.ts";
 import { NodeNames } from "./node-names.ts";
 import { NodePlanner } from "./node-planner.ts";
@@ -45,7 +52,8 @@ export async function createAppNode(
 ): Promise<AppNode> {
   const apps = new LocalApps(base);
   const tasks = new Tasks(base);
-  const backups = createBackups({ ...base, apps, tasks }, (app, problem) => {
+  const risks = new RiskReporter({ ...base, apps });
+  const backups = createBackups({ ...base, apps, risks, tasks }, (app, problem) => {
     reporter.noteBackup(app, problem);
     supervisor.recheck(app);
   });
@@ -77,6 +85,7 @@ export async function createAppNode(
         return;
       }
       schedule.start();
+      checkRisks(shared, risks);
       imageWatch.start();
       void imageWatch.checkUploads().then((hasFound) => hasFound && supervisor.trigger());
     },

@@ -1,3 +1,4 @@
+import { realpath } from "node:fs/promises";
 import { answerRequest, type IncomingRequest } from "@pi-controller/mesh";
 import type { AskingNode } from "@pi-controller/operations";
 import { repeat, type Service, type Timer } from "@pi-controller/runtime";
@@ -7,14 +8,18 @@ import { Keeper } from "../backup/keeper.ts";
 import { closeMethod, type Loan, openMethod } from "../backup/methods.ts";
 import type { AppsComponents, AppsOptions } from "../components.ts";
 import type { adoptBackups } from "../node-procedures.ts";
+import type { BackupDisk } from "../problems/mount-risks.ts";
 import { appRecordSchema, repositoriesCollection } from "../records.ts";
+import { diskOf, listDisks } from "../root/disks.ts";
 import { BACKUPS_FOLDER } from "../root/places.ts";
 import { makeStateDirectory, stateFile } from "../state-files.ts";
 import { askingStep } from "../step-inputs.ts";
 import { TransferListener } from "../transfer/listener.ts";
 import type { Transfers } from "../transfer/transfers.ts";
 
-const CHECK_KIT_MS = 10 * 60_000;
+/** Apps have a problem until a new kit opens their backups. */
+const CHECK_KIT_MS = 30_000;
+const RETRY_KIT_MS = 10 * 60_000;
 
 /** This node's transfer port, and the repositories that it keeps for apps. */
 export class KeeperService implements Service {
@@ -24,6 +29,8 @@ export class KeeperService implements Service {
   readonly #listener: TransferListener;
   readonly #keeper: Keeper;
   #timer: Timer | undefined;
+  /** Monotonic. */
+  #retryKitAtMs = 0;
 
   constructor(components: AppsComponents, { transferPort, transfers }: AppsOptions) {
     const { documents, nodes, ports, registry, vault } = components;
@@ -61,7 +68,7 @@ export class KeeperService implements Service {
     this.#timer ??= repeat(
       clock,
       CHECK_KIT_MS,
-      () => this.#keeper.reencryptForKit(),
+      () => this.#checkKit(),
       (error) =>
         logger.warn({ error }, "Could not encrypt the passwords of apps' backups for the emergency kit"),
     );
@@ -100,6 +107,23 @@ export class KeeperService implements Service {
     this.#requireKept(input);
     await this.#keeper.remove(input.repository);
     return null;
+  }
+
+  /** @returns null if the target is a server. @throws if it cannot be opened */
+  async diskOf(target: string): Promise<BackupDisk | null> {
+    const storage = await this.#components.ports.backups.openTarget(target);
+    storage.close();
+    if (storage.folder === undefined) return null;
+    const { device, mountPoint } = diskOf(await listDisks(), await realpath(storage.folder));
+    return { device, mountPoint };
+  }
+
+  async #checkKit(): Promise<void> {
+    const nowMs = this.#components.clock.monotonic();
+    if (nowMs < this.#retryKitAtMs) return;
+    this.#retryKitAtMs = nowMs + RETRY_KIT_MS;
+    await this.#keeper.reencryptForKit();
+    this.#retryKitAtMs = 0;
   }
 
   #requireKept({ name, repository }: { readonly name: string; readonly repository: string }): void {

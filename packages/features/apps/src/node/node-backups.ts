@@ -3,6 +3,7 @@ import { AppBackups } from "../backup/app-backups.ts";
 import { keeperClient } from "../backup/keeper-client.ts";
 import { BackupSchedule } from "../backup/schedule.ts";
 import type { AppsComponents } from "../components.ts";
+import type { RiskReporter } from "../problems/risk-reporter.ts";
 import { type AppRecord, copyOn } from "../records.ts";
 import { stateFile } from "../state-files.ts";
 import type { NodeComponents } from "./components.ts";
@@ -10,7 +11,7 @@ import type { KeeperService } from "./keeper-service.ts";
 import { isHeld, pinsOf } from "./local-apps.ts";
 
 type Components = AppsComponents &
-  Pick<NodeComponents, "apps" | "tasks"> & { readonly keeper: KeeperService };
+  Pick<NodeComponents, "apps" | "tasks"> & { readonly keeper: KeeperService; readonly risks: RiskReporter };
 
 /** The record of an app that belongs on this node, and that no operation holds. */
 export function recordToBackUp(
@@ -53,6 +54,7 @@ export function createBackups(
         const installed = apps.current(record.name).record;
         return installed.revision.digest === record.revision.digest ? record : installed;
       },
+      onSaved: (record, result) => components.risks.report(record, result),
       onOutcome(app, problem) {
         const wasCancelled = tasks.cancelledBackups.delete(app) || apps.isBusy(app);
         if (problem !== null && wasCancelled) return;
@@ -73,6 +75,14 @@ export function createSchedule(components: NodeComponents): BackupSchedule {
     apps: () => apps.all().flatMap(([name]) => recordToBackUp(components, name) ?? []),
     isBusy: (name) => apps.isBusy(name) || apps.get(name).change !== undefined,
   });
+}
+
+/** Has the apps that have changed checked for risks to their backups. */
+export function checkRisks(components: NodeComponents, risks: RiskReporter): void {
+  for (const [name, { change }] of components.apps.all()) {
+    const record = recordToBackUp(components, name);
+    if (record !== undefined && change === undefined) risks.noteRecord(record);
+  }
 }
 
 /** A backup that outlived the peer can no longer be listed, and would hold up the app's other tasks. */

@@ -111,12 +111,15 @@ export class Steps {
     await changes.apply(name, step);
   }
 
-  async #backUp({ name, test }: StepInput<"apps.back-up">, { signal }: StepContext): Promise<void> {
+  async #backUp(
+    { acceptLoss, name, test }: StepInput<"apps.back-up">,
+    { signal }: StepContext,
+  ): Promise<void> {
     const { backups, recordToBackUp } = this.#components;
     const record = recordToBackUp(name);
     if (record === undefined)
       throw new MeshError("FAILED_PRECONDITION", `This node does not run app ${name}`);
-    await backups.backUp(record, { signal, test });
+    await backups.backUp(record, { acceptLoss, signal, test });
   }
 
   /** Runs a step with exclusive access to its app. */

@@ -21,7 +21,12 @@ export function appOversight(components: AppsComponents): AppOversight {
   let own: OwnProblems | undefined;
   async function load(): Promise<void> {
     const { OwnProblems } = await import("./own-problems.ts");
-    own = new OwnProblems({ ...components, records: () => registry.all() });
+    const { backupRisksOf } = await import("./backup-risks.ts");
+    own = new OwnProblems({
+      ...components,
+      records: () => registry.all(),
+      risksOf: (record) => backupRisksOf(components, record, nodes.self),
+    });
   }
   return {
     problems() {

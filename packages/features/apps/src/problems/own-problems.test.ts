@@ -21,6 +21,7 @@ function setUp(changes: Partial<AppRecord> = {}, backups = [{ node: "self", at: 
     clock: { monotonic: () => nowMs },
     now: () => nowMs,
     nodes: { self: "self", all: () => ["keeper"] },
+    risksOf: () => [],
     records: () => [record],
     documents: {
       own: { collection: () => ({ get: () => report }) },

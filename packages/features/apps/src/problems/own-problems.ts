@@ -2,6 +2,7 @@
 import type { Documents } from "@pi-controller/document";
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { BackupRisk } from "../contract/index.ts";
 import {
   type AppRecord,
   type InstanceReport,
@@ -20,6 +21,7 @@ export interface AppProblems {
   readonly name: string;
   readonly health: { readonly isCrashing: boolean; readonly reason: string } | null | undefined;
   readonly backup: { readonly hasFailed: boolean; readonly reason: string } | null | undefined;
+  readonly backupRisks: readonly BackupRisk[] | undefined;
   readonly certificate: string | null | undefined;
 }
 
@@ -30,6 +32,7 @@ export interface OwnProblemsComponents {
   readonly now: () => number;
   /** The verified records. */
   readonly records: () => readonly AppRecord[];
+  readonly risksOf: (record: AppRecord) => readonly BackupRisk[];
 }
 
 export class OwnProblems {
@@ -42,7 +45,7 @@ export class OwnProblems {
   }
 
   list(): AppProblems[] {
-    const { documents, records } = this.#components;
+    const { documents, records, risksOf } = this.#components;
     const reports = documents.own.collection(instanceReportsCollection);
     return records().flatMap((record) => {
       const report = reports.get(record.name);
@@ -51,6 +54,7 @@ export class OwnProblems {
         name: record.name,
         health: healthOf(report),
         backup: this.#backupProblem(record, report),
+        backupRisks: record.backup === null ? undefined : risksOf(record),
         certificate: report.certificateProblem,
       };
     });

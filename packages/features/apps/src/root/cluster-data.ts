@@ -44,7 +44,8 @@ export const clusterTasks = {
       if ("objects" in source) await receiveObjects(idle, source.objects, context.signal);
       const data = "objects" in source ? idle : await withVolumes(context, idle, source, places);
       const saved = { record: { name: app, revision }, bundle: null };
-      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved });
+      // Deployments have no command with which to release a backup that is kept for vanished data.
+      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved, acceptLoss: true });
     }),
 
   "cluster-trial": (context: TaskContext, task: TaskOf<"cluster-trial">, places = PLACES) =>

@@ -68,7 +68,7 @@ export const dataTasks = {
   async restore(context: TaskContext, task: TaskOf<"restore">) {
     const { app, kept, snapshot } = task;
     await createAppFolder(context.access, app);
-    const label = labelOf(context, kept, "restore");
+    const label = { ...labelOf(context, kept, "restore"), withoutHostData: task.withoutHostData };
     return usingRestic(context, task, (restic) => restore(dataOf(context, app), restic, snapshot, label));
   },
 };

@@ -167,6 +167,7 @@ const taskSchema = z.discriminatedUnion("kind", [
   app.extend({ ...kind("import"), endpoint: endpointSchema, kept: ulidSchema }),
   withRepository.extend({
     ...kind("backup"),
+    acceptLoss: z.boolean().optional(),
     isNew: z.boolean(),
     keep: z.int().min(1).max(365),
     node: nodeIdSchema,
@@ -177,7 +178,12 @@ const taskSchema = z.discriminatedUnion("kind", [
     bundle: z.looseObject({ files: z.array(appFileSchema.omit({ content: true })).max(MAX_APP_FILES) }),
   }),
   withRepository.extend({ ...kind("trial"), snapshot: snapshotIdSchema }),
-  withRepository.extend({ ...kind("restore"), snapshot: snapshotIdSchema.optional(), kept: ulidSchema }),
+  withRepository.extend({
+    ...kind("restore"),
+    snapshot: snapshotIdSchema.optional(),
+    kept: ulidSchema,
+    withoutHostData: z.boolean().optional(),
+  }),
   // The data of apps in clusters. These need K3s instead of the permission for apps, and install restic if it is missing.
   withRepository.extend({
     ...kind("cluster-backup"),

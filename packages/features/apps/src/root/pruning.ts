@@ -1,16 +1,16 @@
 // Frees space in a repository, also when its keeper is full.
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { Restic, Snapshot } from "./restic.ts";
+import type { Restic } from "./restic.ts";
 
 export function isKeeperFull(error: unknown): boolean {
   return error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED";
 }
 
 /** Removes snapshots, and all data that no other snapshot uses. @returns why it failed, or null */
-export async function forgetAndPrune(restic: Restic, snapshots: readonly Snapshot[]): Promise<string | null> {
+export async function forgetAndPrune(restic: Restic, snapshots: readonly string[]): Promise<string | null> {
   try {
-    if (snapshots.length > 0) await restic(["forget", ...snapshots.map(({ id }) => id)]);
+    if (snapshots.length > 0) await restic(["forget", ...snapshots]);
     await prune(restic);
     return null;
   } catch (error) {

@@ -1,5 +1,8 @@
 // restic's command line, from version 0.14 (Debian 12) on.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { totalmem } from "node:os";
+import type { Readable } from "node:stream";
 import { cleanText, NOT_FOUND_EXIT_CODE, type RootAccess } from "@pi-controller/hosts";
 import { urlHost } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -15,7 +18,12 @@ const FULL = /\b(?:403 Forbidden|507 Insufficient Storage)\b/;
 /** Runs a command. @returns its standard output @throws MeshError with restic's own message; RESOURCE_EXHAUSTED if the keeper is full */
 export type Restic = (
   args: readonly string[],
-  options?: { readonly timeoutMs?: number; readonly tolerated?: number },
+  options?: {
+    readonly timeoutMs?: number;
+    readonly tolerated?: number;
+    /** Consumes the standard output instead, without a limit on its size or time. */
+    readonly read?: (output: Readable) => Promise<void>;
+  },
 ) => Promise<string>;
 
 export interface ResticOptions {
@@ -43,12 +51,14 @@ export async function withRestic<T>(
     ...["--option=rest.connections=2", "--pack-size=8"],
     "--quiet",
   ];
-  const restic: Restic = async (args, { timeoutMs = LONG.timeoutMs, tolerated = 0 } = {}) => {
+  const restic: Restic = async (args, { read, timeoutMs = LONG.timeoutMs, tolerated = 0 } = {}) => {
     signal.throwIfAborted();
     const url = `--repository-file=${secrets}/${args[0] === "prune" ? "pruning-url" : "url"}`;
     // A proxy for the internet cannot reach the keeper.
     const command = ["NO_PROXY=*", ...memorySettings(totalmem()), "restic", url, ...flags, ...args];
-    const { exitCode, stderr, stdout } = await access.run("env", command, { timeoutMs });
+    const { exitCode, stderr, stdout } = await (read === undefined
+      ? access.run("env", command, { timeoutMs })
+      : runStreaming(command, read));
     if (exitCode === 0 || exitCode === tolerated) return stdout;
     if (exitCode === NOT_FOUND_EXIT_CODE)
       throw new MeshError(
@@ -71,6 +81,23 @@ export async function withRestic<T>(
     return await use(restic);
   } finally {
     await access.remove(secrets);
+  }
+}
+
+async function runStreaming(
+  command: readonly string[],
+  read: (output: Readable) => Promise<void>,
+): ReturnType<RootAccess["run"]> {
+  const child = spawn("env", command, { env: { PATH: process.env.PATH }, stdio: ["ignore", "pipe", "pipe"] });
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => {
+    stderr = (stderr + chunk.toString()).slice(-4_096);
+  });
+  try {
+    await Promise.all([once(child, "close"), read(child.stdout)]);
+    return { exitCode: child.exitCode ?? 128, stdout: "", stderr };
+  } finally {
+    child.kill("SIGKILL");
   }
 }
 

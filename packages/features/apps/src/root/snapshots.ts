@@ -1,46 +1,35 @@
 // An app's backups, as snapshots in a restic repository.
-import { readFile, stat } from "node:fs/promises";
 import { runChecked } from "@pi-controller/hosts";
 import { type Clock, errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import * as z from "zod";
-import { type AppData, flush, hasRoomFor, LONG, type Part, requireRoom, sizeOf } from "./app-data.ts";
+import { type AppData, escapeGlob, flush, LONG, type Part, skippedPaths } from "./app-data.ts";
+import { type FolderSize, measureParts } from "./folder-sizes.ts";
 import { writeJson } from "./json-files.ts";
 import { isInScratch, type KeptLabel, type KeptSummary, keep, withScratch } from "./kept.ts";
 import { forgetAndPrune, isKeeperFull } from "./pruning.ts";
+import { INCOMPLETE, listSnapshots, type Restic, savedSnapshot } from "./restic.ts";
+import { backupsToKeep, findLosses } from "./retention.ts";
 import {
-  canRestoreHoles,
-  INCOMPLETE,
-  listSnapshots,
-  type Restic,
-  type Snapshot,
-  savedSnapshot,
-} from "./restic.ts";
+  descriptionFile,
+  extractPart,
+  type OpenBackup,
+  openBackup,
+  restoredSize,
+  type SavedApp,
+  sizeInBackup,
+} from "./snapshot-contents.ts";
+import { type Backup, backupsAmong, type ListedBackup, type Loss, listed, tagsOf } from "./snapshot-tags.ts";
+import { lackOfRoom, type PartSize, requireRoomFor, scratchFor } from "./stores.ts";
 
-/** Only a snapshot with this tag is a backup. Others were taken while the app was writing, or lack files. */
-const COMPLETE = "complete";
 /** The app may be stopped for this long, plus twice the time of the first pass. restic would wait far longer for a lost keeper. */
 const STOPPED_MS = 120_000;
-const MAX_DESCRIPTION_BYTES = 512 * 1_024;
-
-/** What a backup contains besides the data. The peer verifies both. */
-export interface SavedApp {
-  readonly record: unknown;
-  readonly bundle: unknown;
-}
-
-export interface ListedBackup {
-  readonly id: string;
-  readonly at: string;
-  readonly bytes: number;
-  readonly node: string;
-  readonly revision: number;
-}
 
 export interface BackupRequest extends SavedApp, Pick<ListedBackup, "node" | "revision"> {
   readonly app: string;
   readonly isNew: boolean;
   readonly keep: number;
+  /** Takes the current data for whole, however little is left. */
+  readonly acceptLoss?: boolean | undefined;
 }
 
 export interface BackupResult {
@@ -50,6 +39,10 @@ export interface BackupResult {
   readonly problem: string | null;
   /** Why no backup was made. It is returned rather than thrown if the list may have changed. */
   readonly failure?: string;
+  /** The data that the first backup lacks. */
+  readonly losses?: readonly Loss[];
+  /** Why this node could not restore the new backup. */
+  readonly lackOfRoom?: string | undefined;
 }
 
 interface BackupComponents {
@@ -58,68 +51,82 @@ interface BackupComponents {
   readonly restic: Restic;
 }
 
-const descriptionSchema = z.object({
-  record: z.unknown(),
-  bundle: z.unknown(),
-  parts: z.array(z.object({ name: z.string(), path: z.string() })),
-});
-const descriptionFile = ({ folder }: AppData): string => `${folder}/backup.json`;
-
 /** Backs up an app's data consistently, and removes backups beyond `keep`. A running app runs again afterwards, whatever fails. */
 export async function backUp(components: BackupComponents, request: BackupRequest): Promise<BackupResult> {
   const { restic } = components;
   if (request.isNew) await restic(["init"]);
-  const earlier = request.isNew ? [] : (await listSnapshots(restic)).filter(isComplete);
+  const all = request.isNew ? [] : backupsAmong(await listSnapshots(restic));
+  const earlier = backupsToKeep(all, request.keep);
   // Lowering `keep` must free a full keeper. If this fails, it is tried again after the backup.
-  const surplus = earlier.slice(request.keep);
+  const surplus = idsExcept(all, earlier);
   if (surplus.length > 0) await forgetAndPrune(restic, surplus);
   try {
-    return await addBackup(components, request);
+    return await addBackup(components, request, earlier);
   } catch (error) {
     if (surplus.length === 0 && !isKeeperFull(error)) throw error;
-    const snapshots = await listSnapshots(restic).catch(() => Promise.reject(error));
+    const snapshots = await listSnapshots(restic).catch(() => undefined);
+    if (snapshots === undefined) throw error;
+    const backups = backupsAmong(snapshots);
     // After other failures, the next attempt continues with the data that has already arrived.
-    const problem = isKeeperFull(error)
-      ? await forgetAndPrune(
-          restic,
-          snapshots.filter((each) => !isComplete(each)),
-        )
-      : null;
-    return { backups: snapshots.filter(isComplete).map(listed), problem, failure: errorMessage(error) };
+    const problem = isKeeperFull(error) ? await forgetAndPrune(restic, idsExcept(snapshots, backups)) : null;
+    return {
+      backups: backups.map(listed),
+      problem,
+      failure: errorMessage(error),
+      losses: backups[0]?.losses ?? [],
+    };
   }
 }
 
 async function addBackup(
-  { clock, data, restic }: BackupComponents,
-  { app, bundle, keep, node, record, revision }: BackupRequest,
+  components: BackupComponents,
+  request: BackupRequest,
+  earlier: readonly Backup[],
 ): Promise<BackupResult> {
-  const { access } = data;
-  const parts = await data.parts();
-  const paths = parts.map(({ path }) => path);
-  const command = ["backup", "--json", `--host=${app}`, descriptionFile(data), ...paths];
-  await writeJson(access, descriptionFile(data), { record, bundle, parts });
-  let saved: string;
-  try {
-    saved = await takeSnapshot({ clock, data, restic }, command, paths);
-  } finally {
-    await access.remove(descriptionFile(data));
-  }
-  const tags = [
-    COMPLETE,
-    `node=${node}`,
-    `revision=${revision}`,
-    `bytes=${await sizeOf(access, paths)}`,
-    `length=${await lengthOf(data, paths)}`,
-  ];
-  await restic(["tag", `--set=${tags.join(",")}`, saved]);
+  const { data, restic } = components;
+  const { acceptLoss, keep, node, revision } = request;
+  const { saved, sizes } = await saveParts(components, request);
+  const losses = acceptLoss === true ? [] : findLosses({ revision, sizes }, earlier);
+  await restic(["tag", `--set=${tagsOf({ losses, node, revision, sizes }).join(",")}`, saved]);
   const snapshots = await listSnapshots(restic);
-  const made = snapshots.find(({ original }) => original?.startsWith(saved));
+  const [made] = backupsAmong(snapshots.filter(({ original }) => original?.startsWith(saved)));
   if (made === undefined) throw new MeshError("DATA_LOSS", "The repository does not list the new backup");
   // Not restic's `--keep-last`, which would remove the new backup if the clock was once ahead.
-  const kept = [made, ...snapshots.filter((each) => each !== made && isComplete(each))].slice(0, keep);
-  const surplus = snapshots.filter((each) => !kept.includes(each));
+  const kept = backupsToKeep([made, ...earlier], keep);
+  const surplus = idsExcept(snapshots, kept);
   const problem = surplus.length === 0 ? null : await forgetAndPrune(restic, surplus);
-  return { backups: kept.map(listed), problem };
+  const size = await restoredSize(restic);
+  const needs = sizes.map((each) => ({ name: each.part, bytes: each[size] }));
+  return {
+    backups: kept.map(listed),
+    problem,
+    losses,
+    lackOfRoom: await lackOfRoom(data, needs).catch(errorMessage),
+  };
+}
+
+function idsExcept(all: readonly { readonly id: string }[], kept: readonly Backup[]): string[] {
+  return all.map(({ id }) => id).filter((id) => !kept.some((each) => id.startsWith(each.id)));
+}
+
+async function saveParts(
+  components: BackupComponents,
+  { app, bundle, record }: BackupRequest,
+): Promise<{ saved: string; sizes: FolderSize[] }> {
+  const { data } = components;
+  const parts = await data.parts("backup");
+  const paths = parts.map(({ path }) => path);
+  const skipped = (await skippedPaths(parts)).map((path) => `--exclude=${escapeGlob(path)}`);
+  const command = ["backup", "--json", `--host=${app}`, ...skipped, descriptionFile(data), ...paths];
+  await writeJson(data.access, descriptionFile(data), { record, bundle, parts });
+  try {
+    const saved = await takeSnapshot(components, command, paths);
+    // Both come afterwards, so that they notice data that vanishes during the backup.
+    await data.requirePresent?.();
+    return { saved, sizes: await measureParts(parts) };
+  } finally {
+    await data.access.remove(descriptionFile(data));
+  }
 }
 
 /** Saves most data while the app runs, and stops it only for what has changed meanwhile. @returns the snapshot's id */
@@ -149,19 +156,18 @@ async function takeSnapshot(
 
 /** Restores a backup into scratch space and verifies it. Without room for that, it reads and verifies the whole repository. */
 export function tryRestore(data: AppData, restic: Restic, snapshot: string): Promise<SavedApp> {
-  return withScratch(data, async (scratch) => {
-    const { backup, fullBytes } = await findBackup(restic, snapshot);
+  return withScratch(data, async () => {
+    const opened = await openBackup(data, restic, snapshot);
     // restic fills small holes even with `--sparse`, and an unattended trial must never fill the disk.
-    const hasRoom = await hasRoomFor(scratch, fullBytes);
-    if (!hasRoom) await restic(["check", "--no-lock", "--read-data"]);
-    const only = hasRoom ? [] : [`--include=${descriptionFile(data)}`];
-    const { bundle, record } = await extract({ data, restic, scratch }, backup, only);
-    return { bundle, record };
+    const lack = await lackOfRoom(data, await needsOf(restic, opened, "fullBytes"));
+    if (lack === undefined) await extract(data, restic, opened);
+    else await restic(["check", "--no-lock", "--read-data"]);
+    return { bundle: opened.bundle, record: opened.record };
   });
 }
 
 /**
- * Restores a backup as kept data, and leaves the current data alone.
+ * Restores a backup as kept data, each part on its own disk, and leaves the current data alone.
  *
  * @param snapshot undefined for the newest
  * @throws MeshError NOT_FOUND, RESOURCE_EXHAUSTED, DATA_LOSS; restic's errors
@@ -170,73 +176,42 @@ export function restore(
   data: AppData,
   restic: Restic,
   snapshot: string | undefined,
-  label: KeptLabel,
-): Promise<SavedApp & { readonly backup: ListedBackup; readonly kept: KeptSummary }> {
-  return withScratch(data, async (scratch) => {
-    const { backup, fullBytes } = await findBackup(restic, snapshot);
-    await requireRoom(scratch, (await canRestoreHoles(restic)) ? backup.bytes : fullBytes);
-    const { bundle, parts, record } = await extract({ data, restic, scratch }, backup, []);
-    return { record, bundle, backup, kept: await keep(data, parts, label) };
+  { withoutHostData, ...label }: KeptLabel & { readonly withoutHostData?: boolean | undefined },
+): Promise<
+  SavedApp & { readonly backup: ListedBackup; readonly kept: KeptSummary; readonly parts: readonly string[] }
+> {
+  return withScratch(data, async () => {
+    const whole = await openBackup(data, restic, snapshot);
+    const needs: PartSize[] = [];
+    for (const need of await needsOf(restic, whole, await restoredSize(restic))) {
+      const isOptional = withoutHostData === true && /^(?:host|external)\//.test(need.name);
+      if (!isOptional || (await lackOfRoom(data, [need]).catch(errorMessage)) === undefined) needs.push(need);
+    }
+    await requireRoomFor(data, needs);
+    const parts = needs.map(({ name }) => name);
+    const opened = { ...whole, parts: whole.parts.filter(({ name }) => parts.includes(name)) };
+    const kept = await keep(data, await extract(data, restic, opened), label);
+    return { record: opened.record, bundle: opened.bundle, backup: listed(opened.backup), kept, parts };
   });
 }
 
-async function extract(
-  { data, restic, scratch }: { readonly data: AppData; readonly restic: Restic; readonly scratch: string },
-  { id }: ListedBackup,
-  flags: readonly string[],
-): Promise<SavedApp & { readonly parts: readonly Part[] }> {
-  const root = `${scratch}/restored`;
-  const sparse = (await canRestoreHoles(restic)) ? ["--sparse"] : [];
-  await restic(["restore", id, ...sparse, "--no-lock", "--verify", `--target=${root}`, ...flags]);
-  const file = root + descriptionFile(data);
-  const found = (await isInScratch(data, file)) ? await stat(file) : undefined;
-  if (found?.isFile() !== true || found.size > MAX_DESCRIPTION_BYTES)
-    throw new MeshError("DATA_LOSS", "The snapshot is not a backup of this app");
-  const { bundle, parts, record } = descriptionSchema.parse(JSON.parse(await readFile(file, "utf8")));
-  return { record, bundle, parts: parts.map(({ name, path }) => ({ name, path: root + path })) };
-}
-
-/** The size of folders in bytes, including the holes in sparse files. */
-async function lengthOf({ access }: AppData, paths: readonly string[]): Promise<number> {
-  const { stdout } = await access.run("du", ["--summarize", "--total", "--bytes", "--", ...paths], LONG);
-  return Number(/(\d+)\ttotal\n$/.exec(stdout)?.[1] ?? 0);
-}
-
-/** @returns the backup, and its size with all holes filled */
-async function findBackup(
+async function needsOf(
   restic: Restic,
-  start: string | undefined,
-): Promise<{ backup: ListedBackup; fullBytes: number }> {
-  const found = (await listSnapshots(restic)).find(
-    (each) => isComplete(each) && each.id.startsWith(start ?? ""),
-  );
-  if (found !== undefined)
-    return {
-      backup: listed(found),
-      fullBytes: Math.max(listed(found).bytes, Number(tagOf(found, "length"))),
-    };
-  throw new MeshError(
-    "NOT_FOUND",
-    start === undefined ? "The repository has no backup yet" : `Backup ${start} not found`,
-  );
+  { backup, parts }: OpenBackup,
+  size: "bytes" | "fullBytes",
+): Promise<PartSize[]> {
+  const needs = [];
+  for (const part of parts)
+    needs.push({ name: part.name, bytes: (await sizeInBackup(restic, backup, part))?.[size] ?? 0 });
+  return needs;
 }
 
-function isComplete({ tags }: Snapshot): boolean {
-  return tags?.includes(COMPLETE) === true;
-}
-
-function tagOf({ tags = [] }: Snapshot, name: string): string {
-  return tags.find((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) ?? "";
-}
-
-function listed(snapshot: Snapshot): ListedBackup {
-  const { id, time } = snapshot;
-  const tag = (name: string): string => tagOf(snapshot, name);
-  return {
-    id: id.slice(0, 12),
-    at: new Date(time).toISOString(),
-    bytes: Number(tag("bytes")),
-    node: tag("node"),
-    revision: Number(tag("revision")),
-  };
+async function extract(data: AppData, restic: Restic, { backup, parts }: OpenBackup): Promise<Part[]> {
+  const extracted: Part[] = [];
+  for (const part of parts) {
+    const path = await extractPart(restic, { id: backup.id, part }, await scratchFor(data, part.name));
+    if (!(await isInScratch(data, path))) throw new MeshError("DATA_LOSS", `The backup lacks ${part.name}`);
+    extracted.push({ ...part, path });
+  }
+  return extracted;
 }

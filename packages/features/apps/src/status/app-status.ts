@@ -1,13 +1,14 @@
 import { type CallContext, within } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
-import { backupsIn, repositoriesOf } from "../backup/backup-requests.ts";
+import { backupsIn, repositoriesOf } from "../backup/listed-backups.ts";
 import type { AppsComponents } from "../components.ts";
 import type { AppSummary, AppView } from "../contract/index.ts";
 import { runningOperation } from "../deploy/app-operations.ts";
 import { urlsOf } from "../names/hosts.ts";
 import { worstOf } from "../node/app-health.ts";
 import { readInstance } from "../node-procedures.ts";
+import { backupRisksOf } from "../problems/backup-risks.ts";
 import { type AppRecord, type InstanceReport, instanceReportsCollection } from "../records.ts";
 
 type Instance = AppView["instances"][number];
@@ -63,6 +64,7 @@ export class AppStatus {
       web: revision.web,
       isCertified: revision.isCertified,
       backup,
+      backupRisks: backupRisksOf(this.#components, record),
       operation: runningOperation(this.#components, name)?.id ?? null,
       instances,
     };
@@ -80,7 +82,11 @@ export class AppStatus {
       name,
       kind: "compose",
       state: worst?.state ?? "unknown",
-      problem: worst?.problem ?? instances.find(({ problem }) => problem !== null)?.problem ?? null,
+      problem:
+        worst?.problem ??
+        instances.find(({ problem }) => problem !== null)?.problem ??
+        backupRisksOf(this.#components, record)[0]?.message ??
+        null,
       nodes: record.instances.map(({ node }) => node),
       clusters: [],
       urls: urlsOf(record, serving[0] ?? null),

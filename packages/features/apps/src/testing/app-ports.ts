@@ -8,6 +8,7 @@ import type { AppsPorts, BackupsPort, Storage } from "../ports.ts";
 export const KIT_KEY = "AGE-SECRET-KEY-TEST";
 
 export class TestPorts {
+  kitRecipient: string | undefined = "age1test";
   /** The names of the nodes that announce each host by mDNS. */
   readonly announcements = new Set<{ readonly host: string; readonly node: string }>();
   /** The node that has each backup target's credentials. */
@@ -61,7 +62,7 @@ export class TestPorts {
 
   #backupsOf(node: string): BackupsPort {
     return {
-      kitRecipient: async () => "age1test",
+      kitRecipient: () => this.kitRecipient,
       encrypt: async (content) => Buffer.from(content).toString("hex"),
       async decrypt(file, key) {
         if (key !== KIT_KEY) throw new MeshError("INVALID_ARGUMENT", "This is not the emergency kit's key");

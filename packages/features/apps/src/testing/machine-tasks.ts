@@ -227,7 +227,13 @@ export const machineTasks: Tasks = {
     const folder = machine.folderOf(task.app);
     const snapshot = await download(run, task);
     const kept = keep(folder, labelOf(machine, task.kept, "restore"), snapshot.data);
-    return { record: snapshot.record, bundle: snapshot.bundle, backup: listed(snapshot), kept };
+    return {
+      record: snapshot.record,
+      bundle: snapshot.bundle,
+      backup: listed(snapshot),
+      kept,
+      parts: ["project"],
+    };
   },
 };
 

@@ -45,12 +45,16 @@ export function AppNotices({ app, onOpen }: Properties) {
         )}
       </div>
     );
+  const problems = new Set([app.problem, ...(app.backupRisks ?? []).map(({ message }) => message)]);
   return (
     <>
-      {app.problem !== null && (
-        <p class="warning app-text" role="status">
-          {app.problem}
-        </p>
+      {[...problems].map(
+        (problem) =>
+          problem !== null && (
+            <p key={problem} class="warning app-text" role="status">
+              {problem}
+            </p>
+          ),
       )}
       {app.hasNewerImage && (
         <div class="notice app-notice">

@@ -94,23 +94,34 @@ interface DialogProperties {
   readonly onClose: () => void;
 }
 
-function BackUpDialog({ app: { name, nodes }, ...dialog }: DialogProperties) {
+function BackUpDialog({ app: { backupRisks = [], name, nodes }, ...dialog }: DialogProperties) {
   const client = useClient();
   const nameOf = useNameOf();
-  const [draft, field] = useDraft({ node: nodes[0] ?? "", test: false });
+  const [{ acceptLoss, ...draft }, field] = useDraft({
+    node: nodes[0] ?? "",
+    test: false,
+    acceptLoss: false,
+  });
   return (
     <FormDialog
       {...dialog}
       title={`Back up ${name} now?`}
       action="Back up"
       busyText="Starting…"
-      onSubmit={() => client.call(backUpApp, { name, ...draft }, WAITS_FOR_DOCKER)}
+      onSubmit={() =>
+        client.call(backUpApp, { name, ...draft, ...(acceptLoss && { acceptLoss }) }, WAITS_FOR_DOCKER)
+      }
     >
       <p>The app stops briefly, so that its data is consistent.</p>
       {nodes.length > 1 && (
         <SelectField label="Node" {...field("node")} choices={nodes.map((id) => [id, nameOf(id)] as const)} />
       )}
       <Checkbox {...field("test")}>Also run a trial restore, which does not touch the app’s data</Checkbox>
+      {backupRisks.some(({ kind }) => kind === "vanished") && (
+        <Checkbox {...field("acceptLoss")}>
+          The vanished data was deleted on purpose, so its last backup may expire
+        </Checkbox>
+      )}
     </FormDialog>
   );
 }

@@ -94,7 +94,7 @@ export function RestoreDialog({
         label="Backup"
         {...field("backup")}
         choices={[
-          ["", "The newest"],
+          ["", backups[0]?.lastGood === undefined ? "The newest" : "The last one before data vanished"],
           ...backups.map(
             (each) =>
               [

@@ -1,0 +1,41 @@
+import { describe, expect, it } from "vitest";
+import { backupsToKeep, findLosses } from "./retention.ts";
+import { type Backup, backupsAmong, tagsOf } from "./snapshot-tags.ts";
+
+type Night = { readonly files?: number; readonly bytes?: number; readonly revision?: number };
+
+/** The backups that are left with `keep` at 1, by their nights. Without `files`, the folder is missing. */
+function keptAfter(...nights: readonly Night[]): string[] {
+  let kept: Backup[] = [];
+  for (const [night, { bytes = 0, files, revision = 1 }] of nights.entries()) {
+    const sizes =
+      files === undefined
+        ? []
+        : [{ part: "project", name: "project/a, b: 100%", files, bytes, fullBytes: bytes }];
+    const tags = tagsOf({ node: "a", revision, sizes, losses: findLosses({ revision, sizes }, kept) });
+    const made = { id: String(night), time: new Date(0).toISOString(), tags: tags.join(",").split(",") };
+    kept = backupsToKeep([...backupsAmong([made]), ...kept], 1);
+  }
+  return kept.map(({ id }) => id);
+}
+
+describe("the last backup of a folder", () => {
+  it.each([
+    ["is empty", { files: 1 }, { files: 0 }],
+    ["is missing", { files: 1 }, {}],
+    ["has lost most of its files", { files: 100 }, { files: 2 }],
+    ["has a new, small database", { files: 1, bytes: 50e6 }, { files: 1, bytes: 1e6 }],
+    ["was emptied by an update", { files: 1 }, { files: 0, revision: 2 }],
+  ])("stays while the folder %s", (_, before, after) => {
+    expect(keptAfter(before, after, after, after)).toEqual(["3", "0"]);
+  });
+
+  it.each([
+    ["the data is back", [{ files: 100 }, { files: 0 }, { files: 90 }]],
+    ["the owner has taken it out of the app", [{ files: 100 }, { revision: 2 }]],
+    ["a few small files have gone", [{ files: 9 }, { files: 1 }]],
+    ["it was always empty", [{ files: 0 }, { files: 0 }]],
+  ])("expires if %s", (_, nights) => {
+    expect(keptAfter(...nights)).toHaveLength(1);
+  });
+});

@@ -1,0 +1,83 @@
+// Features: apps, backups
+// Restores with the real restic, from a repository in a local folder.
+import { execFile } from "node:child_process";
+import { readdirSync, statSync, truncateSync } from "node:fs";
+import { Readable } from "node:stream";
+import { promisify } from "node:util";
+import { systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
+import { describe, expect, it } from "vitest";
+import { activate } from "../../packages/features/apps/src/root/activation.ts";
+import { canRestoreHoles, type Restic } from "../../packages/features/apps/src/root/restic.ts";
+import { extractPart, openBackup } from "../../packages/features/apps/src/root/snapshot-contents.ts";
+import { backUp, restore } from "../../packages/features/apps/src/root/snapshots.ts";
+import {
+  type FolderData,
+  folderData,
+  temporaryFolder,
+} from "../../packages/features/apps/src/testing/folder-data.ts";
+import { capabilities, skipWithout } from "../capabilities.ts";
+
+const clock = systemClock();
+const newId = ulidFactory({ clock, random: systemRandom() });
+const newLabel = () => ({ id: newId(), reason: "restore", at: new Date().toISOString() }) as const;
+
+function localRestic(): Restic {
+  const env = { PATH: process.env["PATH"], RESTIC_REPOSITORY: temporaryFolder(), RESTIC_PASSWORD: "test" };
+  return async (args, { read } = {}) => {
+    const { stdout } = await promisify(execFile)("restic", ["--no-cache", "--quiet", ...args], { env });
+    await read?.(Readable.from([stdout]));
+    return stdout;
+  };
+}
+
+async function backedUp(data: FolderData): Promise<{ restic: Restic; snapshot: string }> {
+  const restic = localRestic();
+  await data.stop();
+  const request = { app: "wiki", isNew: true, keep: 1, node: "a", revision: 1, record: null, bundle: null };
+  return { restic, snapshot: (await backUp({ clock, data, restic }, request)).backups[0]?.id ?? "" };
+}
+
+describe.skipIf(skipWithout(capabilities.restic))("a snapshot of an app", () => {
+  it("can be restored if it has the layout of release 0.2.0", async () => {
+    const [data, restic, label] = [folderData({ "volumes/db/rows": "old" }), localRestic(), newLabel()];
+    const parts = await data.parts();
+    data.write("backup.json", JSON.stringify({ record: null, bundle: null, parts }));
+    await restic(["init"]);
+    await restic([
+      "backup",
+      "--tag=complete,node=a,revision=1,bytes=16384",
+      data.pathOf("backup.json"),
+      ...parts.map(({ path }) => path),
+    ]);
+    data.write("volumes/db/rows", "new");
+    await restore(data, restic, undefined, label);
+    await activate(data, { kept: label.id, setAside: newLabel() });
+    expect(data.read("volumes/db/rows")).toBe("old");
+  });
+
+  it("does not stage a mount's files with the folder around it", async () => {
+    const data = folderData({ "project/disk [1]/photo": "1", "project/cache/page": "2" });
+    const project = { name: "project", path: data.pathOf("project"), excluded: ["disk [1]", "cache"] };
+    const disk = { name: "project/disk [1]", path: data.pathOf("project/disk [1]") };
+    const { restic, snapshot: id } = await backedUp({ ...data, parts: async () => [project, disk] });
+    expect(readdirSync(await extractPart(restic, { id, part: project }, temporaryFolder()))).toEqual([
+      "compose.yaml",
+    ]);
+    expect(readdirSync(await extractPart(restic, { id, part: disk }, temporaryFolder()))).toEqual(["photo"]);
+    expect(await restic(["ls", id])).not.toContain("project/cache");
+  });
+
+  it("takes no more room for a sparse file than a restore asks for", async () => {
+    const data = folderData({ "volumes/vm/disk.img": "start" });
+    truncateSync(data.pathOf("volumes/vm/disk.img"), 50e6);
+    const { restic, snapshot: id } = await backedUp(data);
+    const size = (await openBackup(data, restic, id)).backup.sizes.at(-1) ?? expect.unreachable();
+    const folder = await extractPart(
+      restic,
+      { id, part: { name: size.part, path: data.pathOf(size.part) } },
+      temporaryFolder(),
+    );
+    const asked = (await canRestoreHoles(restic)) ? size.bytes : size.fullBytes;
+    expect(statSync(`${folder}/disk.img`).blocks * 512).toBeLessThan(asked + 1e6);
+  });
+});

@@ -1,7 +1,7 @@
 // Features: apps, backups
 // Restores with the real restic, from a repository in a local folder.
 import { execFile } from "node:child_process";
-import { readdirSync, statSync, truncateSync } from "node:fs";
+import { readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
@@ -9,6 +9,7 @@ import { describe, expect, it } from "vitest";
 import { activate } from "../../packages/features/apps/src/root/activation.ts";
 import { canRestoreHoles, type Restic } from "../../packages/features/apps/src/root/restic.ts";
 import { extractPart, openBackup } from "../../packages/features/apps/src/root/snapshot-contents.ts";
+import { listFiles, restoreFile } from "../../packages/features/apps/src/root/snapshot-files.ts";
 import { backUp, restore } from "../../packages/features/apps/src/root/snapshots.ts";
 import {
   type FolderData,
@@ -65,6 +66,28 @@ describe.skipIf(skipWithout(capabilities.restic))("a snapshot of an app", () => 
     ]);
     expect(readdirSync(await extractPart(restic, { id, part: disk }, temporaryFolder()))).toEqual(["photo"]);
     expect(await restic(["ls", id])).not.toContain("project/cache");
+  });
+
+  it("lists a large folder in pages", async () => {
+    const paths = Array.from({ length: 201 }, (_, index) => `volumes/db/files/${100 + index}`);
+    const data = folderData(Object.fromEntries(paths.map((path) => [path, ""])));
+    const { restic, snapshot } = await backedUp(data);
+    const list = (offset: number) => listFiles(data, restic, { snapshot, path: "volumes/db/files", offset });
+    const first = await list(0);
+    const second = await list(first.nextOffset ?? 0);
+    expect([...first.items, ...second.items].map(({ path }) => path)).toEqual(paths);
+    expect(second.nextOffset).toBeNull();
+  });
+
+  it("gives back only the named file, even if its name looks like a pattern", async () => {
+    const data = folderData({ "project/album/*, é": "1", "project/album/other, é": "2" });
+    const { restic, snapshot } = await backedUp(data);
+    rmSync(data.pathOf("project/album"), { recursive: true });
+    await expect(restoreFile(data, restic, { snapshot, path: "project/album/o*" })).rejects.toMatchObject({
+      code: "NOT_FOUND",
+    });
+    await restoreFile(data, restic, { snapshot, path: "project/album/*, é" });
+    expect(readdirSync(data.pathOf("project/album"))).toEqual(["*, é"]);
   });
 
   it("takes no more room for a sparse file than a restore asks for", async () => {

@@ -59,6 +59,12 @@ export interface Laptop {
   readonly uploadImage: (archive: string) => Promise<void>;
 }
 
+/** A computer with restic and age, which has never been in contact with the mesh. */
+export async function bootStranger(cleanup: Cleanup, mesh: MachineMesh): Promise<Machine> {
+  const system = await installedSystem(cleanup, mesh.packageFile, LAPTOP_PACKAGES);
+  return mesh.lan.boot("stranger", masked("pi-controller", "docker-registry"), system);
+}
+
 export async function bootLaptop(cleanup: Cleanup, mesh: MachineMesh): Promise<Laptop> {
   const [first] = mesh.machines;
   const system = await installedSystem(cleanup, mesh.packageFile, LAPTOP_PACKAGES);

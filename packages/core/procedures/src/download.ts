@@ -16,7 +16,8 @@ export interface DownloadDefinition<Input extends z.ZodObject = z.ZodObject>
 export interface FileToDownload {
   /** The name under which browsers save it: ASCII without quotes. */
   readonly fileName: string;
-  readonly bytes: number;
+  /** Undefined if the file is made while it is sent. */
+  readonly bytes: number | undefined;
   /** Read once. An error before the first byte is sent to the client; a later one closes the connection. */
   readonly content: AsyncIterable<Uint8Array>;
 }

@@ -6,6 +6,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { implementDownload } from "@pi-controller/procedures/download";
 import { abortable, backgroundService, errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
 import type { ClusterDataService } from "./cluster-data/cluster-data-service.ts";
 import type { ClusterDataPort } from "./cluster-data/port.ts";
@@ -74,6 +75,11 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       load: async () => (await clusterData.load()).backups,
     },
     procedures: [...userProcedures(components, parts), ...nodeProcedures(parts)],
+    downloads: [
+      implementDownload(api.downloadAppFile, async (input, call) =>
+        (await requests.load()).backupFiles.download(input, call),
+      ),
+    ],
     actions: steps.actions,
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
@@ -127,6 +133,8 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
     implement(api.listAppBackups, async ({ name }) => (await load()).backups.list(name)),
     implement(api.backUpApp, async (input, call) => (await load()).backups.backUp(input, call)),
     implement(api.deleteAppBackups, async (input, call) => (await load()).backups.delete(input, call)),
+    implement(api.browseAppBackup, async (input, call) => (await load()).backupFiles.browse(input, call)),
+    implement(api.restoreAppFile, async (input, call) => (await load()).backupFiles.restore(input, call)),
     implement(api.moveApp, async (input, call) => (await load()).move(input, call)),
     implement(api.restoreApp, async (input, call) => (await load()).restore(input, call)),
     implement(api.inspectAppNode, async () => (await node.load()).queries.inspect()),
@@ -148,6 +156,11 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
     implement(here.restartHere, async (input) => (await node.load()).supervisor.restart(input)),
     implement(here.adoptBackups, async (input) => (await keeper.load()).adopt(input)),
     implement(here.findBackupDisk, async ({ target }) => (await keeper.load()).diskOf(target)),
+    implement(here.lendRepository, async (input) => ({
+      loan: await (await keeper.load()).lendForBrowsing(input),
+    })),
+    implement(here.browseHere, async (input) => (await node.load()).reader.list(input)),
+    implement(here.offerBackupFile, async (input) => (await node.load()).reader.offer(input)),
     implement(here.deleteRepository, async (input) => (await keeper.load()).remove(input)),
     implement(here.measureBackupSpace, async () => {
       const disk = await statfs(BACKUPS_FOLDER).catch(() => ({ bavail: 0, bsize: 0 }));

@@ -10,11 +10,14 @@ import {
   appMountSchema,
   appNameSchema,
   appViewSchema,
+  backupPathSchema,
+  browseAppBackup,
   getAppFiles,
   nodePlanSchema,
   portSchema,
   projectSchema,
   serviceNameSchema,
+  snapshotIdSchema,
   webSchema,
 } from "./contract/index.ts";
 import { appRecordSchema, repositoryReportSchema } from "./records.ts";
@@ -146,6 +149,41 @@ export const adoptBackups = procedure({
   }),
   right: deploy,
   ...part,
+});
+
+/** Loans and offers are parsed where they are used, so that idle nodes do not load their schemas. */
+const lentBackup = onNode.extend({
+  keeper: nodeIdSchema,
+  loan: z.unknown(),
+  snapshot: snapshotIdSchema,
+  path: backupPathSchema,
+});
+
+export const lendRepository = procedure({
+  name: "apps.lend-repository",
+  summary: "Open a repository that this node keeps, for reading",
+  input: onNode.extend({ repository: ulidSchema }),
+  output: z.object({ loan: z.unknown() }),
+  right: deploy,
+  ...slowRead,
+});
+
+export const browseHere = procedure({
+  name: "apps.browse-here",
+  summary: "List files in a backup with this node's restic",
+  input: lentBackup.extend({ path: backupPathSchema.optional(), offset: z.int().nonnegative() }),
+  output: browseAppBackup.output,
+  right: deploy,
+  ...slowRead,
+});
+
+export const offerBackupFile = procedure({
+  name: "apps.offer-file",
+  summary: "Offer a file in a backup at this node's transfer port",
+  input: lentBackup,
+  output: z.object({ offer: z.unknown() }),
+  right: deploy,
+  ...slowRead,
 });
 
 export const deleteRepository = procedure({

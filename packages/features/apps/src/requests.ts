@@ -3,6 +3,7 @@ import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { BackupRequests } from "./backup/backup-requests.ts";
+import { FileRequests } from "./backup/file-requests.ts";
 import type { AppsComponents } from "./components.ts";
 import { AppPlanner } from "./deploy/app-planner.ts";
 import { BundleOffers } from "./deploy/bundle-offers.ts";
@@ -21,6 +22,7 @@ export interface Requests extends Service {
   readonly status: AppStatus;
   readonly daily: DailyRequests;
   readonly backups: BackupRequests;
+  readonly backupFiles: FileRequests;
   readonly mounts: MountRequests;
   move(request: MoveRequest, call: CallContext): Promise<OperationView>;
   restore(request: RestoreRequest, call: CallContext): Promise<OperationView>;
@@ -39,6 +41,7 @@ export function createRequests(components: AppsComponents, names: NamesPort): Re
     daily: new DailyRequests(components, status),
     backups: new BackupRequests(components),
     mounts: new MountRequests(components),
+    backupFiles: new FileRequests(components),
     move: (request, call) => startMove(components, request, call),
     restore: (request, call) => startRestore(components, request, call),
     start: async () => undefined,

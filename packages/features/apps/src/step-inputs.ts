@@ -2,7 +2,7 @@
 import type { AskingNode } from "@pi-controller/operations";
 import { type Access, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { appNameSchema, snapshotIdSchema } from "./contract/index.ts";
+import { appNameSchema, backupPathSchema, snapshotIdSchema } from "./contract/index.ts";
 import { appRecordSchema } from "./records.ts";
 
 const named = z.object({ name: appNameSchema });
@@ -31,6 +31,12 @@ export const stepInputs = {
   /** In a move, it first waits for the record with `handOverVersion`. */
   "apps.apply": named.extend({ handOverVersion: z.int().optional() }),
   "apps.remove": toRecord.extend({ deleteData: z.boolean() }),
+  "apps.restore-file": named.extend({
+    keeper: nodeIdSchema,
+    repository: ulidSchema,
+    snapshot: snapshotIdSchema,
+    path: backupPathSchema,
+  }),
   "apps.back-up": named.extend({ test: z.boolean(), acceptLoss: z.boolean().optional() }),
 };
 

@@ -36,7 +36,7 @@ export function downloadRoute(download: DownloadImplementation, gateway: Gateway
       pipeline(content, body, () => {});
       await once(body, "readable");
       const headers = {
-        "content-length": String(bytes),
+        ...(bytes !== undefined && { "content-length": String(bytes) }),
         "content-disposition": `attachment; filename="${fileName}"`,
       };
       return { status: 200, body, headers };

@@ -31,6 +31,8 @@ const LIST_FILE = "backups.json";
 /** The app's record, for the same mesh. */
 const RECORD_FILE = "record.json";
 const MAX_REPOSITORIES = 1_000;
+/** Leaves transfers for backups, even if readers never close theirs. */
+const MAX_READERS = 8;
 
 export interface KeeperComponents {
   readonly self: NodeId;
@@ -59,12 +61,12 @@ interface Session {
   readonly failures: { last: string | null };
 }
 
-/** Stores other nodes' restic repositories, and lets one client at a time use each. */
+/** Stores other nodes' restic repositories, and lets one client at a time write to each. */
 export class Keeper {
   readonly #components: KeeperComponents;
   readonly #folder: string;
   readonly #passwords: SealedMap<string>;
-  /** By the repository's id. */
+  /** By the repository's id. Those for browsing exclude no other, and are by the SHA-256 of their tokens. */
   readonly #sessions = new Map<string, Session>();
   readonly #queue = new SerialQueue();
 
@@ -123,7 +125,7 @@ export class Keeper {
   /** Answers `closeMethod`. @throws MeshError ABORTED if the transfer has already ended */
   close({ backups, id, token }: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>> {
     return this.#queue.run(async () => {
-      const session = this.#sessions.get(id);
+      const session = this.#sessions.get(hash("sha256", token)) ?? this.#sessions.get(id);
       if (session === undefined || !isSameSecret(session.transfer.offer.token, token))
         throw new MeshError("ABORTED", "The node that keeps the backups has ended the transfer");
       try {
@@ -139,11 +141,11 @@ export class Keeper {
   }
 
   /**
-   * Gives read access and the password, and ends any other access. Call it only for a step of a signed restore.
+   * Gives read access and the password. Call it only for a user who may restore. A restore ends any backup, and holds off the next.
    *
    * @throws MeshError NOT_FOUND; FAILED_PRECONDITION if this node has lost the password; the storage's errors
    */
-  lend(id: string): Promise<Loan> {
+  lend(id: string, purpose: "browse" | "restore" = "restore"): Promise<Loan> {
     return this.#queue.run(async () => {
       const report = this.#get(id);
       const password = this.#passwords.get(id);
@@ -152,8 +154,13 @@ export class Keeper {
           "FAILED_PRECONDITION",
           "No node has this backup's password. Enter the emergency kit's key",
         );
-      await this.#sessions.get(id)?.transfer.close();
-      const { offer } = await this.#serve(report, true, async (storage) => {
+      if (
+        purpose === "browse" &&
+        [...this.#sessions.values()].filter(({ isReadOnly }) => isReadOnly).length >= MAX_READERS
+      )
+        throw new MeshError("UNAVAILABLE", "Too many backups are being read. Try again later");
+      if (purpose === "restore") await this.#sessions.get(id)?.transfer.close();
+      const { offer } = await this.#serve(report, purpose, async (storage) => {
         if ((await storage.sizeOf("config")) === undefined)
           throw new MeshError("NOT_FOUND", `The backups of app ${report.app} are no longer in their folder`);
       });
@@ -243,7 +250,7 @@ export class Keeper {
       throw new MeshError("ABORTED", `App ${app} is being restored from this repository`);
     await this.#sessions.get(id)?.transfer.close();
     let isNew = false;
-    const { offer } = await this.#serve(place, false, async (storage) => {
+    const { offer } = await this.#serve(place, "backup", async (storage) => {
       isNew = await recover(storage);
       await storage.write(RECORD_FILE, Buffer.from(JSON.stringify(this.#components.recordOf(app) ?? null)));
       if (this.#passwords.get(id) === undefined) await this.#passwords.set(id, password);
@@ -286,12 +293,13 @@ export class Keeper {
 
   async #serve(
     place: RepositoryPlace,
-    isReadOnly: boolean,
+    purpose: "backup" | "browse" | "restore",
     prepare: (storage: Storage) => Promise<void>,
   ): Promise<Transfer> {
     const storage = await openRepository(this.#components.backups, place, this.#folder);
     try {
       await prepare(storage);
+      const isReadOnly = purpose !== "backup";
       const failures: Session["failures"] = { last: null };
       const onFailure = (problem: string): void => {
         failures.last = problem.slice(0, 1_024);
@@ -303,9 +311,10 @@ export class Keeper {
           admit: (pack) => requireReserve(storage, place, pack),
         }),
       );
-      this.#sessions.set(place.id, { transfer, storage, isReadOnly, failures });
+      const key = purpose === "browse" ? hash("sha256", transfer.offer.token) : place.id;
+      this.#sessions.set(key, { transfer, storage, isReadOnly, failures });
       void transfer.ended.then(() => {
-        this.#sessions.delete(place.id);
+        this.#sessions.delete(key);
         storage.close();
       });
       return transfer;

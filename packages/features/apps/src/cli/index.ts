@@ -13,6 +13,7 @@ import {
   undoApp,
   updateApp,
 } from "../contract/index.ts";
+import { backupFileCommands } from "./backup-files.ts";
 import { filesFlags, logsFlags, planFlags, restoreFlags, upFlags } from "./flags.ts";
 import { mountCommands } from "./mounts.ts";
 import { SLOW_CALL } from "./operation.ts";
@@ -92,6 +93,7 @@ export const cli: FeatureCli = {
   references: { "apps name": "app" },
   commands: [
     ...tables,
+    ...backupFileCommands,
     ...mountCommands,
     command([backUpApp, deleteApp, moveApp, undoApp, updateApp], SLOW_CALL),
     command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),

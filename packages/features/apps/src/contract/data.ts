@@ -4,7 +4,7 @@ import { nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appPath, instanceSchema, namedSchema } from "./named.ts";
 import { snapshotIdSchema } from "./settings.ts";
-import { appBackupSchema, appViewSchema, appMountSchema } from "./views.ts";
+import { appBackupSchema, appMountSchema, appViewSchema } from "./views.ts";
 
 const relocationSchema = namedSchema.extend({
   node: nodeIdSchema.describe("The node that is to run the app"),

@@ -1,3 +1,4 @@
+export * from "./backup-files.ts";
 export * from "./data.ts";
 export * from "./lifecycle.ts";
 export * from "./running.ts";

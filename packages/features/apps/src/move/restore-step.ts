@@ -38,8 +38,7 @@ export async function prepareRestore(
     await requireGenuine(components, saved, input);
     const { plan } = await planner.offer({ ...saved.bundle, name, web: saved.record.revision.web });
     requireAccepted([plan], (node) => nodes.nameOf(node));
-    if (!withoutHostData && apps.get(name).current === undefined)
-      requireAllData(plan, saved.parts);
+    if (!withoutHostData && apps.get(name).current === undefined) requireAllData(plan, saved.parts);
     // Two instances must not share a repository.
     const repository = record.instances.length === 1 ? saved.repository : null;
     const intent = {

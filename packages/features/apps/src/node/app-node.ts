@@ -1,6 +1,8 @@
 // Connects the parts that run this node's own apps.
 import type { AskingNode } from "@pi-controller/operations";
 import { abortable, type Service, Subscriptions, sleepUntilWoken } from "@pi-controller/runtime";
+import { BackupReader } from "../backup/backup-reader.ts";
+import type { BackupSchedule } from "../backup/schedule.ts";
 import type { AppsComponents } from "../components.ts";
 import { MoveSteps } from "../move/move-steps.ts";
 import { RiskReporter } from "../problems/risk-reporter.ts";
@@ -34,6 +36,7 @@ const SYNC_TIMEOUT_MS = 60_000;
 
 export interface AppNode extends Service {
   readonly planner: NodePlanner;
+  readonly reader: BackupReader;
   readonly steps: Steps;
   readonly queries: Queries;
   readonly mounts: NodeMounts;
@@ -78,17 +81,7 @@ export async function createAppNode(
     reporter,
     hasSynced: () => hasSynced,
     rollBackIfOver: (name) => steps.rollBackIfOver(name),
-    onChecked(hasApps) {
-      if (!hasApps) {
-        schedule.pause();
-        imageWatch.stopAfterNextCheck();
-        return;
-      }
-      schedule.start();
-      checkRisks(shared, risks);
-      imageWatch.start();
-      void imageWatch.checkUploads().then((hasFound) => hasFound && supervisor.trigger());
-    },
+    onChecked: (hasApps) => runUpkeep({ ...shared, imageWatch, risks, schedule, supervisor }, hasApps),
   });
   const changes = new Changes({ ...shared, names, onStarted: (name) => supervisor.noteStarted(name) });
   const parts = {
@@ -96,6 +89,7 @@ export async function createAppNode(
     changes,
     supervisor,
     planner: new NodePlanner(shared),
+    reader: new BackupReader({ ...shared, keeper: base.keeper }),
     preparation: new Preparation(shared),
   };
   const moves = new MoveSteps(parts);
@@ -117,6 +111,7 @@ export async function createAppNode(
     steps,
     supervisor,
     planner: parts.planner,
+    reader: parts.reader,
     mounts: new NodeMounts(parts),
     queries: new Queries({ ...parts, reporter }),
     answers: {
@@ -146,6 +141,25 @@ export async function createAppNode(
       names.stop();
     },
   };
+}
+
+interface UpkeepComponents extends NodeComponents, Pick<AppNode, "imageWatch" | "supervisor"> {
+  readonly risks: RiskReporter;
+  readonly schedule: BackupSchedule;
+}
+
+/** Keeps backups and image checks going only while the node has apps. */
+function runUpkeep(components: UpkeepComponents, hasApps: boolean): void {
+  const { imageWatch, risks, schedule, supervisor } = components;
+  if (!hasApps) {
+    schedule.pause();
+    imageWatch.stopAfterNextCheck();
+    return;
+  }
+  schedule.start();
+  checkRisks(components, risks);
+  imageWatch.start();
+  void imageWatch.checkUploads().then((hasFound) => hasFound && supervisor.trigger());
 }
 
 /** Waits for the newest records, because this node's apps may have moved while it was off. Never rejects. */

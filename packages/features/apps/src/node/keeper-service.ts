@@ -83,11 +83,16 @@ export class KeeperService implements Service {
 
   /** @throws MeshError PERMISSION_DENIED unless the asking node's signed step restores from this node */
   async lend(from: AskingNode): Promise<Loan> {
-    const step = askingStep(from, "apps.prepare-restore");
+    const step = askingStep(from, "apps.prepare-restore") ?? askingStep(from, "apps.restore-file");
     if (step?.keeper !== this.#components.nodes.self)
       throw new MeshError("PERMISSION_DENIED", "That node is not restoring an app from this one");
     this.#requireKept(step);
     return this.#keeper.lend(step.repository);
+  }
+
+  async lendForBrowsing(input: { readonly name: string; readonly repository: string }): Promise<Loan> {
+    this.#requireKept(input);
+    return this.#keeper.lend(input.repository, "browse");
   }
 
   async adopt({

@@ -1,6 +1,7 @@
 // Runs this node's steps of operations on apps.
 import { type StepContext, StepFailure } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
+import type { BackupReader } from "../backup/backup-reader.ts";
 import type { MoveSteps } from "../move/move-steps.ts";
 import { prepareRestore, type RestoreComponents } from "../move/restore-step.ts";
 import type { AppRecord } from "../records.ts";
@@ -12,6 +13,7 @@ import type { Supervisor } from "./supervisor.ts";
 export interface StepsComponents extends RestoreComponents {
   readonly changes: Changes;
   readonly moves: MoveSteps;
+  readonly reader: BackupReader;
   readonly removal: Removal;
   readonly supervisor: Supervisor;
   /** Resolves once this node has synchronized with the mesh, or has given up waiting. */
@@ -45,6 +47,7 @@ export class Steps {
       "apps.hand-over": this.#exclusive((input, step) => moves.handOver(input, step)),
       "apps.apply": this.#lastStep((input, step) => this.#apply(input, step)),
       "apps.remove": this.#lastStep(this.#unlessConflicting((input) => removal.remove(input))),
+      "apps.restore-file": this.#lastStep((input, step) => components.reader.restore(input, step)),
       "apps.back-up": (input, step) => this.#backUp(input, step),
     };
   }

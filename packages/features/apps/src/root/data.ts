@@ -12,6 +12,7 @@ import { mountedData, noteBackup } from "./mounted-data.ts";
 import { placesOf, revisionFolder, taskPlacesOf } from "./places.ts";
 import { requireData } from "./presence.ts";
 import { type Restic, withRestic } from "./restic.ts";
+import { listFiles, restoreFile, sendFile } from "./snapshot-files.ts";
 import { backUp, restore, tryRestore } from "./snapshots.ts";
 import { createAppFolder, readMode, requireInstallation, requireWholeData } from "./state.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
@@ -65,6 +66,17 @@ export const dataTasks = {
   trial: (context: TaskContext, task: TaskOf<"trial">) =>
     usingRestic(context, task, (restic) => tryRestore(dataOf(context, task.app), restic, task.snapshot)),
 
+  "list-files": (context: TaskContext, task: TaskOf<"list-files">) =>
+    usingRestic(context, task, (restic) => listFiles(dataOf(context, task.app), restic, task)),
+
+  "send-file": (context: TaskContext, task: TaskOf<"send-file">) =>
+    usingRestic(context, task, (restic) => sendFile(dataOf(context, task.app), restic, task)),
+
+  "restore-file": (context: TaskContext, task: TaskOf<"restore-file">) =>
+    usingRestic(context, task, async (restic) =>
+      restoreFile(await wholeDataOf(context, task.app), restic, task),
+    ),
+
   async restore(context: TaskContext, task: TaskOf<"restore">) {
     const { app, kept, snapshot } = task;
     await createAppFolder(context.access, app);
@@ -104,7 +116,11 @@ function labelOf({ clock }: TaskContext, id: string, reason: KeptLabel["reason"]
 
 function usingRestic<T>(
   { access, id, signal }: TaskContext,
-  { app, kind, repository }: TaskOf<"backup" | "restore" | "trial">,
+  {
+    app,
+    kind,
+    repository,
+  }: TaskOf<"backup" | "list-files" | "restore" | "restore-file" | "send-file" | "trial">,
   use: (restic: Restic) => Promise<T>,
 ): Promise<T> {
   const secrets = `${taskPlacesOf(id).folder}/restic`;

@@ -4,6 +4,7 @@ import * as z from "zod";
 import {
   appFileSchema,
   appNameSchema,
+  backupPathSchema,
   hostNameSchema,
   keptDataSchema,
   MAX_APP_FILES,
@@ -108,6 +109,7 @@ export const routeInput = z.strictObject({ ports: proxyPortsInput, route: routeS
 const repositorySchema = endpointSchema.extend({ password: tokenSchema });
 export type RepositoryAccess = z.infer<typeof repositorySchema>;
 const withRepository = app.extend({ repository: repositorySchema });
+const inBackup = withRepository.extend({ snapshot: snapshotIdSchema, path: backupPathSchema });
 const imagesSchema = z.strictObject({
   images: z.array(imageSchema).max(100),
   // By image, for those that a service wants for another platform than the node's.
@@ -184,6 +186,13 @@ const taskSchema = z.discriminatedUnion("kind", [
     kept: ulidSchema,
     withoutHostData: z.boolean().optional(),
   }),
+  inBackup.extend({
+    ...kind("list-files"),
+    path: backupPathSchema.optional(),
+    offset: z.int().nonnegative(),
+  }),
+  inBackup.extend({ ...kind("send-file"), endpoint: endpointSchema }),
+  inBackup.extend(kind("restore-file")),
   // The data of apps in clusters. These need K3s instead of the permission for apps, and install restic if it is missing.
   withRepository.extend({
     ...kind("cluster-backup"),

@@ -38,7 +38,9 @@ export class DailyRequests {
     // A backup signs no record.
     const last = operations
       .list({ subject: name, limit: 200 })
-      .items.find(({ kind, subject }) => subject.type === "app" && kind !== "apps.backup");
+      .items.find(
+        ({ kind, subject }) => subject.type === "app" && !["apps.backup", "apps.restore-file"].includes(kind),
+      );
     const afterMs = last?.endedAt ? Date.parse(last.endedAt) : 0;
     if (record.state !== state)
       await registry.publish(await registry.signState({ ...record, state }, afterMs, call));

@@ -217,6 +217,11 @@ export const machineTasks: Tasks = {
     return { backups: snapshots.map(listed), problem: null };
   },
 
+  // The data in memory has no files.
+  "list-files": (run, task) => download(run, task).then(() => ({ items: [], nextOffset: null })),
+  "send-file": () => Promise.reject(brokenTransfer()),
+  "restore-file": async (run, task) => void (await download(run, task)),
+
   async trial(run, task) {
     const { bundle, record } = await download(run, task);
     return { bundle, record };
@@ -249,7 +254,10 @@ async function finishActivation({ work }: TaskRun, folder: AppFolder | undefined
   if (folder.dataProblem?.kind === "vanished") folder.dataProblem = undefined;
 }
 
-async function download({ machine, work }: TaskRun, task: TaskOf<"restore" | "trial">): Promise<Snapshot> {
+async function download(
+  { machine, work }: TaskRun,
+  task: TaskOf<"list-files" | "restore" | "restore-file" | "trial">,
+): Promise<Snapshot> {
   await work("downloading");
   machine.world.connect(machine.name, task.repository);
   const snapshots = machine.world.repositories.get(task.repository.password) ?? [];

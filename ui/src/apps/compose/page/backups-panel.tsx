@@ -14,6 +14,7 @@ import { FormDialog } from "../../../forms/form.tsx";
 import { useNameOf } from "../../../session/session-context.ts";
 import { WAITS_FOR_DOCKER } from "../parts.tsx";
 import { backupText } from "../texts.ts";
+import { BackupBrowser } from "./backup-browser.tsx";
 import type { AppDialog } from "./dialogs.tsx";
 import { useBackups } from "./use-backups.ts";
 
@@ -31,6 +32,7 @@ export function BackupsPanel({ app, onOpen, onStarted }: Properties) {
   const loaded = useBackups(app.name);
   const [showsAll, setShowsAll] = useState(false);
   const [isAsking, setIsAsking] = useState(false);
+  const [browsed, setBrowsed] = useState<{ id: string; at: string } | null>(null);
   const disabled = app.operation !== null;
   return (
     <Section
@@ -68,12 +70,19 @@ export function BackupsPanel({ app, onOpen, onStarted }: Properties) {
               ]}
               actions={({ at, id }) =>
                 may("create", "apps") && (
-                  <Button
-                    text="Restore"
-                    of={`the backup from ${formatMoment(at)}`}
-                    disabled={disabled}
-                    onClick={() => onOpen({ kind: "restore", backup: id })}
-                  />
+                  <>
+                    <Button
+                      text="Browse"
+                      of={`the backup from ${formatMoment(at)}`}
+                      onClick={() => setBrowsed({ id, at })}
+                    />
+                    <Button
+                      text="Restore"
+                      of={`the backup from ${formatMoment(at)}`}
+                      disabled={disabled}
+                      onClick={() => onOpen({ kind: "restore", backup: id })}
+                    />
+                  </>
                 )
               }
             />
@@ -84,6 +93,14 @@ export function BackupsPanel({ app, onOpen, onStarted }: Properties) {
         )}
       </LoadedContent>
       {isAsking && <BackUpDialog app={app} onDone={onStarted} onClose={() => setIsAsking(false)} />}
+      {browsed !== null && (
+        <BackupBrowser
+          name={app.name}
+          backup={browsed}
+          onStarted={onStarted}
+          onClose={() => setBrowsed(null)}
+        />
+      )}
     </Section>
   );
 }

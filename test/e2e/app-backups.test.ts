@@ -104,11 +104,11 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.b
         .click();
       await press("project/");
       await press("data/");
-      const link = page.getByRole("link", { name: "Download notes" });
-      await link.waitFor();
+      const button = page.getByRole("button", { name: "Download notes" });
+      await button.waitFor();
       await expectFits(page, "backup-browser");
       await expectAccessible(page, "backup-browser");
-      const [download] = await Promise.all([page.waitForEvent("download"), link.click()]);
+      const [download] = await Promise.all([page.waitForEvent("download"), button.click()]);
       expect(await text(await download.createReadStream())).toBe("first\n");
       await press("Restore notes");
       await press("Restore files");
@@ -126,8 +126,8 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.b
 
     it("open with the kit and the guide's commands on a machine that has never seen the mesh", async () => {
       const drive = await shell("tar -cC /mnt/usb . | base64");
-      await mesh.machines[0].pullPlug();
       const machine = await bootStranger(cleanup, mesh);
+      await mesh.machines[0].pullPlug();
       await machine.run(["sh", "-ec", "base64 -d | tar -xC /mnt; mount --bind -o ro /mnt /mnt"], drive);
       await machine.run(["tee", "/tmp/kit.key"], /AGE-SECRET-KEY-1\w+/.exec(kit)?.[0]);
       const [commands] = examplesInSection("docs/guides/compose.md", "Open a backup with the emergency kit");

@@ -1,4 +1,3 @@
-export * from "./backup-files.ts";
 export * from "./data.ts";
 export * from "./lifecycle.ts";
 export * from "./running.ts";

@@ -13,6 +13,7 @@ import { LoadedContent } from "../../../components/loaded-content.tsx";
 import { useClient } from "../../../context.ts";
 import { formatBytes } from "../../../format/quantity.ts";
 import { formatMoment } from "../../../format/time.ts";
+import { DownloadButton } from "../../../forms/download-button.tsx";
 import { FormDialog } from "../../../forms/form.tsx";
 import { useLoaded } from "../../../session/session-context.ts";
 import { WAITS_FOR_DOCKER } from "../parts.tsx";
@@ -64,9 +65,9 @@ export function BackupBrowser({ backup, name, onClose, onStarted }: Properties) 
     );
   return (
     <Dialog title={`Backup from ${formatMoment(backup.at)}`} wide onClose={onClose}>
-      {visited.length > 0 && (
+      {place.path !== undefined && (
         <p class="app-text">
-          <Button text="Back" onClick={() => setVisited(visited.slice(0, -1))} /> <code>{place.path}</code>
+          <code>{place.path}</code>
         </p>
       )}
       <Folder
@@ -77,6 +78,10 @@ export function BackupBrowser({ backup, name, onClose, onStarted }: Properties) 
         onOpen={(next) => setVisited([...visited, next])}
         onRestore={setChosen}
       />
+      <div class="actions">
+        {visited.length > 0 && <Button text="Back" onClick={() => setVisited(visited.slice(0, -1))} />}
+        <Button text="Close" onClick={onClose} />
+      </div>
     </Dialog>
   );
 }
@@ -128,14 +133,11 @@ function Folder({ backup, name, onOpen, onRestore, place }: FolderProperties) {
             actions={({ kind, path }) => (
               <>
                 {(kind === "file" || kind === "folder") && (
-                  <a
-                    class="button"
-                    href={`${route}?path=${encodeURIComponent(path)}`}
-                    download
-                    aria-label={`Download ${shown(path)}`}
-                  >
-                    Download
-                  </a>
+                  <DownloadButton
+                    path={`${route}?${new URLSearchParams({ path }).toString()}`}
+                    text="Download"
+                    of={shown(path)}
+                  />
                 )}
                 <Button text="Restore" of={shown(path)} onClick={() => onRestore(path)} />
               </>

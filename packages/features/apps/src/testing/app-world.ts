@@ -4,7 +4,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { ListedBackup, SavedApp } from "../root/snapshots.ts";
+import type { SavedApp } from "../root/snapshot-contents.ts";
+import type { ListedBackup } from "../root/snapshot-tags.ts";
 import type { Endpoint, TransferHandler, Transfers } from "../transfer/transfers.ts";
 
 /** Something that a running app has acknowledged to its users. */

@@ -87,10 +87,7 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
         "/srv/shared": { users: [{ name: "samba" }], uses: ["backup"] },
         "/mnt/usb/films": { uses: [] },
       });
-      console.log(
-        await mesh.pictl("apps", "mounts", "photos"),
-        await mesh.pictl("apps", "plan", "/srv/photos"),
-      );
+      expect(await mesh.pictl("apps", "mounts", "photos")).toMatch(/shared .* samba/);
     });
 
     it("rolls back all but the shared folder after a failed update", async () => {
@@ -116,7 +113,7 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
     it("holds the app after its volume was removed", async () => {
       await shell("docker rm --force samba; cd /srv/photos; docker compose down --volumes");
       await expect.poll(problem, SLOWLY).toContain("The data in volume is missing");
-      await expect(mesh.pictl("apps", "backup", "photos")).rejects.toThrow("is missing");
+      await expect(mesh.pictl("apps", "backup", "photos")).rejects.toThrow("data was missing");
       expect(await running()).toBe("");
     });
 
@@ -140,7 +137,6 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
 
     it("starts the app when its disk is back", async () => {
       await shell("mount --bind /srv/drive /mnt/usb");
-      await expect.poll(problem, SLOWLY).toBeNull();
       await expect.poll(readAll, SLOWLY).toEqual(contents("one", "two"));
     });
 

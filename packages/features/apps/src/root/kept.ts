@@ -1,7 +1,7 @@
 // Data that is set aside. Each part is in `kept/ID/` of the store on its own disk. The whole counts only while the app's folder
 // has `kept/ID/summary.json`.
 import { readdir, realpath, rename, rmdir, stat } from "node:fs/promises";
-import { basename, dirname } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { listFolder, type RootAccess } from "@pi-controller/hosts";
 import { errorCode, ifThere } from "@pi-controller/runtime";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
@@ -13,6 +13,7 @@ import {
   isRelativePath,
   liveMountsOf,
   type Part,
+  pathsBelow,
   removeFolder,
   sizeOf,
   sizeOfPart,
@@ -51,18 +52,20 @@ export const summaryOf = ({ at, bytes, id, reason }: KeptSummary): KeptSummary =
 export async function readKept({ access, kept }: AppData, id: string): Promise<KeptData | undefined> {
   const stored = await readJson<StoredKept>(access, `${kept}/${id}/summary.json`);
   if (stored === undefined) return undefined;
-  return {
-    isLocal: false,
-    untouched: [],
-    lost: [],
-    ...stored,
-    parts: stored.parts ?? (await partsIn(`${kept}/${id}`)),
-  };
+  const parts =
+    stored.parts?.map((part) => ({ ...part, path: resolve(kept, part.path) })) ??
+    (await partsIn(`${kept}/${id}`));
+  return { isLocal: false, untouched: [], lost: [], ...stored, parts };
 }
 
 /** Makes kept data count, durably. Its parts must be on their disks. */
 export async function writeKept({ access, kept }: AppData, stored: StoredKept): Promise<void> {
-  await writeJson(access, `${kept}/${stored.id}/summary.json`, stored);
+  // Relative paths stay valid if the app's folder is moved.
+  const parts = stored.parts?.map((part) => ({
+    ...part,
+    path: pathsBelow(kept, [part.path])[0] ?? part.path,
+  }));
+  await writeJson(access, `${kept}/${stored.id}/summary.json`, { ...stored, parts });
   await flush(access, kept);
 }
 

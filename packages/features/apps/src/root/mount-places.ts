@@ -154,7 +154,7 @@ async function placeInnerDisks(site: MountSite, mounts: readonly PlacedMount[]):
   return inner;
 }
 
-/** Says why a mount is probably not the app's own data, if it is not. */
+/** The reason to doubt that a mount is the app's own data, if any. */
 export function doubtAbout({ disk, isOutside, isReadOnly, kind, path }: PlacedMount): string | undefined {
   const isWholeDisk = disk.mountPoint === path;
   if (isReadOnly && (isOutside || isWholeDisk)) return "the app only reads it";

@@ -8,7 +8,7 @@ import type { MountLayout } from "./inputs.ts";
 import { findUsers, mountsFor, partOf, usersOf } from "./mount-list.ts";
 import { type PlacedMount, placeMounts, placePart, volumeOf } from "./mount-places.ts";
 import type { MountSite } from "./mount-site.ts";
-import { findProblems, noteMounts, noteUse, problemOf, requireData } from "./presence.ts";
+import { findDataProblem, findProblems, noteMounts, noteUse, problemOf, requireData } from "./presence.ts";
 
 export type MountedData = Omit<AppData, "isRunning" | "resume" | "stop">;
 
@@ -44,6 +44,13 @@ export function mountedData(site: MountSite, next?: MountLayout): MountedData {
 /** Remembers what a backup is about to save. @throws MeshError FAILED_PRECONDITION if a disk is missing, or data has vanished */
 export async function noteBackup(site: MountSite): Promise<void> {
   const mounts = await mountsFor(site, await placeMounts(site), "backup");
+  const problem = await findDataProblem(site);
+  // This stays on show until the next backup, so it must not advise a restore that has happened meanwhile.
+  if (problem !== undefined)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The app's ${problem.kind === "disk" ? "disk" : "data"} was missing, so nothing was saved`,
+    );
   await requireData(site);
   const outside = mounts.filter(({ isOutside }) => isOutside);
   await noteUse(site, Object.fromEntries(outside.map(({ name }) => [name, { wasSmall: true }])));

@@ -45,6 +45,7 @@ export function DataPanel({
   return (
     <Section
       title={instances.length > 1 ? `Data on ${nameOf(node)}` : "Data"}
+      lead="The app’s volumes and folders, and when each is copied."
       actions={
         missing.length > 0 &&
         may("delete", "apps", name) && <Button text="Accept the loss" onClick={() => setIsAccepting(true)} />

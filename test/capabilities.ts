@@ -7,6 +7,7 @@ import { gpiozeroMissing } from "./support/gpiozero-build.ts";
 import { homeAssistantMissing } from "./support/home-assistant-build.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
 import { knativeCrdMissing, kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
+import { newestProgramsMissing } from "./support/newest-programs.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
 import { porcupineMissing } from "./support/porcupine-build.ts";
 
@@ -192,6 +193,7 @@ export const capabilities = {
     missing: findProgram("actionlint") ? undefined : "needs actionlint (conda-forge's actionlint)",
   },
   caddy: { name: "Caddy", missing: programMissing("caddy", "caddy") },
+  newestPrograms: { name: "the newest Compose, Caddy and restic", missing: newestProgramsMissing() },
   nginx: { name: "nginx", missing: programMissing("nginx", "nginx-light") },
   oathtool: { name: "oathtool", missing: programMissing("oathtool", "oathtool") },
   restic: {

@@ -1,5 +1,6 @@
+import { usesNewestPrograms } from "../newest-programs.ts";
 import type { Cleanup } from "../peer-process.ts";
-import { DOCKER_PACKAGES } from "./docker.ts";
+import { DOCKER_PACKAGES, installNewestPrograms } from "./docker.ts";
 import { PORT } from "./installed-peer.ts";
 import { installedSystem } from "./installed-system.ts";
 import type { Machine } from "./machine.ts";
@@ -44,6 +45,7 @@ export async function startDockerMesh(
       "etc/docker/daemon.json": JSON.stringify({ "insecure-registries": [REGISTRY] }),
     },
   });
+  if (usesNewestPrograms) await Promise.all(mesh.machines.map(installNewestPrograms));
   await Promise.all(mesh.machines.map((machine) => machine.run(["pi-controller", "allow-apps"])));
   return mesh;
 }

@@ -1,4 +1,4 @@
-import { cancelOperation, getOperation } from "@pi-controller/operations/contract";
+import { cancelOperation, getOperation, rollbackResults } from "@pi-controller/operations/contract";
 import "./operations.css";
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -66,6 +66,9 @@ function OperationPanel({ operation, onChange }: Properties) {
             <b>{problem.message}</b>
           </p>
           {problem.advice !== null && <p>{problem.advice}</p>}
+          {rollbackResults(operation).map((result) => (
+            <p key={result}>{result}</p>
+          ))}
         </div>
       )}
       <ul class="operation-nodes">

@@ -93,7 +93,7 @@ function stepView(
     after: [...after],
     state,
     progress: progress?.progress ?? null,
-    message: progress?.message ?? null,
+    message: progress?.message ?? outcome?.note ?? null,
     problem: outcome?.problem ?? null,
     startedAt: outcome?.startedAt ?? null,
     endedAt: outcome?.endedAt ?? null,

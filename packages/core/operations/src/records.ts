@@ -91,6 +91,8 @@ export const outcomeSchema = z.object({
   /** The term of the coordinator that started the step. Lower terms are refused, even after a restart. */
   term: z.int().positive(),
   coordinator: nodeIdSchema,
+  /** The result of its rollback, for the user. */
+  note: z.string().max(1_000).optional(),
   problem: operationProblemSchema.nullable(),
   startedAt: timestampSchema,
   endedAt: timestampSchema.nullable(),

@@ -153,7 +153,9 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
     implement(here.acceptLossHere, async ({ name }) => (await node.load()).mounts.acceptLoss(name)),
     implement(here.readLogsHere, async (input) => (await queries()).logs(input)),
     implement(here.checkImagesHere, async ({ name }) => (await node.load()).imageWatch.check(name)),
-    implement(here.restartHere, async (input) => (await node.load()).supervisor.restart(input)),
+    implement(here.restartHere, async (input) => (await node.load()).states.restart(input)),
+    implement(here.reachState, async (input) => (await node.load()).states.poll(input)),
+    implement(here.readNetworkUsers, async ({ name }) => (await queries()).networkUsers(name)),
     implement(here.adoptBackups, async (input) => (await keeper.load()).adopt(input)),
     implement(here.findBackupDisk, async ({ target }) => (await keeper.load()).diskOf(target)),
     implement(here.lendRepository, async (input) => ({
@@ -178,14 +180,14 @@ function stepActions({ node }: Parts): { actions: StepAction[]; service: Service
   const started = Promise.withResolvers<void>();
   const stopped = new AbortController();
   // Operations start before features and stop after them. A step must not fail because of that, but run again later.
-  const whileRunning = async (
+  const whileRunning = async <Result>(
     step: StepContext,
-    work: (steps: Steps, step: StepContext) => Promise<void>,
-  ) => {
+    work: (steps: Steps, step: StepContext) => Promise<Result>,
+  ): Promise<Result> => {
     await abortable(started.promise, step.signal);
     try {
       const signal = AbortSignal.any([step.signal, stopped.signal]);
-      await work((await node.load()).steps, { ...step, signal });
+      return await work((await node.load()).steps, { ...step, signal });
     } catch (error) {
       if (stopped.signal.aborted && !step.signal.aborted) await once(step.signal, "abort");
       throw error;

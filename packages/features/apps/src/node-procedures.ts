@@ -120,6 +120,38 @@ export const restartHere = procedure({
   ...part,
 });
 
+export const reachState = procedure({
+  name: "apps.reach-state",
+  summary: "Start or stop an app on this node, and confirm the result",
+  input: onNode.extend({
+    state: z.enum(["running", "stopped"]),
+    /** The version of the record with that state; null if a full disk could not store it. */
+    version: z.int().nullable(),
+    /** Whether the record had that state before this request. */
+    isRepeated: z.boolean(),
+    /** The only service whose health counts. */
+    service: serviceNameSchema.optional(),
+    /** The same in each poll, because a start can take longer than a call between nodes may. */
+    request: ulidSchema,
+  }),
+  output: z.object({ isDone: z.boolean() }),
+  right: { verb: "update", resource: "apps", name: "name" },
+  ...part,
+});
+
+export const readNetworkUsers = procedure({
+  name: "apps.read-network-users",
+  summary: "List the other containers in an app's networks on this node",
+  input: onNode,
+  output: z.object({
+    items: z.array(
+      z.object({ app: appNameSchema.nullable(), name: z.string().max(256), network: z.string().max(256) }),
+    ),
+  }),
+  right: { verb: "list", resource: "apps" },
+  ...slowRead,
+});
+
 export const measureBackupSpace = procedure({
   name: "apps.backup-space",
   summary: "Report this node's free space for apps' backups",

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { exitCodes, interruptible, plainText, type Terminal, tolerateOutages } from "@pi-controller/cli-kit";
-import type { OperationStepView, OperationView } from "../contract/index.ts";
+import { type OperationStepView, type OperationView, rollbackResults } from "../contract/index.ts";
 
 const MAX_INTERVAL_MS = 500;
 /** Polling adds at most this share to the time that an operation takes. */
@@ -70,7 +70,7 @@ function isOver(state: OperationStepView["state"]): boolean {
   return marks[state] !== undefined;
 }
 
-function printEnd({ problem, state, title }: OperationView, terminal: Terminal): void {
+function printEnd({ problem, state, steps, title }: OperationView, terminal: Terminal): void {
   clearLine(terminal);
   if (state === "done") {
     terminal.note(`Done: ${plainText(title)}\n`);
@@ -79,6 +79,7 @@ function printEnd({ problem, state, title }: OperationView, terminal: Terminal):
   const reason = problem === null ? plainText(title) : plainText(problem.message);
   terminal.note(`${state === "cancelled" ? "Cancelled" : "Failed"}: ${reason}\n`);
   if (problem?.advice) terminal.note(`${plainText(problem.advice)}\n`);
+  for (const result of rollbackResults({ problem, steps })) terminal.note(`${plainText(result)}\n`);
 }
 
 function progressLine({ progress, state, steps }: OperationView, columns: number | undefined): string {

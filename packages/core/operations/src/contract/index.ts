@@ -115,3 +115,11 @@ export const cancelOperation = procedure({
   effect: "destructive",
   http: { method: "POST", path: `${operations}/{id}/cancel`, status: 202 },
 });
+
+/** How the rollback of a failed operation has ended: its steps' notes, and their problems other than the operation's own. */
+export function rollbackResults({ problem, steps }: Pick<OperationView, "problem" | "steps">): string[] {
+  const results = steps
+    .filter(({ state }) => state === "failed" || state === "undone")
+    .flatMap((step) => step.problem?.message ?? step.message ?? []);
+  return [...new Set(results)].filter((result) => problem?.message.includes(result) !== true);
+}

@@ -180,7 +180,7 @@ export class StepRunner implements Service {
         await this.#repeated(() => action.run(input, context), given);
     } catch (error) {
       if (given.signal.aborted) throw error;
-      return this.#write(given, "failed", this.#problemOf(error, given));
+      return this.#write(given, "failed", { problem: this.#problemOf(error, given) });
     }
     // An action that finished despite an abort is left to the task that undoes it.
     given.signal.throwIfAborted();
@@ -191,15 +191,18 @@ export class StepRunner implements Service {
     // Never started; marking it as undone ensures that it never will.
     if (this.#outcome(keyOf(given)) === undefined) return this.#write(given, "undone");
     await this.#write(given, "undoing");
+    let note: unknown;
     try {
       const { action, input, context } = this.#prepared(given);
-      await this.#repeated(async () => action.undo?.(input, context), given);
+      await this.#repeated(async () => {
+        note = await action.undo?.(input, context);
+      }, given);
     } catch (error) {
       if (given.signal.aborted) throw error;
-      return this.#write(given, "stuck", this.#problemOf(error, given));
+      return this.#write(given, "stuck", { problem: this.#problemOf(error, given) });
     }
     given.signal.throwIfAborted();
-    await this.#write(given, "undone");
+    await this.#write(given, "undone", typeof note === "string" ? { note: note.slice(0, 1_000) } : {});
   }
 
   async #repeated(run: () => Promise<void>, { signal }: Given): Promise<void> {
@@ -259,7 +262,7 @@ export class StepRunner implements Service {
   async #write(
     given: Given,
     state: StepOutcome["state"],
-    problem: StepOutcome["problem"] = null,
+    result: Partial<Pick<StepOutcome, "note" | "problem">> = {},
   ): Promise<void> {
     const { documents, logger, now: nowMs } = this.#components;
     const { operation, step } = given;
@@ -272,7 +275,8 @@ export class StepRunner implements Service {
       state,
       term: coordinator.term,
       coordinator: coordinator.node,
-      problem,
+      problem: null,
+      ...result,
       startedAt: this.#outcome(keyOf(given))?.startedAt ?? now,
       endedAt: isOver ? now : null,
     });

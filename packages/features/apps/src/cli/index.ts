@@ -1,9 +1,10 @@
-import { type Completions, command, type FeatureCli, SAMPLE_ULID } from "@pi-controller/cli-kit";
+import { type Caller, type Completions, command, type FeatureCli, SAMPLE_ULID } from "@pi-controller/cli-kit";
 import {
   backUpApp,
   deleteApp,
   deleteAppBackups,
   discardAppData,
+  getApp,
   inspectAppNode,
   listApps,
   moveApp,
@@ -106,10 +107,10 @@ export const cli: FeatureCli = {
           : `Delete ${name}. Its data is kept, and is used again if you deploy the same name.\n`,
     }),
     command(undoApp, {
-      plan: async (_client, { keepData, name }) =>
+      plan: async (client, { keepData, name }) =>
         keepData === true
           ? `Return ${name} to its previous revision, with its current data.\n`
-          : `Return ${name} to its previous revision, and to the data that it had then. The current data is set aside.\n`,
+          : `Return ${name} to its previous revision, and to the data that it had ${await undoDate(client, String(name))}. The current data is set aside.\n`,
     }),
     command(deleteAppBackups, { ...SLOW_CALL, example: `wiki ${SAMPLE_ULID}` }),
     command(discardAppData, {
@@ -120,6 +121,12 @@ export const cli: FeatureCli = {
     }),
   ],
 };
+
+async function undoDate(client: Caller, name: string): Promise<string> {
+  const { instances } = await client.call(getApp, { name });
+  const [oldest] = instances.flatMap(({ undoDataAt }) => undoDataAt ?? []).toSorted();
+  return oldest === undefined ? "then" : `on ${oldest.slice(0, 10)} at ${oldest.slice(11, 16)} UTC`;
+}
 
 async function keptDataIds({ mesh }: Completions, node: string): Promise<readonly string[]> {
   const { keptData } = await mesh.call(inspectAppNode, { node: await mesh.names.id("node", node) });

@@ -60,7 +60,10 @@ const servicesTable = table(
     { title: "Ports", of: ({ service }) => service?.ports.map(portText).join(", ") },
     {
       title: "Image",
-      of: ({ service }) => (service?.hasNewerImage === true ? `${service.image} (outdated)` : service?.image),
+      of: ({ service }) =>
+        service?.hasNewerImage === true
+          ? `${service.image} (${service.hasFailedUpdate ? "update rolled back" : "outdated"})`
+          : service?.image,
     },
   ],
 );

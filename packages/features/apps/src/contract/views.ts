@@ -122,6 +122,7 @@ export const serviceStatusSchema = z.object({
   exitCode: z.int().nullable(),
   ports: z.array(publishedPortSchema).max(256),
   hasNewerImage: z.boolean(),
+  hasFailedUpdate: z.boolean().optional().describe("Whether an update to that newer image was rolled back"),
 });
 
 export const keptDataSchema = z.object({
@@ -193,6 +194,7 @@ export const appViewSchema = appSummarySchema.extend({
       state: appStateSchema,
       problem: text.nullable(),
       services: z.array(serviceStatusSchema.extend(usage)),
+      undoDataAt: timestampSchema.optional().describe("When the data that an undo returns to was saved"),
     }),
   ),
 });

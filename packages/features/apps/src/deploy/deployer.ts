@@ -12,6 +12,7 @@ import { checkImagesHere } from "../node-procedures.ts";
 import { requireAccepted } from "../plan/requirements.ts";
 import type { NamesPort } from "../ports.ts";
 import type { AppRecord } from "../records.ts";
+import { remarksOnDependents } from "../status/dependents.ts";
 import {
   type AppStep,
   liveNodesOf,
@@ -180,6 +181,7 @@ export class Deployer {
       remarks.push(
         ...(await remarksOnData(this.#components, { name, nodes: alive, action: "delete" }, call)),
       );
+    remarks.push(...(await remarksOnDependents(this.#components, { name, nodes: alive }, call)));
     const access = { verb: "delete", resource: "apps", name } as const;
     const title = `Delete app ${name}`;
     const operation = await startOperation(

@@ -116,8 +116,8 @@ it("is not reverted by a stop and start on a node that has not heard of it", asy
   const mesh = await AppMesh.withWiki();
   mesh.partition(["c"]);
   await mesh.succeed(moveApp, TO_B, { at: "a" });
-  await mesh.call(stopApp, WIKI, { at: "c" });
-  await mesh.call(startApp, WIKI, { at: "c" });
+  await expect(mesh.call(stopApp, WIKI, { at: "c" })).rejects.toThrow("Could not complete");
+  await expect(mesh.call(startApp, WIKI, { at: "c" })).rejects.toThrow("Could not complete");
   mesh.heal();
   await mesh.clock.advance(MINUTE_MS);
   expect([mesh.serving(), mesh.machine("a").starts]).toEqual([["b"], 1]);

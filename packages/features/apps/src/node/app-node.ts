@@ -1,4 +1,5 @@
 // Connects the parts that run this node's own apps.
+
 import type { AskingNode } from "@pi-controller/operations";
 import { abortable, type Service, Subscriptions, sleepUntilWoken } from "@pi-controller/runtime";
 import { BackupReader } from "../backup/backup-reader.ts";
@@ -27,6 +28,7 @@ import { Queries } from "./queries.ts";
 import { Removal } from "./removal.ts";
 import { Reporter } from "./reporter.ts";
 import { Resolver } from "./resolver.ts";
+import { StateRequests } from "./state-requests.ts";
 import { Steps } from "./steps.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Tasks } from "./tasks.ts";
@@ -38,6 +40,7 @@ export interface AppNode extends Service {
   readonly planner: NodePlanner;
   readonly reader: BackupReader;
   readonly steps: Steps;
+  readonly states: StateRequests;
   readonly queries: Queries;
   readonly mounts: NodeMounts;
   readonly removal: Removal;
@@ -58,7 +61,8 @@ export async function createAppNode(
   const risks = new RiskReporter({ ...base, apps });
   const backups = createBackups({ ...base, apps, risks, tasks }, (app, problem) => {
     reporter.noteBackup(app, problem);
-    supervisor.recheck(app);
+    if (problem === null) supervisor.trigger();
+    else supervisor.recheck(app);
   });
   const shared: NodeComponents = {
     ...base,
@@ -112,6 +116,7 @@ export async function createAppNode(
     supervisor,
     planner: parts.planner,
     reader: parts.reader,
+    states: new StateRequests(parts),
     mounts: new NodeMounts(parts),
     queries: new Queries({ ...parts, reporter }),
     answers: {

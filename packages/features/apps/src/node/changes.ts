@@ -1,4 +1,5 @@
 // Applies a prepared change to this node's copy of an app, or rolls it back. Both can be repeated after a crash at any point.
+
 import { isDeepStrictEqual } from "node:util";
 import type { StepContext } from "@pi-controller/operations";
 import { errorMessage, sleep } from "@pi-controller/runtime";
@@ -9,13 +10,15 @@ import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts
 import type { LogLine } from "../root/index.ts";
 import type { TaskOptions } from "../root/task-client.ts";
 import type { NodeComponents } from "./components.ts";
-import type { Change, Deployment, LocalApp } from "./local-apps.ts";
+import { withImages } from "./images.ts";
+import type { Change, Deployment, InstalledImage, LocalApp } from "./local-apps.ts";
 import { checkData } from "./node-mounts.ts";
 import type { NodeNames } from "./node-names.ts";
 import { stage } from "./revision-files.ts";
 
 /** How long a service without a health check must run without a restart. It is longer where a rollback depends on it. */
 const SETTLE_SECONDS = { update: 10, other: 2 };
+const MAX_FAILED_IMAGES = 20;
 const KEPT_LOG_LINES = 200;
 /** Bounded, because any member can claim to run an app. */
 const FENCING_WAIT_MS = 60_000;
@@ -117,6 +120,13 @@ export class Changes {
     const received = isKept && kind === "move" && incoming !== null;
     await apps.update(name, {
       change: undefined,
+      ...(kind === "update" &&
+        problem !== null && {
+          failedImages: [
+            ...newVersionsIn(change.next, current),
+            ...(apps.get(name).failedImages ?? []),
+          ].slice(0, MAX_FAILED_IMAGES),
+        }),
       ...(received && { previous: { ...change.next, kept: incoming.id, isCopy: false } }),
     });
     if (hasBegun && current !== undefined && kind !== "move")
@@ -178,7 +188,8 @@ export class Changes {
     const { root, tasks } = this.#components;
     const { formerCopy, record, rejected, saved } = change;
     const copy = formerCopy ?? this.#copyIn(record);
-    if (current !== undefined) await this.#install(current, record, {});
+    if (current !== undefined)
+      await withImages(this.#components, current, () => this.#install(current, record, {}));
     if (saved !== null) {
       await tasks
         .run({ kind: "activate", app, kept: saved, setAsideAs: rejected, reason: "rollback" })
@@ -254,6 +265,9 @@ export class Changes {
       previous,
       change: undefined,
       fenced: undefined,
+      failedImages: before.failedImages?.filter(({ reference }) =>
+        isSameImage(reference, before.current, next),
+      ),
       outdated: before.outdated?.filter((reference) => isSameImage(reference, before.current, next)),
     });
     await registry.publish(record);
@@ -292,6 +306,10 @@ function previousAfter({ incoming, kind, saved }: Change, { current }: LocalApp)
 function obsoleteAfter({ hadData, kind, saved }: Change, { previous }: LocalApp): string[] {
   if (!hadData) return saved === null ? [] : [saved];
   return kind === "update" && previous?.isCopy === true && previous.kept !== null ? [previous.kept] : [];
+}
+
+function newVersionsIn(next: Deployment, current: Deployment | undefined): InstalledImage[] {
+  return Object.values(next.images).filter(({ reference }) => !isSameImage(reference, current, next));
 }
 
 function isSameImage(reference: string, one: Deployment | undefined, other: Deployment): boolean {

@@ -70,11 +70,12 @@ export class ImageWatch {
     const { apps, logger, nodes, ports, registry } = this.#components;
     let hasFound = false;
     try {
-      for (const [name, { current, outdated = [] }] of apps.all()) {
+      for (const [name, { current, failedImages = [], outdated = [] }] of apps.all()) {
         if (apps.isBusy(name) || copyOn(registry.get(name), nodes.self) === undefined) continue;
         for (const { reference, upload } of Object.values(current?.images ?? {})) {
-          if (upload === null || outdated.includes(reference)) continue;
-          if (((await ports.images.find(reference))?.digest ?? upload) === upload) continue;
+          const failed = failedImages.find((each) => each.reference === reference)?.upload ?? null;
+          const known = outdated.includes(reference) ? failed : upload;
+          if (known === null || ((await ports.images.find(reference))?.digest ?? known) === known) continue;
           await this.check(name);
           hasFound = true;
           break;
@@ -95,10 +96,13 @@ export class ImageWatch {
     const local = (await root.inspectAppNode({ paths: [], images: images.map((each) => each.reference) }))
       .images;
     const outdated: string[] = [];
+    /** By reference: the digest or id of its newest version, where that is known. */
+    const versions = new Map<string, string>();
     const pinned = new Map<string, string>();
     for (const { id, pin, reference, upload } of images) {
       const newest = await ports.images.find(reference);
       const ownId = local.find((each) => each.reference === reference)?.id ?? id;
+      if (newest !== undefined || pin === null) versions.set(reference, newest?.digest ?? ownId);
       if (newest === undefined && pin !== null) pinned.set(reference, pin);
       else if (newest === undefined ? upload === null && ownId !== id : newest.digest !== upload)
         outdated.push(reference);
@@ -108,6 +112,7 @@ export class ImageWatch {
     const remotes = pinned.size === 0 ? [] : await tasks.run({ kind: "look-up", images: [...pinned.keys()] });
     for (const remote of remotes) {
       const { reference } = remote;
+      if (remote.state === "available") versions.set(reference, remote.digest);
       const own = local.find((each) => each.reference === reference);
       // An image that was built on the node has a pin too if Docker uses containerd's image store.
       if (
@@ -129,6 +134,16 @@ export class ImageWatch {
       for (const image of outdated.filter((each) => !before.includes(each)))
         events.emit("apps.update.available", { node: nodes.self, data: { app: name, image: mask(image) } });
     }
+    await this.#forgetReplacedFailures(name, versions);
     return { hasNewer: outdated.length > 0, problem };
+  }
+
+  async #forgetReplacedFailures(name: string, newest: ReadonlyMap<string, string>): Promise<void> {
+    const { apps } = this.#components;
+    const before = apps.get(name).failedImages ?? [];
+    const failedImages = before.filter(({ id, pin, reference, upload }) =>
+      [id, pin, upload].includes(newest.get(reference) ?? id),
+    );
+    if (failedImages.length < before.length) await apps.update(name, { failedImages });
   }
 }

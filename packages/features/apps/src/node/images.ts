@@ -1,11 +1,13 @@
 // Where an app's images come from. An upload wins over Docker's own images, and those over a registry.
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Pins } from "../bundle.ts";
+import { imageUsersOf } from "../plan/compose-config.ts";
 import type { ComposeConfig, ImageFacts, Images } from "../plan/index.ts";
 import type { LocalImage } from "../root/index.ts";
 import type { TaskOptions } from "../root/task-client.ts";
 import type { NodeComponents } from "./components.ts";
-import type { InstalledImage } from "./local-apps.ts";
+import { type Deployment, type InstalledImage, pinsOf } from "./local-apps.ts";
 
 type Components = Pick<NodeComponents, "apps" | "ports" | "root" | "tasks">;
 
@@ -46,10 +48,10 @@ export async function describeImages(
 /** The names and ids to look for in Docker before `fetchImages`. */
 export function imagesToFind(
   apps: Components["apps"],
-  { services }: ComposeConfig,
+  config: ComposeConfig,
   { known }: ImageChoice,
 ): string[] {
-  const references = services.flatMap(({ image }) => image ?? []);
+  const references = imageUsersOf(config).flatMap(({ image }) => image ?? []);
   const loaded = loadedUploads(apps).filter(({ reference }) => references.includes(reference));
   return [...new Set([...references, ...[...known, ...loaded].map(({ id }) => id)])];
 }
@@ -67,19 +69,53 @@ function loadedUploads(apps: Components["apps"]): InstalledImage[] {
 /** Brings a revision's images to this node. @returns them by service. @throws MeshError, which may contain secrets */
 export async function fetchImages(
   components: Components,
-  { services }: ComposeConfig,
+  config: ComposeConfig,
   local: readonly LocalImage[],
   choice: ImageChoice,
   options: TaskOptions & { readonly signal: AbortSignal },
 ): Promise<Record<string, InstalledImage>> {
   const images: Record<string, InstalledImage> = {};
-  for (const { image: reference, name, platform } of services) {
+  for (const { image: reference, name, platform } of imageUsersOf(config)) {
     if (reference === undefined) throw new MeshError("FAILED_PRECONDITION", `Service ${name} has no image`);
     images[name] =
       Object.values(images).find((each) => each.reference === reference) ??
       (await fetchImage(components, { reference, platform, local }, choice, options));
   }
   return images;
+}
+
+/** Runs work that needs a deployment's images. If somebody has removed one, it fetches the same image and tries again. */
+export async function withImages<Result>(
+  components: Components & Pick<NodeComponents, "resolver">,
+  deployment: Deployment | undefined,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const { apps, resolver, root, tasks } = components;
+  try {
+    return await work();
+  } catch (error) {
+    if (deployment === undefined || !/no such image|does not have the image/i.test(errorMessage(error)))
+      throw error;
+    const app = deployment.record.name;
+    const { config } = await resolver.resolve({ ...deployment.bundle, app });
+    if (config === undefined) throw error;
+    const choice = { known: Object.values(deployment.images), pins: pinsOf(deployment), takesNewest: false };
+    const { images } = await root.inspectAppNode({ paths: [], images: imagesToFind(apps, config, choice) });
+    const missing = choice.known.filter(({ id }) => !images.some((image) => image.id === id));
+    // A registry may have a stranger's image under the name of one that was built here.
+    let lost = missing.find(({ pin, upload }) => pin === null && upload === null);
+    if (lost === undefined) {
+      const fetched = Object.values(
+        await fetchImages(components, config, images, choice, { signal: tasks.signal }),
+      );
+      lost = missing.find(({ id }) => !fetched.some((image) => image.id === id));
+    }
+    if (lost === undefined) return work();
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The image ${lost.reference} was removed, and that version cannot be fetched again. Build or upload it, and run: pictl apps up --name ${app}`,
+    );
+  }
 }
 
 interface WantedImage {

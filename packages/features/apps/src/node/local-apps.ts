@@ -89,6 +89,8 @@ const localAppSchema = z.object({
   fenced: z.object({ copy: ulidSchema, at: timestampSchema, isDeleted: z.boolean() }).optional(),
   /** The references of the images that have a newer version. */
   outdated: z.array(z.string()).optional(),
+  /** The newer versions that an update has tried and rolled back. */
+  failedImages: z.array(imageSchema).optional(),
   /** The id of the latest backup or trial restore, so that a peer can cancel it after a crash. */
   backupTask: ulidSchema.optional(),
 });

@@ -4,7 +4,7 @@ import type * as z from "zod";
 import { withoutChoices } from "../bundle.ts";
 import type { AppNode, getAppFiles } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
-import type { readInstance, readLogsHere, readRevision } from "../node-procedures.ts";
+import type { readInstance, readLogsHere, readNetworkUsers, readRevision } from "../node-procedures.ts";
 import type { Changes } from "./changes.ts";
 import type { NodeComponents } from "./components.ts";
 import type { Reporter } from "./reporter.ts";
@@ -82,10 +82,11 @@ export class Queries {
 
   /** @throws MeshError NOT_FOUND if this node has no copy */
   async instance(name: string): Promise<z.infer<typeof readInstance.output>> {
-    const { nodes, reporter, root, supervisor } = this.#components;
-    const [copies, usage] = await Promise.all([
+    const { apps, nodes, reporter, root, supervisor } = this.#components;
+    const [copies, usage, kept] = await Promise.all([
       supervisor.refresh(),
       root.measureAppUsage(name).catch(() => []),
+      root.listKeptAppData().catch(() => []),
     ]);
     const report = reporter.get(name);
     if (report === undefined) throw new MeshError("NOT_FOUND", `This node does not run app ${name}`);
@@ -101,7 +102,26 @@ export class Queries {
         memoryBytes: sumOf(used.map(({ memoryBytes }) => memoryBytes)),
       };
     });
-    return { node: nodes.self, state: report.state, problem: report.problem, services };
+    const undoData = kept.find(({ id }) => id === apps.get(name).previous?.kept);
+    return {
+      node: nodes.self,
+      state: report.state,
+      problem: report.problem,
+      services,
+      ...(undoData && { undoDataAt: undoData.at }),
+    };
+  }
+
+  async networkUsers(app: string): Promise<z.infer<typeof readNetworkUsers.output>> {
+    const { apps, root } = this.#components;
+    const users = (await root.listAppNetworkUsers(app)).slice(0, MAX_OTHER_CONTAINERS);
+    return {
+      items: users.map((user) => ({
+        app: user.app,
+        name: user.name,
+        network: apps.maskOf(app)(user.network),
+      })),
+    };
   }
 
   /** The newest lines, with secrets masked. @throws MeshError NOT_FOUND, since without the files nothing could be masked */

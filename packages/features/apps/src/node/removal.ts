@@ -21,7 +21,7 @@ export class Removal {
     if (registry.get(name)?.state !== "deleted")
       throw new MeshError("ABORTED", `App ${name} was deployed again meanwhile`);
     if (!record.instances.some(({ node }) => node === nodes.self)) return;
-    await this.#supervisor.adjust(name);
+    await this.#supervisor.enforce(name, ({ containers }) => containers.length > 0);
     if (deleteData) await this.#erase(name);
   }
 

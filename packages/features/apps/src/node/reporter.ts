@@ -1,5 +1,6 @@
 import type { Collection } from "@pi-controller/document";
 import { expiryWarning } from "../names/domain-certificate.ts";
+import { isHookName } from "../plan/compose-config.ts";
 import { copyOn, type InstanceReport, instanceReportsCollection } from "../records.ts";
 import type { CopyStatus } from "../root/index.ts";
 import { type AppHealth, CrashDetector, healthOf, serviceStatusOf, worstOf } from "./app-health.ts";
@@ -44,6 +45,10 @@ export class Reporter {
 
   clearFailure(name: string): void {
     this.#failures.delete(name);
+  }
+
+  failureOf(name: string): string | undefined {
+    return this.#failures.get(name);
   }
 
   hasFailed(name: string): boolean {
@@ -107,7 +112,7 @@ export class Reporter {
       ...container,
       ports: container.ports.filter(({ published }) => published !== installation?.web?.loopbackPort),
     }));
-    const { current, outdated = [] } = this.#components.apps.get(app);
+    const { current, failedImages = [], outdated = [] } = this.#components.apps.get(app);
     const mask = this.#components.apps.maskOf(app);
     const show = (text: string | null | undefined): string | null =>
       text ? mask(text).slice(0, 1_024) : null;
@@ -120,15 +125,19 @@ export class Reporter {
       revision: current?.record.revision.number ?? 0,
       state,
       problem: show(problem ?? this.#warningOf(app)),
-      services: Object.entries(current?.images ?? {}).map(([name, { reference }]) => ({
-        name,
-        image: show(reference) ?? "",
-        hasNewerImage: outdated.includes(reference),
-        ...serviceStatusOf(
-          containers.filter(({ service }) => service === name),
-          this.#crashes,
-        ),
-      })),
+      services: Object.entries(current?.images ?? {})
+        .filter(([name]) => !isHookName(name))
+        .map(([name, { reference }]) => ({
+          name,
+          image: show(reference) ?? "",
+          hasNewerImage: outdated.includes(reference),
+          ...(outdated.includes(reference) &&
+            failedImages.some((each) => each.reference === reference) && { hasFailedUpdate: true }),
+          ...serviceStatusOf(
+            containers.filter(({ service }) => service === name),
+            this.#crashes,
+          ),
+        })),
       proxyPort: ports?.https ?? null,
       redirectPort: ports?.http ?? null,
       backupProblem: this.#components.registry.get(app)?.backup === null ? null : show(backupProblem),
@@ -146,7 +155,15 @@ export class Reporter {
     const failure = this.#failures.get(app);
     if (failure !== undefined) return { state: "unhealthy", problem: failure };
     if (isHeld(apps.get(app))) return starting;
-    if (mode === "stopped") return { state: "stopped", problem: null };
+    if (mode === "stopped") {
+      if (!containers.some(({ state }) => state === "running")) return { state: "stopped", problem: null };
+      return apps.isBusy(app)
+        ? (last ?? starting)
+        : {
+            state: "unhealthy",
+            problem: `It should be stopped, but is running. Run: pictl apps stop ${app}`,
+          };
+    }
     const health = worstOf(containers.map((container) => healthOf(container, this.#crashes)));
     const isInterrupted = mode !== "active" || apps.isBusy(app) || tasks.isRunning(app);
     const isAnyDown = health === undefined || containers.some(({ state }) => state !== "running");

@@ -1,14 +1,20 @@
 // Runs this node's steps of operations on apps.
+
 import { type StepContext, StepFailure } from "@pi-controller/operations";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { BackupReader } from "../backup/backup-reader.ts";
 import type { MoveSteps } from "../move/move-steps.ts";
 import { prepareRestore, type RestoreComponents } from "../move/restore-step.ts";
-import type { AppRecord } from "../records.ts";
+import { type AppRecord, copyOn } from "../records.ts";
 import type { StepInput, StepName } from "../step-inputs.ts";
 import type { Changes } from "./changes.ts";
+import { isHeld, type LocalApp } from "./local-apps.ts";
 import type { Removal } from "./removal.ts";
 import type { Supervisor } from "./supervisor.ts";
+
+/** The old version may only crash once it meets data that the failed one has changed. */
+const SETTLE_SECONDS = 10;
 
 export interface StepsComponents extends RestoreComponents {
   readonly changes: Changes;
@@ -61,22 +67,47 @@ export class Steps {
     });
   }
 
-  /** Rolls back what the operation has left unfinished here, and starts the app again if it still belongs here. */
-  async undo({ operation, signal }: StepContext): Promise<void> {
+  /**
+   * Rolls back what the operation has left unfinished here, and starts the app again if it still belongs here.
+   *
+   * @returns a note on the app's health, if it was interrupted. @throws StepFailure, also if it is not healthy afterwards
+   */
+  async undo(step: StepContext): Promise<string | undefined> {
     const { apps, waitUntilSynced, supervisor } = this.#components;
-    await waitUntilSynced(signal);
-    for (const [name] of apps.all()) {
-      if (this.#operationOn(name) !== operation) continue;
-      try {
-        await apps.exclusively(name, async () => {
-          if (this.#operationOn(name) === operation) await this.#rollBack(name);
-          await supervisor.adjust(name);
-        });
-      } catch (error) {
-        throw this.#failureOf("undo", name, error);
-      } finally {
-        await supervisor.refresh();
-      }
+    await waitUntilSynced(step.signal);
+    const name = apps.all().find(([each]) => this.#operationOn(each) === step.operation)?.[0];
+    if (name === undefined) return undefined;
+    try {
+      return await apps.exclusively(name, async () => {
+        const wasInterrupted = isHeld(apps.get(name));
+        if (this.#operationOn(name) === step.operation) await this.#rollBack(name);
+        await supervisor.adjust(name);
+        return wasInterrupted ? this.#checkOldVersion(name, step) : undefined;
+      });
+    } catch (error) {
+      throw this.#failureOf("undo", name, error);
+    } finally {
+      await supervisor.refresh();
+    }
+  }
+
+  async #checkOldVersion(app: string, { report, signal }: StepContext): Promise<string | undefined> {
+    const { apps, nodes, registry, supervisor, tasks } = this.#components;
+    const [record, { current }] = [registry.get(app), apps.get(app)];
+    if (current === undefined || record?.state !== "running" || copyOn(record, nodes.self) === undefined)
+      return undefined;
+    const outcome = `Revision ${current.record.revision.number} is back on ${nodes.nameOf(nodes.self)}`;
+    report(`${outcome}. Waiting until it is healthy`);
+    try {
+      await supervisor.enforce(app);
+      await tasks.run(
+        { kind: "await-health", app, waitSeconds: record.waitSeconds, settleSeconds: SETTLE_SECONDS },
+        { signal },
+      );
+      return `${outcome}, and is healthy`;
+    } catch (error) {
+      signal.throwIfAborted();
+      throw new MeshError("FAILED_PRECONDITION", `${outcome}, but is not healthy: ${errorMessage(error)}`);
     }
   }
 
@@ -169,14 +200,28 @@ export class Steps {
 
   #failureOf(step: StepName | "undo", app: string, error: unknown): unknown {
     if (!(error instanceof MeshError)) return error;
-    const isUndone = this.#components.apps.get(app).change !== undefined;
-    const outcome = isUndone ? "The app goes back to how it was. " : "";
-    const advice =
-      step === "apps.apply" ? `${outcome}See what it wrote with: pictl apps logs ${app}` : undefined;
+    const { apps } = this.#components;
+    const advice = step === "apps.apply" ? apps.maskOf(app)(adviceAfter(app, apps.get(app))) : undefined;
     // The helper, Docker or another node may be restarting.
     const retryable = error.code === "UNAVAILABLE" && step !== "apps.back-up";
-    return new StepFailure(this.#components.apps.maskOf(app)(error.message), { advice, retryable });
+    return new StepFailure(apps.maskOf(app)(error.message), { advice, retryable });
   }
+}
+
+/** Says what the rollback of a failed change will and will not bring back. */
+function adviceAfter(app: string, { change, current }: LocalApp): string {
+  const logs = `See what it wrote with: pictl apps logs ${app}`;
+  if (change === undefined) return logs;
+  if (change.kind === "move") return `The app goes back to its old node. ${logs}`;
+  if (!change.hasBegun) return "Nothing was changed on this node";
+  if (current === undefined) return logs;
+  const { problem, saved, unsaved = [] } = change;
+  const outcome = "The app goes back to its previous files and images";
+  // Without a problem, the new version has not been started.
+  if (problem === null) return outcome;
+  if (unsaved.length > 0)
+    return `${outcome}, but the data in ${unsaved.join(", ")} is not rolled back. ${logs}`;
+  return `${outcome}, ${saved === null ? "but its data is not rolled back" : "with the data that it had"}. ${logs}`;
 }
 
 interface Named {

@@ -73,8 +73,11 @@ it("leaves the containers alone when the peer restarts", async () => {
 describe("retries", () => {
   it("stop an app that Docker failed to stop", async () => {
     const mesh = await AppMesh.withWiki({ backup: null });
-    vi.spyOn(mesh.machine("a"), "stop").mockRejectedValueOnce(new MeshError("UNAVAILABLE", "Docker is busy"));
-    await mesh.call(stopApp, WIKI);
+    const stop = vi
+      .spyOn(mesh.machine("a"), "stop")
+      .mockRejectedValue(new MeshError("UNAVAILABLE", "Docker is busy"));
+    await expect(mesh.call(stopApp, WIKI)).rejects.toThrow("Docker is busy");
+    stop.mockRestore();
     await mesh.clock.advance(2 * MINUTE_MS);
     expect([mesh.serving(), (await mesh.view()).state]).toEqual([[], "stopped"]);
   });

@@ -4,6 +4,7 @@ import { copyOn } from "../records.ts";
 import type { CopyStatus } from "../root/index.ts";
 import type { AppMode } from "../root/inputs.ts";
 import type { NodeComponents } from "./components.ts";
+import { withImages } from "./images.ts";
 import { isHeld } from "./local-apps.ts";
 import type { NodeNames } from "./node-names.ts";
 import type { Reporter } from "./reporter.ts";
@@ -31,6 +32,8 @@ export class Supervisor {
   readonly #poll: SingleTimer;
   /** By app, in monotonic ms: when a start or stop may be repeated. Never after a start, because Docker restarts crashed containers. */
   readonly #retryAtMs = new Map<string, number>();
+  /** By app: the version of the record that a stop overrules, because a full disk could not store the next one. */
+  readonly #unsavedStops = new Map<string, number>();
   #copies: readonly CopyStatus[] = [];
 
   constructor(components: SupervisorComponents) {
@@ -72,35 +75,38 @@ export class Supervisor {
     this.#components.reporter.clearFailure(name);
   }
 
-  /** @throws MeshError ABORTED during an operation; FAILED_PRECONDITION if the app is stopped; Docker's errors */
-  async restart({
-    name,
-    service,
-  }: {
-    readonly name: string;
-    readonly service?: string | undefined;
-  }): Promise<null> {
-    const { apps, tasks } = this.#components;
-    if (isHeld(apps.get(name))) throw new MeshError("ABORTED", `An operation is changing app ${name}`);
-    try {
-      await tasks.cancelBackups(name);
-      await apps.exclusively(name, () => tasks.run({ kind: "restart", app: name, service }));
-      this.noteStarted(name);
-    } catch (error) {
-      throw error instanceof MeshError ? new MeshError(error.code, apps.maskOf(name)(error.message)) : error;
-    } finally {
-      await this.refresh();
-    }
-    return null;
+  /** Keeps an app stopped until its record changes or the peer restarts, or ends that. */
+  keepStopped(name: string, isKept: boolean): void {
+    if (isKept) this.#unsavedStops.set(name, this.#components.registry.require(name).version);
+    else this.#unsavedStops.delete(name);
   }
 
-  /** Brings one copy in line with its record. Call it inside `LocalApps.exclusively`. */
-  async adjust(name: string): Promise<void> {
+  /**
+   * As `adjust`, for a caller that needs to know the outcome.
+   *
+   * @param isNeeded whether to start or stop the copy although its mode is already right
+   * @throws MeshError FAILED_PRECONDITION, whose message may contain secrets
+   */
+  async enforce(name: string, isNeeded: (copy: CopyStatus) => boolean = () => false): Promise<void> {
+    const { reporter } = this.#components;
+    await this.adjust(
+      name,
+      (copy) =>
+        isNeeded(copy) ||
+        (this.#wantedMode(copy) === "active" && (reporter.hasFailed(name) || !copy.isGateOpen)),
+    );
+    const failure = reporter.failureOf(name);
+    if (failure !== undefined) throw new MeshError("FAILED_PRECONDITION", failure);
+  }
+
+  /** Brings one copy in line with its record, and reports a failure. Call it inside `LocalApps.exclusively`. */
+  async adjust(name: string, isNeeded?: (copy: CopyStatus) => boolean): Promise<void> {
     const { apps, clock, reporter, root } = this.#components;
     try {
       const copy = (await root.listAppCopies()).find(({ app }) => app === name);
-      const mode = copy === undefined || isHeld(apps.get(name)) ? undefined : this.#dueMode(copy);
-      if (copy === undefined || mode === undefined) return;
+      if (copy === undefined) return reporter.clearFailure(name);
+      const mode = isNeeded?.(copy) === true ? this.#wantedMode(copy) : this.#dueMode(copy);
+      if (mode === undefined || isHeld(apps.get(name))) return;
       await (mode === "fenced" ? this.#fence(copy) : root.setAppMode({ app: name, copy: copy.copy, mode }));
       if (mode === "active") await this.#start(name);
       reporter.clearFailure(name);
@@ -177,27 +183,30 @@ export class Supervisor {
     return record !== undefined && record.version > signed && copyOn(record, nodes.self) === undefined;
   }
 
-  /** The mode that a copy has to be put in now; undefined if nothing is to be done. */
-  #dueMode({
-    app,
-    containers,
-    copy,
-    dataProblem,
-    installation,
-    isGateOpen,
-    mode,
-  }: CopyStatus): AppMode | undefined {
-    const { apps, clock, hasSynced, nodes, registry, reporter } = this.#components;
+  /** Undefined without a verified record, because then nobody has decided anything. */
+  #wantedMode({ app, copy }: CopyStatus): AppMode | undefined {
+    const { nodes, registry } = this.#components;
     const record = registry.get(app);
-    // Without a verified record, nobody has decided anything.
     if (record === undefined) return undefined;
-    if (copyOn(record, nodes.self) !== copy) {
+    if (copyOn(record, nodes.self) !== copy) return "fenced";
+    return record.state === "stopped" || this.#unsavedStops.get(app) === record.version
+      ? "stopped"
+      : "active";
+  }
+
+  /** The mode that a copy has to be put in now; undefined if nothing is to be done. */
+  #dueMode(status: CopyStatus): AppMode | undefined {
+    const { app, containers, dataProblem, installation, isGateOpen, mode, needsRepair } = status;
+    const { apps, clock, hasSynced, reporter, tasks } = this.#components;
+    const wanted = this.#wantedMode(status);
+    if (wanted === undefined) return undefined;
+    if (wanted === "fenced") {
       const { current, fenced } = apps.get(app);
       return mode !== "fenced" || (current !== undefined && fenced === undefined) ? "fenced" : undefined;
     }
     const mayRetry = clock.monotonic() >= (this.#retryAtMs.get(app) ?? 0);
     // The helper stores the mode before it stops the containers, so they may still run after a failure.
-    if (record.state === "stopped")
+    if (wanted === "stopped")
       return mode !== "stopped" || (reporter.hasFailed(app) && mayRetry) ? "stopped" : undefined;
     // The helper then closes the gate and stops the app.
     if (dataProblem !== undefined)
@@ -208,7 +217,10 @@ export class Supervisor {
         : undefined;
     if (installation === null || !hasSynced()) return undefined;
     if (reporter.hasFailed(app)) return mayRetry ? "active" : undefined;
-    if (mode !== "active" || !isGateOpen || containers.length === 0) return "active";
+    if (mode !== "active" || !isGateOpen) return "active";
+    // A backup starts the containers that it has stopped.
+    if (tasks.isRunning(app)) return undefined;
+    if (containers.length === 0 || needsRepair === true) return "active";
     return mayRetry && !containers.some(({ state }) => state === "running") ? "active" : undefined;
   }
 
@@ -217,9 +229,12 @@ export class Supervisor {
     if (apps.get(name).fenced !== undefined) await apps.update(name, { fenced: undefined });
     // The app starts even if the proxy fails. The next pass reports the failure.
     await names.update().catch(() => undefined);
-    await tasks.run({ kind: "up", app: name, waitSeconds: 0 });
+    await withImages(this.#components, apps.get(name).current, () =>
+      tasks.run({ kind: "up", app: name, waitSeconds: 0 }),
+    );
     // Every service may have zero replicas. Counting that as a success would repeat the start without a pause.
-    if ((await root.listAppCopies()).find(({ app }) => app === name)?.containers.length === 0)
+    const copy = (await root.listAppCopies()).find(({ app }) => app === name);
+    if (copy?.containers.length === 0 || copy?.needsRepair === true)
       throw new MeshError(
         "FAILED_PRECONDITION",
         "Compose created no containers. Check the services' replicas",

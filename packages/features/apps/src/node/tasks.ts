@@ -46,6 +46,11 @@ export class Tasks {
     }
   }
 
+  /** Aborts when the peer stops. */
+  get signal(): AbortSignal {
+    return this.#stopped.signal;
+  }
+
   isRunning(app: string): boolean {
     return [...this.#running.values()].some((task) => task.app === app);
   }

@@ -7,7 +7,17 @@ const texts = z.array(text).default([]);
 /** In bytes. Compose writes them as strings, and -1 for no limit. */
 const size = z.coerce.number().default(0);
 const fileUses = z.array(z.looseObject({ source: text })).default([]);
-const hooks = z.array(z.looseObject({ privileged: z.boolean().default(false) })).default([]);
+const hookSchema = z.looseObject({
+  command: z.array(text).nullish(),
+  /** Only `pre_start` hooks can have an image of their own. */
+  image: text.optional(),
+  user: text.default(""),
+  working_dir: text.default(""),
+  environment: z.record(z.string(), text.nullable()).default({}),
+  privileged: z.boolean().default(false),
+});
+export type ComposeHook = z.infer<typeof hookSchema>;
+const hooks = z.array(hookSchema).default([]);
 
 /** Compose wrote `SOURCE:TARGET:PERMISSIONS` before 2.29. */
 const deviceSchema = z.union([
@@ -62,6 +72,7 @@ const serviceSchema = z.looseObject({
   ipc: text.default(""),
   cgroup: text.default(""),
   userns_mode: text.default(""),
+  pre_start: hooks,
   post_start: hooks,
   pre_stop: hooks,
   mem_limit: size,
@@ -145,4 +156,18 @@ function parseJson(json: string): unknown {
 /** How many containers a service has. */
 export function replicasOf(service: ComposeService): number {
   return service.scale ?? service.deploy.replicas ?? 1;
+}
+
+/** The name under which a `pre_start` hook's image is listed among those of the services. */
+export const hookName = (service: string, index: number): string => `${service}.pre_start.${index}`;
+export const isHookName = (name: string): boolean => /\.pre_start\.\d+$/.test(name);
+
+/** The services, and a copy of the service for each hook that has an image of its own. */
+export function imageUsersOf({ services }: ComposeConfig): ComposeService[] {
+  return services.flatMap((service) => [
+    service,
+    ...service.pre_start.flatMap(({ image }, index) =>
+      image ? [{ ...service, name: hookName(service.name, index), image, build: undefined }] : [],
+    ),
+  ]);
 }

@@ -1,4 +1,4 @@
-import type { ComposeService } from "./compose-config.ts";
+import { type ComposeService, imageUsersOf } from "./compose-config.ts";
 import {
   type ComposeApp,
   type Finding,
@@ -28,7 +28,7 @@ function architectureOf(platform: string): string | undefined {
 
 /** Refuses images that the node cannot get or cannot run. */
 export function* checkImages(app: ComposeApp, node: NodeFacts, images: Images): Generator<Finding> {
-  for (const service of app.config.services) {
+  for (const service of imageUsersOf(app.config)) {
     const { name, image } = service;
     if (image === undefined) {
       const problem =

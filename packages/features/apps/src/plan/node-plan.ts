@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { AppFile, AppMount, NodePlan } from "../contract/index.ts";
 import { findReferences, isWithin, secretFilesOf } from "../files/index.ts";
 import { mountRemarks } from "../mounts/checks.ts";
-import type { ComposeConfig, ComposeService, Resolution } from "./compose-config.ts";
+import { type ComposeConfig, type ComposeService, imageUsersOf, type Resolution } from "./compose-config.ts";
 import { checkNames, checkSubnets, checkVolumeChanges } from "./docker-objects.ts";
 import { type ComposeApp, type Finding, type Images, type NodeFacts, remark } from "./facts.ts";
 import {
@@ -56,7 +56,10 @@ export function needsOf(app: ComposeApp): { images: string[]; paths: string[] } 
     ...devicePathsOf(service),
     ...mountsOf(app, service).flatMap(({ path }) => path ?? []),
   ]);
-  return { images: [...new Set(services.flatMap(({ image }) => image ?? []))], paths: [...new Set(paths)] };
+  return {
+    images: [...new Set(imageUsersOf(app.config).flatMap(({ image }) => image ?? []))],
+    paths: [...new Set(paths)],
+  };
 }
 
 /** The plan of a node that cannot be asked, or cannot run apps. */

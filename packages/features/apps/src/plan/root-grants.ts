@@ -43,7 +43,8 @@ export function rootGrantsOf(service: ComposeService, mounts: readonly Mount[]):
   );
   const grants = [
     service.privileged && "privileged mode",
-    [...service.post_start, ...service.pre_stop].some(({ privileged }) => privileged) && "a privileged hook",
+    [...service.pre_start, ...service.post_start, ...service.pre_stop].some(({ privileged }) => privileged) &&
+      "a privileged hook",
     service.use_api_socket && "Docker's socket",
     ...capabilities.filter((name) => ROOT_CAPABILITIES.has(name)).map((name) => `the capability ${name}`),
     capabilities.includes("NET_ADMIN") && service.network_mode === "host" && "control of the node's network",

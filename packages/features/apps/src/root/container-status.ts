@@ -1,7 +1,7 @@
 // Reads the output of `docker container inspect`.
 import type { PublishedPort } from "../contract/index.ts";
 import { APP_LABEL, IMAGE_LABEL } from "./places.ts";
-import type { ContainerStatus } from "./results.ts";
+import type { ContainerStatus, CopyStatus, Installation } from "./results.ts";
 
 type PortMap = Readonly<
   Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>
@@ -25,7 +25,7 @@ export interface ContainerDescription {
     readonly PortBindings: PortMap | null;
     readonly RestartPolicy: { readonly Name: string };
   };
-  readonly NetworkSettings: { readonly Ports: PortMap | null };
+  readonly NetworkSettings: { readonly Ports: PortMap | null; readonly Networks?: object | null };
 }
 
 export function statusOf(container: ContainerDescription): ContainerStatus {
@@ -41,6 +41,13 @@ export function statusOf(container: ContainerDescription): ContainerStatus {
     project: labels["com.docker.compose.project"] ?? null,
     service: labels["com.docker.compose.service"] ?? null,
     dependencies,
+    healthyDependencies: labels["com.docker.compose.depends_on"]?.match(/[^:,]+(?=:service_healthy)/g) ?? [],
+    // A hook's container lacks this label.
+    isCommand: labels["com.docker.compose.oneoff"] !== "False",
+    isUnmanaged: labels[APP_LABEL] === undefined,
+    networks: HostConfig.NetworkMode.startsWith("container:")
+      ? [HostConfig.NetworkMode]
+      : Object.keys(NetworkSettings.Networks ?? {}),
     image: labels[IMAGE_LABEL] ?? Config.Image,
     imageId: container.Image,
     state,
@@ -52,6 +59,32 @@ export function statusOf(container: ContainerDescription): ContainerStatus {
     restarts: container.RestartCount,
     startedAt: State.StartedAt,
     ports: portsOf((state === "running" ? NetworkSettings.Ports : HostConfig.PortBindings) ?? {}),
+  };
+}
+
+/** Whether a container has processes, or is about to have them again. */
+export function isLive({ state }: Pick<ContainerStatus, "state">): boolean {
+  return state !== "exited" && state !== "created";
+}
+
+/** Tells the containers that decide an app's health from the others that belong to it. */
+export function sortOut(
+  all: readonly ContainerStatus[],
+  installation: Pick<Installation, "imageIds" | "permanentServices"> | undefined,
+): Pick<CopyStatus, "containers" | "hasOtherContainers" | "needsRepair"> {
+  const { imageIds = {}, permanentServices = [] } = installation ?? {};
+  const containers = all.filter(
+    ({ app, isCommand, isUnmanaged, project, service }) =>
+      !isCommand && (!isUnmanaged || (project === app && Object.hasOwn(imageIds, service ?? ""))),
+  );
+  const others = all.filter((each) => isLive(each) && !containers.includes(each));
+  const isAltered =
+    containers.some((each) => each.isUnmanaged && isLive(each)) ||
+    permanentServices.some((name) => !containers.some(({ service }) => service === name));
+  return {
+    containers,
+    hasOtherContainers: others.length > 0,
+    needsRepair: isAltered && !others.some(({ isCommand }) => isCommand),
   };
 }
 

@@ -4,11 +4,12 @@ import { MAX_APP_FILE_BYTES } from "../contract/index.ts";
 import { activate } from "./activation.ts";
 import type { AppData } from "./app-data.ts";
 import { exportData, importData } from "./archive.ts";
-import { listContainers, startApp, stopApp } from "./containers.ts";
+import { isNearlyFull, reserveSpace } from "./full-disk.ts";
 import type { MountLayout } from "./inputs.ts";
 import { discard, type KeptLabel, save } from "./kept.ts";
 import { siteOf } from "./mount-site.ts";
 import { mountedData, noteBackup } from "./mounted-data.ts";
+import { pauseOf } from "./pause.ts";
 import { placesOf, revisionFolder, taskPlacesOf } from "./places.ts";
 import { requireData } from "./presence.ts";
 import { type Restic, withRestic } from "./restic.ts";
@@ -50,6 +51,7 @@ export const dataTasks = {
     if ((await requireInstallation(access, app)).digest !== digest)
       throw new MeshError("ABORTED", `App ${app} is being updated`);
     await noteBackup(siteOf(access, app));
+    await reserveSpace(access, data.folder);
     const files = [];
     for (const file of task.bundle.files) {
       const content = await access.readPart(
@@ -86,17 +88,12 @@ export const dataTasks = {
 };
 
 /** @param next a revision that is about to be installed */
-export function dataOf({ access }: Pick<TaskContext, "access">, app: string, next?: MountLayout): AppData {
-  const { gate } = placesOf(app);
-  return {
-    ...mountedData(siteOf(access, app), next),
-    isRunning: async () =>
-      (await listContainers(access, app)).some(({ state }) => state !== "exited" && state !== "created"),
-    stop: () => stopApp(access, app),
-    async resume() {
-      if (await access.exists(gate)) await startApp(access, app);
-    },
-  };
+export function dataOf(
+  context: Pick<TaskContext, "access" | "clock">,
+  app: string,
+  next?: MountLayout,
+): AppData {
+  return { ...mountedData(siteOf(context.access, app), next), ...pauseOf(context, app) };
 }
 
 async function wholeDataOf(context: TaskContext, app: string): Promise<AppData> {
@@ -114,7 +111,7 @@ function labelOf({ clock }: TaskContext, id: string, reason: KeptLabel["reason"]
   return { id, reason, at: new Date(clock.now()).toISOString() };
 }
 
-function usingRestic<T>(
+async function usingRestic<T>(
   { access, id, signal }: TaskContext,
   {
     app,
@@ -124,7 +121,8 @@ function usingRestic<T>(
   use: (restic: Restic) => Promise<T>,
 ): Promise<T> {
   const secrets = `${taskPlacesOf(id).folder}/restic`;
+  const isDiskFull = kind === "backup" && (await isNearlyFull(placesOf(app).folder));
   // A restore must prove that the keeper has everything.
-  const cache = kind === "backup" && { cache: `${placesOf(app).folder}/cache` };
-  return withRestic(access, { repository, secrets, signal, ...cache }, use);
+  const cache = kind === "backup" && !isDiskFull && { cache: `${placesOf(app).folder}/cache` };
+  return withRestic(access, { repository, secrets, signal, isDiskFull, ...cache }, use);
 }

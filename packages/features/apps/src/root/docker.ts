@@ -6,7 +6,8 @@ import { MeshError } from "@pi-controller/schema";
 const DEFAULT_TIMEOUT_MS = 120_000;
 const MAX_MESSAGE_LENGTH = 700;
 const NO_DAEMON = /Cannot connect to the Docker daemon|failed to connect to the docker API/;
-const NO_SUCH_OBJECT = /no such (?:container|image|object|volume|network)|network \S+ not found/i;
+const NO_SUCH_OBJECT =
+  /no such (?:container|image|object|volume|network)|network \S+ not found|removal of container \S+ is already in progress/i;
 
 /**
  * Runs a Docker command that must succeed.

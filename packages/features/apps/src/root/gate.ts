@@ -1,5 +1,7 @@
 // Decides whether an app's containers can start. Each mounts the app's gate, so Docker cannot start it without one.
+
 import { type RootAccess, removeUnit, runChecked } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
 import { stopApp, takeDown } from "./containers.ts";
 import type { ModeChange } from "./inputs.ts";
 import { siteOf } from "./mount-site.ts";
@@ -19,12 +21,26 @@ export async function setMode(access: RootAccess, { app, copy, mode }: ModeChang
     await requireAllowed(access);
     await requireWholeData(access, app);
   }
-  await createAppFolder(access, app);
-  await writeMode(access, app, { copy, mode });
-  if (mode === "active") return openGateIfDataIsThere(access, app);
+  try {
+    await createAppFolder(access, app);
+    await writeMode(access, app, { copy, mode });
+  } catch (error) {
+    // A read-only disk must not keep an app running. An operation that wanted to hold it can simply fail.
+    if (mode === "stopped" || mode === "fenced") await halt(access, { app, mode });
+    throw error;
+  }
+  await (mode === "active" ? openGateIfDataIsThere(access, app) : halt(access, { app, mode }));
+}
+
+async function halt(access: RootAccess, { app, mode }: Omit<ModeChange, "copy">): Promise<void> {
   await closeGate(access, app);
-  await (mode === "fenced" ? takeDown(access, app) : stopApp(access, app));
-  if (mode === "stopped") await noteUse(siteOf(access, app));
+  if (mode === "fenced") return takeDown(access, app);
+  const [failure] = await stopApp(access, app);
+  // A broken hook must not block the change or rollback that replaces it.
+  if (mode === "held") return;
+  await noteUse(siteOf(access, app));
+  if (failure !== undefined)
+    throw new MeshError("FAILED_PRECONDITION", `${failure}. The app has stopped anyway`);
 }
 
 /** An app without its data is stopped, but stays active, so that it starts after a boot that brings its disk back. */

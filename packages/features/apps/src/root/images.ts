@@ -1,7 +1,7 @@
 // Fetches images, and remembers them so that no others are ever pruned.
 import { listFolder, type RootAccess, runChecked, type SourceFile } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
-import { docker, inspect, list } from "./docker.ts";
+import { docker, inspect, linesOf, list } from "./docker.ts";
 import { addDockerManifest } from "./image-archive.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { requireAllowed } from "./permission.ts";
@@ -17,6 +17,10 @@ const LOAD_TIMEOUT_MS = 780_000;
 /** An operation fetches images before it installs them, and may move data in between. */
 const UNUSED_GRACE_MS = 6 * 3_600_000;
 const ARCHIVE = `${IMAGES_FOLDER}/upload.tar`;
+/** `docker system prune` deletes images without a tag. No registry can ever have this name. */
+const TAG_REPOSITORY = "pi-controller.invalid/in-use";
+
+const tagOf = (id: string): string => `${TAG_REPOSITORY}:${id.replace("sha256:", "").slice(0, 16)}`;
 
 interface ImageDescription {
   readonly Id: string;
@@ -126,6 +130,7 @@ async function remember(
     const references = [...new Set([...(known?.references ?? []), reference])];
     await createImagesFolder(access);
     await writeJson(access, path, { fetchedAtMs, references } satisfies FetchedImage);
+    await docker(access, ["image", "tag", image.id, tagOf(image.id)]);
   }
   return image;
 }
@@ -159,7 +164,24 @@ export async function pruneImages(
       removed.push(id);
     }
   }
+  await tagOnly(access, [
+    ...used,
+    ...keep,
+    ...(await listFolder(access, IMAGES_FOLDER)).filter((name) => name.startsWith("sha256:")),
+  ]);
   return removed;
+}
+
+/** Also covers images that were built on the node, which lose their own tag to the next build. Failures are retried by the next prune. */
+async function tagOnly(access: RootAccess, ids: readonly string[]): Promise<void> {
+  const tags = linesOf(
+    await docker(access, ["image", "ls", "--format={{.Repository}}:{{.Tag}}", TAG_REPOSITORY]),
+  );
+  for (const id of new Set(ids))
+    if (!tags.includes(tagOf(id))) await access.run("docker", ["image", "tag", id, tagOf(id)]);
+  const obsolete = tags.filter((tag) => !ids.some((id) => tagOf(id) === tag));
+  if (obsolete.length > 0)
+    await access.run("docker", ["image", "rm", ...obsolete], { timeoutMs: LOAD_TIMEOUT_MS });
 }
 
 /** Whether a container uses an image, or somebody has given it a name of their own. */
@@ -170,7 +192,8 @@ async function isWantedByOthers(
 ): Promise<boolean> {
   const image = await describeImage(access, id);
   if (image === undefined) return false;
-  const isOurs = (tag: string): boolean => references.some((reference) => isSameName(reference, tag));
+  const isOurs = (tag: string): boolean =>
+    tag === tagOf(id) || references.some((reference) => isSameName(reference, tag));
   if (!(image.RepoTags ?? []).every(isOurs)) return true;
   return (await docker(access, ["container", "ls", "--all", "--quiet", `--filter=ancestor=${id}`])) !== "";
 }

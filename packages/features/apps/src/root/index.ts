@@ -82,6 +82,12 @@ export const appActions = defineRootActions(
           (await import("./mount-actions.ts")).acceptAppDataLoss(access, input),
         ),
     }),
+    listAppNetworkUsers: rootAction({
+      effect: "read",
+      input: appNameSchema,
+      inputName: "app",
+      run: async (access, app) => (await import("./network-users.ts")).listNetworkUsers(access, app),
+    }),
     measureAppUsage: rootAction({
       effect: "read",
       input: appNameSchema,

@@ -125,6 +125,13 @@ const clusterVolumes = z
 /** The peer's own transfer port, at which it sends or takes a store's objects. */
 const clusterObjects = z.strictObject({ objects: endpointSchema });
 
+const healthWait = app.extend({
+  // Zero does not wait for health.
+  waitSeconds: z.int().min(0).max(3_600),
+  // How long a service without a health check must run without a restart.
+  settleSeconds: z.int().min(0).max(600).optional(),
+});
+
 const taskSchema = z.discriminatedUnion("kind", [
   z.strictObject(kind("setup")),
   imagesSchema.extend(kind("pull")),
@@ -138,13 +145,8 @@ const taskSchema = z.discriminatedUnion("kind", [
     web: webSchema.extend({ loopbackPort: portSchema }).nullable(),
     avoidNetworks: z.array(z.cidrv4()).max(64),
   }),
-  app.extend({
-    ...kind("up"),
-    // Zero does not wait for health.
-    waitSeconds: z.int().min(0).max(3_600),
-    // How long a service without a health check must run without a restart.
-    settleSeconds: z.int().min(0).max(600).optional(),
-  }),
+  healthWait.extend(kind("up")),
+  healthWait.extend({ ...kind("await-health"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("remove"), deleteData: z.boolean() }),
   // `keep` has the ids of further images to spare.

@@ -1,6 +1,8 @@
 // Reads the state of the node and its apps. None of this needs the owner's permission.
+
 import { findSockets, memoryCgroupState, type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import { sortOut } from "./container-status.ts";
 import { listContainers } from "./containers.ts";
 import { docker, dockerOn, linesOf } from "./docker.ts";
 import { findImage } from "./images.ts";
@@ -102,13 +104,17 @@ export async function listCopies(access: RootAccess): Promise<readonly CopyStatu
       mode.mode === "active" || mode.mode === "stopped"
         ? await watchData(siteOf(access, app), isRunning)
         : undefined;
+    const installation = await readInstallation(access, app);
     copies.push({
       app,
       ...mode,
       isGateOpen,
       ...(dataProblem && { dataProblem }),
-      installation: (await readInstallation(access, app)) ?? null,
-      containers: containers.filter((container) => container.app === app),
+      installation: installation ?? null,
+      ...sortOut(
+        containers.filter((container) => container.app === app),
+        installation,
+      ),
     });
   }
   return copies;

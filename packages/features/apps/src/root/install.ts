@@ -1,17 +1,21 @@
 import { isDeepStrictEqual } from "node:util";
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import { type ComposeService, imageUsersOf, readComposeOutput, replicasOf } from "../plan/compose-config.ts";
 import { listContainers, takeDown } from "./containers.ts";
-import { inspect, linesOf, list } from "./docker.ts";
+import { docker, inspect, linesOf, list } from "./docker.ts";
 import { hideStores } from "./hidden-stores.ts";
+import { hooksOf } from "./hooks.ts";
 import { describeImage } from "./images.ts";
 import type { InstallTask } from "./inputs.ts";
 import { readJson, writeJson } from "./json-files.ts";
 import { findNewMounts, giveMountsToOwners } from "./mount-owners.ts";
 import { readLayout } from "./mount-site.ts";
+import { listNetworkUsers } from "./network-users.ts";
 import {
   type ComposeConfig,
   changesNetworks,
+  createHookOverride,
   createOverride,
   networksWithoutSubnet,
   type Override,
@@ -40,7 +44,8 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   const { avoidNetworks, kind: _kind, ...settings } = task;
   const { app, copy, digest, web } = task;
   const resolved = await resolveApp(access, task);
-  if (resolved.config === null)
+  const { config: parsed } = readComposeOutput(resolved);
+  if (resolved.config === null || parsed === undefined)
     throw new MeshError("INVALID_ARGUMENT", linesOf(resolved.messages).at(-1) ?? "");
   const config = JSON.parse(resolved.config) as ComposeConfig;
   const foreign = (await listContainers(access)).find(
@@ -51,7 +56,7 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
     throw new MeshError("FAILED_PRECONDITION", message);
   }
   const last = await readInstallation(access, app);
-  const images = await findImages(access, config, task);
+  const images = await findImages(access, imageUsersOf(parsed), task);
   const subnets = await chooseSubnets(access, config, avoidNetworks, last);
   const variables = await access.read(`${await findFiles(access, task)}/.env`);
   const labelled = await list(access, "volume", `${APP_LABEL}=${app}`);
@@ -60,6 +65,7 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
     app,
     config,
     images,
+    logDefaults: await findLogDefaults(access),
     otherVolumes,
     subnets,
     variables,
@@ -71,6 +77,8 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   const installation: Installation = {
     ...settings,
     layout,
+    hooks: hooksOf(parsed),
+    permanentServices: parsed.services.filter(isPermanent).map(({ name }) => name),
     imageIds,
     volumes,
     subnets,
@@ -81,7 +89,17 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   const places = placesOf(app);
   const newMounts = await findNewMounts(access, places.project, { config, images });
   const lastFile = await readJson<Override["file"]>(access, places.override);
-  if (lastFile !== undefined && changesNetworks(lastFile, file)) await takeDown(access, app);
+  if (lastFile !== undefined && changesNetworks(lastFile, file)) {
+    const changed = Object.keys(file.networks).filter(
+      (key) => !isDeepStrictEqual(lastFile.networks[key] ?? file.networks[key], file.networks[key]),
+    );
+    await requireUnshared(
+      access,
+      app,
+      changed.flatMap((key) => config.networks?.[key]?.name ?? []),
+    );
+    await takeDown(access, app);
+  }
   await createAppFolder(access, app);
   if ((await readMode(access, app)) === undefined) await writeMode(access, app, { copy, mode: "held" });
   await storeRevision(access, app, digest);
@@ -100,10 +118,36 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
     places.gateLink,
   ]);
   await writeJson(access, places.override, await hideStores({ access, folder: places.folder }, config, file));
+  const hookOverride = createHookOverride({ config, images });
+  if (hookOverride !== undefined) await access.write(places.hookOverride, hookOverride, 0o600);
   await writeJson(access, places.installation, installation);
   await runChecked(access, "sync", [places.revisions, places.folder]);
   await removeOtherRevisions(access, app, [digest, previous?.digest ?? digest]);
   return installation;
+}
+
+function isPermanent(service: ComposeService): boolean {
+  return replicasOf(service) > 0 && ["always", "unless-stopped"].includes(service.restart ?? "");
+}
+
+async function findLogDefaults(access: RootAccess): Promise<NonNullable<OverrideInput["logDefaults"]>> {
+  return {
+    driver: (await docker(access, ["info", "--format={{.LoggingDriver}}"])).trim(),
+    // Docker does not report the driver's options.
+    isLimited: ((await access.read("/etc/docker/daemon.json")) ?? "").includes('"max-size"'),
+  };
+}
+
+/** Docker cannot replace a network that is in use, and Compose would go on with the old one. */
+async function requireUnshared(access: RootAccess, app: string, networks: readonly string[]): Promise<void> {
+  const user = (await listNetworkUsers(access, app)).find(
+    ({ isRunning, network }) => isRunning && networks.includes(network),
+  );
+  if (user === undefined) return;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The network ${user.network} cannot be changed while ${user.app ?? user.name} uses it. Stop that first`,
+  );
 }
 
 function previousOf(
@@ -117,11 +161,11 @@ function previousOf(
 
 async function findImages(
   access: RootAccess,
-  { services }: ComposeConfig,
+  users: readonly ComposeService[],
   { images }: InstallTask,
 ): Promise<OverrideInput["images"]> {
   const found: Record<string, OverrideInput["images"][string]> = {};
-  for (const [service, { image }] of Object.entries(services)) {
+  for (const { image, name: service } of users) {
     const reference = images[service] ?? image;
     const description = reference === undefined ? undefined : await describeImage(access, reference);
     if (description === undefined) {

@@ -1,8 +1,10 @@
 // The tasks that start and remove an app.
+
 import { runChecked } from "@pi-controller/hosts";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { installBootUnits } from "./boot.ts";
+import { sortOut } from "./container-status.ts";
 import { listContainers, startApp } from "./containers.ts";
 import { dockerOn, list } from "./docker.ts";
 import { fence } from "./gate.ts";
@@ -10,6 +12,7 @@ import { judgeApp } from "./health.ts";
 import { siteOf } from "./mount-site.ts";
 import { APP_LABEL, placesOf } from "./places.ts";
 import { forgetSightings } from "./presence.ts";
+import { requireInstallation } from "./state.ts";
 import { eraseAppFolder } from "./stores.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
 
@@ -17,21 +20,33 @@ const POLL_MS = 250;
 const DELETE_TIMEOUT_MS = 3_600_000;
 
 /** @throws MeshError FAILED_PRECONDITION if a service fails, DEADLINE_EXCEEDED if it is not healthy in time */
-export async function up(
-  context: TaskContext,
-  { app, settleSeconds = 0, waitSeconds }: TaskOf<"up">,
-): Promise<void> {
-  const { access, clock, progress, signal } = context;
+export async function up(context: TaskContext, task: TaskOf<"up">): Promise<void> {
+  const { access, clock } = context;
   await installBootUnits(access);
-  if (waitSeconds === 0) return startApp(access, app);
-  const waitMs = (waitSeconds + settleSeconds) * 1_000;
-  const deadline = clock.monotonic() + waitMs;
-  const late = (reason: string): MeshError =>
-    new MeshError("DEADLINE_EXCEEDED", `App ${app} was not healthy within ${waitSeconds} s. ${reason}`);
-  await startApp(access, app, waitMs).catch((error: unknown) => {
+  if (task.waitSeconds === 0) return startApp(access, task.app);
+  const startedMs = clock.monotonic();
+  await startApp(access, task.app, { timeoutMs: waitMsOf(task) }).catch((error: unknown) => {
     const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
-    throw isLate ? late("Compose was still starting its services") : error;
+    throw isLate ? late(task, "Compose was still starting its services") : error;
   });
+  await awaitHealth(context, task, startedMs);
+}
+
+type Wait = Omit<TaskOf<"await-health">, "kind">;
+
+const waitMsOf = ({ settleSeconds = 0, waitSeconds }: Wait): number => (waitSeconds + settleSeconds) * 1_000;
+const late = ({ app, waitSeconds }: Wait, reason: string): MeshError =>
+  new MeshError("DEADLINE_EXCEEDED", `App ${app} was not healthy within ${waitSeconds} s. ${reason}`);
+
+/** @param startedMs when the wait began, in monotonic ms. @throws MeshError as `up` does */
+export async function awaitHealth(
+  { access, clock, progress, signal }: TaskContext,
+  wait: Wait,
+  startedMs = clock.monotonic(),
+): Promise<void> {
+  const { app, service, settleSeconds = 0 } = wait;
+  const installation = await requireInstallation(access, app);
+  const deadline = startedMs + waitMsOf(wait);
   const seen = new Map<
     string,
     {
@@ -42,7 +57,9 @@ export async function up(
     }
   >();
   for (;;) {
-    const containers = await listContainers(access, app);
+    const containers = sortOut(await listContainers(access, app), installation).containers.filter(
+      (each) => (service ?? each.service) === each.service,
+    );
     const now = clock.monotonic();
     const observations = containers.map((container) => {
       const { health, id, restarts, startedAt } = container;
@@ -59,10 +76,12 @@ export async function up(
     });
     // Stopped containers would pass for finished ones.
     if (!(await access.exists(placesOf(app).gate))) throw new MeshError("ABORTED", `App ${app} was stopped`);
+    if (containers.length === 0 && seen.size > 0)
+      throw new MeshError("FAILED_PRECONDITION", `The containers of app ${app} were removed`);
     const verdict = judgeApp(observations, settleSeconds * 1_000, now >= deadline);
     if (verdict.state === "ready") return;
     if (verdict.state === "failed") throw new MeshError("FAILED_PRECONDITION", verdict.reason);
-    if (now >= deadline) throw late(verdict.reason);
+    if (now >= deadline) throw late(wait, verdict.reason);
     await progress(verdict.reason);
     await sleep(clock, POLL_MS, signal);
   }

@@ -1,5 +1,7 @@
 // The helper's actions on mounts. They look at any path of the node, so they need the owner's permission for apps.
+
 import type { RootAccess } from "@pi-controller/hosts";
+import { systemClock } from "@pi-controller/runtime";
 import type * as z from "zod";
 import { abandonMissingParts, checkActivation } from "./activation.ts";
 import { dataOf } from "./data.ts";
@@ -21,7 +23,7 @@ export async function checkKeptAppData(
   { app, kept, next }: z.infer<typeof keptInput>,
 ): Promise<void> {
   await requireAllowed(access);
-  await checkActivation(dataOf({ access }, app, next), kept);
+  await checkActivation(dataOf({ access, clock: systemClock() }, app, next), kept);
 }
 
 export async function acceptAppDataLoss(
@@ -29,7 +31,7 @@ export async function acceptAppDataLoss(
   { app, kept }: z.infer<typeof lossInput>,
 ): Promise<string[]> {
   await requireAllowed(access);
-  const abandoned = await abandonMissingParts(dataOf({ access }, app), kept);
+  const abandoned = await abandonMissingParts(dataOf({ access, clock: systemClock() }, app), kept);
   // Halfway through a swap, every mount looks emptied.
   if (await access.exists(activationFile(placesOf(app).folder))) return abandoned;
   return [...(await acceptLoss(siteOf(access, app))), ...abandoned];

@@ -91,7 +91,11 @@ export async function readLayout(
 
 async function listUsers(access: RootAccess, app: string): Promise<readonly MountUser[]> {
   const all = await inspect<MountingContainer>(access, "container", await list(access, "container"));
-  const others = all.filter(({ Config }) => Config.Labels?.["com.docker.compose.project"] !== app);
+  const others = all.filter(
+    ({ Config }) =>
+      Config.Labels?.["com.docker.compose.project"] !== app &&
+      Config.Labels?.["com.docker.compose.project.working_dir"] !== placesOf(app).project,
+  );
   const names = others.flatMap(({ Mounts }) => (Mounts ?? []).flatMap(({ Name }) => Name ?? []));
   const volumes = await describeVolumes(access, names);
   return others.flatMap(({ Config, Mounts, Name, State }) =>

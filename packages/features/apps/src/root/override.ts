@@ -1,7 +1,9 @@
 // Generates the one Compose file that is merged over the user's.
+
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { MeshError } from "@pi-controller/schema";
+import { hookName } from "../plan/compose-config.ts";
 import type { InstallTask } from "./inputs.ts";
 import { APP_LABEL, IMAGE_LABEL, placesOf } from "./places.ts";
 
@@ -32,6 +34,7 @@ interface Service {
   readonly configs?: readonly { readonly source: string }[];
   readonly secrets?: readonly { readonly source: string }[];
   readonly network_mode?: string;
+  readonly pre_start?: readonly { readonly image?: string }[];
   readonly logging?: { readonly driver?: string; readonly options?: Readonly<Record<string, string>> };
   readonly volumes?: readonly Mount[];
   readonly volumes_from?: readonly string[];
@@ -61,6 +64,8 @@ export interface OverrideInput extends Pick<InstallTask, "app" | "web"> {
   >;
   /** The node's volumes that this app did not create. */
   readonly otherVolumes?: readonly string[];
+  /** The daemon's own log driver, and whether its options limit the size. */
+  readonly logDefaults?: { readonly driver: string; readonly isLimited: boolean };
   /** The text of `.env`. */
   readonly variables?: string | undefined;
   /** By the Docker network's name. */
@@ -117,7 +122,7 @@ export function createOverride(input: OverrideInput): Override {
         [IMAGE_LABEL]: service.image,
         [SETTINGS_LABEL]: hashOfCopiedFiles(config, service, variables),
       },
-      logging: loggingOf(service),
+      logging: loggingOf(service, input.logDefaults),
       volumes: [gate, ...mounts],
       ports: web && name === publisher ? [`127.0.0.1:${web.loopbackPort}:${web.port}`] : undefined,
     };
@@ -139,6 +144,19 @@ export function createOverride(input: OverrideInput): Override {
     volumes: [...volumes.values()],
     upstreamPort: web && (publisher === undefined ? web.port : web.loopbackPort),
   };
+}
+
+/** Pins the images of `pre_start` hooks. Replacing a list takes a YAML tag, so this cannot be in the JSON file. */
+export function createHookOverride({
+  config,
+  images,
+}: Pick<OverrideInput, "config" | "images">): string | undefined {
+  const lines = Object.entries(config.services).flatMap(([name, { pre_start: hooks = [] }]) => {
+    if (!hooks.some(({ image }) => image)) return [];
+    const pinned = hooks.map((hook, index) => ({ ...hook, image: images[hookName(name, index)]?.id }));
+    return `  ${JSON.stringify(name)}:\n    pre_start: !override ${JSON.stringify(pinned)}\n`;
+  });
+  return lines.length === 0 ? undefined : `services:\n${lines.join("")}`;
 }
 
 /** Whether a network is changed or dropped. Compose 2.26 keeps an existing network whatever the file says about it. */
@@ -192,8 +210,13 @@ function anonymousVolumesOf(service: Service, imageVolumes: readonly string[]): 
   ];
 }
 
-/** Docker's default driver never deletes a log. The user's own driver or limit stays. */
-function loggingOf({ logging: { driver = "json-file", options = {} } = {} }: Service): object | undefined {
+/** Docker's default driver never deletes a log. A driver or limit that the file or the daemon's settings choose stays. */
+function loggingOf(
+  { logging = {} }: Service,
+  defaults = { driver: "json-file", isLimited: false },
+): object | undefined {
+  const { driver = defaults.driver, options = {} } = logging;
+  if (driver === defaults.driver && defaults.isLimited) return undefined;
   if (driver !== "json-file" || "max-size" in options) return undefined;
   return { driver, options: { ...LOG_ROTATION, ...options } };
 }

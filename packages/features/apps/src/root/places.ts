@@ -41,6 +41,8 @@ export interface AppPlaces {
   /** The installation of a removed app, which tells what the user has changed when the app comes back. */
   readonly lastInstallation: string;
   readonly override: string;
+  /** A second override, which exists only if hooks have images of their own. */
+  readonly hookOverride: string;
   /** A folder that exists only while the app may run. */
   readonly gate: string;
   /** The symbolic link to `gate` that containers mount. */
@@ -58,6 +60,7 @@ export function placesOf(app: string): AppPlaces {
     installation: `${folder}/installation.json`,
     lastInstallation: `${folder}/last-installation.json`,
     override: `${folder}/override.json`,
+    hookOverride: `${folder}/hook-override.yaml`,
     gate: `${LIVE_FOLDER}/gates/${app}`,
     gateLink: `${folder}/gate`,
   };

@@ -71,6 +71,8 @@ function reverseProxy({ upstream }: AppRoute): object {
     // Containers have self-signed certificates, and this connection never leaves the machine.
     ...(upstream.scheme === "https" && {
       transport: { protocol: "http", tls: { insecure_skip_verify: true } },
+      // From version 2.11, Caddy would send the upstream's address instead.
+      headers: { request: { set: { Host: ["{http.request.hostport}"] } } },
     }),
   };
 }

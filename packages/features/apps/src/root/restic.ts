@@ -32,13 +32,15 @@ export interface ResticOptions {
   readonly secrets: string;
   /** Undefined reads everything from the repository. */
   readonly cache?: string;
+  /** Keeps temporary files in RAM, beside the secrets. */
+  readonly isDiskFull?: boolean;
   readonly signal: AbortSignal;
 }
 
 /** Lends a function that runs restic on one repository. */
 export async function withRestic<T>(
   access: RootAccess,
-  { cache, repository, secrets, signal }: ResticOptions,
+  { cache, isDiskFull, repository, secrets, signal }: ResticOptions,
   use: (restic: Restic) => Promise<T>,
 ): Promise<T> {
   const { address, certificate, password, port, token } = repository;
@@ -55,7 +57,15 @@ export async function withRestic<T>(
     signal.throwIfAborted();
     const url = `--repository-file=${secrets}/${args[0] === "prune" ? "pruning-url" : "url"}`;
     // A proxy for the internet cannot reach the keeper.
-    const command = ["NO_PROXY=*", ...memorySettings(totalmem()), "restic", url, ...flags, ...args];
+    const command = [
+      "NO_PROXY=*",
+      ...(isDiskFull ? [`TMPDIR=${secrets}`] : []),
+      ...memorySettings(totalmem()),
+      "restic",
+      url,
+      ...flags,
+      ...args,
+    ];
     const { exitCode, stderr, stdout } = await (read === undefined
       ? access.run("env", command, { timeoutMs })
       : runStreaming(command, read));

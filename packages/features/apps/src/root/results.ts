@@ -1,6 +1,8 @@
 // The results of the root actions and tasks.
+
 import type { ErrorCode } from "@pi-controller/schema";
 import type { AppLogLine, AppMount, AppNode, DataProblem, PublishedPort } from "../contract/index.ts";
+import type { ComposeHook } from "../plan/compose-config.ts";
 import type { AppMode, InstallTask, MountLayout } from "./inputs.ts";
 
 export type TaskState<Result = unknown> =
@@ -35,14 +37,24 @@ export interface LocalImage {
   readonly exposedPorts: readonly number[];
 }
 
+/** The hooks that run inside the services' containers. They may contain secrets. */
+export type Hooks = readonly {
+  readonly service: string;
+  readonly kind: "post_start" | "pre_stop";
+  readonly hook: ComposeHook;
+}[];
+
 /** What the last `install` task has set up. */
 export interface Installation extends Omit<InstallTask, "kind" | "avoidNetworks"> {
   /** The id of each service's image. */
   readonly imageIds: Readonly<Record<string, string>>;
   /** The Docker volumes that are the app's data. */
   readonly volumes: readonly string[];
-  /** Absent if version 0.2.0 installed it. */
+  /** This and the next two are absent if version 0.2.0 installed it. */
   readonly layout?: MountLayout;
+  readonly hooks?: Hooks;
+  /** The services whose restart policy says that they never finish. */
+  readonly permanentServices?: readonly string[];
   /** The subnets that were chosen, by the Docker network's name. */
   readonly subnets: Readonly<Record<string, string>>;
   /** The port on 127.0.0.1 at which the web service answers. With the host's network, that is the service's own port. */
@@ -61,6 +73,14 @@ export interface ContainerStatus {
   readonly service: string | null;
   /** The services that it depends on. */
   readonly dependencies: readonly string[];
+  /** Those of them that must be healthy before it starts. */
+  readonly healthyDependencies?: readonly string[];
+  /** Whether `compose run` or a hook created it. */
+  readonly isCommand?: boolean;
+  /** Whether it was created without our override, and so lacks the gate and the pinned image. */
+  readonly isUnmanaged?: boolean;
+  /** The names of its networks, or `container:` and the container whose network it shares. */
+  readonly networks?: readonly string[];
   /** As the Compose file names it. */
   readonly image: string;
   readonly imageId: string;
@@ -89,7 +109,18 @@ export interface CopyStatus {
   readonly dataProblem?: DataProblem;
   /** Null if the app was removed, and only its data is left. */
   readonly installation: Installation | null;
+  /** The containers of its services. */
   readonly containers: readonly ContainerStatus[];
+  /** Whether any other container of the app is running, such as a command. */
+  readonly hasOtherContainers?: boolean;
+  /** Whether somebody has removed or replaced a service's container, and no command is using the app. */
+  readonly needsRepair?: boolean;
+}
+
+/** A container that is not part of an app, but uses one of its networks. */
+export interface NetworkUser extends Pick<ContainerStatus, "app" | "name"> {
+  readonly network: string;
+  readonly isRunning: boolean;
 }
 
 /** Its texts may contain secrets. */

@@ -4,7 +4,7 @@ import { type Clock, errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type AppData, escapeGlob, flush, LONG, type Part, skippedPaths } from "./app-data.ts";
 import { type FolderSize, measureParts } from "./folder-sizes.ts";
-import { writeJson } from "./json-files.ts";
+import { withTemporaryJson } from "./full-disk.ts";
 import { isInScratch, type KeptLabel, type KeptSummary, keep, withScratch } from "./kept.ts";
 import { forgetAndPrune, isKeeperFull } from "./pruning.ts";
 import { INCOMPLETE, listSnapshots, type Restic, savedSnapshot } from "./restic.ts";
@@ -118,15 +118,13 @@ async function saveParts(
   const paths = parts.map(({ path }) => path);
   const skipped = (await skippedPaths(parts)).map((path) => `--exclude=${escapeGlob(path)}`);
   const command = ["backup", "--json", `--host=${app}`, ...skipped, descriptionFile(data), ...paths];
-  await writeJson(data.access, descriptionFile(data), { record, bundle, parts });
-  try {
+  const description = { path: descriptionFile(data), value: { record, bundle, parts } };
+  return withTemporaryJson(data.access, description, async () => {
     const saved = await takeSnapshot(components, command, paths);
     // Both come afterwards, so that they notice data that vanishes during the backup.
     await data.requirePresent?.();
     return { saved, sizes: await measureParts(parts) };
-  } finally {
-    await data.access.remove(descriptionFile(data));
-  }
+  });
 }
 
 /** Saves most data while the app runs, and stops it only for what has changed meanwhile. @returns the snapshot's id */

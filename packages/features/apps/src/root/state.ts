@@ -1,9 +1,11 @@
 // What a node stores about its copy of an app.
+
 import { listFolder, type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { appNameSchema } from "../contract/index.ts";
+import { writeSmallJson } from "./full-disk.ts";
 import type { AppMode } from "./inputs.ts";
-import { readJson, writeJson } from "./json-files.ts";
+import { readJson } from "./json-files.ts";
 import { APPS_FOLDER, activationFile, placesOf } from "./places.ts";
 import type { Installation } from "./results.ts";
 
@@ -29,7 +31,7 @@ export function readMode(access: RootAccess, app: string): Promise<StoredMode | 
 export async function writeMode(access: RootAccess, app: string, mode: StoredMode): Promise<void> {
   const stored = await readMode(access, app);
   if (stored?.copy !== mode.copy || stored.mode !== mode.mode)
-    await writeJson(access, placesOf(app).mode, mode);
+    await writeSmallJson(access, placesOf(app).mode, mode);
   await runChecked(access, "sync", [placesOf(app).folder]);
 }
 

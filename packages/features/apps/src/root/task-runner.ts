@@ -9,7 +9,7 @@ import { pruneImages, pull } from "./images.ts";
 import type { AppTask } from "./inputs.ts";
 import { install } from "./install.ts";
 import { readJson, writeJson } from "./json-files.ts";
-import { remove, up } from "./lifecycle.ts";
+import { awaitHealth, remove, up } from "./lifecycle.ts";
 import { taskPlacesOf } from "./places.ts";
 import { setUp } from "./programs.ts";
 import { lookUp } from "./registries/look-up.ts";
@@ -28,6 +28,7 @@ const handlers = {
     return install(context, task);
   },
   up,
+  "await-health": awaitHealth,
   restart: ({ access }, { app, service }) => restartApp(access, app, service),
   remove,
   "prune-images": pruneImages,

@@ -1,6 +1,5 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
-import { sleep } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { AppsComponents } from "../components.ts";
@@ -12,13 +11,10 @@ import {
   type readAppLogs,
   type restartApp,
 } from "../contract/index.ts";
-import { liveNodesOf, requireAlive, requireIdle, step } from "../deploy/app-operations.ts";
+import { liveNodesOf, requireAlive, step } from "../deploy/app-operations.ts";
 import { readFilesHere, readLogsHere, restartHere } from "../node-procedures.ts";
 import type { AppStatus } from "./app-status.ts";
-
-/** Docker gives each service ten seconds to stop. */
-const FOLLOW_WITHIN_MS = 45_000;
-const POLL_MS = 200;
+import { confirmState, setState } from "./set-state.ts";
 
 /** Everyday requests, which change no files or data. */
 export class DailyRequests {
@@ -30,28 +26,8 @@ export class DailyRequests {
     this.#status = status;
   }
 
-  /** Waits a while for the app's nodes to follow. Those that are down follow when they return. */
-  async setState(name: string, state: "running" | "stopped", call: CallContext): Promise<AppView> {
-    const { clock, operations, registry } = this.#components;
-    const record = registry.require(name);
-    requireIdle(this.#components, name);
-    // A backup signs no record.
-    const last = operations
-      .list({ subject: name, limit: 200 })
-      .items.find(
-        ({ kind, subject }) => subject.type === "app" && !["apps.backup", "apps.restore-file"].includes(kind),
-      );
-    const afterMs = last?.endedAt ? Date.parse(last.endedAt) : 0;
-    if (record.state !== state)
-      await registry.publish(await registry.signState({ ...record, state }, afterMs, call));
-    const isBehind = ({ state: seen }: AppView["instances"][number]): boolean =>
-      seen !== "unknown" && seen !== "pending" && (seen === "stopped") !== (state === "stopped");
-    const deadlineMs = clock.monotonic() + FOLLOW_WITHIN_MS;
-    for (;;) {
-      const view = this.#status.viewOf(registry.require(name));
-      if (!view.instances.some(isBehind) || clock.monotonic() >= deadlineMs) return view;
-      await sleep(clock, POLL_MS);
-    }
+  setState(name: string, state: "running" | "stopped", call: CallContext): Promise<AppView> {
+    return setState({ ...this.#components, status: this.#status }, { name, state }, call);
   }
 
   async restart(
@@ -65,8 +41,18 @@ export class DailyRequests {
         "FAILED_PRECONDITION",
         `App ${name} is stopped. Start it with: pictl apps start ${name}`,
       );
-    for (const node of liveNodesOf(this.#components, record, chosen))
+    for (const node of liveNodesOf(this.#components, record, chosen)) {
       await calls.call(restartHere, { node, name, service }, call);
+      const goal = {
+        node,
+        name,
+        service,
+        state: "running",
+        version: record.version,
+        isRepeated: false,
+      } as const;
+      await confirmState({ ...this.#components, status: this.#status }, goal, call);
+    }
     return null;
   }
 

@@ -14,6 +14,7 @@ import type {
   Installation,
   ListeningPort,
   LogLine,
+  NetworkUser,
   ResolvedApp,
   TaskState,
 } from "../root/results.ts";
@@ -92,6 +93,7 @@ export class AppMachine {
   formerProject: { readonly name: string; readonly data: Data } | undefined;
   /** Replaces fields in the descriptions of mounts, by source. */
   readonly mounts = new Map<string, Partial<InspectedMount>>();
+  networkUsers: NetworkUser[] = [];
   availableBytes = 3 * GIB;
   isAllowed = true;
   isOn = true;
@@ -193,6 +195,8 @@ export class AppMachine {
     if (!this.memory.gates.has(app))
       throw new MeshError("FAILED_PRECONDITION", `App ${app} is not active on this node`);
     const config = this.configOf(installation);
+    const missing = Object.values(installation.imageIds).find((id) => !this.images.has(id));
+    if (missing !== undefined) throw new MeshError("FAILED_PRECONDITION", `No such image: ${missing}`);
     const { containers } = folder;
     const isSame =
       isDeepStrictEqual(containers?.config, config) &&

@@ -89,6 +89,7 @@ function inspectionsOf(machine: AppMachine) {
       [...apps].flatMap(([app, { kept }]) =>
         [...kept.values()].map(({ data, ...label }) => ({ ...label, app, bytes: data.length })),
       ),
+    listAppNetworkUsers: async () => machine.networkUsers,
     measureAppUsage: async (app) =>
       machine
         .containersOf(app)

@@ -86,10 +86,13 @@ export const machineTasks: Tasks = {
     return folder.installation;
   },
 
-  async up({ machine, work }, { app, waitSeconds }) {
-    machine.hasBootUnit = true;
-    machine.start(app);
-    if (waitSeconds === 0) return;
+  async up(run, task) {
+    run.machine.hasBootUnit = true;
+    run.machine.start(task.app);
+    if (task.waitSeconds > 0) await machineTasks["await-health"](run, { ...task, kind: "await-health" });
+  },
+
+  async "await-health"({ machine, work }, { app }) {
     await work("waiting for health");
     if (!machine.memory.gates.has(app)) throw new MeshError("ABORTED", `App ${app} was stopped`);
     const failed = machine.containersOf(app).find(({ health }) => health === "unhealthy");

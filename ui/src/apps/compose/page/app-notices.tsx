@@ -45,6 +45,7 @@ export function AppNotices({ app, onOpen }: Properties) {
         )}
       </div>
     );
+  const hasFailedUpdate = app.instances.some(({ services }) => services.some((each) => each.hasFailedUpdate));
   const problems = new Set([app.problem, ...(app.backupRisks ?? []).map(({ message }) => message)]);
   return (
     <>
@@ -58,8 +59,16 @@ export function AppNotices({ app, onOpen }: Properties) {
       )}
       {app.hasNewerImage && (
         <div class="notice app-notice">
-          <p>A newer image is available.</p>
-          {mayDeploy && <Button text="Update now" onClick={() => onOpen({ kind: "update" })} />}
+          <p>
+            A newer image is available{hasFailedUpdate && ", but the update to it failed and was rolled back"}
+            .
+          </p>
+          {mayDeploy && (
+            <Button
+              text={hasFailedUpdate ? "Try again" : "Update now"}
+              onClick={() => onOpen({ kind: "update" })}
+            />
+          )}
         </div>
       )}
       {app.web !== null && !app.isCertified && (

@@ -9,6 +9,7 @@ import {
 } from "@pi-controller/apps/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
+import { Ago } from "../../../components/time.tsx";
 import { useClient } from "../../../context.ts";
 import { Checkbox } from "../../../forms/fields.tsx";
 import { FormDialog, PasswordDialog } from "../../../forms/form.tsx";
@@ -80,7 +81,7 @@ export function AppDialogs({ app, dialog: { backup, kind }, onChange, onStarted,
         </PasswordDialog>
       );
     case "undo":
-      return <UndoDialog name={name} {...started} />;
+      return <UndoDialog name={name} instances={app.instances} {...started} />;
     case "move":
       return <MoveDialog app={app} {...started} />;
     case "restore":
@@ -113,7 +114,8 @@ function UpdateDialog({ name, ...dialog }: NamedProperties) {
   );
 }
 
-function UndoDialog({ name, ...dialog }: NamedProperties) {
+function UndoDialog({ instances, name, ...dialog }: NamedProperties & Pick<AppView, "instances">) {
+  const [savedAt] = instances.flatMap(({ undoDataAt }) => undoDataAt ?? []).toSorted();
   const client = useClient();
   const [keepData, setKeepData] = useState(false);
   return (
@@ -131,6 +133,11 @@ function UndoDialog({ name, ...dialog }: NamedProperties) {
           ? "An older version may be unable to read data that a newer one has changed."
           : "Its data returns to the state before that change. The current data is set aside on its node."}
       </p>
+      {!keepData && savedAt !== undefined && (
+        <p>
+          The earlier data was saved <Ago timestamp={savedAt} />.
+        </p>
+      )}
       <Checkbox value={keepData} onChange={setKeepData}>
         Keep using the current data
       </Checkbox>

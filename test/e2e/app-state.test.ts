@@ -156,18 +156,19 @@ describe.skipIf([capabilities.machines, capabilities.newestPrograms].some(skipWi
     it("names the other users of its network when it is deleted", async () => {
       await shell("docker create --name sensor --network shop_default tools:1 true");
       await expect.poll(() => mesh.command("GET", "session"), SLOWLY).toMatchObject({ storage: null });
-      expect(await mesh.command("DELETE", "apps/shop")).toMatchObject({
-        remarks: ["The container sensor will no longer reach shop on the network shop_default."],
-      });
+      expect(await shell("pictl apps delete shop --yes 2>&1")).toContain(
+        "The container sensor will no longer reach shop",
+      );
     });
 
     it("can be Pi-Controller itself, from our own Compose file", async () => {
       const [machine] = mesh.machines;
       await machine.copy(await containerImage(cleanup, ownArchitecture()), "/srv/image.tar");
       await machine.copy(join(repositoryRoot, "packaging/container/compose.yaml"), "/srv/compose.yaml");
-      // The file says to remove the devices on a machine that is not a Pi.
+      // The file says to remove the devices on a machine that is not a Pi, and the limits where Docker cannot grant them.
       await shell(`systemctl stop pi-controller; cd /srv; docker load --input image.tar; docker tag ${CONTAINER_IMAGE} pi-controller
-      echo 'services: { pi-controller: { devices: !reset [] } }' > compose.override.yaml; docker compose up --detach`);
+      prlimit --rtprio=2 --memlock=16777216 true || limits=', ulimits: !reset {}'
+      echo "services: { pi-controller: { devices: !reset []$limits } }" > compose.override.yaml; docker compose up --detach`);
       await expect
         .poll(() => shell(`curl --silent --fail http://127.0.0.1:${PORT}/api/v1/session`), SLOWLY)
         .toContain("state");

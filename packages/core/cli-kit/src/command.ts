@@ -29,6 +29,8 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
 
   /** Describes what is about to happen. It is shown before the password prompt, and typing the password confirms it. */
   plan?(client: Caller, input: Omit<Input, "password">): Promise<string>;
+  /** Prints the remarks of the operation that it starts, for a command that shows no plan with them. */
+  readonly showsRemarks?: boolean;
   /** Lists the data that a change affects. `pictl` shows it when it asks for confirmation, from a call with `dryRun`. */
   affectedData?(this: void, output: Output): Promise<string>;
 

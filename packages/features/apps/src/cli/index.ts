@@ -96,7 +96,7 @@ export const cli: FeatureCli = {
     ...tables,
     ...backupFileCommands,
     ...mountCommands,
-    command([backUpApp, deleteApp, moveApp, undoApp, updateApp], SLOW_CALL),
+    command([backUpApp, deleteApp, moveApp, undoApp, updateApp], { ...SLOW_CALL, showsRemarks: true }),
     command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),
     command([startApp, stopApp], SLOW_CALL),
     command(restartApp, { ...SLOW_CALL, positional: ["service"] }),

@@ -3,6 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { reachState, restartHere } from "../node-procedures.ts";
 import { copyOn } from "../records.ts";
+import type { CopyStatus } from "../root/index.ts";
 import type { NodeComponents } from "./components.ts";
 import { withImages } from "./images.ts";
 import { isHeld } from "./local-apps.ts";
@@ -88,13 +89,10 @@ export class StateRequests {
   async #start({ isRepeated, name, service }: Goal): Promise<void> {
     const { apps, supervisor, tasks } = this.#components;
     supervisor.keepStopped(name, false);
-    // Both the start and the check would wait for a backup, which may take hours.
-    await tasks.cancelBackups(name);
+    // The start would wait for a backup, which may take hours.
+    if (!isRepeated) await tasks.cancelBackups(name);
     await apps.exclusively(name, () =>
-      supervisor.enforce(
-        name,
-        ({ containers }) => isRepeated && containers.some(({ state }) => state !== "running"),
-      ),
+      supervisor.enforce(name, (copy) => isRepeated && !tasks.isRunning(name) && isPartlyDown(copy)),
     );
     await this.#awaitHealth(name, service);
   }
@@ -126,4 +124,15 @@ export class StateRequests {
       await supervisor.refresh();
     }
   }
+}
+
+/** A one-off service that has finished is no reason to start an app again. */
+function isPartlyDown({ containers, installation }: CopyStatus): boolean {
+  const down = containers.filter(({ state }) => state !== "running");
+  return (
+    down.length === containers.length ||
+    down.some(
+      ({ exitCode, service }) => exitCode !== 0 || installation?.permanentServices?.includes(service ?? ""),
+    )
+  );
 }

@@ -130,7 +130,9 @@ export async function startApp(
   await requireData(siteOf(access, app));
   await reserveSpace(access, placesOf(app).folder);
   const all = await listContainers(access, app);
-  const { containers } = sortOut(all, installation);
+  const containers = sortOut(all, installation).containers.filter(
+    ({ service }) => services?.includes(service ?? "") ?? true,
+  );
   // Compose's `--remove-orphans` would also remove services that the owner has started by hand.
   await removeContainers(access, app, [
     ...containers.filter(

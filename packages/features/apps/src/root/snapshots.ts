@@ -1,6 +1,6 @@
 // An app's backups, as snapshots in a restic repository.
 import { runChecked } from "@pi-controller/hosts";
-import { type Clock, errorMessage } from "@pi-controller/runtime";
+import { type Clock, errorCode, errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type AppData, escapeGlob, flush, LONG, type Part, skippedPaths } from "./app-data.ts";
 import { type FolderSize, measureParts } from "./folder-sizes.ts";
@@ -153,15 +153,20 @@ async function takeSnapshot(
 }
 
 /** Restores a backup into scratch space and verifies it. Without room for that, it reads and verifies the whole repository. */
-export function tryRestore(data: AppData, restic: Restic, snapshot: string): Promise<SavedApp> {
-  return withScratch(data, async () => {
-    const opened = await openBackup(data, restic, snapshot);
+export async function tryRestore(data: AppData, restic: Restic, snapshot: string): Promise<SavedApp> {
+  const opened = await openBackup(data, restic, snapshot);
+  const isRestored = await withScratch(data, async () => {
     // restic fills small holes even with `--sparse`, and an unattended trial must never fill the disk.
     const lack = await lackOfRoom(data, await needsOf(restic, opened, "fullBytes"));
     if (lack === undefined) await extract(data, restic, opened);
-    else await restic(["check", "--no-lock", "--read-data"]);
-    return { bundle: opened.bundle, record: opened.record };
+    return lack === undefined;
+  }).catch((error: unknown) => {
+    // A full disk has no room even for the empty scratch folder.
+    if (errorCode(error) === "ENOSPC") return false;
+    throw error;
   });
+  if (!isRestored) await restic(["check", "--no-lock", "--read-data"]);
+  return { bundle: opened.bundle, record: opened.record };
 }
 
 /**

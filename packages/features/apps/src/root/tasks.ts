@@ -52,7 +52,7 @@ function summarizeTask(task: AppTask): string {
 
 /** Tasks with the same lock run one after the other. A slow download holds up nothing else. */
 function lockOf(task: AppTask, ownFolder: string): string {
-  if (task.kind === "pull" || task.kind === "look-up" || task.kind === "send-file") return ownFolder;
+  if (["await-health", "look-up", "pull", "send-file"].includes(task.kind)) return ownFolder;
   if (task.kind === "list-files") return `${LOCKS_FOLDER}/.${task.kind}`;
   return `${LOCKS_FOLDER}/${"app" in task ? task.app : `.${task.kind}`}`;
 }

@@ -64,6 +64,18 @@ describe("a start", () => {
   });
 });
 
+it("starting a running app does not run Compose", async () => {
+  machine.calls.length = 0;
+  await mesh.call(startApp, WIKI);
+  expect(machine.calls).not.toContain("up");
+});
+
+it("starting an app that was stopped by hand runs it again", async () => {
+  await mesh.run(machine.stop("wiki"));
+  await mesh.call(startApp, WIKI);
+  expect(mesh.serving()).toEqual(["a"]);
+});
+
 it("a restart fails if the app does not become healthy", async () => {
   machine.webStatus = { health: "unhealthy" };
   await expect(mesh.call(restartApp, WIKI)).rejects.toThrow("fails its health check");

@@ -199,7 +199,9 @@ function startTask(machine: AppMachine, id: string, task: AppTask): void {
   const result = new Promise((resolve, reject) => {
     // A task that still waits for its turn ends at once.
     signal.addEventListener("abort", () => hasBegun || reject(signal.reason as Error));
-    memory.inTurn("app" in task ? `task ${task.app}` : id, perform).then(resolve, reject);
+    memory
+      .inTurn("app" in task && kind !== "await-health" ? `task ${task.app}` : id, perform)
+      .then(resolve, reject);
   });
   const failed = (error: unknown): TaskOutcome => {
     // Anything else is a mistake in the test, which an unhandled rejection shows.

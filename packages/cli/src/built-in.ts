@@ -1,4 +1,5 @@
 import { type CustomCommand, readArguments } from "@pi-controller/cli-kit";
+import { appExecCommand, appRunCommand } from "./built-in/app-commands.ts";
 import { appShellCommand } from "./built-in/app-shell.ts";
 import { applyCommand, exportCommand } from "./built-in/home.ts";
 import { contextsCommand, discoverCommand, loginCommand, logoutCommand } from "./built-in/logins.ts";
@@ -25,6 +26,8 @@ const completionCommand: CustomCommand = {
 
 const ownCommands: Readonly<Record<string, CustomCommand>> = {
   apply: applyCommand,
+  "apps exec": appExecCommand,
+  "apps run": appRunCommand,
   "apps shell": appShellCommand,
   completion: completionCommand,
   contexts: contextsCommand,

@@ -26,6 +26,7 @@ export const processTerminal: Terminal = {
     return answer;
   },
   readInput: (maxBytes) => readUpTo(process.stdin, maxBytes),
+  openInput: () => process.stdin,
   openRaw: openRawTerminal,
 };
 

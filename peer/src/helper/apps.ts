@@ -18,6 +18,7 @@ try {
       clock: systemClock(),
       isRoot: process.getuid?.() === 0,
       catchTermination,
+      execute: (argv) => process.execve?.("/usr/bin/env", ["env", ...argv], process.env),
       print: (line) => process.stdout.write(`${line}\n`),
     },
     process.argv.slice(2),

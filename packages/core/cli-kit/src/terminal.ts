@@ -22,6 +22,8 @@ export interface Terminal {
   askSecret(question: string): Promise<string>;
   /** Reads standard input until it ends, or has given more than `maxBytes`. */
   readInput(maxBytes: number): Promise<Uint8Array>;
+  /** Streams standard input. Destroy the stream afterwards, or it keeps the process alive. */
+  openInput(): AsyncIterable<Uint8Array> & { destroy(): void };
   /** Switches to raw mode, in which every key is input, including Ctrl-C. @throws UsageError without a terminal */
   openRaw(listeners: RawListeners): RawTerminal;
 }

@@ -118,6 +118,9 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
     implement(api.getAppFiles, async ({ name }, call) => (await load()).daily.files(name, call)),
     implement(api.readAppLogs, async (input, call) => (await load()).daily.logs(input, call)),
     implement(api.openAppShell, async (input, call) => (await load()).daily.shell(input, call)),
+    implement(api.execInApp, async (input, call) => (await load()).daily.command(input, "running", call)),
+    implement(api.runInApp, async (input, call) => (await load()).daily.command(input, "new", call)),
+    implement(api.listAppVariables, async ({ name }, call) => (await load()).variables(name, call)),
     implement(api.restartApp, async (input, call) => (await load()).daily.restart(input, call)),
     implement(api.startApp, async ({ name }, call) => (await load()).daily.setState(name, "running", call)),
     implement(api.stopApp, async ({ name }, call) => (await load()).daily.setState(name, "stopped", call)),
@@ -146,6 +149,7 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
   const queries = async () => (await node.load()).queries;
   return [
     implement(here.planHere, async (input) => (await node.load()).planner.offer(input)),
+    implement(here.readProjectHere, async (input) => (await node.load()).planner.readProject(input)),
     implement(here.readRevision, async ({ name }) => (await queries()).revision(name)),
     implement(here.readFilesHere, async ({ name }) => (await queries()).files(name)),
     implement(here.readInstance, async ({ name }) => (await queries()).instance(name)),

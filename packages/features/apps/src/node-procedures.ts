@@ -15,6 +15,7 @@ import {
   getAppFiles,
   nodePlanSchema,
   portSchema,
+  projectNameSchema,
   projectSchema,
   serviceNameSchema,
   snapshotIdSchema,
@@ -31,13 +32,27 @@ const part = { isPart: true, idempotency: "none", isUntimed: true, at } as const
 export const planHere = procedure({
   name: "apps.plan-here",
   summary: "Plan an app on this node",
-  input: onNode.extend({ ...projectSchema.shape, files: appFilesSchema, web: webSchema.nullish() }),
+  input: onNode.extend({
+    ...projectSchema.shape,
+    files: appFilesSchema,
+    web: webSchema.nullish(),
+    adopt: projectNameSchema.optional(),
+  }),
   output: z.object({
     plan: nodePlanSchema,
     web: webSchema.nullable(),
     availableMemoryBytes: z.number(),
     proxyPort: portSchema.nullable(),
   }),
+  right: deploy,
+  ...slowRead,
+});
+
+export const readProjectHere = procedure({
+  name: "apps.read-project",
+  summary: "Return the files of a Compose project on this node, with its secrets",
+  input: onNode.extend({ project: projectNameSchema }),
+  output: z.object({ composeFiles: projectSchema.shape.composeFiles, files: appFilesSchema }),
   right: deploy,
   ...slowRead,
 });

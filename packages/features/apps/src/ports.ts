@@ -96,10 +96,28 @@ export interface ClustersPort {
   backupGrantFor(dataSet: string, from: NodeId): Promise<{ readonly target: string | null } | undefined>;
 }
 
+/** Runs instead of a shell. */
+export interface TerminalCommand {
+  readonly command?: {
+    argv: string[];
+    isOneOff: boolean;
+    user?: string | undefined;
+    workdir?: string | undefined;
+  };
+  readonly isPiped?: boolean;
+}
+
 export interface TerminalsPort {
   /** Opens a terminal whose program is a shell in an app's container. @throws MeshError as `terminals.open` does */
   openInContainer(
-    request: { node: NodeId; app: string; service: string; password: string; columns: number; rows: number },
+    request: {
+      node: NodeId;
+      app: string;
+      service: string;
+      password: string;
+      columns: number;
+      rows: number;
+    } & TerminalCommand,
     call: CallContext,
   ): Promise<{ node: NodeId; id: string; key: string }>;
 }

@@ -8,6 +8,8 @@ import type { AppsComponents } from "./components.ts";
 import { AppPlanner } from "./deploy/app-planner.ts";
 import { BundleOffers } from "./deploy/bundle-offers.ts";
 import { Deployer } from "./deploy/deployer.ts";
+import { requireRevision } from "./deploy/revisions.ts";
+import { type ListedVariable, listVariables } from "./deploy/variables.ts";
 import { MountRequests } from "./mounts/mount-requests.ts";
 import { type MoveRequest, startMove } from "./move/move-request.ts";
 import { type RestoreRequest, startRestore } from "./move/restore-request.ts";
@@ -24,6 +26,7 @@ export interface Requests extends Service {
   readonly backups: BackupRequests;
   readonly backupFiles: FileRequests;
   readonly mounts: MountRequests;
+  variables(name: string, call: CallContext): Promise<{ items: ListedVariable[] }>;
   move(request: MoveRequest, call: CallContext): Promise<OperationView>;
   restore(request: RestoreRequest, call: CallContext): Promise<OperationView>;
 }
@@ -42,6 +45,10 @@ export function createRequests(components: AppsComponents, names: NamesPort): Re
     backups: new BackupRequests(components),
     mounts: new MountRequests(components),
     backupFiles: new FileRequests(components),
+    async variables(name, call) {
+      const { bundle } = await requireRevision(components, components.registry.require(name), call);
+      return { items: listVariables(bundle) };
+    },
     move: (request, call) => startMove(components, request, call),
     restore: (request, call) => startRestore(components, request, call),
     start: async () => undefined,

@@ -2,7 +2,7 @@
 import type { AskingNode } from "@pi-controller/operations";
 import { type Access, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { appNameSchema, backupPathSchema, snapshotIdSchema } from "./contract/index.ts";
+import { appNameSchema, backupPathSchema, projectNameSchema, snapshotIdSchema } from "./contract/index.ts";
 import { appRecordSchema } from "./records.ts";
 
 const named = z.object({ name: appNameSchema });
@@ -11,8 +11,13 @@ const toRecord = named.extend({ record: appRecordSchema });
 
 export const stepInputs = {
   "apps.setup": z.object({}),
-  /** `from` has the bundle. */
-  "apps.prepare": toRecord.extend({ from: nodeIdSchema, takesNewest: z.boolean(), saveData: z.boolean() }),
+  /** `from` has the bundle. `adopt` is a Compose project that the app replaces. */
+  "apps.prepare": toRecord.extend({
+    from: nodeIdSchema,
+    takesNewest: z.boolean(),
+    saveData: z.boolean(),
+    adopt: projectNameSchema.optional(),
+  }),
   "apps.prepare-undo": toRecord.extend({ keepData: z.boolean() }),
   "apps.prepare-kept": toRecord.extend({ kept: ulidSchema }),
   "apps.prepare-restore": toRecord.extend({

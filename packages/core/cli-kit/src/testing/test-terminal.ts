@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import type { Terminal } from "../terminal.ts";
 
 /** A terminal that records its output. `answers` overrides its members, for example to answer questions. */
@@ -8,6 +9,7 @@ export function testTerminal(answers: Partial<Terminal> = {}) {
     print: (text) => void printed.push(text),
     write: async (stream, bytes) =>
       void (stream === "stdout" ? printed : notes).push(Buffer.from(bytes).toString()),
+    openInput: () => Readable.from([]),
     openRaw: () => ({ size: () => ({ columns: 80, rows: 24 }), close: () => {} }),
     printFile: async (content) => {
       for await (const chunk of content) printed.push(Buffer.from(chunk).toString("latin1"));

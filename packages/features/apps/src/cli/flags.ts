@@ -55,6 +55,32 @@ export const upFlags = {
   "no-wait": noWait,
 } as const;
 
+const changeFlags = {
+  "wait-seconds": upFlags["wait-seconds"],
+  "dry-run": upFlags["dry-run"],
+  yes: upFlags.yes,
+  "no-wait": noWait,
+  output: outputFlag,
+  context: contextFlag,
+} as const;
+
+export const variableFlags = {
+  "env-file": { value: "PATH", help: "The app's file to change (default: the one that has the variable)" },
+  "no-save-data": upFlags["no-save-data"],
+  ...changeFlags,
+} as const;
+
+export const adoptFlags = {
+  name: { value: "NAME", help: "The app's name (default: the project's)" },
+  profile: upFlags.profile,
+  web: upFlags.web,
+  mount: upFlags.mount,
+  "backup-node": upFlags["backup-node"],
+  "backup-target": upFlags["backup-target"],
+  "no-backups": upFlags["no-backups"],
+  ...changeFlags,
+} as const;
+
 export const filesFlags = {
   overwrite: { help: "Replace files that already exist in the folder" },
   output: { ...outputFlag, help: "Print the files for programs, instead of saving them" },

@@ -7,6 +7,7 @@ import {
   getApp,
   inspectAppNode,
   listApps,
+  listAppVariables,
   moveApp,
   restartApp,
   startApp,
@@ -15,7 +16,15 @@ import {
   updateApp,
 } from "../contract/index.ts";
 import { backupFileCommands } from "./backup-files.ts";
-import { filesFlags, logsFlags, planFlags, restoreFlags, upFlags } from "./flags.ts";
+import {
+  adoptFlags,
+  filesFlags,
+  logsFlags,
+  planFlags,
+  restoreFlags,
+  upFlags,
+  variableFlags,
+} from "./flags.ts";
 import { mountCommands } from "./mounts.ts";
 import { SLOW_CALL } from "./operation.ts";
 import { tables } from "./tables.ts";
@@ -28,7 +37,7 @@ export { parseWeb, WEB_FORM, webText } from "./web.ts";
 const completeApp = async (values: Completions, words: readonly string[]): Promise<readonly string[]> =>
   words.length === 0 ? values.names("app") : [];
 
-/** `pictl apps shell` also needs the jobs feature, so pictl itself defines it. */
+/** `pictl apps shell`, `exec` and `run` also need the jobs feature, so pictl itself defines them. */
 export const cli: FeatureCli = {
   customCommands: {
     "apps up": {
@@ -50,6 +59,36 @@ export const cli: FeatureCli = {
       flags: planFlags,
       example: "compose.yaml",
       run: async (args, environment) => (await import("./up.ts")).plan(args, environment),
+    },
+    "apps adopt": {
+      summary: "Turn a Compose project on a node into an app",
+      description:
+        "Keeps its folder, data and images, and recreates its containers. If the app does not become healthy, the project runs as before.",
+      usage: "PROJECT NODE",
+      flags: adoptFlags,
+      example: "wiki kitchen",
+      complete: async (values, words) => (words.length === 1 ? values.names("node") : []),
+      run: async (args, environment) => (await import("./adopt.ts")).adopt(args, environment),
+    },
+    "apps set": {
+      summary: "Set variables of an app, and deploy the change",
+      description:
+        "Without =VALUE, asks for the value or reads it from standard input, which keeps it out of your shell's history.",
+      usage: "NAME VARIABLE[=VALUE]...",
+      flags: variableFlags,
+      example: "wiki TZ=Europe/Berlin",
+      complete: completeApp,
+      run: async (args, environment) =>
+        (await import("./variables.ts")).changeVariables("set", args, environment),
+    },
+    "apps unset": {
+      summary: "Remove variables of an app, and deploy the change",
+      usage: "NAME VARIABLE...",
+      flags: variableFlags,
+      example: "wiki TZ",
+      complete: completeApp,
+      run: async (args, environment) =>
+        (await import("./variables.ts")).changeVariables("unset", args, environment),
     },
     "apps files": {
       summary: "Save an app's files to a folder, except those with secrets",
@@ -96,6 +135,14 @@ export const cli: FeatureCli = {
     ...tables,
     ...backupFileCommands,
     ...mountCommands,
+    command(listAppVariables, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Variable", of: ({ name }) => name },
+        { title: "File", of: ({ file }) => file },
+        { title: "Value", of: ({ isEmpty }) => (isEmpty ? "empty" : "hidden") },
+      ],
+    }),
     command([backUpApp, deleteApp, moveApp, undoApp, updateApp], { ...SLOW_CALL, showsRemarks: true }),
     command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),
     command([startApp, stopApp], SLOW_CALL),

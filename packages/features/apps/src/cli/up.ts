@@ -46,21 +46,23 @@ export function up(args: readonly string[], environment: CommandEnvironment): Pr
   return run(words, values, environment);
 }
 
-async function run(
+/** Plans and deploys. @param extra the parts of the request that `apps up` has no flags for */
+export async function run(
   words: readonly string[],
   values: UpValues,
   { env, terminal, withMesh }: CommandEnvironment,
+  extra?: Pick<AppRequest, "adopt" | "variables">,
 ): Promise<number> {
   formatOf(values.output, upFlags.output.choices);
   const typed = await readRequest(words, values, terminal);
   const use = async (mesh: Mesh): Promise<number> => {
     const session = { env, mesh, terminal, values };
-    const request = await withIds(typed, values, mesh.names);
+    const request = await withIds({ ...typed, ...extra }, values, mesh.names);
     try {
       if (values.yes !== true || values["dry-run"] === true) return await planFirst(request, session);
       return await deployUnasked(request, session);
     } catch (error) {
-      if (!(error instanceof MeshError) || request.files !== undefined) throw error;
+      if (!(error instanceof MeshError) || (request.files ?? request.adopt) !== undefined) throw error;
       const lacksFiles = error.details.fields?.some(({ field }) => field === "files") === true;
       if (error.code !== "NOT_FOUND" && !lacksFiles) throw error;
       const advice = `To deploy a new app, give its file or folder: pictl apps up . --name ${request.name}`;

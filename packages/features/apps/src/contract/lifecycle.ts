@@ -44,6 +44,20 @@ export const getAppFiles = procedure({
   http: { method: "GET", path: `${appPath}/files` },
 });
 
+export const listAppVariables = procedure({
+  name: "apps.variables",
+  summary: "List the names of an app's variables",
+  description: "Covers .env and the files of env_file. Values are never shown.",
+  input: namedSchema,
+  output: z.object({
+    items: z.array(z.object({ name: z.string(), file: appPathSchema, isEmpty: z.boolean() })),
+  }),
+  right: { verb: "create", resource: "apps" },
+  effect: "read",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "GET", path: `${appPath}/variables` },
+});
+
 export const planApp = procedure({
   name: "apps.plan",
   summary: "Show what deploying a Compose file would do",

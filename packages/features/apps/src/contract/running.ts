@@ -61,6 +61,53 @@ export const openAppShell = procedure({
   http: { method: "POST", path: `${appPath}/shell` },
 });
 
+const wordSchema = z
+  .string()
+  .max(32_768)
+  .refine((word) => !word.includes("\0"), "must not contain a NUL character");
+const argvSchema = z.array(wordSchema).max(256);
+const commandSchema = serviceSchema.extend({
+  user: wordSchema.optional().describe("Run as this user of the container"),
+  workdir: wordSchema.optional().describe("Run in this folder of the container"),
+  size: z
+    .strictObject({ columns: openAppShell.input.shape.columns, rows: openAppShell.input.shape.rows })
+    .optional()
+    .describe("The size of a pseudo-terminal. Without one, input and output are piped"),
+  password: passwordSchema,
+});
+const RETURNS_TERMINAL =
+  "Returns a terminal, which carries the input, output and exit code. So it also needs the right to open terminals on the node.";
+
+export const execInApp = procedure({
+  name: "apps.exec",
+  summary: "Run a command in one of an app's running containers",
+  description: RETURNS_TERMINAL,
+  input: commandSchema.extend({ command: argvSchema.min(1).describe("The program and its arguments") }),
+  output: openAppShell.output,
+  right: { verb: "create", resource: "app-contents", name: "name" },
+  changes: "configuration",
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "UNAVAILABLE", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "POST", path: `${appPath}/exec` },
+});
+
+export const runInApp = procedure({
+  name: "apps.run",
+  summary: "Run a command in a new, temporary container of an app",
+  description: RETURNS_TERMINAL,
+  input: commandSchema.extend({
+    command: argvSchema.describe("Replaces the service's command, unless it is empty"),
+  }),
+  output: openAppShell.output,
+  right: { verb: "create", resource: "app-contents", name: "name" },
+  changes: "configuration",
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "UNAVAILABLE", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "POST", path: `${appPath}/run` },
+});
+
 export const inspectAppNode = procedure({
   name: "apps.node",
   summary: "Show whether a node can run apps, its other containers and its kept data",

@@ -88,6 +88,29 @@ export const MOUNT_USES = ["backup", "rollback", "move"] as const;
 export type MountUse = (typeof MOUNT_USES)[number];
 export const mountUsesSchema = z.array(z.enum(MOUNT_USES)).max(MOUNT_USES.length);
 
+export const projectNameSchema = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9_-]{0,127}$/, "must be the name of a Compose project");
+
+export const variableChangeSchema = z.strictObject({
+  name: z
+    .string()
+    .regex(/^[A-Za-z_][\w.-]{0,127}$/, "must be the name of a variable, such as DB_PASSWORD")
+    .describe("The variable"),
+  value: z
+    .string()
+    .max(16_384)
+    .refine((value) => !value.includes("\0"), "must not contain a NUL character")
+    .nullable()
+    .describe("Its exact value, without quoting; null removes it"),
+  file: appPathSchema
+    .optional()
+    .describe(
+      "By default, the file that has it. A new one goes into the only file of variables, or else .env",
+    ),
+});
+export type VariableChange = z.infer<typeof variableChangeSchema>;
+
 /** An omitted field keeps its value, or gets its default in a new app. */
 export const appRequestSchema = z.strictObject({
   name: appNameSchema,
@@ -138,5 +161,13 @@ export const appRequestSchema = z.strictObject({
     .max(3_600)
     .optional()
     .describe("How long the app may take to become healthy; 300 by default"),
+  variables: z
+    .array(variableChangeSchema)
+    .max(64)
+    .optional()
+    .describe("Changes to single variables in .env or an env_file"),
+  adopt: projectNameSchema
+    .optional()
+    .describe("Take over this Compose project on `node`, with its files, images and data"),
 });
 export type AppRequest = z.infer<typeof appRequestSchema>;

@@ -206,7 +206,15 @@ export const appNodeSchema = z.object({
   problem: text.nullable().describe("Why it cannot run apps, and what to do"),
   versions: z.record(z.enum(["docker", "compose", "caddy", "restic"]), text.nullable()),
   otherContainers: z
-    .array(z.object({ name: text, image: text, state: text, ports: z.array(publishedPortSchema) }))
+    .array(
+      z.object({
+        name: text,
+        image: text,
+        state: text,
+        ports: z.array(publishedPortSchema),
+        project: text.nullish().describe("Its Compose project, which can be adopted"),
+      }),
+    )
     .describe("Containers that belong to no app, and are never touched"),
   keptData: z.array(keptDataSchema),
 });

@@ -2,6 +2,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
+import { withAdoptedFiles } from "../adoption/request.ts";
 import { choosePolicy, plannedBackupRemarks } from "../backup/policy.ts";
 import { type Bundle, hasSameFiles } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
@@ -14,9 +15,12 @@ import { type Candidates, choosePlans, findCandidates, refusedPlan } from "../pl
 import type { NamesPort } from "../ports.ts";
 import type { AppRecord } from "../records.ts";
 import { bundleFor, findRevision, type RunningRevision } from "./revisions.ts";
+import { variableRemarks } from "./variables.ts";
 
 type Offer = z.infer<typeof planHere.output>;
 
+const NO_EFFECT =
+  "No service changes. A variable reaches a service only through env_file, or if the Compose file refers to it.";
 const WEB_ADVICE = "To name one, add: --web SERVICE:PORT";
 
 /** A plan, and what is needed to carry it out. It contains secrets. */
@@ -49,7 +53,7 @@ export class AppPlanner {
     const record = registry.get(name);
     const candidates = this.#candidatesFor(request, record);
     const running = record && (await findRevision(this.#components, record, call));
-    const bundle = bundleFor(request, running?.bundle);
+    const bundle = bundleFor(await withAdoptedFiles(this.#components, request, call), running?.bundle);
     const keptWeb = record?.isNameless === true ? null : (running?.revision.web ?? undefined);
     const offers = (await this.#collectOffers(request, bundle, keptWeb, candidates, call)).map((offer) => {
       const isSaved =
@@ -74,6 +78,9 @@ export class AppPlanner {
     const appNodes = chosen.nodes.map(({ node }) => node);
     const choice = { requested: request.backup, current: record?.backup, appNodes };
     const backup = isAccepted ? await choosePolicy(this.#components, choice, call) : null;
+    const isUnchanged = chosen.nodes.every(({ services }) =>
+      services.every(({ change }) => change === "keep"),
+    );
     const view: AppPlan = {
       name,
       isAccepted,
@@ -84,6 +91,8 @@ export class AppPlanner {
       needsPassword: web !== null && bundle.authority === null,
       remarks: [
         ...candidates.remarks,
+        ...(running ? variableRemarks(running.bundle, bundle) : []),
+        ...(isAccepted && isUnchanged && request.variables ? [NO_EFFECT] : []),
         ...(hasNoPort && isGuessed
           ? [`No port looks like a website, so the app gets no name. ${WEB_ADVICE}`]
           : []),
@@ -115,7 +124,7 @@ export class AppPlanner {
 
   /** @param kept where the app's name has led so far. It is guessed again only if new files no longer have that service */
   async #collectOffers(
-    { name, web }: AppRequest,
+    { adopt, name, web }: AppRequest,
     bundle: Bundle,
     kept: Offer["web"] | undefined,
     { nodes }: Candidates,
@@ -123,7 +132,7 @@ export class AppPlanner {
   ): Promise<readonly Offer[]> {
     const ask = (wanted: Offer["web"] | undefined) =>
       Promise.all(
-        nodes.map((node) => askForPlan(this.#components, { node, name, bundle, web: wanted }, call)),
+        nodes.map((node) => askForPlan(this.#components, { node, name, bundle, web: wanted, adopt }, call)),
       );
     if (web !== undefined || kept === undefined) return ask(web);
     const offers = await ask(kept);
@@ -137,12 +146,27 @@ export class AppPlanner {
 /** A node that cannot be asked refuses in its plan. */
 export async function askForPlan(
   { calls, nodes }: Pick<AppsComponents, "calls" | "nodes">,
-  { bundle, name, node, web }: { node: NodeId; name: string; bundle: Bundle; web: Offer["web"] | undefined },
+  {
+    adopt,
+    bundle,
+    name,
+    node,
+    web,
+  }: Pick<AppRequest, "adopt"> & {
+    node: NodeId;
+    name: string;
+    bundle: Bundle;
+    web: Offer["web"] | undefined;
+  },
   call: CallContext,
 ): Promise<Offer> {
   const { composeFiles, files, profiles } = bundle;
   try {
-    const offer = await calls.call(planHere, { node, name, composeFiles, profiles, files, web }, call);
+    const offer = await calls.call(
+      planHere,
+      { node, name, composeFiles, profiles, files, web, ...(adopt && { adopt }) },
+      call,
+    );
     return { ...offer, plan: { ...offer.plan, node } };
   } catch (error) {
     if (!(error instanceof MeshError) || error.code === "PERMISSION_DENIED") throw error;

@@ -44,6 +44,7 @@ interface Rollout {
   readonly nodes: readonly NodeId[];
   readonly takesNewest?: boolean;
   readonly saveData?: boolean;
+  readonly adopt?: string | undefined;
   readonly remarks?: readonly string[];
 }
 
@@ -100,7 +101,10 @@ export class Deployer {
     const title = `Deploy app ${name}`;
     // A caller that asked for no plan sees only these.
     const remarks = [...new Set([...view.nodes.flatMap((plan) => plan.remarks), ...view.remarks])];
-    return this.#rollOut({ kind: "apps.up", title, record, bundle, nodes: chosen, saveData, remarks }, call);
+    return this.#rollOut(
+      { kind: "apps.up", title, record, bundle, nodes: chosen, saveData, adopt: request.adopt, remarks },
+      call,
+    );
   }
 
   async certify({ name, password }: Input<typeof certifyApp>, call: CallContext): Promise<OperationView> {
@@ -235,9 +239,16 @@ export class Deployer {
   }
 
   #rollOut(rollout: Rollout, call: CallContext): Promise<OperationView> {
-    const { bundle, nodes, record, saveData = true, takesNewest = false } = rollout;
+    const { adopt, bundle, nodes, record, saveData = true, takesNewest = false } = rollout;
     const { name } = record;
-    const input = { name, record, from: this.#components.nodes.self, takesNewest, saveData };
+    const input = {
+      name,
+      record,
+      from: this.#components.nodes.self,
+      takesNewest,
+      saveData,
+      ...(adopt && { adopt }),
+    };
     const prepare = (node: NodeId) => step(node, "apps.prepare", input, "Fetch the files and images");
     this.#components.offers.add(bundle);
     return startOperation(

@@ -11,6 +11,7 @@ import { defaultComposeFiles } from "../files/index.ts";
 import { choicesFileFor } from "../mounts/choices.ts";
 import { readRevision } from "../node-procedures.ts";
 import type { AppRecord } from "../records.ts";
+import { withVariables } from "./variables.ts";
 
 type Components = Pick<AppsComponents, "calls" | "nodes" | "registry">;
 
@@ -70,17 +71,18 @@ export function bundleFor(request: AppRequest, current: Bundle | undefined): Bun
     ...withoutChoices(filesFor(request, current)),
     ...choicesFileFor(current?.files ?? [], request.mounts),
   ];
-  const { files } = parseInput(z.object({ files: appFilesSchema }), { files: all }, "app");
-  const has = (path: string): boolean => files.some((file) => file.path === path);
+  const has = (path: string): boolean => all.some((file) => file.path === path);
   const kept =
     request.files === undefined || request.keepFiles !== undefined ? current?.composeFiles : undefined;
   const composeFiles =
     request.composeFiles ??
-    (kept?.every(has) === true ? kept : defaultComposeFiles(files.map(({ path }) => path)));
+    (kept?.every(has) === true ? kept : defaultComposeFiles(all.map(({ path }) => path)));
   const missing = composeFiles.find((path) => !has(path));
   if (composeFiles.length === 0)
     throw invalid("composeFiles", "name the Compose file, or call it compose.yaml");
   if (missing !== undefined) throw invalid("composeFiles", `${missing} is not among the files`);
+  const edited = withVariables({ composeFiles, files: all }, request.variables);
+  const { files } = parseInput(z.object({ files: appFilesSchema }), { files: edited }, "app");
   const { domain } = request;
   const bundle: Bundle = {
     salt: current?.salt ?? "",

@@ -79,7 +79,9 @@ configs: { site: { file: e } }`;
     );
     expect(files).toHaveLength(1);
     expect(remarks).toEqual([
-      expect.stringContaining("./db are not sent to the node: db/b is larger than 64 KiB"),
+      expect.stringMatching(
+        /db are not sent .* starts without them: db.b is larger than 64 KiB.* apps adopt/,
+      ),
     ]);
   });
 

@@ -28,6 +28,8 @@ export interface CollectedFiles {
   readonly remarks: string[];
 }
 
+/** Marks a folder that an adopted app runs in. Sending its data would overwrite the app's newer writes. */
+export const IN_USE_FILE = ".pi-controller-app";
 /** In Compose's order of preference. */
 const COMPOSE_NAMES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 const OVERRIDE_NAMES = ["compose", "docker-compose"].flatMap((stem) => [
@@ -77,10 +79,17 @@ export async function collectFiles(
     }
   }
   const remarks: string[] = [];
-  for (const folder of folders) {
+  const isInUse = folders.length > 0 && (await source.inspect(IN_USE_FILE)) !== undefined;
+  if (isInUse)
+    remarks.push(
+      `The mounted folders are not sent, because ${IN_USE_FILE} marks them as an app's live data.`,
+    );
+  for (const folder of isInUse ? [] : folders) {
     const problem = await selection.addFolder(folder);
     if (problem !== undefined)
-      remarks.push(`The contents of ./${folder} are not sent to the node: ${problem.replace(/\.$/, "")}.`);
+      remarks.push(
+        `The contents of ./${folder} are not sent to the node, so a new app starts without them: ${problem.replace(/\.$/, "")}.`,
+      );
   }
   return { files: selection.files.toSorted((one, other) => (one.path < other.path ? -1 : 1)), remarks };
 }
@@ -129,7 +138,8 @@ class Selection {
   }
 
   #problemOf(path: string, bytes: number): string | undefined {
-    const advice = "Copy it to the node, and mount it by its absolute path.";
+    const advice =
+      "To keep this data, start the project on the node with Docker Compose, and take it over with: pictl apps adopt PROJECT NODE";
     if (!appPathSchema.safeParse(path).success)
       return `${JSON.stringify(path)} is not allowed as a file name.`;
     if (bytes > MAX_APP_FILE_BYTES)

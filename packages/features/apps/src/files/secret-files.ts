@@ -7,8 +7,12 @@ export interface SecretFile {
   readonly text: string;
   /** Whether it consists of `NAME=VALUE` lines. Otherwise all of it is a secret. */
   readonly hasVariables: boolean;
+  /** The names of images and services, and the mounts, that the Compose files spell out. */
+  readonly publicNames: readonly string[];
 }
 
+const PUBLIC_NAME =
+  /\b(?:image|container_name): *\S+|^ *[\w.-]+:(?= *(?:\{|$))|(?<![\w./-])[\w./-]*:\/[\w.][\w./-]*|\b(?:source|target): *\S+/gm;
 const ENV_NAME = /(?:^|\/)\.env(?:\.[^/]*)?$|\.env$/;
 const SECRET_NAME =
   /(?:^|\/)\.?(?:secrets?|credentials?|(?:ht)?passw(?:or)?ds?)(?:[./]|$)|\.(?:key|p12|pfx)$/i;
@@ -19,6 +23,9 @@ const SECRET_NAME =
  */
 export function secretFilesOf(composeFiles: readonly string[], files: readonly AppFile[]): SecretFile[] {
   const references = findReferences(composeFiles, files);
+  const publicNames = files
+    .filter((file) => references.some(({ path, use }) => use === "compose" && path === file.path))
+    .flatMap((file) => textOf(file).match(PUBLIC_NAME) ?? []);
   return files.flatMap((file) => {
     const { path } = file;
     const text = textOf(file);
@@ -26,6 +33,6 @@ export function secretFilesOf(composeFiles: readonly string[], files: readonly A
     const hasVariables = uses.includes("variables") || ENV_NAME.test(path);
     const isSecret =
       hasVariables || uses.includes("secret") || SECRET_NAME.test(path) || text.includes("PRIVATE KEY-----");
-    return isSecret ? [{ path, text, hasVariables }] : [];
+    return isSecret ? [{ path, text, hasVariables, publicNames }] : [];
   });
 }

@@ -1,4 +1,4 @@
-// Compose resolves variables on the node. This reading of them only finds the files to send and the values to mask.
+// Compose resolves variables on the node. This reading of them finds the files to send, the values to mask and the lines to edit.
 
 export interface EnvEntry {
   readonly name: string;
@@ -65,4 +65,24 @@ export function readEnvFile(text: string, outer: Variables = new Map()): EnvEntr
 /** The last value of each variable in a `.env` file. */
 export function variablesOf(text: string): Variables {
   return new Map(readEnvFile(text).map(({ name, value }) => [name, value]));
+}
+
+/** Whether a value means the same with and without quotes. */
+export const isPlainValue = (value: string): boolean => /^[\w@%+=:,./-]*$/.test(value);
+
+/** Sets a variable in a `.env` file, or removes it if the value is null. All other lines stay as they are. */
+export function withVariable(text: string, name: string, value: string | null): string {
+  const line = value === null ? "" : `${name}=${isPlainValue(value) ? value : quoted(value)}`;
+  if (!variablesOf(text).has(name))
+    return `${text}${text === "" || text.endsWith("\n") ? "" : "\n"}${line}\n`;
+  return text.replaceAll(ENTRY, (entry: string, found: string, _double, _single, plain?: string) =>
+    found === name ? line + (/ #.*/.exec(plain ?? "")?.[0] ?? "") : entry,
+  );
+}
+
+function quoted(value: string): string {
+  return `"${value
+    .replaceAll(/["$\\]/g, "\\$&")
+    .replaceAll("\n", "\\n")
+    .replaceAll("\r", "\\r")}"`;
 }

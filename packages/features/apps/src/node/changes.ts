@@ -79,7 +79,8 @@ export class Changes {
     }
     const installed = await this.#replace(name, change, options);
     // A restore takes the app from a node that is down. That node must learn of it before there is a second copy.
-    const commitsFirst = kind === "restore" || (kind === "update" && current === undefined);
+    const commitsFirst =
+      kind === "restore" || (kind === "update" && (current ?? change.adoption) === undefined);
     if (commitsFirst) await this.#commit(name, change, installed);
     if (kind === "restore") await this.#awaitFencing(record, signal);
     try {
@@ -156,6 +157,8 @@ export class Changes {
     const { root, tasks } = this.#components;
     const { incoming, kind, layout, next, record, saved } = change;
     await tasks.cancelBackups(name);
+    if (change.adoption)
+      await tasks.run({ kind: "take-over", app: name, adoption: change.adoption }, options);
     await root.setAppMode({ app: name, copy: this.#copyIn(record), mode: "held" });
     if (saved !== null && incoming === null) {
       options.onProgress?.("Saving the data");
@@ -200,6 +203,7 @@ export class Changes {
     }
     await root.setAppMode({ app, copy, mode: "held" });
     if (current === undefined) await tasks.run({ kind: "remove", app, deleteData: false });
+    if (change.adoption) await tasks.run({ kind: "give-back", app, adoption: change.adoption });
   }
 
   /** @param record names the copy */

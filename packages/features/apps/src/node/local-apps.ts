@@ -10,7 +10,7 @@ import { portSchema } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
 import { createMask, type Mask } from "../plan/index.ts";
 import { appRecordSchema } from "../records.ts";
-import { layoutSchema } from "../root/inputs.ts";
+import { adoptionSchema, layoutSchema } from "../root/inputs.ts";
 import { makeStateDirectory, stateFile } from "../state-files.ts";
 
 const imageSchema = z.object({
@@ -63,6 +63,8 @@ const changeSchema = z.object({
   layout: layoutSchema.optional(),
   /** The sources of the mounts that the app writes to, and that a rollback does not bring back. */
   unsaved: z.array(z.string()).optional(),
+  /** The Compose project that the app replaces, and that a rollback starts again. */
+  adoption: adoptionSchema.optional(),
   /** The repository that comes with the data. */
   repository: ownRepositorySchema.nullable(),
   /** Whether the app may have been stopped or altered. */

@@ -1,12 +1,14 @@
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
+import { planAdoption } from "../adoption/comparison.ts";
+import { inspectAsAdopted } from "../adoption/inspection.ts";
 import type { NodePlan } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
 import { choicesIn } from "../mounts/choices.ts";
 import { layoutOf } from "../mounts/layout.ts";
 import { chooseProxyPorts } from "../names/proxy-ports.ts";
-import type { planHere } from "../node-procedures.ts";
+import type { planHere, readProjectHere } from "../node-procedures.ts";
 import { createMask, needsOf, type PlanInput, planOnNode, refusedPlan } from "../plan/index.ts";
 import { imageSchema } from "../root/inputs.ts";
 import { placesOf } from "../root/places.ts";
@@ -43,14 +45,24 @@ export class NodePlanner {
     }
   }
 
+  /** The result contains secrets. @throws MeshError NOT_FOUND; FAILED_PRECONDITION if the project cannot be adopted */
+  async readProject({
+    name,
+    project,
+  }: z.infer<typeof readProjectHere.input>): Promise<z.infer<typeof readProjectHere.output>> {
+    const { composeFiles, files } = await this.#components.root.inspectComposeProject({ app: name, project });
+    return { composeFiles, files };
+  }
+
   async #offer(request: Request): Promise<Offer> {
     const { ports, resolver, root } = this.#components;
-    const { name } = request;
+    const { adopt, name } = request;
     const folder = placesOf(name).project;
-    const [resolution, previous, proxy] = await Promise.all([
+    const [resolution, previous, proxy, found] = await Promise.all([
       resolver.resolve({ ...request, app: name }).catch((error: unknown) => this.#explain(error)),
       this.#installed(name),
       root.readAppProxy(),
+      adopt === undefined ? undefined : root.inspectComposeProject({ app: name, project: adopt }),
     ]);
     const { config } = resolution;
     const needs = config === undefined ? { images: [], paths: [] } : needsOf({ name, folder, config });
@@ -58,7 +70,11 @@ export class NodePlanner {
       .filter((image) => imageSchema.safeParse(image).success)
       .slice(0, MAX_IMAGES);
     const paths = needs.paths.filter((path) => /^\/.{0,1023}$/.test(path)).slice(0, MAX_PATHS);
-    const inspection = await root.inspectAppNode({ paths, images: references });
+    const adopted = found && { project: found.project, folder: found.folder };
+    const query = { paths, images: references };
+    const inspection = await (adopted
+      ? inspectAsAdopted(root, { ...adopted, app: name }, query)
+      : root.inspectAppNode(query));
     if (inspection.problem !== null) throw new MeshError("FAILED_PRECONDITION", inspection.problem);
     const node = factsOf(this.#components, name, inspection, proxy.ports);
     const [images, mounts] = await Promise.all([
@@ -66,6 +82,7 @@ export class NodePlanner {
       config &&
         root.inspectAppMounts({
           app: name,
+          adopted,
           next: layoutOf({ name, folder, config }, choicesIn(request.files)),
         }),
     ]);
@@ -77,6 +94,7 @@ export class NodePlanner {
       images,
       mounts,
       previous,
+      findings: found && config && planAdoption({ name, folder, config }, found, node.volumes).findings,
     });
     const published = plan.services.flatMap((service) =>
       service.ports.flatMap((port) => port.published ?? []),

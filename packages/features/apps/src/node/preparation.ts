@@ -2,14 +2,18 @@
 import type { StepContext } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
+import { planAdoption } from "../adoption/comparison.ts";
 import { ownRepositorySchema } from "../backup/app-backups.ts";
 import { type Bundle, bundleDigest, bundleSchema, pinsSchema } from "../bundle.ts";
 import { secretFilesOf } from "../files/index.ts";
 import { choicesIn } from "../mounts/choices.ts";
 import { layoutOf } from "../mounts/layout.ts";
+import type { ComposeApp } from "../plan/facts.ts";
 import { type ComposeConfig, createMask } from "../plan/index.ts";
 import { publishedPortsOf } from "../plan/ports.ts";
 import type { AppRecord } from "../records.ts";
+import type { ForeignProject } from "../root/foreign-project.ts";
+import type { Adoption } from "../root/inputs.ts";
 import { placesOf } from "../root/places.ts";
 import type { StepInput } from "../step-inputs.ts";
 import type { NodeComponents } from "./components.ts";
@@ -33,7 +37,10 @@ export interface Revision {
 }
 
 export type Intent = Pick<Change, "kind" | "record"> &
-  Partial<Pick<Change, "fallback" | "incoming" | "repository">> & { readonly saveData?: boolean };
+  Partial<Pick<Change, "fallback" | "incoming" | "repository">> & {
+    readonly saveData?: boolean;
+    readonly adopted?: ForeignProject;
+  };
 
 /** Call its methods inside `LocalApps.exclusively`. */
 export class Preparation {
@@ -46,10 +53,11 @@ export class Preparation {
   }
 
   async forDeployment(input: StepInput<"apps.prepare">, step: StepContext): Promise<void> {
-    const { from, name, record, saveData, takesNewest } = input;
+    const { adopt, from, name, record, saveData, takesNewest } = input;
     const { current } = this.#components.apps.get(name);
     const isHere = current?.record.revision.digest === record.revision.digest;
     const { bundle } = isHere ? current : await this.fetchBundle(record, from, step);
+    if (adopt !== undefined) return this.#forAdoption({ record, bundle }, adopt, step);
     const known = Object.values(current?.images ?? {});
     const choice = { known, pins: current === undefined ? {} : pinsOf(current), takesNewest };
     await this.prepare({ record, bundle }, choice, { kind: "update", record, saveData }, step);
@@ -139,17 +147,22 @@ export class Preparation {
       const volumes = Object.values(resolution.config.volumes).map((volume) => volume.name);
       const hadData = formerCopy !== null || node.volumes.some((volume) => volumes.includes(volume.name));
       const isSaved = incoming !== null || (saveData && apps.get(name).current !== undefined);
+      const app = { name, folder: placesOf(name).project, config: resolution.config };
       const change: Change = {
+        adoption:
+          intent.adopted &&
+          requireAdoption(
+            app,
+            intent.adopted,
+            node.volumes.map((volume) => volume.name),
+          ),
         kind,
         fallback,
         incoming,
         repository,
         formerCopy,
         hadData,
-        layout: layoutOf(
-          { name, folder: placesOf(name).project, config: resolution.config },
-          choicesIn(bundle.files),
-        ),
+        layout: layoutOf(app, choicesIn(bundle.files)),
         operation: step.operation,
         record: intent.record,
         next: { record, bundle, images, ports, loopbackPort, upstreamPort: null },
@@ -163,6 +176,24 @@ export class Preparation {
     } catch (error) {
       throw error instanceof MeshError ? new MeshError(error.code, mask(error.message)) : error;
     }
+  }
+
+  /** Keeps the images that the containers run, which their tags may no longer name. */
+  async #forAdoption(revision: Revision, project: string, step: StepContext): Promise<void> {
+    const { record } = revision;
+    const adopted = await this.#components.root.inspectComposeProject({ app: record.name, project });
+    const known = adopted.containers.map(({ image, imageId, pin }) => ({
+      reference: image,
+      id: imageId,
+      pin,
+      upload: null,
+    }));
+    await this.prepare(
+      revision,
+      { known, pins: {}, takesNewest: false },
+      { kind: "update", record, adopted },
+      step,
+    );
   }
 
   /** Prepares a deployment that this node has had before. */
@@ -189,6 +220,14 @@ export class Preparation {
     this.#claimedPorts.add(port);
     return port;
   }
+}
+
+/** The project may have changed since the plan. @throws MeshError FAILED_PRECONDITION */
+function requireAdoption(app: ComposeApp, project: ForeignProject, volumes: readonly string[]): Adoption {
+  const { adoption, findings } = planAdoption(app, project, volumes);
+  const refusal = findings.find(({ cause }) => cause !== undefined);
+  if (refusal !== undefined) throw new MeshError("FAILED_PRECONDITION", refusal.message);
+  return adoption;
 }
 
 function tcpPortsOf({ services }: ComposeConfig): number[] {

@@ -57,7 +57,13 @@ export class Queries {
       otherContainers: node.containers
         .filter(({ app }) => app === null)
         .slice(0, MAX_OTHER_CONTAINERS)
-        .map(({ image, name, ports, state }) => ({ name, image, state, ports: [...ports] })),
+        .map(({ image, name, ports, project, state }) => ({
+          name,
+          project,
+          image,
+          state,
+          ports: [...ports],
+        })),
       keptData: [...inPlace, ...kept],
     };
   }

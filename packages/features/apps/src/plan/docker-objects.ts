@@ -8,7 +8,7 @@ export function* checkNames({ name: app, config }: ComposeApp, node: NodeFacts):
   if (node.containers.some((container) => container.project === app && container.app !== app))
     yield refusal(
       "name",
-      `${node.name} already has a Compose project named ${app} that is not an app. Choose another name, or remove its containers with docker compose down.`,
+      `${node.name} already has a Compose project named ${app} that is not an app. Choose another name, or take it over with its data: pictl apps adopt ${app} ${node.name}`,
     );
   for (const { name, container_name: wanted, network_mode, volumes_from, pid, ipc } of config.services) {
     const holder = node.containers.find(

@@ -47,6 +47,26 @@ describe("createMask", () => {
     expect(mask("first second third")).toBe("*** *** ***");
   });
 
+  it.each([
+    ["an image", "services: { db: { image: postgres:14 } }", ""],
+    ["a mount", "services: { db: { volumes: [data:/var/lib/postgresql/data] } }", ""],
+    ["a setting", "", "DB_DATA_LOCATION=./postgres"],
+  ])("does not give away a default password that is part of %s", (_title, compose, setting) => {
+    const text = "postgres:14 ./postgres at /var/lib/postgresql/data";
+    expect(maskOf({ "compose.yaml": compose, ".env": `DB_PASSWORD=postgres\n${setting}` })(text)).toBe(text);
+  });
+
+  it("masks a password that the files repeat only as a password", () => {
+    const compose = "services: { a: { environment: { PASS: sesame, URL: 'pg://me:sesame@db/x' } } }";
+    expect(maskOf({ "compose.yaml": compose, ".env": "PASS=sesame\nDB=pg://me:sesame@db" })("sesame")).toBe(
+      "***",
+    );
+  });
+
+  it("leaves a folder readable, whatever its variable is called", () => {
+    expect(maskOf({ ".env": "PHOTOS=/mnt/usb/photos" })("/mnt/usb/photos")).toBe("/mnt/usb/photos");
+  });
+
   it("copes with variables that repeat each other", () => {
     const lines = Array.from({ length: 40 }, (_, index) => `V${index + 1}=$V${index}$V${index}$V${index}`);
     expect(maskOf({ ".env": ["V0=abcdefgh", ...lines].join("\n") })("abcdefgh")).toBe("***");

@@ -9,6 +9,9 @@ const SECRET_NAME =
 /** Plans and logs are useless without these. */
 const SETTING_NAME =
   /(?:^|_)(?:TZ|TIMEZONE|LANG|LOCALE|VERSION|TAG|IMAGE|REGISTRY|PORT|DIR|DIRECTORY|FOLDER|PATH|ROOT|LOCATION|DEVICE|HOST|HOSTNAME|DOMAIN|IP|SUBNET|USER|USERNAME|NAME|DB|DATABASE|LEVEL|ENV|PROFILES)$/i;
+const FOLDER = /^(?:\.|~|\/(?:data|home|media|mnt|opt|srv|var))\/[\w ./-]*$/;
+/** A default password such as `postgres`, as opposed to a generated one. */
+const WORD = /^[a-z][a-z_-]{0,19}\d{0,2}$/i;
 const SWITCH = /^(?:true|false|none|null|enabled|disabled)$/i;
 /** Masking shorter values would garble every text, and reveal them by the gaps. */
 const MIN_SECRET_LENGTH = 4;
@@ -22,7 +25,13 @@ export function createMask(files: readonly SecretFile[]): Mask {
       ? readEnvFile(text, variables).flatMap(secretsOf)
       : [text.trim(), ...readEnvFile(text).flatMap(secretsOf)],
   );
-  const secrets = new Set(values.filter(({ length }) => length >= MIN_SECRET_LENGTH).flatMap(spellingsOf));
+  // Masking a word that is in plain view, as in `/var/lib/***ql`, would only show that it is a password.
+  const visible = files.flatMap((file) => [...file.publicNames, ...settingsOf(file)]);
+  const isPublic = (value: string): boolean =>
+    WORD.test(value) && visible.some((text) => text.includes(value));
+  const secrets = new Set(
+    values.filter((value) => value.length >= MIN_SECRET_LENGTH && !isPublic(value)).flatMap(spellingsOf),
+  );
   return (text) => {
     // Marking first handles secrets that overlap.
     let hidden: Uint8Array | undefined;
@@ -40,10 +49,20 @@ export function createMask(files: readonly SecretFile[]): Mask {
   };
 }
 
+function isSetting({ name, raw }: Pick<EnvEntry, "name" | "raw">): boolean {
+  return !SECRET_NAME.test(name) && (SETTING_NAME.test(name) || FOLDER.test(raw));
+}
+
+/** Leaves out URLs and connection strings, which may repeat a password. */
+function settingsOf({ hasVariables, text }: SecretFile): string[] {
+  const settings = hasVariables ? readEnvFile(text).filter(isSetting) : [];
+  return settings.map(({ raw }) => raw).filter((raw) => /^[\w./-]+$/.test(raw));
+}
+
 function secretsOf({ name, raw, value }: EnvEntry): string[] {
   if (SWITCH.test(value)) return [];
   const passwordInUrl = /:\/\/[^\s/:@]*:([^\s/]+)@/.exec(value)?.slice(1) ?? [];
-  const isSecret = SECRET_NAME.test(name) || (!SETTING_NAME.test(name) && raw.length >= MIN_UNKNOWN_LENGTH);
+  const isSecret = SECRET_NAME.test(name) || (!isSetting({ name, raw }) && raw.length >= MIN_UNKNOWN_LENGTH);
   if (!isSecret) return passwordInUrl;
   // A value that only repeats another variable, such as `${PORT}`, is no longer than that.
   const isLong = SECRET_NAME.test(name) || value.length >= MIN_UNKNOWN_LENGTH;

@@ -6,6 +6,7 @@ import { findReferences, isWithin, secretFilesOf } from "../files/index.ts";
 import { mountRemarks } from "../mounts/checks.ts";
 import { type ComposeConfig, type ComposeService, imageUsersOf, type Resolution } from "./compose-config.ts";
 import { checkNames, checkSubnets, checkVolumeChanges } from "./docker-objects.ts";
+import { checkEnvironment } from "./environment.ts";
 import { type ComposeApp, type Finding, type Images, type NodeFacts, remark } from "./facts.ts";
 import {
   checkFileKinds,
@@ -36,6 +37,8 @@ export interface PlanInput extends Revision {
   readonly images: Images;
   /** The app's data, as the node has resolved it. */
   readonly mounts?: readonly AppMount[] | undefined;
+  /** From checks that the caller has made. */
+  readonly findings?: readonly Finding[] | undefined;
   /** What the node runs now. */
   readonly previous?: Revision | undefined;
   /** The user's choice; null for none, and undefined to guess. */
@@ -75,10 +78,8 @@ export function refusedPlan(node: NodeId, message: string): NodePlan {
 export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null } {
   const { name, folder, node, images, files, resolution, previous } = input;
   const secretFiles = secretFilesOf(input.composeFiles, files);
-  const mask = createMask([
-    ...secretFiles,
-    ...(previous ? secretFilesOf(previous.composeFiles, previous.files) : []),
-  ]);
+  const oldSecretFiles = previous ? secretFilesOf(previous.composeFiles, previous.files) : [];
+  const mask = createMask([...secretFiles, ...oldSecretFiles]);
   const show: Mask = (text) => shorten(mask(text));
   const references = findReferences(input.composeFiles, files);
   const composeFiles = files.filter((file) =>
@@ -101,6 +102,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
   );
   const findings = [
     ...checkServices(app),
+    ...(input.findings ?? []),
     ...checkReferences(mounted),
     ...checkNames(app, node),
     ...checkImages(app, node, images),
@@ -112,6 +114,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
     ...(before === undefined
       ? []
       : [...checkVolumeChanges(app, before, node), ...checkDroppedData(app, before)]),
+    ...(before ? checkEnvironment(app, before, { next: secretFiles, old: oldSecretFiles }) : []),
     ...checkVariables(resolution.unsetVariables, composeFiles, secretFiles),
     ...checkMounts(
       app,

@@ -18,6 +18,7 @@ import {
   modeInput,
   mountsInput,
   nodeInput,
+  projectInput,
   proxyPortsInput,
   resolveInput,
   revisionInput,
@@ -64,6 +65,12 @@ export const appActions = defineRootActions(
       input: mountsInput,
       inputName: "mounts",
       run: async (access, query) => (await import("./mount-actions.ts")).inspectAppMounts(access, query),
+    }),
+    inspectComposeProject: rootAction({
+      effect: "read",
+      input: projectInput,
+      inputName: "project",
+      run: async (access, query) => (await import("./foreign-project.ts")).inspectProject(access, query),
     }),
     /** Fails if kept data could not become the current data. */
     checkKeptAppData: rootAction({

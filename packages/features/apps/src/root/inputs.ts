@@ -12,6 +12,7 @@ import {
   mountUsesSchema,
   pemSchema,
   portSchema,
+  projectNameSchema,
   projectSchema,
   serviceNameSchema,
   snapshotIdSchema,
@@ -58,8 +59,41 @@ export const layoutSchema = z.strictObject({
 });
 export type MountLayout = z.infer<typeof layoutSchema>;
 
+/** `inspectComposeProject` */
+export const projectInput = app.extend({ project: projectNameSchema });
+const projectPlace = z.strictObject({
+  project: projectNameSchema,
+  folder: z.string().startsWith("/").max(1_024),
+});
+const volumeName = z.string().regex(/^\w[\w.-]{0,254}$/);
+
+/** All that is needed to take a Compose project over, and to run it again as it was. */
+export const adoptionSchema = projectPlace.extend({
+  composeFiles: projectSchema.shape.composeFiles,
+  // Whether the node has no folder of an earlier app with this name.
+  isNew: z.boolean(),
+  containers: z.array(
+    z.strictObject({
+      id: sha256Schema,
+      service: serviceNameSchema,
+      image: imageSchema,
+      imageId: imageSchema,
+      isRunning: z.boolean(),
+      // Docker's names, by their paths in the container.
+      anonymousVolumes: z.record(z.string(), volumeName),
+    }),
+  ),
+  // Volumes that have another name in the app. The inode of their folder tells which name has the data now.
+  renames: z.array(z.strictObject({ from: volumeName, to: volumeName, inode: z.string() })),
+});
+export type Adoption = z.infer<typeof adoptionSchema>;
+
 /** `inspectAppMounts`. `next` is a revision that is not installed yet. `isExact` waits for the sizes of all that is rolled back. */
-export const mountsInput = app.extend({ next: layoutSchema.optional(), isExact: z.boolean().optional() });
+export const mountsInput = app.extend({
+  next: layoutSchema.optional(),
+  isExact: z.boolean().optional(),
+  adopted: projectPlace.optional(),
+});
 export type MountQuery = z.infer<typeof mountsInput>;
 
 /** `acceptAppDataLoss`. `kept` is the copy that an unfinished rollback needs. */
@@ -148,6 +182,8 @@ const taskSchema = z.discriminatedUnion("kind", [
   healthWait.extend(kind("up")),
   healthWait.extend({ ...kind("await-health"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
+  app.extend({ ...kind("take-over"), adoption: adoptionSchema }),
+  app.extend({ ...kind("give-back"), adoption: adoptionSchema }),
   app.extend({ ...kind("remove"), deleteData: z.boolean() }),
   // `keep` has the ids of further images to spare.
   z.strictObject({ ...kind("prune-images"), keep: z.array(imageSchema).max(1_000).optional() }),

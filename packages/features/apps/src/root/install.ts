@@ -22,6 +22,7 @@ import {
   type OverrideInput,
 } from "./override.ts";
 import { APP_LABEL, placesOf } from "./places.ts";
+import { plainOverride } from "./plain-override.ts";
 import { removeOtherRevisions, storeRevision, updateProject } from "./project-files.ts";
 import type { Installation } from "./results.ts";
 import { resolveApp } from "./sandbox.ts";
@@ -120,6 +121,7 @@ export async function install({ access }: TaskContext, task: InstallTask): Promi
   await writeJson(access, places.override, await hideStores({ access, folder: places.folder }, config, file));
   const hookOverride = createHookOverride({ config, images });
   if (hookOverride !== undefined) await access.write(places.hookOverride, hookOverride, 0o600);
+  await writeJson(access, places.plainOverride, plainOverride(installation, file));
   await writeJson(access, places.installation, installation);
   await runChecked(access, "sync", [places.revisions, places.folder]);
   await removeOtherRevisions(access, app, [digest, previous?.digest ?? digest]);

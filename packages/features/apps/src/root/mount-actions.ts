@@ -15,7 +15,7 @@ import type { InspectedMount } from "./results.ts";
 
 export async function inspectAppMounts(access: RootAccess, query: MountQuery): Promise<InspectedMount[]> {
   await requireAllowed(access);
-  return inspectMounts(siteOf(access, query.app), query);
+  return inspectMounts(siteOf(access, query.app, query.adopted), query);
 }
 
 export async function checkKeptAppData(

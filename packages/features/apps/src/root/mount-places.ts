@@ -45,7 +45,9 @@ export const volumeOf = (name: string): string | undefined =>
   /^(?:volumes|external)\/([^/]+)/.exec(name)?.[1];
 
 /** The path that Docker is given for a part that is not a volume. */
-export function bindPathOf({ folder }: MountSite, name: string): string {
+export function bindPathOf({ adoptedFolder, folder }: MountSite, name: string): string {
+  if (adoptedFolder !== undefined && kindOf(name) === "folder")
+    return adoptedFolder + name.slice("project".length);
   return kindOf(name) === "host" ? name.slice("host".length) : `${folder}/${name}`;
 }
 
@@ -114,7 +116,7 @@ async function givenPathOf(
 
 async function place(site: MountSite, mount: NamedMount, given: string): Promise<PlacedMount> {
   const kind = kindOf(mount.name);
-  const project = await followLinks(`${site.folder}/project`);
+  const project = await followLinks(bindPathOf(site, "project"));
   const path = await followLinks(given);
   // The dot wakes an automounter.
   const found = await stat(`${path}/.`).catch(() => stat(path).catch(() => undefined));

@@ -8,7 +8,7 @@ import { layoutOf } from "../mounts/layout.ts";
 import { readComposeOutput } from "../plan/compose-config.ts";
 import type { ContainerDescription } from "./container-status.ts";
 import { docker, inspect, list } from "./docker.ts";
-import type { MountLayout, Revision } from "./inputs.ts";
+import type { MountLayout, MountQuery, Revision } from "./inputs.ts";
 import { APP_LABEL, placesOf } from "./places.ts";
 import type { ResolvedApp } from "./results.ts";
 import { resolveApp } from "./sandbox.ts";
@@ -25,6 +25,8 @@ export interface MountSite {
   readonly app: string;
   /** The app's own folder. */
   readonly folder: string;
+  /** The folder of a project that is about to be adopted, which `project` will link to. */
+  readonly adoptedFolder?: string | undefined;
   /** A folder that exists only while the app may run. */
   readonly gate: string;
   /** The mounts of the installed revision; none if there is none. */
@@ -46,7 +48,7 @@ interface MountingContainer extends ContainerDescription {
 /** By digest: the layouts of revisions that an earlier release installed, which Compose takes a second to work out. */
 const derivedLayouts = new Map<string, MountLayout>();
 
-export function siteOf(access: RootAccess, app: string): MountSite {
+export function siteOf(access: RootAccess, app: string, adopted?: MountQuery["adopted"]): MountSite {
   const { folder, gate } = placesOf(app);
   let dockerRoot: Promise<string> | undefined;
   return {
@@ -54,6 +56,7 @@ export function siteOf(access: RootAccess, app: string): MountSite {
     app,
     folder,
     gate,
+    adoptedFolder: adopted?.folder,
     async layout() {
       const installation = await readInstallation(access, app);
       if (installation === undefined) return { mounts: [], choices: {} };
@@ -67,7 +70,7 @@ export function siteOf(access: RootAccess, app: string): MountSite {
     volumes: (names) => findVolumes(access, app, names),
     createVolume: (name) => createAppVolume(access, app, name),
     dockerRoot: () => (dockerRoot ??= findDockerRoot(access)),
-    users: () => listUsers(access, app),
+    users: () => listUsers(access, adopted?.project ?? app),
   };
 }
 

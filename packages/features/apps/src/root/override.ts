@@ -110,7 +110,7 @@ export function createOverride(input: OverrideInput): Override {
   for (const [name, service] of Object.entries(config.services)) {
     const mounts = anonymousVolumesOf(service, images[name]?.volumes ?? []).map((target) => ({
       type: "volume",
-      source: `${name}-${hash("sha256", target).slice(0, 8)}`,
+      source: anonymousVolumeKey(name, target),
       target,
     }));
     for (const { source } of mounts) volumes.set(source, `${app}_${source}`);
@@ -194,6 +194,11 @@ function findPublisher(config: ComposeConfig, name: string): string | undefined 
   const mode = service.network_mode ?? "";
   if (mode.startsWith("service:")) return findPublisher(config, mode.slice("service:".length));
   return mode === "host" ? undefined : name;
+}
+
+/** The name in the override of the volume that replaces an anonymous one. */
+export function anonymousVolumeKey(service: string, target: string): string {
+  return `${service}-${hash("sha256", target).slice(0, 8)}`;
 }
 
 /** The paths at which Docker would create a volume that only its container knows, and that is lost track of with it. */

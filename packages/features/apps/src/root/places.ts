@@ -43,6 +43,8 @@ export interface AppPlaces {
   readonly override: string;
   /** A second override, which exists only if hooks have images of their own. */
   readonly hookOverride: string;
+  /** The override with which the owner can run the app without us. */
+  readonly plainOverride: string;
   /** A folder that exists only while the app may run. */
   readonly gate: string;
   /** The symbolic link to `gate` that containers mount. */
@@ -61,6 +63,7 @@ export function placesOf(app: string): AppPlaces {
     lastInstallation: `${folder}/last-installation.json`,
     override: `${folder}/override.json`,
     hookOverride: `${folder}/hook-override.yaml`,
+    plainOverride: `${folder}/plain.json`,
     gate: `${LIVE_FOLDER}/gates/${app}`,
     gateLink: `${folder}/gate`,
   };

@@ -3,6 +3,7 @@ import type { RootAccess } from "@pi-controller/hosts";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { startUndecidedApps } from "./boot.ts";
+import { oneOffCommand } from "./one-off.ts";
 import { setAppsAllowed } from "./permission.ts";
 import { podFreezer } from "./pod-freezer.ts";
 import { setUp } from "./programs.ts";
@@ -14,6 +15,8 @@ export interface AppsProgramComponents {
   readonly isRoot: boolean;
   /** Keeps SIGTERM from ending the process, and returns a signal that it aborts instead. */
   readonly catchTermination: () => AbortSignal;
+  /** Replaces this process with another program. */
+  readonly execute: (argv: readonly string[]) => void;
   readonly print: (line: string) => void;
 }
 
@@ -29,10 +32,12 @@ export async function runAppsProgram(
   components: AppsProgramComponents,
   args: readonly string[],
 ): Promise<void> {
-  const { access, catchTermination, clock, isRoot, print } = components;
-  if (args.includes("--help")) return print(USAGE);
+  const { access, catchTermination, clock, execute, isRoot, print } = components;
+  const [command, id, service, ...rest] = args;
+  if (command !== "run" && args.includes("--help")) return print(USAGE);
   if (!isRoot) throw new MeshError("PERMISSION_DENIED", "This needs root. Put sudo in front of the command");
-  const [command, id] = args;
+  if (command === "run" && id !== undefined && service !== undefined)
+    return execute([...(await oneOffCommand(access, id, service)), ...rest]);
   if (command === "task" && id !== undefined)
     return runTask({ access, clock, id, signal: catchTermination() });
   if (command === "thaw" && id !== undefined) return void (await podFreezer(id)?.thaw());

@@ -57,8 +57,10 @@ export async function updateProject(
       );
     }
     await runChecked(access, "mkdir", ["--parents", dirname(target)]);
+    // Other users may enter an adopted folder, so a private .env must stay private.
+    const mode = exists && (await succeeds("test", "-L", project)) ? [] : ["--preserve=mode"];
     // In place, so that the file keeps the owner that the app has given it.
-    await runChecked(access, "cp", ["--preserve=mode", "--no-target-directory", source, target]);
+    await runChecked(access, "cp", [...mode, "--no-target-directory", source, target]);
     await runChecked(access, "sync", [target]);
   }
 }

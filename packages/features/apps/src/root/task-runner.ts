@@ -2,6 +2,7 @@
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { finishActivation } from "./activation.ts";
+import { giveBack, takeOver } from "./adoption.ts";
 import { clusterTasks } from "./cluster-data.ts";
 import { restartApp } from "./containers.ts";
 import { dataOf, dataTasks } from "./data.ts";
@@ -31,6 +32,8 @@ const handlers = {
   "await-health": awaitHealth,
   restart: ({ access }, { app, service }) => restartApp(access, app, service),
   remove,
+  "take-over": takeOver,
+  "give-back": giveBack,
   "prune-images": pruneImages,
   ...dataTasks,
   ...clusterTasks,

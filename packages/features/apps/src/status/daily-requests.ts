@@ -10,9 +10,11 @@ import {
   type openAppShell,
   type readAppLogs,
   type restartApp,
+  type runInApp,
 } from "../contract/index.ts";
 import { liveNodesOf, requireAlive, step } from "../deploy/app-operations.ts";
 import { readFilesHere, readLogsHere, restartHere } from "../node-procedures.ts";
+import type { TerminalCommand } from "../ports.ts";
 import type { AppStatus } from "./app-status.ts";
 import { confirmState, setState } from "./set-state.ts";
 
@@ -99,7 +101,7 @@ export class DailyRequests {
 
   /** Without a service, it takes the one that the app's name leads to, or else the first. */
   async shell(
-    { name, node: chosen, service, ...terminal }: z.infer<typeof openAppShell.input>,
+    { name, node: chosen, service, ...terminal }: z.infer<typeof openAppShell.input> & TerminalCommand,
     call: CallContext,
   ): Promise<z.infer<typeof openAppShell.output>> {
     const { ports, registry } = this.#components;
@@ -110,6 +112,16 @@ export class DailyRequests {
     if (inside === undefined)
       throw new MeshError("FAILED_PRECONDITION", `App ${name} has no running service`);
     return ports.terminals.openInContainer({ ...terminal, node, app: name, service: inside }, call);
+  }
+
+  /** @param place whether the command runs in the service's container, or in a new one */
+  command(
+    { command: argv, size, user, workdir, ...request }: z.infer<typeof runInApp.input>,
+    place: "running" | "new",
+    call: CallContext,
+  ): Promise<z.infer<typeof runInApp.output>> {
+    const command = { argv, user, workdir, isOneOff: place === "new" };
+    return this.shell({ ...request, command, ...(size ?? { columns: 1, rows: 1, isPiped: true }) }, call);
   }
 
   async setUp(node: NodeId, call: CallContext): Promise<OperationView> {

@@ -1,10 +1,12 @@
 // One node as the root actions see it, in memory. test/e2e/app-host.test.ts runs the real actions.
+
 import { isDeepStrictEqual } from "node:util";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { withoutChoices } from "../bundle.ts";
 import type { AppFile, DataProblem } from "../contract/index.ts";
 import { type ComposeConfig, readComposeOutput } from "../plan/compose-config.ts";
+import type { ForeignProject } from "../root/foreign-project.ts";
 import type { AppMode, AppRoute, ModeChange, ProxyPorts } from "../root/inputs.ts";
 import type { KeptLabel } from "../root/kept.ts";
 import { NOT_ALLOWED } from "../root/permission.ts";
@@ -71,6 +73,9 @@ class Memory {
 const resolutions = new Map<string, ResolvedApp>();
 
 export class AppMachine {
+  /** Compose projects that are not apps. */
+  readonly projects: ForeignProject[] = [];
+  readonly stoppedProjects = new Set<string>();
   readonly name: string;
   readonly world: AppWorld;
   readonly apps = new Map<string, AppFolder>();

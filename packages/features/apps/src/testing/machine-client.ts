@@ -21,6 +21,11 @@ export function machineClient(machine: AppMachine, signal: AbortSignal): AppsCli
     ...changesOf(machine),
     ...mountActionsOf(machine),
     ...proxyActionsOf(machine),
+    async inspectComposeProject({ project }) {
+      const found = machine.projects.find((each) => each.project === project);
+      if (found === undefined) throw new MeshError("NOT_FOUND", `This node has no project ${project}`);
+      return found;
+    },
   } satisfies AppsClient;
   const methods = Object.entries(actions as Record<string, (input: unknown) => Promise<unknown>>);
   const call = async (name: string, action: () => Promise<unknown>) => {

@@ -100,6 +100,17 @@ export const machineTasks: Tasks = {
       throw new MeshError("FAILED_PRECONDITION", `Service ${failed.service} fails its health check`);
   },
 
+  async "take-over"({ machine, work }, { adoption }) {
+    machine.stoppedProjects.add(adoption.project);
+    await work("taking over");
+  },
+
+  async "give-back"({ machine, work }, { adoption, app }) {
+    if (adoption.isNew) machine.apps.delete(app);
+    await work("giving back");
+    machine.stoppedProjects.delete(adoption.project);
+  },
+
   async restart({ machine }, { app, service }) {
     if (service !== undefined && !Object.hasOwn(machine.requireInstallation(app).imageIds, service))
       throw new MeshError("NOT_FOUND", `App ${app} has no service ${service}`);

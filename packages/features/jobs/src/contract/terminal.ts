@@ -5,6 +5,8 @@ import * as z from "zod";
 
 /** Small enough for the runner to accept all of it or none. */
 export const MAX_TERMINAL_INPUT_BYTES = 1_536;
+/** The capacity of a pipe on Linux. */
+export const MAX_PIPED_INPUT_BYTES = 64 * 1024;
 const MAX_TERMINAL_OUTPUT_BYTES = 256 * 1024;
 export const MAX_TERMINAL_CELLS = 1_000;
 
@@ -86,6 +88,9 @@ export const readTerminal = procedure({
     ),
     /** Null until the terminal has ended and all of its output has been received. */
     end: terminalEndSchema.nullable(),
+    stderr: base64Schema(MAX_TERMINAL_OUTPUT_BYTES)
+      .optional()
+      .describe("The standard error of a piped command"),
   }),
   right: terminalRight,
   effect: "read",
@@ -99,11 +104,15 @@ export type TerminalOutput = z.infer<typeof readTerminal.output>;
 export const sendToTerminal = procedure({
   name: "terminals.send",
   summary: "Type into a terminal, or resize it",
-  description: "A busy terminal may not accept the input. Send it again, from the returned offset.",
+  description: "A terminal may accept only part of the input. Send the rest again, from the returned offset.",
   input: terminalSessionSchema.extend({
     offset: offsetSchema.describe("Bytes of input before this one"),
-    data: base64Schema(MAX_TERMINAL_INPUT_BYTES).describe("The input, in base64"),
+    data: base64Schema(MAX_PIPED_INPUT_BYTES).describe("The input, in base64"),
     size: terminalSizeSchema.optional().describe("The new size of the window"),
+    isLast: z
+      .boolean()
+      .optional()
+      .describe("Ends the input of a piped command, once all of `data` is accepted"),
   }),
   output: z.object({ offset: offsetSchema.describe("Bytes of input accepted so far") }),
   right: terminalRight,

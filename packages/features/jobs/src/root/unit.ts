@@ -276,23 +276,32 @@ function inContainer(spec: RunSpec, places: RunPlaces, facts: UnitFacts): Confin
   };
 }
 
-function inApp({ env, id }: RunSpec, places: RunPlaces, { containerId, shell }: AppShell): Confinement {
+function inApp(
+  { env, id, isPiped = false }: RunSpec,
+  places: RunPlaces,
+  { client, isOneOff, operands }: AppShell,
+): Confinement {
   const cleanUp = `${places.live}/clean-up.sh`;
   const variables = Object.entries({ ...env, [TERMINAL_VARIABLE]: id });
+  // The default keys would swallow Ctrl+P.
+  const execOptions = isPiped ? [] : ["--tty", "--detach-keys=ctrl-^,ctrl-_"];
+  const runOptions = [`--name=${places.container}`, ...(isPiped ? ["-T"] : [])];
   return {
     // Docker's client runs as root, so only the shell gets the run's environment.
     execution: {
       argv: [
-        // The default keys would swallow Ctrl+P.
-        ...["docker", "exec", "--interactive", "--tty", "--detach-keys=ctrl-^,ctrl-_"],
+        ...[...client, "--interactive", ...(isOneOff ? runOptions : execOptions)],
         ...variables.map(([name, value]) => `--env=${name}=${value}`),
-        ...[containerId, shell],
+        ...operands,
       ],
       env: { PATH, HOME: "/root", DOCKER_CLI_HINTS: "false" },
       workDirectory: `${places.state}/work`,
       user: 0,
     },
-    properties: [`ExecStopPost=-/bin/sh ${cleanUp} ${TERMINAL_VARIABLE}=${id}`],
+    properties: [
+      `ExecStopPost=-/bin/sh ${cleanUp} ${TERMINAL_VARIABLE}=${id}`,
+      ...(isOneOff ? [`ExecStopPost=-/usr/bin/env docker rm --force ${places.container}`] : []),
+    ],
     files: [{ path: cleanUp, text: END_MARKED_PROCESSES, mode: 0o600 }],
   };
 }

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ import {
   type RunnerUnderTest,
 } from "../testing/runner-contract.ts";
 import { ChildLauncher } from "./child-launcher.ts";
-import type { Program, RunRequest } from "./runner.ts";
+import { MAX_OUTPUT_BYTES, type Program, type RunRequest } from "./runner.ts";
 import { SupervisedRunner } from "./supervised-runner.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "pi-controller-runs-"));
@@ -36,6 +37,30 @@ describeRunnerContract("child processes", () => machine);
 describeProcessContract("child processes", () => machine);
 
 describe("running jobs as child processes", { timeout: RUN_WITHIN_MS }, () => {
+  it("loses no byte of a piped run whose reader starts late", async () => {
+    const [id, input] = [newRunId(), randomBytes(2 * MAX_OUTPUT_BYTES)];
+    await runner.start({ id, program: shell("cat"), isPiped: true });
+    let sent = 0;
+    const feed = async () => (sent += await runner.feed(id, input.subarray(sent), true));
+    const output: Uint8Array[] = [];
+    // Until the run has stopped accepting input.
+    let stalls = 0;
+    await expect
+      .poll(async () => (stalls = sent === (await feed()) ? stalls + 1 : 0), {
+        interval: 2,
+        timeout: RUN_WITHIN_MS,
+      })
+      .toBe(100);
+    expect(sent).toBeLessThan(input.length);
+    for (let page = { cursor: 0, isEnd: false }; !page.isEnd; await feed()) {
+      await runner.releaseOutput(id, page.cursor);
+      const next = await runner.readOutput(id, page.cursor, 10);
+      output.push(...next.chunks.map(({ data }) => data));
+      page = next;
+    }
+    expect(Buffer.concat(output).equals(input)).toBe(true);
+  });
+
   it("writes nothing before the first run", async () => {
     const unused = join(directory, "unused");
     await new ChildLauncher(unused).adoptRuns();

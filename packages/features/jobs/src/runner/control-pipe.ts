@@ -48,10 +48,24 @@ export async function sendCommand(clock: Clock, liveDirectory: string, command: 
   throw new MeshError("RESOURCE_EXHAUSTED", "The run is not reading its input");
 }
 
-/** @returns undefined if the pipe does not exist, or nobody reads it */
-function openPipe(liveDirectory: string): number | undefined {
+/** Writes to a piped run's input without waiting. @returns the bytes that fitted */
+export function writeInput(liveDirectory: string, data: Uint8Array): number {
+  const pipe = openPipe(liveDirectory, "input");
+  if (pipe === undefined) return 0;
   try {
-    return openSync(join(liveDirectory, "control"), constants.O_WRONLY | constants.O_NONBLOCK);
+    return writeSync(pipe, data);
+  } catch (error) {
+    if (errorCode(error) === "EAGAIN" || errorCode(error) === "EPIPE") return 0;
+    throw error;
+  } finally {
+    closeSync(pipe);
+  }
+}
+
+/** @returns undefined if the pipe does not exist, or nobody reads it */
+function openPipe(liveDirectory: string, name = "control"): number | undefined {
+  try {
+    return openSync(join(liveDirectory, name), constants.O_WRONLY | constants.O_NONBLOCK);
   } catch (error) {
     if (errorCode(error) === "ENXIO" || errorCode(error) === "ENOENT") return undefined;
     throw error;

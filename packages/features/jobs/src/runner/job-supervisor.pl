@@ -39,6 +39,8 @@ my $is_unit = defined $ENV{INVOCATION_ID};
 
 my %spec;
 my ($child, $terminal, $control);
+# Keeps the input of a piped run open between the peer's writes.
+my $input_writer;
 # The open ends of the child's output, by stream number.
 my %streams;
 my ($pending_commands, $pending_input) = ('', '');
@@ -83,7 +85,8 @@ sub run {
   # A restarted peer may have given up on the run while it was being started.
   return if -e "$state/exit";
   write_file("$state/started", '');
-  write_file("$live/private-output", '') if $spec{terminal};
+  write_file("$live/private-output", '') if $spec{terminal} || $spec{piped};
+  open_input() if $spec{piped};
   open_control() unless $control;
   $SIG{TERM} = sub { stop('lost') };
   $SIG{CHLD} = sub { };    # Interrupts select.
@@ -131,6 +134,13 @@ sub open_control {
   chmod 0660, "$live/control";
   # Also for writing, so that it does not report an end of file whenever the peer closes it.
   sysopen $control, "$live/control", O_RDWR | O_NONBLOCK or die "cannot open $live/control: $!\n";
+}
+
+# The peer writes to this pipe itself, so it can tell how much the program has accepted.
+sub open_input {
+  POSIX::mkfifo("$live/input", 0600) or die "cannot create $live/input: $!\n";
+  chmod 0660, "$live/input";
+  sysopen $input_writer, "$live/input", O_RDWR and open STDIN, '<', "$live/input" or die "cannot open $live/input: $!\n";
 }
 
 sub prepare_directory {
@@ -248,7 +258,7 @@ sub supervise {
     check_serial_ports();
     check_peer() if $spec{peer_pid_file};
     substr $pending_input, 0, syswrite($terminal, $pending_input) // 0, '' if length $pending_input;
-    read_output() if now() >= $throttled_until;
+    read_output() if wants_output();
   }
   my $status = $?;
   kill_all();
@@ -257,10 +267,20 @@ sub supervise {
   return $status;
 }
 
+# A piped run waits for its reader. Any other run loses its older output instead.
+sub wants_output {
+  return $spec{piped} ? @segments < $MAX_SEGMENTS : now() >= $throttled_until;
+}
+
+sub release_output {
+  my ($cursor) = @_;
+  unlink shift @segments while @segments > 1 && ($segments[1] =~ s/.*\.//r) <= $cursor;
+}
+
 sub wait_for_events {
   my $now = now();
   my ($readable, $writable) = ('', '');
-  vec($readable, fileno $_, 1) = 1 for $control, $now >= $throttled_until ? values %streams : ();
+  vec($readable, fileno $_, 1) = 1 for $control, wants_output() ? values %streams : ();
   vec($writable, fileno $terminal, 1) = 1 if length $pending_input && %streams;
   # A SIGCHLD just before select goes unnoticed. That is most likely right after the child has closed its output.
   my $timeout = %streams ? 1 : 0.05;
@@ -304,6 +324,8 @@ sub read_commands {
     elsif ($command =~ /\Adeadline (\d+\.\d+)\z/)    { set_deadline($1) if defined $deadline }
     elsif ($command =~ /\Aresize (\d+) (\d+)\z/)     { resize($1, $2) if $spec{terminal} }
     elsif ($command =~ /\Ainput ([0-9a-f]+)\z/)      { type(pack 'H*', $1) if $spec{terminal} }
+    elsif ($command eq 'end-input')                  { undef $input_writer }
+    elsif ($command =~ /\Arelease (\d+)\z/)          { release_output($1) if $spec{piped} }
   }
 }
 
@@ -404,7 +426,7 @@ sub without_secrets {
 }
 
 sub start_segment {
-  if (@segments >= $MAX_SEGMENTS) {
+  if (@segments >= $MAX_SEGMENTS && !$spec{piped}) {
     # The first segment stays, because the first error often explains the rest.
     unlink splice @segments, 1, 1;
     $throttled_until = now() + $THROTTLE_SECONDS;

@@ -33,15 +33,23 @@ export const fileNameSchema = z
     "must be a file name of up to 128 letters, digits, dots, dashes and underscores",
   );
 
-/** A service of a Compose app. */
+const textSchema = z.string().refine((text) => !text.includes("\0"), "must not contain a NUL character");
+const argsSchema = z.array(textSchema);
+
+/** A service of a Compose app, and the command to run there instead of a shell. */
 export const appContainerSchema = z.strictObject({
   app: dnsLabelSchema,
   service: z.string().regex(/^\w[\w.-]{0,62}$/, "must be the name of a Compose service"),
+  command: z
+    .strictObject({
+      argv: argsSchema,
+      isOneOff: z.boolean(),
+      user: textSchema.optional(),
+      workdir: textSchema.optional(),
+    })
+    .optional(),
 });
 export type AppContainer = z.infer<typeof appContainerSchema>;
-
-const textSchema = z.string().refine((text) => !text.includes("\0"), "must not contain a NUL character");
-const argsSchema = z.array(textSchema);
 
 const programSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("command"), argv: argsSchema.min(1) }),
@@ -81,6 +89,7 @@ export const runSpecSchema = z
     outputs: z.array(fileNameSchema).max(MAX_JOB_FILES),
     asRoot: z.boolean(),
     terminal: terminalSizeSchema.optional(),
+    isPiped: z.boolean().optional(),
     hasPins: z.boolean(),
     serialPorts: serialPortsSchema.optional(),
     directory: directoryKeySchema.optional(),
@@ -91,10 +100,14 @@ export const runSpecSchema = z
     path: ["program"],
     message: `must be at most ${MAX_SPEC_BYTES / 1024} KiB, together with the environment`,
   })
-  .refine(({ asRoot, program, terminal }) => program.kind !== "app-shell" || (terminal && !asRoot), {
-    path: ["program"],
-    message: "a shell in an app's container needs a terminal, and runs as the container's own user",
-  })
+  .refine(
+    ({ asRoot, isPiped, program, terminal }) =>
+      program.kind !== "app-shell" || ((terminal ?? isPiped) && !asRoot),
+    {
+      path: ["program"],
+      message: "a shell in an app's container needs a terminal, and runs as the container's own user",
+    },
+  )
   .superRefine(({ env, program }, context) => {
     if (program.kind !== "image") return;
     // podman's environment file has no way to escape a line break.
@@ -170,6 +183,7 @@ export function encodeSpec(spec: RunSpec, execution: Execution): string {
     max_file_bytes: MAX_JOB_FILE_BYTES,
     max_total_bytes: spec.asRoot ? undefined : spec.limits.diskBytes,
     terminal: terminal && `${terminal.columns} ${terminal.rows}`,
+    piped: spec.isPiped === true ? 1 : undefined,
     token: env["PICTL_TOKEN"],
     journal: journal?.name,
     secret: journal?.secrets.flatMap((name) => env[name] ?? []),

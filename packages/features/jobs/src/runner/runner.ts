@@ -8,11 +8,21 @@ export type Program =
   /** Empty `args` run the image's own command. */
   | { readonly kind: "image"; readonly image: string; readonly args: readonly string[] };
 
-/** A shell in a running container of a Compose app. Only a terminal can have it. */
+export interface AppCommand {
+  /** If empty, a new container runs the service's own command. */
+  readonly argv: readonly string[];
+  /** Runs in a new container of the service, instead of the running one. */
+  readonly isOneOff: boolean;
+  readonly user?: string | undefined;
+  readonly workdir?: string | undefined;
+}
+
+/** A shell or command in a container of a Compose app. Only a terminal can have it. */
 export interface AppShellProgram {
   readonly kind: "app-shell";
   readonly app: string;
   readonly service: string;
+  readonly command?: AppCommand | undefined;
 }
 
 export interface RunLimits {
@@ -71,6 +81,8 @@ export interface RunRequest {
   readonly needsSandbox?: boolean | undefined;
   /** Attaches the run to a pseudo-terminal. All of its output is then `stdout`. */
   readonly terminal?: TerminalSize | undefined;
+  /** The run reads its input from `feed`, and waits for `releaseOutput` instead of losing output. */
+  readonly isPiped?: boolean | undefined;
   /** Whether the run can access the sockets in its `pinsDirectory`. */
   readonly hasPins?: boolean | undefined;
   /** Paths of the serial ports that a run in the sandbox can open. It is killed when one of them is unplugged. */
@@ -169,6 +181,10 @@ export interface Runner {
   readOutput(id: string, cursor: number, waitMs: number, signal?: AbortSignal): Promise<OutputPage>;
   /** Types into the run's terminal. @throws MeshError RESOURCE_EXHAUSTED if the run does not keep up */
   write(id: string, data: Uint8Array): Promise<void>;
+  /** Writes to a piped run's input, and closes it once all of the last data has fitted. @returns the bytes that fitted */
+  feed(id: string, data: Uint8Array, isLast: boolean): Promise<number>;
+  /** Lets a piped run discard its output before `cursor`, which makes room for more. */
+  releaseOutput(id: string, cursor: number): Promise<void>;
   resize(id: string, size: TerminalSize): Promise<void>;
   /** Those of the request's `outputs` that were regular files when the run ended. */
   outputFiles(id: string): Promise<readonly OutputFile[]>;

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
-import { hasSupervisor, sendCommand } from "./control-pipe.ts";
+import { hasSupervisor, sendCommand, writeInput } from "./control-pipe.ts";
 import { DirectoryWatch } from "./directory-watch.ts";
 import type { Launcher } from "./launcher.ts";
 import { resolveLimits } from "./limits.ts";
@@ -100,6 +100,17 @@ export class SupervisedRunner implements Runner {
         await this.#send(id, `input ${Buffer.from(data.subarray(at, at + INPUT_BYTES)).toString("hex")}`);
       }
     });
+  }
+
+  async feed(id: string, data: Uint8Array, isLast: boolean): Promise<number> {
+    await this.#launched(id);
+    const accepted = writeInput(this.#live(id), data);
+    if (isLast && accepted === data.length) await this.#send(id, "end-input");
+    return accepted;
+  }
+
+  releaseOutput(id: string, cursor: number): Promise<void> {
+    return this.#send(id, `release ${cursor}`);
   }
 
   async resize(id: string, size: TerminalSize): Promise<void> {
@@ -207,6 +218,7 @@ export class SupervisedRunner implements Runner {
       outputs,
       asRoot,
       terminal: request.terminal,
+      isPiped: request.isPiped,
       hasPins,
       serialPorts: request.serialPorts,
       directory: request.directory,

@@ -4,6 +4,7 @@ import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   closeTerminal,
+  MAX_PIPED_INPUT_BYTES,
   MAX_TERMINAL_CELLS,
   MAX_TERMINAL_INPUT_BYTES,
   readTerminal,
@@ -21,6 +22,8 @@ export interface TerminalConnectionComponents {
   ) => Promise<z.output<Output>>;
   /** Shows output. No more is requested until it resolves. */
   readonly show: (bytes: Uint8Array) => Promise<void>;
+  /** Set for a piped command, whose standard error is separate and whose output must be complete. */
+  readonly showError?: (bytes: Uint8Array) => Promise<void>;
   /** Called when the node stops answering (true), and when it answers again (false). */
   readonly onInterrupted: (isInterrupted: boolean) => void;
   /** Defaults to the system's timers. */
@@ -69,13 +72,16 @@ export class TerminalConnection {
    * @throws MeshError if the node stays unreachable, or refuses a request
    */
   async run(): Promise<TerminalEnd> {
-    const { show } = this.#components;
+    const { show, showError } = this.#components;
     try {
       for (let offset = 0; ; ) {
         const gap = this.#sleep(REQUEST_GAP_MS);
         const output = await this.#request(readTerminal, { ...this.#session, offset });
+        if (output.skippedBytes > 0 && showError)
+          throw new MeshError("DATA_LOSS", "The node had no room for part of the output");
         if (output.skippedBytes > 0) await show(skipNotice(output.skippedBytes));
-        if (output.data !== "") await show(Uint8Array.from(atob(output.data), (byte) => byte.charCodeAt(0)));
+        if (output.data !== "") await show(decode(output.data));
+        if (output.stderr) await showError?.(decode(output.stderr));
         if (output.end !== null) return output.end;
         offset = output.offset;
         await gap;
@@ -93,6 +99,26 @@ export class TerminalConnection {
   type(bytes: Uint8Array): void {
     for (const byte of bytes) this.#unsent += String.fromCharCode(byte);
     void this.#send();
+  }
+
+  /** Sends a piped command all of its input, as fast as it reads. Never rejects: a failure ends `run`. */
+  async pipe(input: AsyncIterable<Uint8Array>): Promise<void> {
+    const send = (data: string, isLast: boolean) =>
+      this.#request(sendToTerminal, { ...this.#session, offset: this.#sentBytes, data, isLast });
+    try {
+      for await (let rest of input) {
+        while (rest.length > 0) {
+          const gap = this.#sleep(REQUEST_GAP_MS);
+          const { offset } = await send(encode(rest.subarray(0, MAX_PIPED_INPUT_BYTES)), false);
+          await (offset === this.#sentBytes ? this.#sleep(BUSY_DELAY_MS) : gap);
+          rest = rest.subarray(offset - this.#sentBytes);
+          this.#sentBytes = offset;
+        }
+      }
+      await send("", true);
+    } catch (error) {
+      this.#stopped.abort(error);
+    }
   }
 
   resize(size: TerminalSize): void {
@@ -166,6 +192,10 @@ export class TerminalConnection {
     this.#components.onInterrupted(isInterrupted);
   }
 }
+
+const decode = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
+const encode = (bytes: Uint8Array): string =>
+  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 
 /** Starts by cancelling (CAN) whatever escape sequence the gap has cut short. */
 function skipNotice(bytes: number): Uint8Array {

@@ -139,6 +139,17 @@ describe("a terminal in an app's container", () => {
     expect(mesh.events).toMatchObject([{ type: "jobs.terminal.opened", data: container }]);
   });
 
+  it("keeps a command out of events and the audit log", async () => {
+    const { mesh, runner, target } = await startMesh();
+    const command = { argv: ["mysql", "-phunter2"], isOneOff: false };
+    const request = { node: target.id, password: PASSWORD, command, isPiped: true, ...container, ...SIZE };
+    await mesh.run(
+      mesh.peer("entry").features.terminals.openInContainer(request, mesh.caller({ at: "entry" })),
+    );
+    expect(runner.running).toMatchObject([{ program: { command }, isPiped: true }]);
+    expect(JSON.stringify([mesh.events, target.audited])).not.toContain("hunter2");
+  });
+
   it("is refused by its node for a user who may open terminals, but not enter the app", async () => {
     const { mesh, open, runner, target } = await startMesh();
     mesh.users.setRights("ada", ({ resource }) => resource !== "app-contents");
@@ -151,12 +162,16 @@ describe("a terminal in an app's container", () => {
     expect(runner.running).toMatchObject([{ program: { kind: "command" } }]);
   });
 
-  it("has a ticket that is valid for neither the node itself nor another app", async () => {
+  it("has a ticket that is valid only for its own container and command", async () => {
     const { clock, mesh, runner, target } = await startMesh();
     const id = mesh.peer("entry").contextOf(manifest).newId();
     const ticket: Ticket = { id, node: target.id, asRoot: false, expiresAtMs: clock.now() + 1_000 };
     const signature = toBase64Url(keysOf("ada").signing.sign(ticketBytes({ ...ticket, container })));
-    for (const sent of [ticket, { ...ticket, container: { ...container, app: "vault" } }])
+    for (const sent of [
+      ticket,
+      { ...ticket, container: { ...container, app: "vault" } },
+      { ...ticket, container: { ...container, command: { argv: ["id"], isOneOff: false } } },
+    ])
       await expect(mesh.call(startTerminal, { ...sent, signature, size: SIZE })).rejects.toThrow("password");
     expect(runner.running).toEqual([]);
   });

@@ -32,9 +32,9 @@ export interface TerminalPorts {
 }
 
 export interface ContainerTerminals {
-  /** Opens a shell in a container of a Compose app. @throws MeshError as `terminals.open` and `findAppShell` do */
+  /** Runs a shell or command in a container of a Compose app. @throws MeshError as `terminals.open` and `findAppShell` do */
   readonly openInContainer: (
-    request: AppContainer & TerminalSize & Pick<Ticket, "node"> & { readonly password: string },
+    request: AppContainer & TerminalSize & Pick<Ticket, "isPiped" | "node"> & { readonly password: string },
     call: CallContext,
   ) => Promise<TerminalSession>;
 }
@@ -76,7 +76,7 @@ export function terminalFeature(
     { idleLimitMs: settings.terminalIdleMinutes * 60_000 },
   );
   async function open(
-    place: Pick<Ticket, "asRoot" | "container" | "node">,
+    place: Pick<Ticket, "asRoot" | "container" | "isPiped" | "node">,
     { columns, password, rows }: TerminalSize & { readonly password: string },
     call: CallContext,
   ): Promise<TerminalSession> {
@@ -86,8 +86,17 @@ export function terminalFeature(
   }
   return {
     services: [terminals],
-    openInContainer: ({ app, node, service, ...request }, call) =>
-      open({ node, asRoot: false, container: { app, service } }, request, call),
+    openInContainer: ({ app, command, isPiped, node, service, ...request }, call) =>
+      open(
+        {
+          node,
+          asRoot: false,
+          container: { app, service, ...(command && { command }) },
+          ...(isPiped && { isPiped }),
+        },
+        request,
+        call,
+      ),
     procedures: [
       implement(openTerminal, ({ asRoot, node, ...request }, call) => open({ node, asRoot }, request, call)),
       implement(
@@ -106,8 +115,10 @@ export function terminalFeature(
         terminals.find(input, requester).read(input.offset, input.waitMs),
       ),
       implement(sendToTerminal, (input, call) => calls.call(deliverInput, input, call)),
-      implement(deliverInput, async ({ data, offset, size, ...session }, { requester }) => ({
-        offset: await terminals.find(session, requester).write(offset, Buffer.from(data, "base64"), size),
+      implement(deliverInput, async ({ data, isLast, offset, size, ...session }, { requester }) => ({
+        offset: await terminals
+          .find(session, requester)
+          .write(offset, Buffer.from(data, "base64"), { isLast, size }),
       })),
       implement(closeTerminal, (session, { requester }) => terminals.find(session, requester).stop("closed")),
     ],

@@ -53,10 +53,42 @@ export async function runShell(
 }
 
 /** Connects the user's terminal to an open session until it ends. @returns the exit code */
-export async function runSession(session: TerminalSession, mesh: Mesh, terminal: Terminal): Promise<number> {
+export async function runSession(
+  session: TerminalSession,
+  mesh: Mesh,
+  terminal: Terminal,
+  codeAfterHangUp: number = exitCodes.done,
+): Promise<number> {
   const { exitCode, reason } = await attach(session, mesh, terminal);
   if (reason !== "exited") terminal.note(`\nThe terminal ended because ${terminalEndReasons[reason]}.\n`);
-  return exitCode ?? (reason === "closed" ? exitCodes.done : exitCodes.failed);
+  return exitCode ?? (reason === "closed" ? codeAfterHangUp : exitCodes.failed);
+}
+
+/** Connects standard input, output and error to a piped command until it ends. @returns its exit code, or 1 if it was cut off */
+export async function runPiped(session: TerminalSession, mesh: Mesh, terminal: Terminal): Promise<number> {
+  const connection = new TerminalConnection(
+    {
+      call: (definition, input, options) => mesh.call(definition, input, options),
+      show: (bytes) => terminal.write("stdout", bytes),
+      showError: (bytes) => terminal.write("stderr", bytes),
+      onInterrupted: () => undefined,
+    },
+    session,
+  );
+  const input = terminal.openInput();
+  let closing: Promise<void> | undefined;
+  try {
+    void connection.pipe(input);
+    const { exitCode, reason } = await trappingSignals(
+      () => void (closing ??= connection.close()),
+      () => connection.run(),
+    );
+    if (reason !== "exited") terminal.note(`The command ended because ${terminalEndReasons[reason]}.\n`);
+    return exitCode ?? exitCodes.failed;
+  } finally {
+    input.destroy();
+    await closing;
+  }
 }
 
 async function attach(session: TerminalSession, mesh: Mesh, terminal: Terminal): Promise<TerminalEnd> {

@@ -1,12 +1,27 @@
 import { type Clock, type Logger, repeat, SerialQueue, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { TerminalEnd, TerminalOutput, TerminalSize } from "../contract/terminal.ts";
+import {
+  MAX_TERMINAL_INPUT_BYTES,
+  type TerminalEnd,
+  type TerminalOutput,
+  type TerminalSize,
+} from "../contract/terminal.ts";
 import type { RunExit, Runner } from "../runner/runner.ts";
 import type { Ticket } from "./ticket.ts";
 
 export type TerminalRunner = Pick<
   Runner,
-  "extend" | "list" | "readOutput" | "remove" | "resize" | "start" | "stop" | "wait" | "write"
+  | "extend"
+  | "feed"
+  | "list"
+  | "readOutput"
+  | "releaseOutput"
+  | "remove"
+  | "resize"
+  | "start"
+  | "stop"
+  | "wait"
+  | "write"
 >;
 
 export interface ShellSessionComponents {
@@ -44,12 +59,14 @@ export class ShellSession {
   #checks: Timer | undefined;
   /** Bytes of input that the shell has been given. */
   #inputOffset = 0;
-  #typedAtMs = 0;
+  #activeAtMs = 0;
   #readAtMs = 0;
   /** Why this session stopped the shell, if it did. */
   #stopReason: TerminalEnd["reason"] | undefined;
   #ended: Promise<TerminalEnd> | undefined;
   #hasEnded = false;
+  #isPiped = false;
+  #isCommand = false;
 
   constructor(components: ShellSessionComponents, { idleLimitMs, runId }: ShellSessionOptions) {
     this.#components = components;
@@ -64,22 +81,24 @@ export class ShellSession {
   /** @throws MeshError as `Runner.start` */
   async start(
     size: TerminalSize,
-    { asRoot, container }: Pick<Ticket, "asRoot" | "container">,
+    { asRoot, container, isPiped = false }: Pick<Ticket, "asRoot" | "container" | "isPiped">,
   ): Promise<void> {
     const { clock, logger, runner } = this.#components;
+    this.#isPiped = isPiped;
+    this.#isCommand = container?.command !== undefined;
+    // A container keeps its image's locale.
+    const env = container ? ENVIRONMENT : { ...ENVIRONMENT, LANG: "C.UTF-8" };
     await runner.start({
       id: this.#runId,
       program: container
         ? { kind: "app-shell", ...container }
         : { kind: "command", argv: ["/bin/sh", "-c", LOGIN_SHELL] },
-      // A container keeps its image's locale.
-      env: container ? ENVIRONMENT : { ...ENVIRONMENT, LANG: "C.UTF-8" },
-      terminal: size,
+      ...(isPiped ? { isPiped } : { env, terminal: size }),
       asRoot,
       timeLimitMs: TIME_LIMIT_MS,
       deadlineMs: clock.monotonic() + LEASE_MS,
     });
-    this.#typedAtMs = this.#readAtMs = clock.monotonic();
+    this.#activeAtMs = this.#readAtMs = clock.monotonic();
     this.#ended = this.#awaitEnd();
     const onError = (error: unknown) =>
       logger.warn({ error, run: this.#runId }, "Could not check a terminal");
@@ -90,9 +109,17 @@ export class ShellSession {
   async read(offset: number, waitMs: number): Promise<TerminalOutput> {
     const { clock, runner } = this.#components;
     this.#readAtMs = clock.monotonic();
+    if (this.#isPiped) await runner.releaseOutput(this.#runId, offset);
     const { chunks, cursor, isEnd, skippedBytes } = await runner.readOutput(this.#runId, offset, waitMs);
-    const data = Buffer.concat(chunks.map((chunk) => chunk.data)).toString("base64");
-    return { data, offset: cursor, skippedBytes, end: isEnd ? ((await this.#ended) ?? null) : null };
+    // A command that reports its progress is not idle.
+    if (this.#isCommand && chunks.length > 0) this.#activeAtMs = clock.monotonic();
+    const encode = (some: typeof chunks): string =>
+      Buffer.concat(some.map(({ data }) => data)).toString("base64");
+    const only = (name: string): string => encode(chunks.filter(({ stream }) => stream === name));
+    const output = this.#isPiped
+      ? { data: only("stdout"), stderr: only("stderr") }
+      : { data: encode(chunks) };
+    return { ...output, offset: cursor, skippedBytes, end: isEnd ? ((await this.#ended) ?? null) : null };
   }
 
   /**
@@ -102,19 +129,31 @@ export class ShellSession {
    * @returns the bytes of input accepted so far, which stays the same if the shell does not keep up
    * @throws MeshError INVALID_ARGUMENT if earlier input is missing
    */
-  write(offset: number, data: Uint8Array, size: TerminalSize | undefined): Promise<number> {
+  write(
+    offset: number,
+    data: Uint8Array,
+    {
+      isLast = false,
+      size,
+    }: { readonly isLast?: boolean | undefined; readonly size?: TerminalSize | undefined },
+  ): Promise<number> {
     const { clock, runner } = this.#components;
     return this.#writes.run(async () => {
       if (offset > this.#inputOffset) {
         throw new MeshError("INVALID_ARGUMENT", `offset: must be at most ${this.#inputOffset}`);
       }
       if (size !== undefined) await runner.resize(this.#runId, size);
-      const fresh = data.subarray(this.#inputOffset - offset);
+      const unseen = data.subarray(this.#inputOffset - offset);
+      if (this.#isPiped) {
+        this.#inputOffset += await runner.feed(this.#runId, unseen, isLast);
+        return this.#inputOffset;
+      }
+      const fresh = unseen.subarray(0, MAX_TERMINAL_INPUT_BYTES);
       if (fresh.byteLength === 0) return this.#inputOffset;
       try {
         await runner.write(this.#runId, fresh);
         this.#inputOffset += fresh.byteLength;
-        this.#typedAtMs = clock.monotonic();
+        this.#activeAtMs = clock.monotonic();
       } catch (error) {
         if (!(error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED")) throw error;
       }
@@ -156,7 +195,7 @@ export class ShellSession {
       onAbandoned();
       await this.remove();
     } else if (isDisconnected) await this.stop("disconnected");
-    else if (nowMs - this.#typedAtMs >= this.#idleLimitMs) await this.stop("idle");
+    else if (!this.#isPiped && nowMs - this.#activeAtMs >= this.#idleLimitMs) await this.stop("idle");
     else await runner.extend(this.#runId, nowMs + LEASE_MS);
   }
 }

@@ -73,7 +73,9 @@ export class Terminals implements Service {
       this.#entries.delete(id);
       throw error;
     }
-    events.emit("jobs.terminal.opened", { node, data: { terminal: id, by: userName, asRoot, ...container } });
+    // A command may contain a password.
+    const place = container && { app: container.app, service: container.service };
+    events.emit("jobs.terminal.opened", { node, data: { terminal: id, by: userName, asRoot, ...place } });
     return { node, id, key };
   }
 

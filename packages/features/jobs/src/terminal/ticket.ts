@@ -17,13 +17,18 @@ export const ticketSchema = z.strictObject({
   expiresAtMs: z.int(),
   /** Where the shell runs, if not on the node itself. */
   container: appContainerSchema.optional(),
+  /** Connects pipes instead of a pseudo-terminal. */
+  isPiped: z.boolean().optional(),
 });
 export type Ticket = z.infer<typeof ticketSchema>;
 
-/** The bytes that the user's key signs. They cover the container, so that its ticket opens no shell on the node itself. */
-export function ticketBytes({ asRoot, container, expiresAtMs, id, node }: Ticket): Uint8Array {
+/** The bytes that the user's key signs. They cover the container and command, so that its ticket opens no shell on the node itself. */
+export function ticketBytes({ asRoot, container, expiresAtMs, id, isPiped, node }: Ticket): Uint8Array {
   const place = container === undefined ? [] : [container.app, container.service];
-  return inDomain("terminal ticket", JSON.stringify([id, node, asRoot, expiresAtMs, ...place]));
+  const { argv, isOneOff, user, workdir } = container?.command ?? {};
+  // Earlier releases verify the tickets of plain shells.
+  const command = (argv ?? isPiped) === undefined ? [] : [argv, isOneOff, user, workdir, isPiped];
+  return inDomain("terminal ticket", JSON.stringify([id, node, asRoot, expiresAtMs, ...place, ...command]));
 }
 
 interface TicketFacts {

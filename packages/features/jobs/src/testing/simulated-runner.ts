@@ -158,6 +158,13 @@ export class SimulatedRunner implements Runner {
     if (this.#live(id)?.request.terminal !== undefined) this.print(id, "stdout", data);
   }
 
+  async feed(id: string, data: Uint8Array): Promise<number> {
+    await this.write(id, data);
+    return data.length;
+  }
+
+  async releaseOutput(): Promise<void> {}
+
   async resize(): Promise<void> {}
 
   async outputFiles(): Promise<readonly OutputFile[]> {

@@ -1,12 +1,16 @@
 import type { AppNode } from "@pi-controller/apps/contract";
+import type { OperationView } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../../components/button.tsx";
 import { ListTable } from "../../../components/list-table.tsx";
 import { LoadedContent } from "../../../components/loaded-content.tsx";
 import { Facts } from "../../../components/panel.tsx";
+import { useMay } from "../../../context.ts";
 import type { NodeProperties } from "../../../features/define-feature.ts";
+import { StartedOperation } from "../../../operations/operation-panel.tsx";
 import { AppBadge, AppName, lines, useApps } from "../parts.tsx";
 import { portTexts } from "../texts.ts";
+import { AdoptDialog } from "./adopt-dialog.tsx";
 import { KeptData } from "./kept-data.tsx";
 import { Readiness, useAppNode } from "./readiness.tsx";
 
@@ -45,13 +49,26 @@ export function NodeAppsPanel({ node }: NodeProperties) {
 
 function Details({ node }: { readonly node: string }) {
   const loaded = useAppNode(node);
+  const [project, setProject] = useState<string | null>(null);
+  const [started, setStarted] = useState<OperationView | null>(null);
   return (
     <LoadedContent loaded={loaded}>
       {(report) => (
         <div class="stack app-table">
           <Readiness report={report} onChange={loaded.reload} />
           <Versions versions={report.versions} />
-          {report.otherContainers.length > 0 && <OtherContainers containers={report.otherContainers} />}
+          {report.otherContainers.length > 0 && (
+            <OtherContainers containers={report.otherContainers} onAdopt={setProject} />
+          )}
+          {project !== null && (
+            <AdoptDialog
+              node={node}
+              project={project}
+              onStarted={setStarted}
+              onClose={() => setProject(null)}
+            />
+          )}
+          {started !== null && <StartedOperation key={started.id} started={started} onEnd={loaded.reload} />}
           {report.keptData.length > 0 && <KeptData report={report} onChange={loaded.reload} />}
         </div>
       )}
@@ -64,11 +81,17 @@ function Versions({ versions: { caddy, compose, docker, restic } }: Pick<AppNode
   return <Facts look="tiles" facts={programs.map(([name, version]) => [name, version ?? "not found"])} />;
 }
 
-function OtherContainers({ containers }: { readonly containers: AppNode["otherContainers"] }) {
+interface ContainersProperties {
+  readonly containers: AppNode["otherContainers"];
+  readonly onAdopt: (project: string) => void;
+}
+
+function OtherContainers({ containers, onAdopt }: ContainersProperties) {
+  const may = useMay();
   return (
     <div class="rows">
       <h3>Other containers</h3>
-      <p class="muted">Pi-Controller did not start these, and never changes them.</p>
+      <p class="muted">Pi-Controller did not start these, and leaves them alone unless you adopt them.</p>
       <ListTable
         label="Other containers"
         rows={containers}
@@ -79,6 +102,10 @@ function OtherContainers({ containers }: { readonly containers: AppNode["otherCo
           { label: "State", cell: ({ state }) => state },
           { label: "Ports", cell: ({ ports }) => lines(portTexts(ports)) },
         ]}
+        actions={({ project }) =>
+          project &&
+          may("create", "apps") && <Button text={`Adopt ${project}`} onClick={() => onAdopt(project)} />
+        }
       />
     </div>
   );

@@ -19,6 +19,7 @@ import { ManagePanel } from "./manage-panel.tsx";
 import { MissingApp } from "./missing-app.tsx";
 import { ServicesPanel } from "./services-panel.tsx";
 import { ShellPanel } from "./shell-panel.tsx";
+import { VariablesPanel } from "./variables-panel.tsx";
 
 /** Measuring CPU and memory takes the node a moment. */
 const POLL_EVERY_REFRESHES = 2;
@@ -98,6 +99,10 @@ function Details({ app, onChange, onStarted, children }: DetailsProperties) {
               onStarted={onStarted}
             />
           ))}
+      {may("create", "apps") &&
+        app.instances.some(({ state }) => state !== "unknown" && state !== "pending") && (
+          <VariablesPanel app={app} onStarted={onStarted} />
+        )}
       <BackupsPanel app={app} onOpen={setDialog} onStarted={onStarted} />
       <ManagePanel app={app} onOpen={setDialog} />
       {dialog !== null && (

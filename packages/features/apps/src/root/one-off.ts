@@ -1,0 +1,30 @@
+import type { RootAccess } from "@pi-controller/hosts";
+import { MeshError } from "@pi-controller/schema";
+import { composeCommand } from "./compose.ts";
+import { siteOf } from "./mount-site.ts";
+import { placesOf } from "./places.ts";
+import { requireData } from "./presence.ts";
+import { requireInstallation } from "./state.ts";
+
+/**
+ * The start of the command line for `apps run`. The container gets the app's label, image and gate, and no other is touched.
+ *
+ * @throws MeshError NOT_FOUND for an unknown service; FAILED_PRECONDITION if the app is stopped or its data is missing
+ */
+export async function oneOffCommand(
+  access: RootAccess,
+  app: string,
+  service: string,
+): Promise<readonly string[]> {
+  const installation = await requireInstallation(access, app);
+  const services = Object.keys(installation.imageIds);
+  if (!services.includes(service))
+    throw new MeshError("NOT_FOUND", `App ${app} has no service ${service}, only ${services.join(", ")}`);
+  await requireData(siteOf(access, app));
+  if (!(await access.exists(placesOf(app).gate)))
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `App ${app} is stopped, or is being changed. See: pictl apps get ${app}`,
+    );
+  return ["unshare", ...composeCommand(installation), "run", "--rm", "--no-deps"];
+}

@@ -6,6 +6,7 @@ import {
   MAX_APP_FILE_BYTES,
   MAX_APP_FILES,
 } from "../contract/index.ts";
+import { IN_USE_FILE, largeFilesIn } from "./adopted-folder.ts";
 import { appFile } from "./content.ts";
 import { resolvePath } from "./paths.ts";
 import { findReferences, type Reference } from "./references.ts";
@@ -28,8 +29,6 @@ export interface CollectedFiles {
   readonly remarks: string[];
 }
 
-/** Marks a folder that an adopted app runs in. Sending its data would overwrite the app's newer writes. */
-export const IN_USE_FILE = ".pi-controller-app";
 /** In Compose's order of preference. */
 const COMPOSE_NAMES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 const OVERRIDE_NAMES = ["compose", "docker-compose"].flatMap((stem) => [
@@ -58,7 +57,9 @@ export async function collectFiles(
 ): Promise<CollectedFiles> {
   const selection = new Selection(source);
   const folders: string[] = [];
-  const seen = new Set<string>();
+  const marker = await source.inspect(IN_USE_FILE);
+  if (marker?.kind === "file") await selection.addFile(IN_USE_FILE, marker);
+  const seen = new Set(largeFilesIn(selection.files));
   for (const path of composeFiles) {
     if ((await source.inspect(path))?.kind !== "file")
       throw new MeshError("INVALID_ARGUMENT", `The Compose file ${path} does not exist.`);
@@ -79,7 +80,8 @@ export async function collectFiles(
     }
   }
   const remarks: string[] = [];
-  const isInUse = folders.length > 0 && (await source.inspect(IN_USE_FILE)) !== undefined;
+  // A copy of live data would overwrite the app's newer writes.
+  const isInUse = folders.length > 0 && marker !== undefined;
   if (isInUse)
     remarks.push(
       `The mounted folders are not sent, because ${IN_USE_FILE} marks them as an app's live data.`,

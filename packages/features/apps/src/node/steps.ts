@@ -214,6 +214,7 @@ function adviceAfter(app: string, { change, current }: LocalApp): string {
   if (change === undefined) return logs;
   if (change.kind === "move") return `The app goes back to its old node. ${logs}`;
   if (!change.hasBegun) return "Nothing was changed on this node";
+  if (change.adoption) return `The Compose project ${change.adoption.project} is started again as it was`;
   if (current === undefined) return logs;
   const { problem, saved, unsaved = [] } = change;
   const outcome = "The app goes back to its previous files and images";

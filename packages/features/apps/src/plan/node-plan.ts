@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "@pi-controller/schema";
 import type { AppFile, AppMount, NodePlan } from "../contract/index.ts";
+import { largeFilesIn } from "../files/adopted-folder.ts";
 import { findReferences, isWithin, secretFilesOf } from "../files/index.ts";
 import { mountRemarks } from "../mounts/checks.ts";
 import { type ComposeConfig, type ComposeService, imageUsersOf, type Resolution } from "./compose-config.ts";
@@ -116,11 +117,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
       : [...checkVolumeChanges(app, before, node), ...checkDroppedData(app, before)]),
     ...(before ? checkEnvironment(app, before, { next: secretFiles, old: oldSecretFiles }) : []),
     ...checkVariables(resolution.unsetVariables, composeFiles, secretFiles),
-    ...checkMounts(
-      app,
-      node,
-      files.map(({ path }) => path),
-    ),
+    ...checkMounts(app, node, [...files.map(({ path }) => path), ...largeFilesIn(files)]),
     ...mountRemarks(input.mounts ?? []).map(remark),
     ...checkPorts(app, node),
   ];

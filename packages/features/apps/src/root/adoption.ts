@@ -1,9 +1,9 @@
 // The tasks that put an app in the place of a Compose project, and reverse that. Both can be repeated from any point.
-import { mkdir, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdir, rename, rm, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
-import { IN_USE_FILE } from "../files/collect.ts";
+import { IN_USE_FILE } from "../files/adopted-folder.ts";
 import { composeEnvironment } from "./compose.ts";
 import { inStopOrder } from "./container-status.ts";
 import { listContainers } from "./containers.ts";
@@ -38,11 +38,6 @@ export async function takeOver(
       TIMEOUT_MS,
     );
   await dockerOn(access, ["container", "rm"], ids);
-  // A container may have planted a link there.
-  await rm(`${folder}/${IN_USE_FILE}`, { force: true });
-  await writeFile(`${folder}/${IN_USE_FILE}`, `This folder has the data of the app ${app}.\n`, {
-    flag: "wx",
-  });
   const networks =
     found.length === 0 ? [] : await list(access, "network", `com.docker.compose.project=${project}`);
   // Docker keeps a network that other containers have joined.

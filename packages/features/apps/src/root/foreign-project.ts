@@ -5,6 +5,7 @@ import type { RootAccess } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type AppFile, MAX_APP_FILE_BYTES } from "../contract/index.ts";
+import { IN_USE_FILE, inUseFile } from "../files/adopted-folder.ts";
 import { collectFiles, type FileSource } from "../files/collect.ts";
 import { diskSource } from "../files/disk-source.ts";
 import { isWithin } from "../files/paths.ts";
@@ -77,7 +78,7 @@ export async function inspectProject(
       volumes.push({ name, inode: await inodeOf(path), isShared: others.flatMap(volumesOf).includes(name) });
   const containers = [];
   for (const container of own) containers.push(await describe(access, container));
-  const { files } = await collectFiles(withoutData(diskSource(folder)), composeFiles);
+  const files = await readFiles(folder, composeFiles);
   const isNew = !(await access.exists(placesOf(app).folder));
   return { project, folder, composeFiles, files, containers, volumes, isNew };
 }
@@ -143,14 +144,21 @@ async function checkFolder(
 }
 
 /** Mounted folders and large files stay where they are, as data. */
-function withoutData(source: FileSource): FileSource {
-  return {
-    ...source,
+async function readFiles(folder: string, composeFiles: readonly string[]): Promise<AppFile[]> {
+  const disk = diskSource(folder);
+  const largeFiles: string[] = [];
+  const source: FileSource = {
+    ...disk,
     async inspect(path) {
-      const entry = await source.inspect(path);
-      return entry?.kind === "file" && entry.bytes <= MAX_APP_FILE_BYTES ? entry : undefined;
+      const entry = await disk.inspect(path);
+      if (entry?.kind !== "file" || path === IN_USE_FILE) return undefined;
+      if (entry.bytes <= MAX_APP_FILE_BYTES) return entry;
+      largeFiles.push(path);
+      return undefined;
     },
   };
+  const { files } = await collectFiles(source, composeFiles);
+  return [...files, inUseFile(largeFiles)];
 }
 
 async function describe(access: RootAccess, container: Container): Promise<ForeignContainer> {

@@ -1,5 +1,6 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import { isHookName } from "../plan/compose-config.ts";
 import { composeCommand } from "./compose.ts";
 import { siteOf } from "./mount-site.ts";
 import { placesOf } from "./places.ts";
@@ -17,7 +18,7 @@ export async function oneOffCommand(
   service: string,
 ): Promise<readonly string[]> {
   const installation = await requireInstallation(access, app);
-  const services = Object.keys(installation.imageIds);
+  const services = Object.keys(installation.imageIds).filter((name) => !isHookName(name));
   if (!services.includes(service))
     throw new MeshError("NOT_FOUND", `App ${app} has no service ${service}, only ${services.join(", ")}`);
   await requireData(siteOf(access, app));

@@ -73,7 +73,10 @@ describe("an update", () => {
     expect((await mesh.view()).problem).toContain("b runs revision 1");
     await mesh.succeed(undoApp, WIKI);
     expect([imagesIn(mesh, "a"), imagesIn(mesh, "b")]).toEqual([["wiki:1"], ["wiki:1"]]);
-    expect(await mesh.view()).toMatchObject({ state: "running", problem: null });
+    expect(await mesh.view()).toMatchObject({
+      state: "running",
+      instances: [{ problem: null }, { problem: null }],
+    });
   });
 
   it.each(["restart", "crash"])("goes on after a %s of the peer", async (how) => {

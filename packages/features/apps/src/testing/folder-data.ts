@@ -54,8 +54,7 @@ export function folderData(
         path: pathOf(name),
       })),
     async claim(name) {
-      if (!(await data.parts()).some((part) => part.name === name))
-        mkdirSync(pathOf(name), { recursive: true });
+      mkdirSync(pathOf(name), { recursive: true });
       return pathOf(name);
     },
     isRunning: async () => calls.at(-1) !== "stop",

@@ -14,6 +14,11 @@ import type { RepositoryAccess } from "./inputs.ts";
 export const INCOMPLETE = 3;
 /** A keeper's answer when its storage is full. Release 0.2.0 sends 507. */
 const FULL = /\b(?:403 Forbidden|507 Insufficient Storage)\b/;
+/** Interrupts restic when it retries that answer, which version 0.14 would do for minutes. It then removes its lock. */
+const UNTIL_FULL = `exec "$@" 2> >(while IFS= read -r line || [ -n "$line" ]; do
+  printf '%s\\n' "$line" >&2
+  case $line in *retrying*"403 Forbidden"* | *retrying*"507 Insufficient Storage"*) kill -INT $$ 2> /dev/null ;; esac
+done)`;
 
 /** Runs a command. @returns its standard output @throws MeshError with restic's own message; RESOURCE_EXHAUSTED if the keeper is full */
 export type Restic = (
@@ -56,11 +61,14 @@ export async function withRestic<T>(
   const restic: Restic = async (args, { read, timeoutMs = LONG.timeoutMs, tolerated = 0 } = {}) => {
     signal.throwIfAborted();
     const url = `--repository-file=${secrets}/${args[0] === "prune" ? "pruning-url" : "url"}`;
+    const guard =
+      args[0] === "backup" || args[0] === "prune" ? ["bash", "--norc", "-c", UNTIL_FULL, "bash"] : [];
     // A proxy for the internet cannot reach the keeper.
     const command = [
       "NO_PROXY=*",
       ...(isDiskFull ? [`TMPDIR=${secrets}`] : []),
       ...memorySettings(totalmem()),
+      ...guard,
       "restic",
       url,
       ...flags,

@@ -23,6 +23,7 @@ export function VariablesPanel({ app, onStarted }: Properties) {
   return (
     <Section
       title="Variables"
+      lead="From .env and each env_file. Their values are never shown."
       actions={
         <Button
           text="Add variable"

@@ -21,6 +21,7 @@ export const slowTests: readonly string[] = [
   "packages/features/apps/src/status/set-state.test.ts",
   "test/integration/app-data.test.ts",
   "test/integration/app-disks.test.ts",
+  "test/integration/app-live-copy.test.ts",
   "test/integration/app-mounts.test.ts",
   "test/integration/app-snapshots.test.ts",
   "test/integration/backups.test.ts",

@@ -387,7 +387,10 @@ function createApps(
         backupGrantFor: deployments.backupGrantFor,
       },
     },
-    { transferPort: appsContext.settings.appsTransferPort },
+    {
+      transferPort: appsContext.settings.appsTransferPort,
+      runtimeDirectory: member.env["RUNTIME_DIRECTORY"],
+    },
   );
   return { apps, deployments, images };
 }

@@ -327,7 +327,7 @@ describe.skipIf(needs.some(skipWithout))("a Compose app on three machines", () =
     await whileWritingToAll(async () => {
       const { id } = await json<OperationView>("apps", "move", "notes", "pi-b", "--no-wait");
       const isReceiving = () =>
-        globSync("**/received/project", { cwd: b.path("/var/lib/pi-controller-apps/notes") }).length > 0;
+        globSync("scratch/part-*/first", { cwd: b.path("/var/lib/pi-controller-apps/notes") }).length > 0;
       await waitFor("pi-b receives the data", isReceiving, { everyMs: 20 });
       await b.pullPlug();
       await b.powerOn();

@@ -14,14 +14,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { runChecked } from "@pi-controller/hosts";
-import { silentLogger, systemClock } from "@pi-controller/runtime";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { systemClock } from "@pi-controller/runtime";
+import { describe, expect, it } from "vitest";
 import type { MountUse } from "../../packages/features/apps/src/contract/index.ts";
 import { mountRemarks } from "../../packages/features/apps/src/mounts/checks.ts";
 import { outlivesApp } from "../../packages/features/apps/src/mounts/mount-requests.ts";
 import { activate } from "../../packages/features/apps/src/root/activation.ts";
 import { LONG } from "../../packages/features/apps/src/root/app-data.ts";
-import { exportData, importData } from "../../packages/features/apps/src/root/archive.ts";
 import { save } from "../../packages/features/apps/src/root/kept.ts";
 import { inspectMounts } from "../../packages/features/apps/src/root/mount-list.ts";
 import { noteMounts, requireData } from "../../packages/features/apps/src/root/presence.ts";
@@ -29,8 +28,7 @@ import type { Restic } from "../../packages/features/apps/src/root/restic.ts";
 import { backUp, restore } from "../../packages/features/apps/src/root/snapshots.ts";
 import { eraseAppFolder } from "../../packages/features/apps/src/root/stores.ts";
 import { DiskSite, keptLabel } from "../../packages/features/apps/src/testing/disk-site.ts";
-import { TransferListener } from "../../packages/features/apps/src/transfer/listener.ts";
-import { relay } from "../../packages/features/apps/src/transfer/relay.ts";
+import { copyLive } from "../../packages/features/apps/src/testing/live-copy.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { findProgram } from "../support/find-program.ts";
 
@@ -45,6 +43,13 @@ const KINDS: Readonly<Record<string, Kind>> = {
   "a volume": { create: (site) => site.declare("data") },
   "a project folder": { create: (site) => site.declare("./data") },
   "an absolute path": { create: (site) => site.declare(`${site.root}/srv/data`), lacks: ["move", "delete"] },
+  "an absolute path that is chosen for moving": {
+    create(site) {
+      site.installed.choices[`${site.root}/srv/data`] = ["backup", "rollback", "move"];
+      return site.declare(`${site.root}/srv/data`);
+    },
+    lacks: ["delete"],
+  },
   "a link": {
     create: (site) => site.declare(site.link("./data", `${site.addDisk()}/data`)),
     lacks: ["delete"],
@@ -103,7 +108,6 @@ const KINDS: Readonly<Record<string, Kind>> = {
 };
 
 const clock = systemClock();
-const { signal } = new AbortController();
 
 /** Lists names, owners, modes, links and contents. */
 function contentsOf(folder: string): string {
@@ -174,18 +178,6 @@ function resticOn({ access, root }: DiskSite): Restic {
   return (args) => runChecked(access, "env", [...command, ...args], LONG);
 }
 
-async function moveTo(from: DiskSite, to: DiskSite): Promise<void> {
-  const listener = new TransferListener({ clock, logger: silentLogger }, { port: 0, address: "127.0.0.1" });
-  onTestFinished(() => listener.stop());
-  const endpoint = await listener.reach((await listener.open(relay())).offer, signal);
-  await Promise.all([
-    exportData(from.data, endpoint, signal),
-    importData(to.data, endpoint, keptLabel(1, "move"), signal),
-  ]);
-  Object.assign(to.installed, from.installed);
-  await activate(to.data, { kept: keptLabel(1).id, setAside: keptLabel(2) });
-}
-
 const OPERATIONS: Readonly<Record<string, (cell: Cell) => Promise<void>>> = {
   async "a backup and restore"(cell) {
     const isCovered = await cell.plan("backup");
@@ -217,13 +209,16 @@ const OPERATIONS: Readonly<Record<string, (cell: Cell) => Promise<void>>> = {
   async "a move"(cell) {
     const isCovered = await cell.plan("move");
     const destination = new DiskSite();
-    await moveTo(cell.site, destination);
+    let changed = "";
+    await copyLive(cell.site.data, destination.data, () => void (changed = cell.change()));
+    expect(contentsOf(cell.path)).toBe(changed);
+    // Both nodes are on this machine, and so share their absolute paths.
+    execFileSync("find", [`${cell.path}/`, "-mindepth", "1", "-delete"]);
+    Object.assign(destination.installed, cell.site.installed);
+    await activate(destination.data, { kept: keptLabel(1).id, setAside: keptLabel(2) });
     const arrived = destination.pathOf(cell.source);
-    expect(contentsOf(cell.path)).toBe(cell.original);
-    expect(existsSync(`${arrived}/rows`) && realpathSync(arrived).startsWith(destination.root)).toBe(
-      isCovered,
-    );
-    if (isCovered) expect(contentsOf(arrived)).toBe(cell.original);
+    expect(existsSync(`${arrived}/rows`)).toBe(isCovered);
+    if (isCovered) expect(contentsOf(arrived)).toBe(changed);
   },
 
   async "a deletion"(cell) {

@@ -51,3 +51,8 @@ it("a password does not confirm a destructive command without a plan", async () 
   expect(await confirmation.confirm({})).toBe(false);
   expect(notes).toEqual([`${procedure.summary}: mona\n`]);
 });
+
+it("a command stops if its preview is declined", async () => {
+  const { confirmation, notes } = confirmationOf({ preview: async () => "Plan\n" }, { answer: "n" });
+  expect([await confirmation.confirm({}), notes]).toEqual([false, ["Plan\n"]]);
+});

@@ -54,9 +54,13 @@ export class Confirmation {
 
   /** @returns whether the command may run. @throws UsageError if it needs an answer and there is no terminal */
   async confirm(input: Input): Promise<boolean> {
-    const { terminal } = this.#components;
-    const { line, procedure } = this.#options;
+    const { client, terminal } = this.#components;
+    const { line, options, procedure } = this.#options;
     const { effect, name } = procedure;
+    if (options.preview !== undefined && terminal.isInteractive && line.common.yes !== true) {
+      terminal.note(await options.preview(client, input));
+      return askYesOrNo(terminal, "Continue?");
+    }
     if (effect !== "destructive" || input["dryRun"] === true) return true;
     if (line.common.yes === true || this.#state === "confirmed") return true;
     if (!terminal.isInteractive)

@@ -93,7 +93,9 @@ export function commonFlagsOf(command: Command): readonly (keyof typeof COMMON_F
     ...(selectorField(fieldsOf(command)) === undefined ? [] : (["selector"] as const)),
     "file",
     effect === "read" ? "watch" : "no-wait",
-    ...(effect === "destructive" || command.name === "devices.set" ? (["yes"] as const) : []),
+    ...(effect === "destructive" || ["apps.move", "devices.set"].includes(command.name)
+      ? (["yes"] as const)
+      : []),
     "context",
   ];
 }

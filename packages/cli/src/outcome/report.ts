@@ -30,7 +30,7 @@ export async function report(command: Command, output: unknown, reporting: Repor
   const { client, format, skippedQuestion, terminal, waits } = reporting;
   const print = (final: unknown) => printResult(command, final, reporting);
   if (!waits) return print(output);
-  const { affectedData, showsRemarks, waitFor } = optionsOf(command.name);
+  const { affectedData, preview, showsRemarks, waitFor } = optionsOf(command.name);
   if (waitFor !== undefined) return awaitWork(waitFor, { client, output, terminal }, print);
   const operation = operationIn(output);
   // `operations get` follows a running operation for people, and gives programs its current state.
@@ -38,7 +38,8 @@ export async function report(command: Command, output: unknown, reporting: Repor
   if (operation === undefined || operation.state === "planned" || onlyShows) return print(output);
   if (skippedQuestion && format === undefined && affectedData !== undefined)
     terminal.note(await affectedData(output));
-  if (showsRemarks === true)
+  const wasPreviewed = preview !== undefined && terminal.isInteractive && !skippedQuestion;
+  if (showsRemarks === true && !wasPreviewed)
     for (const remark of operation.remarks) terminal.note(`Note: ${plainText(remark)}\n`);
   return followOperation((id) => client.operations.get(id), operation, {
     terminal,

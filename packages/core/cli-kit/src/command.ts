@@ -31,6 +31,8 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
   plan?(client: Caller, input: Omit<Input, "password">): Promise<string>;
   /** Prints the remarks of the operation that it starts, for a command that shows no plan with them. */
   readonly showsRemarks?: boolean;
+  /** For a command that is not destructive: a plan to confirm in a terminal. Scripts are not asked. */
+  preview?(client: Caller, input: Input): Promise<string>;
   /** Lists the data that a change affects. `pictl` shows it when it asks for confirmation, from a call with `dryRun`. */
   affectedData?(this: void, output: Output): Promise<string>;
 

@@ -6,6 +6,8 @@ import type { Transfers } from "./transfer/transfers.ts";
 
 export interface AppsOptions {
   readonly transferPort: number;
+  /** For the transfers' Unix socket. */
+  readonly runtimeDirectory?: string | undefined;
   /** Replaces the listener on that port, for tests on the virtual clock. */
   readonly transfers?: Transfers;
 }

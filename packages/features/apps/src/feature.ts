@@ -138,6 +138,7 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
     implement(api.deleteAppBackups, async (input, call) => (await load()).backups.delete(input, call)),
     implement(api.browseAppBackup, async (input, call) => (await load()).backupFiles.browse(input, call)),
     implement(api.restoreAppFile, async (input, call) => (await load()).backupFiles.restore(input, call)),
+    implement(api.planAppMove, async (input, call) => (await load()).planMove(input, call)),
     implement(api.moveApp, async (input, call) => (await load()).move(input, call)),
     implement(api.restoreApp, async (input, call) => (await load()).restore(input, call)),
     implement(api.inspectAppNode, async () => (await node.load()).queries.inspect()),

@@ -11,7 +11,8 @@ import { Deployer } from "./deploy/deployer.ts";
 import { requireRevision } from "./deploy/revisions.ts";
 import { type ListedVariable, listVariables } from "./deploy/variables.ts";
 import { MountRequests } from "./mounts/mount-requests.ts";
-import { type MoveRequest, startMove } from "./move/move-request.ts";
+import type { MovePlan } from "./move/move-plan.ts";
+import { type MoveRequest, planMove, startMove } from "./move/move-request.ts";
 import { type RestoreRequest, startRestore } from "./move/restore-request.ts";
 import type { NamesPort } from "./ports.ts";
 import { AppStatus } from "./status/app-status.ts";
@@ -27,6 +28,7 @@ export interface Requests extends Service {
   readonly backupFiles: FileRequests;
   readonly mounts: MountRequests;
   variables(name: string, call: CallContext): Promise<{ items: ListedVariable[] }>;
+  planMove(request: MoveRequest, call: CallContext): Promise<MovePlan>;
   move(request: MoveRequest, call: CallContext): Promise<OperationView>;
   restore(request: RestoreRequest, call: CallContext): Promise<OperationView>;
 }
@@ -49,6 +51,7 @@ export function createRequests(components: AppsComponents, names: NamesPort): Re
       const { bundle } = await requireRevision(components, components.registry.require(name), call);
       return { items: listVariables(bundle) };
     },
+    planMove: (request, call) => planMove(components, request, call),
     move: (request, call) => startMove(components, request, call),
     restore: (request, call) => startRestore(components, request, call),
     start: async () => undefined,

@@ -20,7 +20,7 @@ interface ChoiceProperties {
 export function HostDataChoice(choice: ChoiceProperties) {
   return (
     <Checkbox {...choice}>
-      Go ahead even if it mounts host folders or external volumes, which are not copied
+      Go ahead even if some of its data is not copied, or is missing on that node
     </Checkbox>
   );
 }

@@ -26,6 +26,7 @@ import {
   variableFlags,
 } from "./flags.ts";
 import { mountCommands } from "./mounts.ts";
+import { moveCommands } from "./move.ts";
 import { SLOW_CALL } from "./operation.ts";
 import { tables } from "./tables.ts";
 
@@ -135,6 +136,7 @@ export const cli: FeatureCli = {
     ...tables,
     ...backupFileCommands,
     ...mountCommands,
+    ...moveCommands,
     command(listAppVariables, {
       rows: ({ items }) => items,
       columns: [

@@ -12,7 +12,7 @@ const relocationSchema = namedSchema.extend({
   withoutHostData: z
     .boolean()
     .default(false)
-    .describe("Go ahead although the app mounts host folders or external volumes, which are not copied"),
+    .describe("Go ahead although some of the app's data is not copied, or is missing on that node"),
 });
 
 export const listAppMounts = procedure({
@@ -154,6 +154,21 @@ export const deleteAppBackups = procedure({
   isUntimed: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
   http: { method: "DELETE", path: `${appPath}/repositories/{repository}` },
+});
+
+export const planAppMove = procedure({
+  name: "apps.plan-move",
+  summary: "Show what moving an app would copy, leave behind and cut off",
+  input: relocationSchema,
+  output: z.object({
+    remarks: z.array(z.string()),
+    refusals: z.array(z.string()).describe("The move can start only if there are none"),
+  }),
+  right: { verb: "create", resource: "apps" },
+  effect: "read",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED", "UNAVAILABLE"],
+  http: { method: "POST", path: `${appPath}/plan-move` },
 });
 
 export const moveApp = procedure({

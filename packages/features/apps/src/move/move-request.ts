@@ -8,17 +8,28 @@ import type { moveApp } from "../contract/index.ts";
 import { liveNodesOf, requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
 import { askForPlan } from "../deploy/app-planner.ts";
 import { requireRevision } from "../deploy/revisions.ts";
-import { requireAccepted, requireNoHostData } from "../plan/requirements.ts";
+import { readMountsHere } from "../node-procedures.ts";
+import { remarksOnDependents } from "../status/dependents.ts";
+import { judgeMove, type MovePlan } from "./move-plan.ts";
 
 export type MoveRequest = z.infer<typeof moveApp.input>;
 
-/** Starts a move, if the destination's plan accepts the app. @throws MeshError, and then has changed nothing */
-export async function startMove(
+/** Changes nothing. @throws MeshError if the app is unknown, busy or on several nodes, or a node is down */
+export async function planMove(
+  components: AppsComponents,
+  request: MoveRequest,
+  call: CallContext,
+): Promise<MovePlan> {
+  const { refusals, remarks } = await survey(components, request, call);
+  return { refusals, remarks };
+}
+
+async function survey(
   components: AppsComponents,
   { name, node: to, withoutHostData }: MoveRequest,
   call: CallContext,
-): Promise<OperationView> {
-  const { newId, nodes, registry } = components;
+) {
+  const { calls, nodes, registry } = components;
   const nameOf = (node: string): string => nodes.nameOf(node);
   const before = registry.require(name);
   requireIdle(components, name);
@@ -31,14 +42,53 @@ export async function startMove(
   const [from] = liveNodesOf(components, before);
   if (from === to) throw new MeshError("FAILED_PRECONDITION", `App ${name} is already on ${nameOf(to)}`);
   const { bundle, revision } = await requireRevision(components, before, call);
-  const { plan } = await askForPlan(components, { node: to, name, bundle, web: revision.web }, call);
-  requireAccepted([plan], nameOf);
-  if (!withoutHostData) requireNoHostData(plan);
+  const [{ plan }, source, dependents] = await Promise.all([
+    askForPlan(components, { node: to, name, bundle, web: revision.web }, call),
+    calls.call(readMountsHere, { node: from, name }, call).catch((error: unknown) => {
+      if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return undefined;
+      throw error;
+    }),
+    remarksOnDependents(components, { name, nodes: [from] }, call),
+  ]);
+  const verdict = judgeMove({
+    name,
+    from: nameOf(from),
+    to: nameOf(to),
+    mounts: source?.items,
+    plan,
+    withoutHostData,
+  });
   const backup = await choosePolicy(
     components,
     { requested: undefined, current: before.backup, appNodes: [to] },
     call,
   );
+  const remarks = [
+    ...verdict.remarks,
+    ...dependents,
+    `${nameOf(from)} keeps its copy of the data until you discard it: pictl apps node ${nameOf(from)}`,
+    ...policyRemarks(components, backup, [to]),
+  ];
+  return { ...verdict, remarks, backup, before, from, revision };
+}
+
+/** Starts a move, unless its plan has refusals. @throws MeshError, and then has changed nothing */
+export async function startMove(
+  components: AppsComponents,
+  request: MoveRequest,
+  call: CallContext,
+): Promise<OperationView> {
+  const { newId, nodes, registry } = components;
+  const { name, node: to } = request;
+  const { backup, before, from, isLive, refusals, remarks, revision } = await survey(
+    components,
+    request,
+    call,
+  );
+  if (refusals.length > 0)
+    throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"), {
+      manual: "reference/compose#moves-and-restores",
+    });
   if (registry.get(name)?.version !== before.version)
     throw new MeshError("ABORTED", `Somebody has just changed app ${name}. Try again`);
 
@@ -57,16 +107,13 @@ export async function startMove(
   const handOverVersion = handOver.version;
   const steps = [
     step(to, "apps.prepare-move", { name, record, from, fallback }, "Fetch the files and images"),
+    ...(isLive ? [step(to, "apps.copy", { name, from }, "Copy the data")] : []),
     step(from, "apps.hold", { name, handOverVersion, fallback }, "Stop the app"),
-    step(to, "apps.receive", { name, from }, "Copy the data"),
+    step(to, "apps.receive", { name, from, isLive }, isLive ? "Copy what has changed" : "Copy the data"),
     step(from, "apps.hand-over", { name, record: handOver }, "Hand the app over"),
     step(to, "apps.apply", { name, handOverVersion }, "Start the app, and wait until it is healthy"),
   ];
-  const remarks = [
-    `${nameOf(from)} keeps its copy of the data until you discard it: pictl apps node ${nameOf(from)}`,
-    ...policyRemarks(components, backup, [to]),
-  ];
-  const title = `Move app ${name} to ${nameOf(to)}`;
+  const title = `Move app ${name} to ${nodes.nameOf(to)}`;
   return startOperation(
     components,
     { kind: "apps.move", name, title, stages: steps.map((each) => [each]), remarks },

@@ -1,6 +1,6 @@
 // A move on its two nodes. Each stops its own copy before it publishes the record that lets the other one start.
 import type { AskingNode, StepContext } from "@pi-controller/operations";
-import { errorMessage, sleepUntilWoken, unlessLate } from "@pi-controller/runtime";
+import { abortable, errorMessage, sleepUntilWoken, unlessLate } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Changes } from "../node/changes.ts";
@@ -9,11 +9,12 @@ import { pinsOf } from "../node/local-apps.ts";
 import type { handedOverSchema, Preparation } from "../node/preparation.ts";
 import { copyOn } from "../records.ts";
 import { askingStep, type StepInput } from "../step-inputs.ts";
-import { relay } from "../transfer/relay.ts";
+import { relay, type TwoPassRelay, twoPassRelay } from "../transfer/relay.ts";
 import { type Offer, offerSchema } from "../transfer/transfers.ts";
 
 /** Shorter than a query's timeout. The destination asks again. */
 const EXPORT_WAIT_MS = 20_000;
+const CAUSE_WAIT_MS = 5_000;
 const RECORD_WAIT_MS = 120_000;
 
 export interface MoveComponents extends NodeComponents {
@@ -27,11 +28,19 @@ interface Export {
   readonly done: Promise<unknown>;
 }
 
+/** It outlives the step that starts it. After a restart or a failure, the next attempt copies everything again. */
+interface Import extends Pick<TwoPassRelay, "copied" | "held"> {
+  readonly offer: Offer;
+  readonly abort: AbortController;
+  readonly done: Promise<unknown>;
+}
+
 /** Call the steps inside `LocalApps.exclusively`. */
 export class MoveSteps {
   readonly #components: MoveComponents;
   /** By app. */
   readonly #exports = new Map<string, Export>();
+  readonly #imports = new Map<string, Import>();
 
   constructor(components: MoveComponents) {
     this.#components = components;
@@ -70,27 +79,71 @@ export class MoveSteps {
     await root.setAppMode({ app: name, copy, mode: "held" });
   }
 
-  /** On the destination. */
-  async receive({ from, name }: StepInput<"apps.receive">, step: StepContext): Promise<void> {
-    const { changes, root, tasks, transfers } = this.#components;
+  /** On the destination, while the app still runs. */
+  copy(input: StepInput<"apps.copy">, step: StepContext): Promise<void> {
+    return this.#importUntil({ ...input, isLive: true }, step, ({ copied }) => copied.promise);
+  }
+
+  /** On the destination, once the app is held. */
+  receive(input: StepInput<"apps.receive">, step: StepContext): Promise<void> {
+    return this.#importUntil(input, step, ({ done, held }) => {
+      held.resolve();
+      return done;
+    });
+  }
+
+  async #importUntil(
+    input: StepInput<"apps.receive">,
+    step: StepContext,
+    goal: (running: Import) => Promise<unknown>,
+  ): Promise<void> {
+    const { changes, root } = this.#components;
+    const { from, name } = input;
     const kept = changes.changeOf(name, step.operation).incoming?.id;
     if (kept === undefined || (await root.listKeptAppData()).some(({ id }) => id === kept)) return;
-    const transfer = await transfers.open(relay());
+    const running = this.#imports.get(name) ?? (await this.#startImport(input, kept));
     const ended = new AbortController();
-    const signal = AbortSignal.any([step.signal, ended.signal]);
+    const exported = async (): Promise<unknown> => {
+      while (!ended.signal.aborted && (await step.ask(from, "apps.export", running.offer)) !== true);
+      return running.done;
+    };
     try {
-      const endpoint = await transfers.reach(transfer.offer, signal);
-      const imported = tasks.run({ kind: "import", app: name, endpoint, kept }, { signal });
-      const exported = async (): Promise<unknown> => {
-        while (!signal.aborted && (await step.ask(from, "apps.export", transfer.offer)) !== true);
-        return imported;
-      };
-      // Only a finished import proves that the data has arrived, but only the source knows why none comes.
-      await Promise.race([imported, exported()]);
+      // Only the import proves that the data has arrived, but only the source knows why none comes.
+      await abortable(Promise.race([goal(running), running.done, exported()]), step.signal);
+    } catch (error) {
+      // If this node's disk is full, the source sees only a broken connection.
+      const failure = running.done.catch((caught: unknown) => caught);
+      const own = step.signal.aborted
+        ? undefined
+        : await unlessLate(step.clock, CAUSE_WAIT_MS, failure, async () => undefined);
+      this.endTransfers(name);
+      throw own instanceof MeshError && own.code !== "UNAVAILABLE" ? own : error;
     } finally {
       ended.abort();
-      await transfer.close();
     }
+  }
+
+  async #startImport({ isLive, name: app }: StepInput<"apps.receive">, kept: string): Promise<Import> {
+    const { tasks, transfers } = this.#components;
+    const passes = twoPassRelay();
+    const transfer = await transfers.open(isLive === true ? passes : relay());
+    const { offer, socket } = transfer;
+    const abort = new AbortController();
+    const { signal } = abort;
+    const done = transfers
+      .reach(offer, signal)
+      .then((endpoint) =>
+        tasks.run({ kind: "import", app, endpoint: { ...endpoint, socket }, kept, isLive }, { signal }),
+      )
+      .finally(async () => {
+        if (this.#imports.get(app)?.offer === offer) this.#imports.delete(app);
+        await transfer.close();
+      });
+    // Nobody waits for it between the two steps.
+    done.catch(() => undefined);
+    const running = { offer, abort, done, copied: passes.copied, held: passes.held };
+    this.#imports.set(app, running);
+    return running;
   }
 
   /** On the source. From here on it runs the app again only if the destination gives it back. */
@@ -134,12 +187,18 @@ export class MoveSteps {
 
   /** Answers `apps.export` on the source. @returns whether the data has been sent */
   async export(payload: unknown, from: AskingNode): Promise<boolean> {
-    const { apps, clock } = this.#components;
+    const { apps, clock, nodes } = this.#components;
     const name = askingStep(from, "apps.receive")?.name;
     const offer = offerSchema.safeParse(payload).data;
-    if (name === undefined || offer === undefined || apps.get(name).departure?.operation !== from.operation)
+    const copy = askingStep(from, "apps.copy");
+    const isLive = copy?.from === nodes.self && copy.name === name;
+    if (
+      name === undefined ||
+      offer === undefined ||
+      (!isLive && apps.get(name).departure?.operation !== from.operation)
+    )
       throw new MeshError("PERMISSION_DENIED", "That node is not receiving an app from this one");
-    const sent = this.#exportTo(name, offer).then(
+    const sent = this.#exportTo(name, offer, isLive).then(
       () => true,
       (error: unknown) => {
         // UNAVAILABLE would make the destination ask again.
@@ -149,21 +208,24 @@ export class MoveSteps {
     return unlessLate(clock, EXPORT_WAIT_MS, sent, async () => false);
   }
 
-  endExport(name: string): void {
-    this.#exports.get(name)?.abort.abort();
-    this.#exports.delete(name);
+  endTransfers(name: string): void {
+    for (const running of [this.#exports, this.#imports]) {
+      running.get(name)?.abort.abort();
+      running.delete(name);
+    }
   }
 
-  #exportTo(app: string, offer: Offer): Promise<unknown> {
+  #exportTo(app: string, offer: Offer, isLive: boolean): Promise<unknown> {
     const { tasks, transfers } = this.#components;
     const running = this.#exports.get(app);
     if (running?.token === offer.token) return running.done;
-    this.endExport(app);
+    this.endTransfers(app);
     const abort = new AbortController();
     const { signal } = abort;
-    const done = transfers
-      .reach(offer, signal)
-      .then((endpoint) => tasks.run({ kind: "export", app, endpoint }, { signal }));
+    const done = tasks
+      .cancelBackups(app)
+      .then(() => transfers.reach(offer, signal))
+      .then((endpoint) => tasks.run({ kind: "export", app, endpoint, isLive }, { signal }));
     this.#exports.set(app, { token: offer.token, abort, done });
     return done;
   }

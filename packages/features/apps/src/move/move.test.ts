@@ -6,6 +6,7 @@ import {
   inspectAppNode,
   listAppBackups,
   moveApp,
+  planAppMove,
   restoreApp,
   startApp,
   stopApp,
@@ -133,4 +134,52 @@ it("does not restart an app that was stopped after the move failed, when the des
   await mesh.start("b");
   await mesh.clock.advance(MINUTE_MS);
   expect(mesh.serving()).toEqual([]);
+});
+
+it("keeps the app running during the first pass of the copy", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("a").durations.set("export", MINUTE_MS);
+  const move = await mesh.call(moveApp, TO_B);
+  await mesh.reach(move, "copy");
+  await mesh.clock.advance(25_000);
+  expect(mesh.serving()).toEqual(["a"]);
+  await mesh.finish(move);
+  expect([mesh.serving(), mesh.data("b")]).toEqual([["b"], mesh.world.writes]);
+});
+
+it("moves without a folder that the destination lacks only when told to", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("a").mounts.set("data", { uses: [], isReadOnly: true, isEmpty: false });
+  const fact = "data stays on a, and does not exist on b.";
+  expect((await mesh.call(planAppMove, TO_B)).refusals.join()).toContain(fact);
+  await expect(mesh.call(moveApp, TO_B)).rejects.toThrow(fact);
+  expect((await mesh.succeed(moveApp, { ...TO_B, withoutHostData: true })).remarks).toContain(fact);
+});
+
+it.each([
+  ["does not fit", { bytes: 30e9 }, "free disk space"],
+  [
+    "another container writes to",
+    { users: [{ name: "samba", app: null, isRunning: true, isReadOnly: false }] },
+    "samba",
+  ],
+])("refuses to move data that %s", async (_name, mount, message) => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("a").mounts.set("data", mount);
+  await expect(mesh.call(moveApp, TO_B)).rejects.toThrow(message);
+});
+
+it("moves in one pass from a node that cannot list its mounts", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("a").failures.set("inspectAppMounts", new MeshError("UNIMPLEMENTED", "Unknown procedure"));
+  const { steps } = await mesh.succeed(moveApp, TO_B);
+  expect(steps.filter(({ id }) => id.startsWith("copy"))).toEqual([]);
+  expect([mesh.serving(), mesh.data("b")]).toEqual([["b"], mesh.world.writes]);
+});
+
+it("names the apps that a move cuts off", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("a").networkUsers = [{ app: "bridge", name: "bridge-1", network: "iot", isRunning: true }];
+  const { remarks } = await mesh.call(planAppMove, TO_B);
+  expect(remarks).toContain("The app bridge will no longer reach wiki on the network iot.");
 });

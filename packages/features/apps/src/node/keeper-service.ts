@@ -32,10 +32,10 @@ export class KeeperService implements Service {
   /** Monotonic. */
   #retryKitAtMs = 0;
 
-  constructor(components: AppsComponents, { transferPort, transfers }: AppsOptions) {
+  constructor(components: AppsComponents, { runtimeDirectory, transferPort, transfers }: AppsOptions) {
     const { documents, nodes, ports, registry, vault } = components;
     this.#components = components;
-    this.#listener = new TransferListener(components, { port: transferPort });
+    this.#listener = new TransferListener(components, { port: transferPort, socketFolder: runtimeDirectory });
     this.transfers = transfers ?? this.#listener;
     this.#keeper = new Keeper(
       {

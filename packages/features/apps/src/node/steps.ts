@@ -48,6 +48,7 @@ export class Steps {
       "apps.prepare-kept": this.#firstStep((input, step) => preparation.forKeptData(input, step)),
       "apps.prepare-restore": this.#firstStep((input, step) => prepareRestore(components, input, step)),
       "apps.prepare-move": this.#firstStep((input, step) => moves.prepare(input, step)),
+      "apps.copy": this.#exclusive((input, step) => moves.copy(input, step)),
       "apps.hold": this.#firstStep((input, step) => moves.hold(input, step)),
       "apps.receive": this.#exclusive((input, step) => moves.receive(input, step)),
       "apps.hand-over": this.#exclusive((input, step) => moves.handOver(input, step)),
@@ -120,7 +121,7 @@ export class Steps {
   }
 
   #rollBack(name: string): Promise<void> {
-    this.#components.moves.endExport(name);
+    this.#components.moves.endTransfers(name);
     return this.#components.changes.rollBack(name);
   }
 

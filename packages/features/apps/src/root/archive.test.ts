@@ -62,3 +62,24 @@ it("gives up waiting for the sender when the transfer is closed", async () => {
   expect(await importing).toMatchObject({ code: "UNAVAILABLE" });
   expect(await listKept(to.access, to.kept)).toEqual([]);
 });
+
+it("leaves out the mounts that do not move", async () => {
+  const [from, to] = [folderData({ "project/[films]/a": "", "project/f/[films]": "kept" }), folderData()];
+  const parts = [{ name: "project", path: from.pathOf("project"), excluded: ["[films]"] }];
+  const { endpoint } = await openRelay();
+  await Promise.all([
+    exportData({ ...from, parts: async () => parts }, endpoint, signal),
+    importData(to, endpoint, label(1), signal),
+  ]);
+  const arrived = readdirSync(`${to.kept}/${label(1).id}/project`, { recursive: true });
+  expect(new Set<unknown>(arrived)).toEqual(new Set(["compose.yaml", "f", "f/[films]"]));
+});
+
+it("refuses a part that version 0.2.0 would drop", async () => {
+  const from = folderData();
+  const parts = [{ name: "host/srv/data", path: from.pathOf("project") }];
+  const { endpoint } = await openRelay();
+  await expect(exportData({ ...from, parts: async () => parts }, endpoint, signal)).rejects.toThrow(
+    "Upgrade",
+  );
+});

@@ -1,4 +1,4 @@
-// Moves an app's data between nodes as a tar stream. Both ends are clients of the destination's `relay`.
+// Moves an app's data as one tar stream, which is all that version 0.2.0 knows. Both ends are clients of the destination's `relay`.
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, symlink } from "node:fs/promises";
@@ -9,24 +9,39 @@ import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { requestTo } from "../transfer/client.ts";
 import type { Endpoint } from "../transfer/transfers.ts";
-import type { AppData } from "./app-data.ts";
+import { type AppData, escapeGlob } from "./app-data.ts";
 import { type KeptLabel, type KeptSummary, keep, partsIn, withScratch } from "./kept.ts";
 
 /** User names mean nothing here, since containers have their own. */
-const EXACT_COPY = ["--file=-", "--numeric-owner", "--xattrs", "--xattrs-include=*", "--blocking-factor=128"];
+export const EXACT_COPY = [
+  "--file=-",
+  "--numeric-owner",
+  "--xattrs",
+  "--xattrs-include=*",
+  "--blocking-factor=128",
+];
 
 /** Stops the app and sends its data. The stream ends properly only if tar has read everything. @throws MeshError */
 export async function exportData(data: AppData, endpoint: Endpoint, signal: AbortSignal): Promise<void> {
-  await data.stop();
   const parts = await data.parts("move");
+  const unknown = parts.find(({ name }) => !/^(?:project|volumes\/[^/]+)$/.test(name));
+  if (unknown !== undefined)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `Version 0.2.0 cannot move ${unknown.path}. Upgrade the other nodes first`,
+    );
+  await data.stop();
   await withScratch(data, async (scratch) => {
     await mkdir(`${scratch}/volumes`);
     for (const { name, path } of parts) await symlink(path, `${scratch}/${name}`);
     // The dot makes tar follow these links, and no others.
     const members = parts.map(({ name }) => `${name}/.`);
+    const skipped = parts.flatMap(({ excluded = [], name }) =>
+      excluded.map((path) => `--exclude=${escapeGlob(`${name}/./${path}`)}`),
+    );
     const request = requestTo(endpoint, { method: "PUT", signal });
     await withTar(
-      ["--create", "--sparse", `--directory=${scratch}`, ...members],
+      ["--create", "--sparse", `--directory=${scratch}`, "--anchored", ...skipped, ...members],
       request,
       async (tar, exited) => {
         const sent = Promise.all([pipeline(tar.stdout, request, { end: false }), exited]).then(() =>
@@ -69,6 +84,13 @@ export async function responseTo(request: ClientRequest): Promise<IncomingMessag
   return response;
 }
 
+/** @param messages a program's output, which may explain the error */
+export function transferError(error: unknown, messages = errorMessage(error)): MeshError {
+  if (error instanceof MeshError) return error;
+  const code = /no space left/i.test(messages) ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
+  return new MeshError(code, `The transfer of the app's data failed: ${errorMessage(error)}`);
+}
+
 /** Runs tar beside a request, and ends both afterwards. @param use gets a promise that rejects if tar fails */
 async function withTar(
   flags: readonly string[],
@@ -88,8 +110,7 @@ async function withTar(
   try {
     await use(tar, exited);
   } catch (error) {
-    const code = messages.includes("No space left") ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
-    throw new MeshError(code, `The transfer of the app's data failed: ${errorMessage(error)}`);
+    throw transferError(error, messages);
   } finally {
     request.destroy();
     tar.kill("SIGKILL");

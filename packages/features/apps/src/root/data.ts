@@ -7,6 +7,8 @@ import { exportData, importData } from "./archive.ts";
 import { isNearlyFull, reserveSpace } from "./full-disk.ts";
 import type { MountLayout } from "./inputs.ts";
 import { discard, type KeptLabel, save } from "./kept.ts";
+import { receiveData } from "./live-copy/receiver.ts";
+import { sendData } from "./live-copy/sender.ts";
 import { siteOf } from "./mount-site.ts";
 import { mountedData, noteBackup } from "./mounted-data.ts";
 import { pauseOf } from "./pause.ts";
@@ -33,15 +35,20 @@ export const dataTasks = {
     await discard(await wholeDataOf(context, app), kept);
   },
 
-  async export(context: TaskContext, { app, endpoint }: TaskOf<"export">) {
-    await requireInactive(context, app);
+  async export(context: TaskContext, { app, endpoint, isLive }: TaskOf<"export">) {
+    const { clock, signal } = context;
+    const requireHeld = (): Promise<void> => requireInactive(context, app);
+    const data = await wholeDataOf(context, app);
+    if (isLive === true) return sendData({ clock, data, requireHeld }, endpoint, signal);
+    await requireHeld();
     await requireData(siteOf(context.access, app));
-    await exportData(await wholeDataOf(context, app), endpoint, context.signal);
+    return exportData(data, endpoint, signal);
   },
 
-  async import(context: TaskContext, { app, endpoint, kept }: TaskOf<"import">) {
+  async import(context: TaskContext, { app, endpoint, isLive, kept }: TaskOf<"import">) {
     await createAppFolder(context.access, app);
-    return importData(dataOf(context, app), endpoint, labelOf(context, kept, "move"), context.signal);
+    const receive = isLive === true ? receiveData : importData;
+    return receive(dataOf(context, app), endpoint, labelOf(context, kept, "move"), context.signal);
   },
 
   async backup(context: TaskContext, task: TaskOf<"backup">) {

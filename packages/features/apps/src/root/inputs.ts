@@ -202,9 +202,14 @@ const taskSchema = z.discriminatedUnion("kind", [
     reason: keptDataSchema.shape.reason,
   }),
   app.extend({ ...kind("discard"), kept: ulidSchema }),
-  // These two write and read a tar stream, through a relay at the destination's transfer port.
-  app.extend({ ...kind("export"), endpoint: endpointSchema }),
-  app.extend({ ...kind("import"), endpoint: endpointSchema, kept: ulidSchema }),
+  // These two meet at a relay on the destination. With `isLive`, a first pass is copied while the app runs.
+  app.extend({ ...kind("export"), endpoint: endpointSchema, isLive: z.boolean().optional() }),
+  app.extend({
+    ...kind("import"),
+    endpoint: endpointSchema,
+    isLive: z.boolean().optional(),
+    kept: ulidSchema,
+  }),
   withRepository.extend({
     ...kind("backup"),
     acceptLoss: z.boolean().optional(),

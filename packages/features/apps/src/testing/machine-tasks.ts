@@ -1,10 +1,12 @@
 // The root tasks on an `AppMachine`. Each has the preconditions of the real one, and can be interrupted where that can.
+
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { MeshError } from "@pi-controller/schema";
 import type { KeptLabel, KeptSummary } from "../root/kept.ts";
 import type { TaskKind, TaskOf } from "../root/task-context.ts";
 import type { TaskResult } from "../root/task-runner.ts";
+import type { TwoPassRelay } from "../transfer/relay.ts";
 import { type AppFolder, type AppMachine, VERSIONS } from "./app-machine.ts";
 import { type Data, initializeRepository, pinnedOf, type Snapshot } from "./app-world.ts";
 
@@ -158,18 +160,27 @@ export const machineTasks: Tasks = {
     machine.apps.get(app)?.kept.delete(kept);
   },
 
-  async export({ machine, signal, work }, { app, endpoint }) {
+  async export({ machine, signal, work }, { app, endpoint, isLive }) {
     const folder = machine.folderOf(app);
-    requireInactive(folder, app);
     machine.requireWholeData(app);
-    await machine.stop(app);
     const connect = () => machine.world.connect(machine.name, endpoint).relay;
     const relay = connect();
-    const { data } = folder;
     if (relay.sender !== undefined) throw brokenTransfer();
     const { memory } = machine;
     relay.sender = () => machine.memory === memory && !signal.aborted;
     while (connect().receiver === undefined) await machine.pause(POLL_MS, signal);
+    if (isLive === true) {
+      await work("copying");
+      const { copied, held } = machine.world.connect(machine.name, endpoint).handler as TwoPassRelay;
+      let isHeld = false;
+      void held.promise.then(() => (isHeld = true));
+      copied.resolve();
+      while (connect().receiver?.() === true && !isHeld) await machine.pause(POLL_MS, signal);
+      if (!isHeld) throw brokenTransfer();
+    }
+    requireInactive(folder, app);
+    await machine.stop(app);
+    const { data } = folder;
     await work("sending");
     if (connect().receiver?.() !== true) throw brokenTransfer();
     relay.data = data;

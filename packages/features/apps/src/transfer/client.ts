@@ -1,11 +1,13 @@
 import { once } from "node:events";
-import type { ClientRequest } from "node:http";
+import { type ClientRequest, request as plainRequest } from "node:http";
 import { request } from "node:https";
 import { connect } from "node:tls";
 import { MeshError } from "@pi-controller/schema";
 import type { Endpoint, Offer } from "./transfers.ts";
 
 const REACH_TIMEOUT_MS = 15_000;
+/** A Pi 4 has no AES instructions, and either end may be one. */
+const CIPHERS = "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256";
 
 /**
  * Tries all of an offer's addresses at once, and sends nothing but a TLS handshake.
@@ -37,17 +39,12 @@ export async function reach({ addresses, ...access }: Offer, signal: AbortSignal
 
 /** Starts a request of a transfer, on a connection of its own. */
 export function requestTo(
-  { address, certificate, port, token }: Endpoint,
+  { address, certificate, port, socket, token }: Endpoint,
   options: { readonly method: string; readonly path?: string; readonly signal?: AbortSignal },
 ): ClientRequest {
-  const started = request({
-    ...options,
-    host: address,
-    port,
-    ca: certificate,
-    auth: `app:${token}`,
-    agent: false,
-  });
+  const common = { ...options, auth: `app:${token}`, agent: false };
+  if (socket !== undefined) return plainRequest({ ...common, socketPath: socket });
+  const started = request({ ...common, host: address, port, ca: certificate, ciphers: CIPHERS });
   started.setSocketKeepAlive(true, 60_000);
   return started;
 }

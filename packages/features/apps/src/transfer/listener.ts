@@ -1,6 +1,12 @@
 import { generateKeyPairSync, hash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { rm } from "node:fs/promises";
+import {
+  createServer as createPlainServer,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
@@ -18,6 +24,7 @@ import { reach } from "./client.ts";
 import {
   MAX_ADDRESSES,
   type Offer,
+  SOCKET_NAME,
   type Transfer,
   type TransferHandler,
   type Transfers,
@@ -35,9 +42,11 @@ export interface ListenerOptions {
   readonly port: number;
   /** Listens on this address only; by default on all. */
   readonly address?: string;
+  /** A folder for the Unix socket, in which only this peer can write. */
+  readonly socketFolder?: string | undefined;
 }
 
-interface Listening extends Omit<Offer, "token"> {
+interface Listening extends Omit<Offer, "token">, Pick<Transfer, "socket"> {
   close(): Promise<void>;
 }
 
@@ -109,7 +118,7 @@ export class TransferListener implements Transfers {
     };
     expiry.set(ABANDONED_MS);
     this.#sessions.set(key, { offer, ended, close, serve });
-    return { offer, ended, close };
+    return { offer, ended, close, socket: this.#listening?.socket };
   }
 
   #dispatch(request: IncomingMessage, response: ServerResponse): void {
@@ -132,7 +141,7 @@ export class TransferListener implements Transfers {
 }
 
 async function listen(
-  { address, port }: ListenerOptions,
+  { address, port, socketFolder }: ListenerOptions,
   onRequest: (...exchange: Parameters<TransferHandler>) => void,
 ): Promise<Listening> {
   const addresses = address === undefined ? ownAddresses() : [address];
@@ -174,16 +183,33 @@ async function listen(
   });
   // A failed `accept` costs only that connection.
   server.on("error", () => undefined);
+  const path = `${socketFolder}/${SOCKET_NAME}`;
+  // Without the socket, this node's tasks use the port.
+  const local =
+    socketFolder === undefined ? undefined : await listenLocally(path, onRequest).catch(() => undefined);
   return {
+    socket: local && path,
     addresses,
     certificate,
     port: (server.address() as AddressInfo).port,
     async close() {
+      local?.close().closeAllConnections();
       const closed = new Promise((resolve) => server.close(resolve));
       for (const socket of sockets) socket.destroy();
       await closed;
     },
   };
+}
+
+async function listenLocally(
+  path: string,
+  onRequest: (...exchange: Parameters<TransferHandler>) => void,
+): Promise<Server> {
+  await rm(path, { force: true });
+  const server = createPlainServer(onRequest).on("error", () => undefined);
+  server.maxConnections = MAX_CONNECTIONS;
+  await once(server.listen(path), "listening");
+  return server;
 }
 
 /** Loopback is for this node's own tasks. Containers' networks and link-local IPv6 addresses are useless to other nodes. */

@@ -4,6 +4,7 @@ import * as z from "zod";
 import { pemSchema, portSchema } from "../contract/index.ts";
 
 export const MAX_ADDRESSES = 16;
+export const SOCKET_NAME = "app-transfers.sock";
 /** The user name with which restic prunes. A keeper lets it use reserved space, because pruning writes before it deletes. */
 export const PRUNING_USER = "prune";
 
@@ -23,7 +24,12 @@ export const offerSchema = z.object({ ...access, addresses: z.array(addressSchem
 export type Offer = z.infer<typeof offerSchema>;
 
 /** An offer, with the address that works from this node. */
-export const endpointSchema = z.strictObject({ ...access, address: addressSchema });
+export const endpointSchema = z.strictObject({
+  ...access,
+  address: addressSchema,
+  /** Used instead of the address, by a task on the same node. */
+  socket: z.string().startsWith("/").endsWith(`/${SOCKET_NAME}`).optional(),
+});
 export type Endpoint = z.infer<typeof endpointSchema>;
 
 /** Answers one authenticated request. If it rejects, the connection is closed. */
@@ -31,6 +37,8 @@ export type TransferHandler = (request: IncomingMessage, response: ServerRespons
 
 export interface Transfer {
   readonly offer: Offer;
+  /** A Unix socket that serves it too, so that data is not encrypted again for a task on this node. */
+  readonly socket?: string | undefined;
   /** Resolves once the transfer was closed or has expired, and its handlers have returned. */
   readonly ended: Promise<void>;
   /** Revokes the token and aborts its requests. @returns `ended` */

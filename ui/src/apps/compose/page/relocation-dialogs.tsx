@@ -1,7 +1,8 @@
-import { type AppView, moveApp, restoreApp } from "@pi-controller/apps/contract";
+import { type AppView, moveApp, planAppMove, restoreApp } from "@pi-controller/apps/contract";
 import { listBackups } from "@pi-controller/backups/contract";
 import type { OperationView } from "@pi-controller/operations/contract";
 import type { NodeView } from "@pi-controller/schema";
+import { List } from "../../../components/panel.tsx";
 import { useClient, useMay } from "../../../context.ts";
 import { shownName } from "../../../format/names.ts";
 import { formatBytes } from "../../../format/quantity.ts";
@@ -29,25 +30,39 @@ export function MoveDialog({ app: { name, nodes }, ...dialog }: Properties) {
   const client = useClient();
   const others = useAlivePeers().filter(({ id }) => !nodes.includes(id));
   const [draft, field] = useDraft({ node: "", withoutHostData: false });
+  const choice = `${draft.node} ${draft.withoutHostData}`;
+  const { error, value } = useLoaded(
+    async (peer, call) =>
+      draft.node === ""
+        ? null
+        : { choice, ...(await peer.call(planAppMove, { name, ...draft }, { ...call, ...WAITS_FOR_DOCKER })) },
+    [choice],
+  );
+  const plan = value?.choice === choice ? value : undefined;
+  const problems = plan?.refusals ?? (error === null ? [] : [error.message]);
   return (
     <FormDialog
       {...dialog}
       title={`Move ${name}`}
       action="Move app"
       busyText="Starting…"
-      disabled={draft.node === ""}
+      disabled={plan === undefined || problems.length > 0}
       onSubmit={() => client.call(moveApp, { name, ...draft }, WAITS_FOR_DOCKER)}
     >
-      <p>
-        The app stops while its data is copied, and its name follows it. The old node keeps its copy of the
-        data until you discard it.
-      </p>
+      <p>Its data and its name follow it. Choose a node to see the plan.</p>
       <SelectField
         label="To node"
         {...field("node")}
         choices={nodeChoices(others)}
         hint={others.length === 0 ? "No other node is available." : undefined}
       />
+      {draft.node !== "" && plan === undefined && error === null && <p role="status">Planning…</p>}
+      {problems.length > 0 && (
+        <div class="problem" role="alert">
+          <List look="bullets" items={problems} />
+        </div>
+      )}
+      {plan !== undefined && <List look="bullets" items={plan.remarks} />}
       <HostDataChoice {...field("withoutHostData")} />
     </FormDialog>
   );

@@ -1,0 +1,27 @@
+import { type CommandEntry, command, plainText } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import { moveApp, planAppMove } from "../contract/index.ts";
+import { SLOW_CALL } from "./operation.ts";
+
+export const moveCommands: readonly CommandEntry[] = [
+  command(planAppMove, {
+    ...SLOW_CALL,
+    rows: ({ refusals, remarks }) =>
+      [...remarks, ...refusals.map((text) => `Refused: ${text}`)].map((text) => ({ text })),
+    columns: [{ title: "Plan", of: ({ text }) => text }],
+  }),
+  command(moveApp, {
+    async preview(client, input) {
+      const { refusals, remarks } = await client
+        .call(planAppMove, input, SLOW_CALL)
+        .catch((error: unknown) => {
+          // Version 0.2.0 can move an app, but has no such route.
+          if (!(error instanceof MeshError) || !["NOT_FOUND", "UNIMPLEMENTED"].includes(error.code))
+            throw error;
+          return { refusals: [], remarks: [`There is no plan to show: ${error.message}`] };
+        });
+      if (refusals.length > 0) throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"));
+      return remarks.map((remark) => `${plainText(remark)}\n`).join("");
+    },
+  }),
+];

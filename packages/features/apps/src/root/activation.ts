@@ -27,7 +27,7 @@ import {
 import { activationFile } from "./places.ts";
 import { finishRenaming } from "./renaming.ts";
 import { createInStore, type PartSize, requireRoomFor } from "./stores.ts";
-import { entryKind, isEmptyFolder, moveContents, removeContents } from "./trees.ts";
+import { entryKind, finishMoving, isEmptyFolder, moveContents } from "./trees.ts";
 
 export interface Activation {
   /** The id of the data that becomes current; null for none. */
@@ -48,15 +48,14 @@ interface Journal extends Activation, Pick<KeptData, "lost" | "untouched"> {
   readonly done: number;
 }
 
-/** Each can be repeated until the next has begun. */
+/** Each can be repeated until the next has begun. People and other programs may write to the folders in between. */
 const PHASES: readonly ((data: AppData, swap: Journal["swaps"][number]) => Promise<void>)[] = [
   ({ access }, { aside, excluded, path }) =>
-    moveContents(access, { from: path, to: aside, spared: excluded }, "keep-both"),
-  // Only entries that had to be copied are left.
-  ({ access }, { excluded, path }) => removeContents(access, path, excluded),
-  async ({ access }, { excluded, incoming, path }) => {
-    if (incoming !== null)
-      await moveContents(access, { from: incoming, to: path, spared: excluded }, "replace");
+    moveContents(access, { from: path, to: aside, spared: excluded }),
+  ({ access }, { aside, excluded, path }) =>
+    finishMoving(access, { from: path, to: aside, spared: excluded }),
+  async ({ access }, { aside, excluded, incoming, path }) => {
+    if (incoming !== null) await moveContents(access, { from: incoming, to: path, spared: excluded }, aside);
   },
 ];
 

@@ -49,30 +49,61 @@ export async function copyContents(access: RootAccess, transfer: Transfer): Prom
  * Moves entries by renaming them. Those that cannot be renamed, as between disks, are copied and stay in the source. It can be
  * repeated after an interruption.
  *
- * @param onConflict applies to a name that both folders have, because somebody has created it meanwhile
+ * @param displaced if both folders have a name, this folder takes the destination's entry. Without it, the source's gets a new name
  */
-export function moveContents(
-  access: RootAccess,
-  transfer: Transfer,
-  onConflict: "keep-both" | "replace",
-): Promise<void> {
+export function moveContents(access: RootAccess, transfer: Transfer, displaced?: string): Promise<void> {
   return eachLevel(access, transfer, async (level) => {
     let needsCopy = false;
     for (const name of await entriesOf(level)) {
-      const target = entryIn(level.to, name);
-      if (onConflict === "replace") await rm(target, { recursive: true, force: true });
-      const isTaken = (await ifThere(lstat(target))) !== undefined;
-      try {
-        await rename(entryIn(level.from, name), isTaken ? `${level.to}/conflict-${randomUUID()}` : target);
-      } catch (error) {
-        if (errorCode(error) !== "EXDEV") throw error;
-        // An interrupted copy may be there.
-        await rm(target, { recursive: true, force: true });
-        needsCopy = true;
-      }
+      const [source, target] = [entryIn(level.from, name), entryIn(level.to, name)];
+      // Between disks, an entry in the way is an interrupted copy.
+      if (displaced !== undefined && (await ifThere(lstat(target)))?.dev === (await lstat(source)).dev)
+        if (!(await renameInto(displaced, target, name))) await rename(target, conflictIn(level.to, name));
+      if (await renameInto(level.to, source, name)) continue;
+      await rm(target, { recursive: true, force: true });
+      needsCopy = true;
     }
     if (needsCopy) await copyEntries(access, level);
   });
+}
+
+/** Deletes the entries that `moveContents` has copied. Those that somebody has created since are moved too, or else stay. */
+export async function finishMoving(access: RootAccess, { from, spared, to }: Transfer): Promise<void> {
+  const staying = firstNamesOf(spared);
+  let hasCopies = false;
+  for (const name of await entriesOf({ from, spared })) {
+    if (await renameInto(to, entryIn(from, name), name)) continue;
+    if ((await ifThere(lstat(entryIn(to, name)))) === undefined) staying.push(name.toString());
+    else hasCopies = true;
+  }
+  if (hasCopies) await removeContents(access, from, staying);
+  for (const name of firstNamesOf(spared)) {
+    if (spared.includes(name)) continue;
+    const kinds = [await entryKind(from, name), await entryKind(to, name)];
+    if (kinds.every((kind) => kind === "folder"))
+      await finishMoving(access, {
+        from: `${from}/${name}`,
+        to: `${to}/${name}`,
+        spared: pathsBelow(name, spared),
+      });
+  }
+}
+
+/** Replaces nothing. @returns false if the entry would have to be copied */
+async function renameInto(folder: string, entry: Buffer, name: Buffer): Promise<boolean> {
+  const isTaken = (await ifThere(lstat(entryIn(folder, name)))) !== undefined;
+  try {
+    await rename(entry, isTaken ? conflictIn(folder, name) : entryIn(folder, name));
+    return true;
+  } catch (error) {
+    if (errorCode(error) === "EXDEV") return false;
+    throw error;
+  }
+}
+
+/** A name may have 255 bytes, so only its end is kept. */
+function conflictIn(folder: string, name: Buffer): string {
+  return `${folder}/conflict-${randomUUID()}-${name.toString().slice(-60)}`;
 }
 
 /** Deletes everything in a folder that is not spared. */

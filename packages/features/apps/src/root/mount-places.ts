@@ -24,6 +24,8 @@ export interface PlacedMount extends NamedMount {
   readonly isFile: boolean;
   /** Whether a link leads to it. */
   readonly isLinked: boolean;
+  /** Whether that link is inside a mount that the app writes to, and leads out of it. */
+  readonly mayBePlanted?: boolean;
   /** Whether it lies outside the app's folder and volumes. */
   readonly isOutside: boolean;
   /** The owner's choice for it, or for the nearest mount that contains it. */
@@ -85,7 +87,13 @@ export async function placeMounts(site: MountSite, next?: MountLayout): Promise<
   const chosen = all.filter(({ source }) => source !== "." && Object.hasOwn(choices, source));
   return all.map((mount) => {
     const nearest = chosen.findLast(({ name }) => isWithin(mount.name, name));
-    return { ...mount, choice: nearest && choices[nearest.source] };
+    const outer = [...needed, ...installed.mounts].filter(
+      ({ isReadOnly, name }) => !isReadOnly && isWithin(mount.name, name),
+    );
+    const mayBePlanted = all.some(
+      ({ name, path }) => outer.some((each) => each.name === name) && !isWithin(mount.path, path),
+    );
+    return { ...mount, mayBePlanted, choice: nearest && choices[nearest.source] };
   });
 }
 
@@ -157,7 +165,15 @@ async function placeInnerDisks(site: MountSite, mounts: readonly PlacedMount[]):
 }
 
 /** The reason to doubt that a mount is the app's own data, if any. */
-export function doubtAbout({ disk, isOutside, isReadOnly, kind, path }: PlacedMount): string | undefined {
+export function doubtAbout({
+  disk,
+  isOutside,
+  isReadOnly,
+  kind,
+  mayBePlanted,
+  path,
+}: PlacedMount): string | undefined {
+  if (mayBePlanted === true) return "it is behind a link that the app can change";
   const isWholeDisk = disk.mountPoint === path;
   if (isReadOnly && (isOutside || isWholeDisk)) return "the app only reads it";
   if (kind === "external") return "it is an external volume";

@@ -81,6 +81,8 @@ async function listLive(site: MountSite, next: MountLayout | undefined): Promise
   return Promise.all(
     all
       .filter(({ isFile, kind }) => !isFile || kind === "folder")
+      // Such a link is replaced like any other file, and its target stays as it is.
+      .filter(({ choice, mayBePlanted }) => mayBePlanted !== true || choice !== undefined)
       .map(async (mount) => ({
         ...(await partOf(site, mount, [])),
         isPlain: !mount.isLinked && mount.disk.mountPoint !== mount.path,

@@ -138,6 +138,11 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
     it("starts the app when its disk is back", async () => {
       await shell("mount --bind /srv/drive /mnt/usb");
       await expect.poll(readAll, SLOWLY).toEqual(contents("one", "two"));
+      // The refused backup stays on show until the next one. The backups of a lone node always have risks.
+      await mesh.pictl("apps", "backup", "photos");
+      await expect
+        .poll(() => mesh.command<AppView>("GET", "apps/photos"), SLOWLY)
+        .toMatchObject({ state: "running", instances: [{ problem: null }] });
     });
 
     it("lets the owner choose for a mount in the page", async () => {

@@ -21,6 +21,7 @@ import {
 } from "../../packages/features/apps/src/root/activation.ts";
 import { discard, keep, save, withScratch } from "../../packages/features/apps/src/root/kept.ts";
 import { inspectMounts } from "../../packages/features/apps/src/root/mount-list.ts";
+import { activationFile } from "../../packages/features/apps/src/root/places.ts";
 import {
   acceptLoss,
   findDataProblem,
@@ -153,6 +154,36 @@ withDisks("replacing an app's data", { timeout: 300_000 }, () => {
       await activate(site.data, REDO);
       expect(readAll(site)).toBe("new");
     }
+  });
+
+  it.each([1, 2])("keeps the files that somebody saves after phase %i", async (done) => {
+    const { site, usb } = await photoApp();
+    await save(site.data, SAVED);
+    const journal = activationFile(site.folder);
+    site.onRun = () => {
+      if (existsSync(journal) && (JSON.parse(site.read(journal)) as { done: number }).done === done)
+        throw new Error("power cut");
+    };
+    await expect(activate(site.data, UNDO)).rejects.toThrow("power cut");
+    site.onRun = () => {};
+    for (const name of ["photo", "letter"]) site.write(`./library/${name}`, "meanwhile");
+    await activate(site.data, UNDO);
+    expect(readAll(site)).toBe("old");
+    expect(execFileSync("grep", ["-rh", "meanwhile", usb], { encoding: "utf8" })).toBe(
+      "meanwhile\n".repeat(2),
+    );
+  });
+
+  it("does not follow a link that the app has put in the place of an inner mount", async () => {
+    const { site, usb } = await photoApp();
+    site.write(`${site.declare("./config/themes")}/dark`, "old");
+    await save(site.data, SAVED);
+    remove(site.pathOf("./config/themes"));
+    site.write(`${site.link("./config/themes", `${usb}/private`)}/letter`, "mine");
+    const uses = await usesOf(site, "./config/themes");
+    await activate(site.data, UNDO);
+    expect(readdirSync(`${usb}/private`)).toEqual(["letter"]);
+    expect([uses, site.read("./config/themes/dark")]).toEqual(["", "old"]);
   });
 
   it("waits for a disk that went missing halfway", async () => {
@@ -317,6 +348,41 @@ withDisks("an app", () => {
       site.write(`${usb}/library/index`, "fresh");
     }
     expect(await findDataProblem(site)).toMatchObject({ kind: "vanished" });
+  });
+
+  it("still runs once the owner has given up a disk that only /etc/fstab knows", async () => {
+    const site = new DiskSite();
+    site.fstab = `LABEL=old ${site.root}/old ext4 nofail 0 2\n`;
+    const source = site.declare(`${site.root}/old/photos`);
+    expect(await acceptLoss(site)).toEqual([source]);
+    await requireData(site);
+  });
+
+  it("still runs after a boot has cleared its RAM disk", async () => {
+    const site = new DiskSite();
+    site.fstab = `tmpfs ${site.addDisk(site.pathOf("./ram"))} tmpfs size=64m 0 0\n`;
+    site.write(`${site.declare("./ram/clips")}/clip`, "");
+    await noteMounts(site);
+    remove(site.pathOf("./ram/clips"));
+    expect(await findDataProblem(site)).toBeUndefined();
+  });
+
+  it.each([
+    ["a folder that it only reads was built anew", true, (site: DiskSite) => site.write("./next/page", "")],
+    [
+      "its empty folder was cloned to a new card",
+      false,
+      (site: DiskSite) => utimesSync(site.pathOf("./next"), 0, 0),
+    ],
+  ])("still runs after %s", async (_title, isReadOnly, fill) => {
+    const { site, usb } = await photoApp();
+    const path = site.pathOf(site.declare("./library/site", isReadOnly));
+    mkdirSync(path);
+    await noteMounts(site);
+    site.link("./next", `${usb}/next`);
+    fill(site);
+    renameSync(`${usb}/next`, path);
+    expect(await findDataProblem(site)).toBeUndefined();
   });
 
   it("may empty its inbox", async () => {

@@ -11,7 +11,13 @@ const NO_DATA =
 const SYSTEM_FOLDER =
   /^\/(?:(?:etc|home|tmp|usr|var|var\/lib)$|(?:boot|(?:usr\/)?(?:s?bin|lib)|(?:etc|var\/lib)\/(?:docker|containerd|pi-controller[^/]*))(?:\/|$))/;
 const GENERAL_FOLDER = /^\/(?:(?:media|mnt|opt|root|srv|home\/[^/]+)$|(?:etc|usr|var\/log)(?:\/|$))|\/\.ssh$/;
+const TRANSIENT =
+  /^\/(?:tmp|var\/(?:tmp|log|cache))\/|(?:^|[/_.-])(?:cache|te?mp|consume|inbox|incoming|(?:in)?completed?|import|export|transcode|download|queue|spool|watch|log|run|socket)s?$/i;
 
+/** Whether apps empty a folder of this name as part of their work, or a boot removes it. */
+export const isTransient = (source: string): boolean => TRANSIENT.test(source);
+/** Whether somebody may keep their own files in a folder. */
+export const isInHome = (source: string): boolean => source.startsWith("/home/");
 /** Whether a path is mounted to tell the time, or to talk to the node. */
 export const holdsNoData = (path: string): boolean => NO_DATA.test(path);
 /** Whether replacing a folder's contents would break the node. */
@@ -41,9 +47,12 @@ export function decideUses(mount: MountTraits): Pick<AppMount, "isChosen" | "rea
   if (doubt !== undefined) return { uses: [], isChosen: false, reason: doubt };
   const exceeds = (limit: number): string | false =>
     !mount.hasDatabase && (mount.bytes ?? Infinity) > limit && "it is large";
+  const personal = isInHome(mount.source) && !mount.hasDatabase && "it is in a home folder";
   const objections: Record<MountUse, string | false> = {
     backup: mount.isOutside && !mount.wasSmall && exceeds(MAX_OUTSIDE_BACKUP_BYTES),
-    rollback: mount.hasOtherWriters ? "other containers write to it" : exceeds(MAX_ROLLBACK_BYTES),
+    rollback: mount.hasOtherWriters
+      ? "other containers write to it"
+      : personal || exceeds(MAX_ROLLBACK_BYTES),
     move: mount.kind === "host" && "its path belongs to this node",
   };
   const reasons = new Set(Object.values(objections).filter((reason) => reason !== false));

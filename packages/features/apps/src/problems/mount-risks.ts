@@ -1,6 +1,7 @@
 // The risks to an app's backups that follow from its mounts on one node.
 import type { AppMount, BackupRisk } from "../contract/index.ts";
 import { findShortage, isLeftOut } from "../mounts/checks.ts";
+import { isTransient } from "../mounts/defaults.ts";
 
 const PARTITION = /^(\/dev\/(?:[shv]d[a-z]+|mmcblk\d+|nvme\d+n\d+))p?\d*$/;
 
@@ -15,7 +16,7 @@ export function mountRisks(
   const beside = saved.filter(
     ({ disk }) => disk !== null && backupDisk !== null && driveOf(disk) === driveOf(backupDisk),
   );
-  const leftOut = mounts.filter((mount) => isLeftOut(mount, "backup"));
+  const leftOut = mounts.filter((mount) => isLeftOut(mount, "backup") && !isTransient(mount.source));
   const risks: BackupRisk[] = [];
   if (beside.length > 0)
     risks.push({

@@ -3,7 +3,13 @@ import type { RootAccess } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type { AppMount, MountUse } from "../contract/index.ts";
 import { isWithin } from "../files/paths.ts";
-import { decideUses, isSystemFolder, MAX_ROLLBACK_BYTES, type MountTraits } from "../mounts/defaults.ts";
+import {
+  decideUses,
+  isInHome,
+  isSystemFolder,
+  MAX_ROLLBACK_BYTES,
+  type MountTraits,
+} from "../mounts/defaults.ts";
 import { DISK_ENTRIES, escapeGlob, type Part, pathsBelow, sizeOfPart } from "./app-data.ts";
 import { followLinks, isNetworkShare, measureDisk } from "./disks.ts";
 import type { MountQuery } from "./inputs.ts";
@@ -61,7 +67,7 @@ export async function inspectMounts(
   return inspected;
 }
 
-/** Picks the existing mounts that have a use. It measures only those for which the size decides. */
+/** Picks the existing mounts that have a use. It measures only those for which the contents decide. */
 export async function mountsFor(
   site: MountSite,
   mounts: readonly PlacedMount[],
@@ -74,7 +80,7 @@ export async function mountsFor(
     const traits = await traitsOf(site, mount, usersOf(part, others));
     const has = (size: Partial<MountTraits>): boolean =>
       decideUses({ ...traits, ...size }).uses.includes(use);
-    if (has({ bytes: null }) || (has({ bytes: 0 }) && has(await measure(site.access, mount, part))))
+    if (has({ bytes: null }) || (has({ hasDatabase: true }) && has(await measure(site.access, mount, part))))
       picked.push(mount);
   }
   return picked;
@@ -146,7 +152,8 @@ async function measure(
   if (isSkipped || !mount.exists) return { bytes: isSkipped ? null : 0, hasDatabase: false };
   const bytes = await sizeOfPart(access, part, QUICK).catch(nullIfLate);
   const matters =
-    (bytes ?? Infinity) > MAX_ROLLBACK_BYTES && (mount.choice ?? doubtAbout(mount)) === undefined;
+    ((bytes ?? Infinity) > MAX_ROLLBACK_BYTES || isInHome(mount.source)) &&
+    (mount.choice ?? doubtAbout(mount)) === undefined;
   return { bytes, hasDatabase: matters && (await holdsDatabase(access, part)) };
 }
 

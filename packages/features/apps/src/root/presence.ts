@@ -6,6 +6,7 @@ import { errorCode, ifThere } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DataProblem } from "../contract/index.ts";
 import { isWithin } from "../files/paths.ts";
+import { isTransient } from "../mounts/defaults.ts";
 import {
   type Disk,
   diskOf,
@@ -20,9 +21,6 @@ import { bindPathOf, type PlacedMount, placeMounts, placePart, volumeOf } from "
 import type { MountSite } from "./mount-site.ts";
 import { isEmptyFolder } from "./trees.ts";
 
-/** Folders that apps empty as part of their work, or that a boot removes. */
-const TRANSIENT =
-  /^\/(?:var\/)?tmp\/|(?:^|[/_.-])(?:cache|te?mp|consume|inbox|incoming|incomplete|import|export|transcode|download|queue|spool|watch|log|run|socket)s?$/i;
 /** On these, a folder keeps its time of birth when the disk is mounted again. */
 const STABLE_BIRTH = /^(?:ext4|btrfs|xfs|zfs|tmpfs)$/;
 const AUTOMOUNT_TIMEOUT_MS = 5_000;
@@ -37,6 +35,8 @@ export interface Sighting {
   readonly birthMs?: number;
   /** Set for a volume that has our marker file. */
   readonly isMarked?: boolean;
+  /** Set if the app only reads it. Whoever writes it may empty it, or build it anew. */
+  readonly isReadOnly?: boolean;
   /** For a disk inside a mount: that mount's name. */
   readonly outer?: string;
   /** See `MountTraits.wasSmall`. */
@@ -112,10 +112,7 @@ export async function problemOf(site: MountSite, mount: PlacedMount): Promise<Da
   const disks = await listDisks();
   const seen = (await readSightings(site))[name];
   if (seen !== undefined) return compare(site, name, seen, disks);
-  const fstab = (await site.access.read("/etc/fstab")) ?? "";
-  const expected = Array.from(fstab.matchAll(/^[ \t]*[^#\s]+[ \t]+(\/\S*[^\s/])/gm), ([, at = ""]) =>
-    unescapePath(at),
-  );
+  const expected = [...(await readFstab(site)).keys()];
   const absent = expected.find((mountPoint) => isWithin(path, mountPoint) && !isMounted(disks, mountPoint));
   if (absent !== undefined)
     return {
@@ -130,6 +127,14 @@ export async function problemOf(site: MountSite, mount: PlacedMount): Promise<Da
     kind: "disk",
     message: `${source} is a link to ${path}, which is missing. Mount its disk, or create that folder`,
   };
+}
+
+/** The types of the file systems in /etc/fstab, by mount point. */
+async function readFstab({ access }: MountSite): Promise<ReadonlyMap<string, string>> {
+  const lines = ((await access.read("/etc/fstab")) ?? "").matchAll(
+    /^[ \t]*[^#\s]+[ \t]+(\/\S*[^\s/])\/*[ \t]*(\S*)/gm,
+  );
+  return new Map(Array.from(lines, ([, at = "", type = ""]) => [unescapePath(at), type]));
 }
 
 async function compare(
@@ -177,19 +182,25 @@ async function automount({ access }: MountSite, mountPoint: string): Promise<boo
 
 /** @returns how the data was lost, if it was */
 async function lossAt(
-  { access }: MountSite,
+  site: MountSite,
   { disk, path }: Pick<PlacedMount, "disk" | "path">,
   seen: Sighting,
 ): Promise<string | undefined> {
   if (seen.isLost === true) return "it was not restored";
-  if (seen.content === "none" || TRANSIENT.test(seen.source)) return undefined;
+  if (seen.content === "none" || isTransient(seen.source)) return undefined;
   // Each boot also removes the folders on a RAM disk.
-  if (seen.mayBeEmptied === true && disk.type === "tmpfs") return undefined;
+  if (
+    disk.type === "tmpfs" &&
+    (seen.mayBeEmptied === true || (await readFstab(site)).get(disk.mountPoint) === "tmpfs")
+  )
+    return undefined;
   const found = await ifThere(stat(path));
-  if (found === undefined || (seen.isMarked === true && !(await access.exists(markerOf(path)))))
+  if (found === undefined || (seen.isMarked === true && !(await site.access.exists(markerOf(path)))))
     return "it was removed";
-  if (!found.isDirectory()) return undefined;
+  if (!found.isDirectory() || seen.isReadOnly === true) return undefined;
+  // A copy, as on a cloned card, was last modified before its birth.
   const isReplaced =
+    found.mtimeMs >= found.birthtimeMs &&
     (seen.birthMs ?? found.birthtimeMs) !== found.birthtimeMs &&
     path === seen.path &&
     disk.mountPoint === seen.mountPoint;
@@ -253,11 +264,20 @@ export async function acceptLoss(site: MountSite): Promise<string[]> {
   const disks = await listDisks();
   const settled: Record<string, Partial<Sighting>> = {};
   const sources: string[] = [];
-  for (const [name, seen] of Object.entries(await readSightings(site))) {
+  const sightings = await readSightings(site);
+  // An earlier release may have run the app without a disk that /etc/fstab still lists.
+  for (const mount of await placeMounts(site)) {
+    if (!mount.isNeeded || mount.name in sightings || (await problemOf(site, mount)) === undefined) continue;
+    settled[mount.name] = {};
+    sources.push(mount.source);
+  }
+  for (const [name, seen] of Object.entries(sightings)) {
     if ((await compare(site, name, seen, disks)) === undefined) continue;
     const wasOnlyEmptied = (await compare(site, name, { ...seen, mayBeEmptied: true }, disks)) === undefined;
     settled[name] = wasOnlyEmptied ? { mayBeEmptied: true } : {};
     sources.push(seen.source);
+  }
+  for (const name of Object.keys(settled)) {
     // Docker cannot create a folder behind a broken link.
     const { exists, isLinked, obstacle, path } = await placePart(site, name);
     if (isLinked && !exists && obstacle === undefined) await mkdir(path, { recursive: true });
@@ -268,9 +288,9 @@ export async function acceptLoss(site: MountSite): Promise<string[]> {
 
 async function sight(
   { access }: MountSite,
-  { disk, exists, isFile, kind, path, source }: PlacedMount,
+  { disk, exists, isFile, isReadOnly, kind, path, source }: PlacedMount,
 ): Promise<Sighting> {
-  const place = { source, path, mountPoint: disk.mountPoint };
+  const place = { source, path, mountPoint: disk.mountPoint, ...(isReadOnly && { isReadOnly }) };
   // Sockets come and go with their programs, and the folders in /media with their disks.
   if (!exists || isFile || /^\/(?:media|mnt)$/.test(path)) return { ...place, content: "none" };
   const content = (await isEmptyFolder(path)) ? "empty" : "files";

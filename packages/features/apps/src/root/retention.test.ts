@@ -2,16 +2,18 @@ import { describe, expect, it } from "vitest";
 import { backupsToKeep, findLosses } from "./retention.ts";
 import { type Backup, backupsAmong, tagsOf } from "./snapshot-tags.ts";
 
-type Night = { readonly files?: number; readonly bytes?: number; readonly revision?: number };
+type Night = {
+  readonly name?: string;
+  readonly files?: number;
+  readonly bytes?: number;
+  readonly revision?: number;
+};
 
 /** The backups that are left with `keep` at 1, by their nights. Without `files`, the folder is missing. */
 function keptAfter(...nights: readonly Night[]): string[] {
   let kept: Backup[] = [];
-  for (const [night, { bytes = 0, files, revision = 1 }] of nights.entries()) {
-    const sizes =
-      files === undefined
-        ? []
-        : [{ part: "project", name: "project/a, b: 100%", files, bytes, fullBytes: bytes }];
+  for (const [night, { bytes = 0, files, name = "project/a, b: 100%", revision = 1 }] of nights.entries()) {
+    const sizes = files === undefined ? [] : [{ part: "project", name, files, bytes, fullBytes: bytes }];
     const tags = tagsOf({ node: "a", revision, sizes, losses: findLosses({ revision, sizes }, kept) });
     const made = { id: String(night), time: new Date(0).toISOString(), tags: tags.join(",").split(",") };
     kept = backupsToKeep([...backupsAmong([made]), ...kept], 1);
@@ -34,6 +36,8 @@ describe("the last backup of a folder", () => {
     ["the data is back", [{ files: 100 }, { files: 0 }, { files: 90 }]],
     ["the owner has taken it out of the app", [{ files: 100 }, { revision: 2 }]],
     ["a few small files have gone", [{ files: 9 }, { files: 1 }]],
+    ["it is a cache", [100, 0].map((files) => ({ name: "volumes/photos_model-cache", files }))],
+    ["it is an inbox", [100, 0].map((files) => ({ name: "project/consume", files }))],
     ["it was always empty", [{ files: 0 }, { files: 0 }]],
   ])("expires if %s", (_, nights) => {
     expect(keptAfter(...nights)).toHaveLength(1);

@@ -1,4 +1,5 @@
 // Decides which backups stay. Backups go on after data has vanished, since the rest of the app still needs them.
+import { isTransient } from "../mounts/defaults.ts";
 import type { FolderSize } from "./folder-sizes.ts";
 import type { Backup, Loss } from "./snapshot-tags.ts";
 
@@ -16,6 +17,7 @@ export function findLosses(
   if (previous === undefined) return [];
   const names = new Set([...previous.sizes, ...previous.losses].map(({ name }) => name));
   return [...names].flatMap((name) => {
+    if (isTransient(name.replace(/^host/, ""))) return [];
     const known = previous.losses.find((each) => each.name === name);
     const good = earlier.find(({ id }) => id === known?.lastGood) ?? previous;
     const [before, now] = [good.sizes, sizes].map((list) => list.find((each) => each.name === name));

@@ -24,12 +24,10 @@ interface Properties {
   readonly mounts: readonly AppMount[];
   /** Undefined if the user cannot choose. */
   readonly onChoose: ChooseMounts | undefined;
-  /** A side effect of saving a choice. */
-  readonly warning?: string | undefined;
 }
 
 /** An app's data on one node. */
-export function MountsTable({ mounts, onChoose, warning }: Properties) {
+export function MountsTable({ mounts, onChoose }: Properties) {
   const [open, setOpen] = useState<AppMount | null>(null);
   return (
     <>
@@ -76,19 +74,19 @@ export function MountsTable({ mounts, onChoose, warning }: Properties) {
         }
       />
       {open !== null && onChoose !== undefined && (
-        <ChoiceDialog mount={open} warning={warning} onChoose={onChoose} onClose={() => setOpen(null)} />
+        <ChoiceDialog mount={open} onChoose={onChoose} onClose={() => setOpen(null)} />
       )}
     </>
   );
 }
 
-interface DialogProperties extends Pick<Properties, "warning"> {
+interface DialogProperties {
   readonly mount: AppMount;
   readonly onChoose: ChooseMounts;
   readonly onClose: () => void;
 }
 
-function ChoiceDialog({ mount: { isChosen, source, uses }, warning, onChoose, onClose }: DialogProperties) {
+function ChoiceDialog({ mount: { isChosen, source, uses }, onChoose, onClose }: DialogProperties) {
   const [draft, field] = useDraft({
     isDefault: false,
     backup: uses.includes("backup"),
@@ -114,7 +112,6 @@ function ChoiceDialog({ mount: { isChosen, source, uses }, warning, onChoose, on
           <Checkbox {...field("move")}>Move it with the app</Checkbox>
         </>
       )}
-      {warning !== undefined && <p class="warning">{warning}</p>}
     </FormDialog>
   );
 }

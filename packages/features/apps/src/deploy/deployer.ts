@@ -83,11 +83,12 @@ export class Deployer {
       running !== undefined &&
       hasSameFiles(bundle, running.bundle) &&
       isDeepStrictEqual(view.web, running.revision.web);
+    const isOnlyChoice = isSame && Object.keys(request.mounts ?? {}).length > 0;
     const record = await this.#sign(
       before,
       {
         name,
-        state: "running",
+        state: isOnlyChoice && before?.state === "stopped" ? "stopped" : "running",
         ...this.#revisionsAfter(before, { bundle, domain, web: view.web }, isSame ? running : undefined),
         labels: candidates.labels,
         isNameless: request.web === undefined ? (before?.isNameless ?? false) : request.web === null,

@@ -8,9 +8,11 @@ import {
   moveApp,
   planApp,
   restoreApp,
+  stopApp,
   updateApp,
 } from "../contract/index.ts";
 import { AppMesh, idOf, MINUTE_MS, WIKI, wikiFiles } from "../testing/app-mesh.ts";
+import { decideUses } from "./defaults.ts";
 
 const CHANGE = { ...WIKI, files: wikiFiles("2") };
 const usesOf = async (mesh: AppMesh): Promise<string | undefined> =>
@@ -25,6 +27,13 @@ describe("a choice for a mount", () => {
     expect([await usesOf(mesh), mesh.machine("a").starts]).toEqual(["backup,rollback,move", 1]);
   });
 
+  it("leaves a stopped app stopped", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.call(stopApp, WIKI);
+    await mesh.up({ mounts: { data: [] } });
+    expect([await usesOf(mesh), mesh.serving()]).toEqual(["", []]);
+  });
+
   it("outlasts new files and a move", async () => {
     const mesh = await AppMesh.withWiki({ mounts: { data: ["move", "backup"] } });
     await mesh.up(CHANGE);
@@ -36,6 +45,19 @@ describe("a choice for a mount", () => {
   it("is refused if the app has no such mount", async () => {
     const mesh = await AppMesh.withWiki();
     await expect(mesh.up({ mounts: { "./data": [] } })).rejects.toThrow("no mount ./data. It has: data");
+  });
+});
+
+describe("a folder in somebody's home", () => {
+  it.each([
+    ["is not rolled back by default", false, ["backup"]],
+    ["is rolled back if it has a database", true, ["backup", "rollback"]],
+  ])("%s", (_title, hasDatabase, uses) => {
+    const decision = decideUses({
+      ...{ source: "/home/pi/notes", kind: "host", bytes: 1, isOutside: true, wasSmall: true },
+      ...{ choice: undefined, obstacle: undefined, doubt: undefined, hasOtherWriters: false, hasDatabase },
+    });
+    expect(decision.uses).toEqual(uses);
   });
 });
 

@@ -23,7 +23,7 @@ interface Properties {
 }
 
 export function DataPanel({
-  app: { instances, name, operation, state },
+  app: { instances, name, operation },
   instance: { node, problem },
   onChange,
   onStarted,
@@ -57,7 +57,6 @@ export function DataPanel({
             <MountsTable
               mounts={items}
               onChoose={may("create", "apps") && operation === null ? choose : undefined}
-              warning={state === "stopped" ? "Saving also starts the app." : undefined}
             />
           </div>
         )}
@@ -76,9 +75,7 @@ export function DataPanel({
             The app goes on without the data in {missing.join(", ")}. If a disk is missing, it writes to the
             folder below the mount point instead.
           </p>
-          <p>
-            New backups will in time replace those that still have the data. To get it back, restore a backup.
-          </p>
+          <p>To get the data back, restore a backup instead.</p>
         </FormDialog>
       )}
     </Section>

@@ -243,7 +243,7 @@ describe.skipIf(skipWithout(capabilities.restic))("an app's backup", { timeout: 
     await node.backUp(record, { signal });
     await node.backUp(record, { signal });
     expect(reports.all()[0]?.backups).toMatchObject([{ lastGood: id }, { id }]);
-    await node.backUp(record, { signal, acceptLoss: true });
+    await node.backUp(record, { signal, releaseLastGood: true });
     expect(reports.all()[0]?.backups).toHaveLength(1);
   });
 

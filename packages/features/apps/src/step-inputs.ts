@@ -44,7 +44,7 @@ export const stepInputs = {
     snapshot: snapshotIdSchema,
     path: backupPathSchema,
   }),
-  "apps.back-up": named.extend({ test: z.boolean(), acceptLoss: z.boolean().optional() }),
+  "apps.back-up": named.extend({ test: z.boolean(), releaseLastGood: z.boolean().optional() }),
 };
 
 export type StepName = keyof typeof stepInputs;

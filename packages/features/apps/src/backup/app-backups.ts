@@ -72,7 +72,7 @@ export interface BackupOptions {
   readonly signal: AbortSignal;
   /** Runs a trial restore even if none is due. */
   readonly test?: boolean;
-  readonly acceptLoss?: boolean | undefined;
+  readonly releaseLastGood?: boolean | undefined;
 }
 
 /** What a backup holds besides the data. */
@@ -178,7 +178,7 @@ export class AppBackups {
   async #backUp(
     record: AppRecord,
     own: OwnRepository,
-    { acceptLoss, keep, signal, test }: BackupOptions & { readonly keep: number },
+    { releaseLastGood, keep, signal, test }: BackupOptions & { readonly keep: number },
   ): Promise<void> {
     const { bundleOf, keepers, now, runTask, self } = this.#components;
     const { name: app, version } = record;
@@ -196,7 +196,7 @@ export class AppBackups {
     const problems: string[] = [];
     await usingRepository(this.#components, { ...used, offer }, signal, async (repository, report) => {
       const details = {
-        acceptLoss,
+        releaseLastGood,
         isNew,
         keep,
         record: saved,

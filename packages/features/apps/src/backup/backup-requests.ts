@@ -29,7 +29,7 @@ export class BackupRequests {
   }
 
   async backUp(
-    { acceptLoss, name, node, test }: z.infer<typeof backUpApp.input>,
+    { releaseLastGood, name, node, test }: z.infer<typeof backUpApp.input>,
     call: CallContext,
   ): Promise<OperationView> {
     const record = this.#components.registry.require(name);
@@ -39,7 +39,7 @@ export class BackupRequests {
       step(
         each,
         "apps.back-up",
-        { name, test, ...(acceptLoss === true && { acceptLoss }) },
+        { name, test, ...(releaseLastGood === true && { releaseLastGood }) },
         test ? "Back up the app, and try to restore it" : "Back up the app",
       ),
     ]);

@@ -70,6 +70,6 @@ export const mountCommands: readonly CommandEntry[] = [
     rows: ({ sources }) => sources.map((source) => ({ source })),
     columns: [{ title: "Goes on without the data in", of: ({ source }) => source }],
     plan: async (_client, { name }) =>
-      `Let ${name} run without its missing data. If a disk is missing, the app writes to the folder below its mount point instead. New backups will in time replace those that still have the data.\n`,
+      `Let ${name} run without its missing data. If a disk is missing, the app writes to the folder below its mount point instead. Backups resume too.\n`,
   }),
 ];

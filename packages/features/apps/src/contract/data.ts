@@ -29,7 +29,8 @@ export const listAppMounts = procedure({
 export const acceptAppLoss = procedure({
   name: "apps.accept-loss",
   summary: "Let an app run without its missing disk or data",
-  description: "Backups resume too, and in time replace those that still have the data.",
+  description:
+    "Backups resume too. To let the last one with the data expire, back up with `releaseLastGood`.",
   input: instanceSchema,
   output: z.object({
     sources: z.array(appMountSchema.shape.source).describe("The mounts that were missing"),
@@ -58,7 +59,7 @@ export const backUpApp = procedure({
   description: "The app is stopped briefly, so that its data is consistent.",
   input: instanceSchema.extend({
     test: z.boolean().default(false).describe("Also run a trial restore"),
-    acceptLoss: z
+    releaseLastGood: z
       .boolean()
       .optional()
       .describe("The data that has vanished was deleted on purpose: let its last backup expire"),

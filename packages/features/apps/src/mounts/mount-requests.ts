@@ -43,7 +43,10 @@ export class MountRequests {
     for (const node of liveNodesOf(this.#components, record, chosen))
       sources.push(...(await calls.call(acceptLossHere, { node, name }, call)).sources);
     if (sources.length === 0)
-      throw new MeshError("FAILED_PRECONDITION", `App ${name} is not missing any data`);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `App ${name} is not waiting for missing data. To let the last backup of vanished data expire, run: pictl apps backup ${name} --release-last-good`,
+      );
     return { sources: [...new Set(sources)] };
   }
 }
@@ -53,10 +56,14 @@ const REMARKS = {
     sourcesWithout(mounts, "rollback").map(
       (source) => `Data in ${source} is not rolled back if the update fails.`,
     ),
-  undo: (mounts) =>
-    sourcesWithout(mounts, "rollback").map(
+  undo: (mounts) => [
+    ...(mounts.some(({ isChosen }) => isChosen)
+      ? ["Choices for mounts are undone too. Check them with pictl apps mounts."]
+      : []),
+    ...sourcesWithout(mounts, "rollback").map(
       (source) => `Data in ${source} stays as it is, unless the last change copied it.`,
     ),
+  ],
   delete: (mounts) =>
     mounts
       .filter((mount) => outlivesApp(mount, mounts))

@@ -18,6 +18,9 @@ import type { AppRecord } from "../records.ts";
 
 export type RestoreRequest = z.infer<typeof restoreApp.input>;
 
+/** Going back further could cost more than the vanished data, which the owner may have deleted on purpose. */
+const MAX_SKIPPED_MS = 7 * 24 * 3_600_000;
+
 interface Source {
   readonly repository: KeptRepository & { readonly record?: AppRecord | null };
   /** Undefined if the repository's list is lost. */
@@ -143,6 +146,10 @@ async function findSource(
     instances.includes(node) ? owner === node : !nodes.isAlive(owner);
   const newest = id === undefined && instances.length > 1 ? all.find(isReplaced) : all[0];
   const backup = id === undefined ? lastGoodOf(newest, all) : newest;
+  if (newest && backup && Date.parse(newest.at) - Date.parse(backup.at) > MAX_SKIPPED_MS)
+    throw refused(
+      `Some data of ${name} vanished after ${backup.at}. Choose a backup: --backup ${backup.id} still has it, and --backup ${newest.id} is the newest`,
+    );
   const repository = repositories.find((each) => each.id === backup?.repository) ?? (key && repositories[0]);
   if (!repository)
     throw new MeshError("NOT_FOUND", `App ${name} has no backup${id === undefined ? "" : ` ${id}`}`);

@@ -147,14 +147,14 @@ export class Steps {
   }
 
   async #backUp(
-    { acceptLoss, name, test }: StepInput<"apps.back-up">,
+    { releaseLastGood, name, test }: StepInput<"apps.back-up">,
     { signal }: StepContext,
   ): Promise<void> {
     const { backups, recordToBackUp } = this.#components;
     const record = recordToBackUp(name);
     if (record === undefined)
       throw new MeshError("FAILED_PRECONDITION", `This node does not run app ${name}`);
-    await backups.backUp(record, { acceptLoss, signal, test });
+    await backups.backUp(record, { releaseLastGood, signal, test });
   }
 
   /** Runs a step with exclusive access to its app. */

@@ -45,7 +45,8 @@ describe("a restore", () => {
     expect(await kindsIn(mesh)).toEqual([]);
   });
 
-  it("passes over a backup from which data has vanished", async () => {
+  /** @param days how much older than the newest backup the last good one is */
+  async function afterLoss(days: number) {
     const mesh = await AppMesh.withWiki();
     const good = await mesh.backUp();
     mesh.data("a");
@@ -54,10 +55,24 @@ describe("a restore", () => {
     for (const { backups, ...report } of reports.all())
       await reports.put(report.id, {
         ...report,
-        backups: backups.map((each) => ({ ...each, lastGood: backups[1]?.id })),
+        backups: backups.map((each, index) => ({
+          ...each,
+          at: new Date(Date.parse(each.at) - index * days * 1_440 * MINUTE_MS).toISOString(),
+          lastGood: backups[1]?.id,
+        })),
       });
     await mesh.clock.advance(1_000);
     mesh.powerOff("a");
+    return { mesh, good };
+  }
+
+  it("does not go back by weeks unless it is told to", async () => {
+    const { mesh } = await afterLoss(30);
+    await expect(mesh.call(restoreApp, { ...WIKI, node: idOf("b") })).rejects.toThrow("Choose a backup");
+  });
+
+  it("passes over a backup from which data has vanished", async () => {
+    const { good, mesh } = await afterLoss(1);
     await mesh.succeed(restoreApp, { ...WIKI, node: idOf("b") });
     expect(mesh.data("b").filter(({ node }) => node === "a")).toEqual(good);
   });
@@ -86,6 +101,7 @@ describe("the risks of mounts", () => {
       "/dev/sdb1",
       ["left-out"],
     ],
+    ["spare a cache that is left out", [{ source: "/mnt/usb/cache", uses: [] }], "/dev/sdb1", []],
     ["spare a mount that the owner has left out", [{ uses: [], isChosen: true }], "/dev/sda1", []],
     [
       "include mounts that do not fit on their disk together",

@@ -71,6 +71,6 @@ function risksIn({ lackOfRoom, losses = [] }: BackupResult, app: string, nodeNam
   const folders = losses
     .slice(0, 5)
     .map(({ lastGood, name }) => `${name} (kept in backup ${lastGood.slice(0, 8)})`);
-  const message = `Most or all data has vanished from ${folders.join(", ")}. Restore it, or accept the loss with pictl apps backup ${app} --accept-loss.`;
+  const message = `Most or all data has vanished from ${folders.join(", ")}. Restore it, or let that backup expire with pictl apps backup ${app} --release-last-good.`;
   return [{ kind: "vanished", message }, ...room];
 }

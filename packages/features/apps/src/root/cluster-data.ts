@@ -45,7 +45,7 @@ export const clusterTasks = {
       const data = "objects" in source ? idle : await withVolumes(context, idle, source, places);
       const saved = { record: { name: app, revision }, bundle: null };
       // Deployments have no command with which to release a backup that is kept for vanished data.
-      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved, acceptLoss: true });
+      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved, releaseLastGood: true });
     }),
 
   "cluster-trial": (context: TaskContext, task: TaskOf<"cluster-trial">, places = PLACES) =>

@@ -212,7 +212,7 @@ const taskSchema = z.discriminatedUnion("kind", [
   }),
   withRepository.extend({
     ...kind("backup"),
-    acceptLoss: z.boolean().optional(),
+    releaseLastGood: z.boolean().optional(),
     isNew: z.boolean(),
     keep: z.int().min(1).max(365),
     node: nodeIdSchema,

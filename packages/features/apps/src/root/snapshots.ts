@@ -29,7 +29,7 @@ export interface BackupRequest extends SavedApp, Pick<ListedBackup, "node" | "re
   readonly isNew: boolean;
   readonly keep: number;
   /** Takes the current data for whole, however little is left. */
-  readonly acceptLoss?: boolean | undefined;
+  readonly releaseLastGood?: boolean | undefined;
 }
 
 export interface BackupResult {
@@ -84,9 +84,9 @@ async function addBackup(
   earlier: readonly Backup[],
 ): Promise<BackupResult> {
   const { data, restic } = components;
-  const { acceptLoss, keep, node, revision } = request;
+  const { releaseLastGood, keep, node, revision } = request;
   const { saved, sizes } = await saveParts(components, request);
-  const losses = acceptLoss === true ? [] : findLosses({ revision, sizes }, earlier);
+  const losses = releaseLastGood === true ? [] : findLosses({ revision, sizes }, earlier);
   await restic(["tag", `--set=${tagsOf({ losses, node, revision, sizes }).join(",")}`, saved]);
   const snapshots = await listSnapshots(restic);
   const [made] = backupsAmong(snapshots.filter(({ original }) => original?.startsWith(saved)));

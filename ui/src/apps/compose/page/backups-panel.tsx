@@ -115,10 +115,10 @@ interface DialogProperties {
 function BackUpDialog({ app: { backupRisks = [], name, nodes }, ...dialog }: DialogProperties) {
   const client = useClient();
   const nameOf = useNameOf();
-  const [{ acceptLoss, ...draft }, field] = useDraft({
+  const [{ releaseLastGood, ...draft }, field] = useDraft({
     node: nodes[0] ?? "",
     test: false,
-    acceptLoss: false,
+    releaseLastGood: false,
   });
   return (
     <FormDialog
@@ -127,7 +127,11 @@ function BackUpDialog({ app: { backupRisks = [], name, nodes }, ...dialog }: Dia
       action="Back up"
       busyText="Starting…"
       onSubmit={() =>
-        client.call(backUpApp, { name, ...draft, ...(acceptLoss && { acceptLoss }) }, WAITS_FOR_DOCKER)
+        client.call(
+          backUpApp,
+          { name, ...draft, ...(releaseLastGood && { releaseLastGood }) },
+          WAITS_FOR_DOCKER,
+        )
       }
     >
       <p>The app stops briefly, so that its data is consistent.</p>
@@ -136,7 +140,7 @@ function BackUpDialog({ app: { backupRisks = [], name, nodes }, ...dialog }: Dia
       )}
       <Checkbox {...field("test")}>Also run a trial restore, which does not touch the app’s data</Checkbox>
       {backupRisks.some(({ kind }) => kind === "vanished") && (
-        <Checkbox {...field("acceptLoss")}>
+        <Checkbox {...field("releaseLastGood")}>
           The vanished data was deleted on purpose, so its last backup may expire
         </Checkbox>
       )}

@@ -24,7 +24,7 @@ const COMPOSE_FILE = `services:
 volumes: { named: {} }
 `;
 /** The image's version, and the file in each of three mounts. */
-const INTACT = "old\nkept\nkept\nkept\n";
+const INTACT = "old\nkept\nkept\nkept";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -33,7 +33,7 @@ let mesh: MachineMesh;
 
 const shell = (script: string): Promise<string> =>
   mesh.machines[0].run(
-    ["sh", "-ec", `export PICTL_PASSWORD="$(cat)"; cd /srv\n${script}`],
+    ["sh", "-ec", `export PICTL_PASSWORD="$(cat)"; cd /home/pi\n${script}`],
     mesh.access.password,
   );
 const stateOf = (project: string): Promise<string> =>
@@ -53,7 +53,10 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
       mesh = await startDockerMesh(cleanup, ["pi-a"]);
       const [machine] = mesh.machines;
       await importBusybox(machine, "box:1", ["ENV VERSION=old", "VOLUME /m/anonymous"]);
-      await machine.run(["sh", "-c", "mkdir /srv/my_wiki; cat > /srv/my_wiki/compose.yaml"], COMPOSE_FILE);
+      await machine.run(
+        ["sh", "-c", "mkdir -p /home/pi/my_wiki; cat > /home/pi/my_wiki/compose.yaml"],
+        COMPOSE_FILE,
+      );
       await shell(`cd my_wiki; printf 'TZ=UTC\nTOKEN=first-secret\n' > .env; chmod 600 .env; docker compose up -d
       docker compose exec -T web sh -c 'for m in /m/*; do echo kept > $m/file; done; touch /m/folder/fussy'`);
       await importBusybox(machine, "box:1", ["ENV VERSION=new"]);
@@ -76,7 +79,7 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
       const output = await shell(`head -c 3000000 /dev/urandom > in
       pictl apps ${verb} wiki web -u 12 -w /m -- sh -c 'cat; echo $(id -u) $VERSION $(cat named/file) >&2; exit 7' < in > out 2> err || echo $?
       cat err; cmp in out 2>&1 || true`);
-      expect(output).toBe("7\n12 old kept\n");
+      expect(output).toBe("7\n12 old kept");
       await expect.poll(containers).toBe(before);
     });
 
@@ -93,7 +96,7 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
       const output =
         await shell(`rm out; mkfifo out; pictl apps run wiki web -- sh -c 'echo started; exec env -i sleep 1d' > out &
       head -n 1 out; kill $!; wait $! || echo failed`);
-      expect(output).toBe("started\nfailed\n");
+      expect(output).toBe("started\nfailed");
       await expect.poll(containers, { interval: 1_000 }).toBe(before);
     });
 
@@ -111,7 +114,7 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
     });
 
     it("keeps its .env private", async () => {
-      expect(await shell("stat -c %a my_wiki/.env")).toBe("600\n");
+      expect(await shell("stat -c %a my_wiki/.env")).toBe("600");
     });
 
     it("shows the plan for one variable in the page", async () => {
@@ -130,7 +133,7 @@ describe.skipIf([capabilities.machines, capabilities.browser].some(skipWithout))
       await shell(
         "pictl apps backup wiki; echo later > my_wiki/data/file; pictl apps restore wiki pi-a --yes",
       );
-      expect([await stateOf("wiki"), await shell("cat my_wiki/data/file")]).toEqual([INTACT, "kept\n"]);
+      expect([await stateOf("wiki"), await shell("cat my_wiki/data/file")]).toEqual([INTACT, "kept"]);
     });
 
     it("goes back to plain Compose with the same image and data, as the guide says", async () => {

@@ -10,12 +10,15 @@ import {
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import { type AppRequest, appRequestSchema, backupPolicySchema } from "../contract/index.ts";
+import type { CollectedFiles } from "../files/index.ts";
 import { checked, wholeNumber } from "./arguments.ts";
 import type { planFlags } from "./flags.ts";
 import { parseChoice } from "./mounts.ts";
 import { parseWeb, WEB_FORM } from "./web.ts";
 
 export type PlanValues = ReturnType<typeof readArguments<typeof planFlags>>["values"];
+
+type Skipped = Partial<Pick<CollectedFiles, "skippedFolders">>;
 
 const HOUR_MS = 3_600_000;
 const fields = appRequestSchema.shape;
@@ -29,7 +32,7 @@ export async function readRequest(
   words: readonly string[],
   values: PlanValues,
   terminal: Terminal,
-): Promise<AppRequest> {
+): Promise<AppRequest & Skipped> {
   if (values.node !== undefined && values.labels !== undefined)
     throw new UsageError("Specify either --node or --labels, not both");
   if (values.profile !== undefined && values["no-profiles"] === true)
@@ -72,7 +75,7 @@ async function readFiles(
   paths: readonly string[],
   values: PlanValues,
   terminal: Terminal,
-): Promise<Pick<AppRequest, "composeFiles" | "files" | "keepFiles" | "name">> {
+): Promise<Pick<AppRequest, "composeFiles" | "files" | "keepFiles" | "name"> & Skipped> {
   const given = checked("--name", fields.name.optional(), values.name);
   const typed = values["keep-file"]?.map((path) => path.replace(/^\.\//, ""));
   const keepFiles = checked("--keep-file", fields.keepFiles, typed);
@@ -84,7 +87,13 @@ async function readFiles(
   if (name === undefined)
     throw new MeshError("INVALID_ARGUMENT", "The project's name has no letters or digits. Add --name NAME");
   const files = project.files.filter(({ path }) => keepFiles?.includes(path) !== true);
-  return { name, composeFiles: project.composeFiles, files, keepFiles };
+  return {
+    name,
+    composeFiles: project.composeFiles,
+    files,
+    keepFiles,
+    skippedFolders: project.skippedFolders,
+  };
 }
 
 function readWeb(text: string | undefined): AppRequest["web"] {

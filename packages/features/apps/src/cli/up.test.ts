@@ -240,3 +240,13 @@ describe("pictl apps up", () => {
     expect(calls).toEqual([]);
   });
 });
+
+it("pictl apps up asks before it deploys a new app without its existing data", async () => {
+  const ask = vi.fn(async () => "n");
+  const folder = folderWith("vault", {
+    "compose.yaml": "services: { web: { image: vault, volumes: [./data:/data] } }",
+    "data/db.sqlite3": "x".repeat(300_000),
+  });
+  await setUp({ terminal: { ask } }).run("up", folder);
+  expect(ask).toHaveBeenCalledWith(expect.stringContaining("Deploy vault without your files in ./data?"));
+});

@@ -32,6 +32,7 @@ type Deployment = AppRequest & { readonly password?: string | undefined };
 interface Session extends Environment {
   readonly mesh: Mesh;
   readonly values: UpValues;
+  readonly skippedFolders: readonly string[];
 }
 
 /** `pictl apps plan`. @returns 6 if the plan is refused */
@@ -54,9 +55,9 @@ export async function run(
   extra?: Pick<AppRequest, "adopt" | "variables">,
 ): Promise<number> {
   formatOf(values.output, upFlags.output.choices);
-  const typed = await readRequest(words, values, terminal);
+  const { skippedFolders = [], ...typed } = await readRequest(words, values, terminal);
   const use = async (mesh: Mesh): Promise<number> => {
-    const session = { env, mesh, terminal, values };
+    const session = { env, mesh, skippedFolders, terminal, values };
     const request = await withIds({ ...typed, ...extra }, values, mesh.names);
     try {
       if (values.yes !== true || values["dry-run"] === true) return await planFirst(request, session);
@@ -73,7 +74,7 @@ export async function run(
 }
 
 async function planFirst(request: AppRequest, session: Session): Promise<number> {
-  const { mesh, terminal, values } = session;
+  const { mesh, skippedFolders, terminal, values } = session;
   const [planned, names] = await Promise.all([
     mesh.call(
       planApp,
@@ -92,7 +93,9 @@ async function planFirst(request: AppRequest, session: Session): Promise<number>
   terminal.note(`${text}\n`);
   if (!terminal.isInteractive) throw new UsageError("apps up needs --yes when not run in a terminal");
   const isNew = await isNewApp(mesh, request.name);
-  const question = isNew ? `Deploy ${request.name}?` : `Change the existing app ${request.name}?`;
+  const without =
+    skippedFolders.length === 0 ? "" : ` without your files in ${plainText(skippedFolders.join(", "))}`;
+  const question = isNew ? `Deploy ${request.name}${without}?` : `Change the existing app ${request.name}?`;
   if (!(await askYesOrNo(terminal, question))) return exitCodes.failed;
   // Otherwise "where it fits" could be another node than the one that the user agreed to.
   const node = isNew && request.labels === undefined ? planned.nodes[0]?.node : request.node;

@@ -27,6 +27,8 @@ export interface CollectedFiles {
   readonly files: AppFile[];
   /** What was left out, for the user. */
   readonly remarks: string[];
+  /** The mounted folders whose contents were left out, as `./data`. */
+  readonly skippedFolders: string[];
 }
 
 /** In Compose's order of preference. */
@@ -86,14 +88,20 @@ export async function collectFiles(
     remarks.push(
       `The mounted folders are not sent, because ${IN_USE_FILE} marks them as an app's live data.`,
     );
+  const skipped = isInUse ? [...folders] : [];
   for (const folder of isInUse ? [] : folders) {
     const problem = await selection.addFolder(folder);
-    if (problem !== undefined)
-      remarks.push(
-        `The contents of ./${folder} are not sent to the node, so a new app starts without them: ${problem.replace(/\.$/, "")}.`,
-      );
+    if (problem === undefined) continue;
+    skipped.push(folder);
+    remarks.push(
+      `The contents of ./${folder} are not sent to the node, so a new app starts without them: ${problem.replace(/\.$/, "")}.`,
+    );
   }
-  return { files: selection.files.toSorted((one, other) => (one.path < other.path ? -1 : 1)), remarks };
+  return {
+    files: selection.files.toSorted((one, other) => (one.path < other.path ? -1 : 1)),
+    remarks,
+    skippedFolders: skipped.map((folder) => `./${folder}`),
+  };
 }
 
 const isMountOf = (reference: Reference, path: string): boolean =>

@@ -23,11 +23,11 @@ export interface ProjectOptions {
 /** @throws MeshError INVALID_ARGUMENT if there is no Compose file, a file is meant for another command, or a limit is exceeded */
 export async function readProject(source: FileSource, options: ProjectOptions): Promise<Project> {
   const composeFiles = [...(options.composeFiles ?? (await findComposeFiles(source, options.folderName)))];
-  const { files, remarks } = await collectFiles(source, composeFiles);
+  const { files, remarks, skippedFolders } = await collectFiles(source, composeFiles);
   const variables = variablesOf(textAt(files, ".env"));
   const names = composeFiles.map((path) => declaredName(path, textAt(files, path), variables));
   const name = variables.get("COMPOSE_PROJECT_NAME") || names.findLast(Boolean) || options.folderName;
-  return { name: slugOf(name) || undefined, composeFiles, files, remarks };
+  return { name: slugOf(name) || undefined, composeFiles, files, remarks, skippedFolders };
 }
 
 async function findComposeFiles(source: FileSource, folderName: string): Promise<string[]> {

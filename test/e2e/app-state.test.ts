@@ -55,6 +55,13 @@ async function whileFull(folder: string, work: () => Promise<void>): Promise<voi
   await work().finally(() => shell(`rm ${folder}/filler`));
 }
 
+/** Runs a shell command while a backup has stopped the app. */
+async function backUpWith(command: string): Promise<void> {
+  await shell(`printf '#!/bin/sh\\ncase "$*" in *--parent*) ${command};; esac; exec /usr/bin/restic.real "$@"' > /srv/restic
+      mv /usr/bin/restic /usr/bin/restic.real; install /srv/restic /usr/bin/restic`);
+  await apps("backup").finally(() => shell("mv /usr/bin/restic.real /usr/bin/restic"));
+}
+
 // The tests build on each other.
 describe.skipIf([capabilities.machines, capabilities.newestPrograms].some(skipWithout))(
   "an app on real Docker",
@@ -87,10 +94,29 @@ describe.skipIf([capabilities.machines, capabilities.newestPrograms].some(skipWi
         expect([await running(), await takeLog()]).toEqual(["shop-db-1 shop-web-1", "seed"]);
       }));
 
+    it("keeps the container of a service that is restarted alone", async () => {
+      await shell("docker exec shop-web-1 touch /mark");
+      await apps("restart", "web");
+      expect(await shell("docker exec shop-web-1 ls /")).toContain("mark");
+    });
+
+    it("gets back a removed container, without repeating its one-off service", async () => {
+      await shell("docker rm --force shop-web-1");
+      await mesh.command<AppView>("GET", "apps/shop");
+      await expect.poll(running, SLOWLY).toBe("shop-db-1 shop-web-1");
+      expect(await takeLog()).toBe("");
+    });
+
+    it("runs again after a killed backup, without repeating its one-off service", async () => {
+      await expect(backUpWith('systemctl kill --signal=KILL "$(systemctl whoami)"')).rejects.toThrow(
+        "killed",
+      );
+      await expect.poll(running, SLOWLY).toBe("shop-db-1 shop-web-1");
+      expect(await takeLog()).toBe("");
+    });
+
     it("survives a prune while a backup has stopped it", async () => {
-      await shell(`printf '#!/bin/sh\\ncase "$*" in *--parent*) docker system prune --force > /srv/pruned;; esac; exec /usr/bin/restic.real "$@"' > /srv/restic
-      mv /usr/bin/restic /usr/bin/restic.real; install /srv/restic /usr/bin/restic`);
-      await apps("backup").finally(() => shell("mv /usr/bin/restic.real /usr/bin/restic"));
+      await backUpWith("docker system prune --force > /srv/pruned");
       expect(await shell("cat /srv/pruned")).toContain("shop_default");
       expect([await running(), await takeLog()]).toEqual(["shop-db-1 shop-web-1", ""]);
     });

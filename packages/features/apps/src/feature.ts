@@ -123,7 +123,7 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
     implement(api.listAppVariables, async ({ name }, call) => (await load()).variables(name, call)),
     implement(api.restartApp, async (input, call) => (await load()).daily.restart(input, call)),
     implement(api.startApp, async ({ name }, call) => (await load()).daily.setState(name, "running", call)),
-    implement(api.stopApp, async ({ name }, call) => (await load()).daily.setState(name, "stopped", call)),
+    implement(api.stopApp, async ({ name }, call) => (await load()).daily.stop(name, call)),
     implement(api.setUpAppNode, async (input, call) => (await load()).daily.setUp(input.node, call)),
     implement(api.planApp, async (input, call) => (await (await load()).planner.plan(input, call)).view),
     implement(api.deployApp, async (input, call) => (await load()).deployer.up(input, call)),

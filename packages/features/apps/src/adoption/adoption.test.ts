@@ -1,3 +1,4 @@
+import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { deployApp } from "../contract/index.ts";
 import type { ForeignContainer } from "../root/foreign-project.ts";
@@ -31,6 +32,13 @@ describe("adopting a Compose project", () => {
     const mesh = await withProject("broken");
     expect(await mesh.operate(deployApp, ADOPT)).toMatchObject({ state: "failed" });
     expect([running(mesh), mesh.record()]).toEqual([["project"], undefined]);
+  });
+
+  it("reports that the project is not healthy after a failure", async () => {
+    const mesh = await withProject("broken");
+    mesh.machine("a").failures.set("await-health", new MeshError("FAILED_PRECONDITION", "It crashes"));
+    const { steps } = await mesh.operate(deployApp, ADOPT);
+    expect(steps.at(-1)?.problem?.message).toContain("The project wiki is back on a, but is not healthy");
   });
 
   it.each([

@@ -147,7 +147,8 @@ export const cli: FeatureCli = {
     }),
     command([backUpApp, deleteApp, moveApp, undoApp, updateApp], { ...SLOW_CALL, showsRemarks: true }),
     command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),
-    command([startApp, stopApp], SLOW_CALL),
+    command(startApp, SLOW_CALL),
+    command(stopApp, { ...SLOW_CALL, note: ({ remarks }) => remarks?.join(" ") ?? null }),
     command(restartApp, { ...SLOW_CALL, positional: ["service"] }),
     command(deleteApp, {
       plan: async (_client, { deleteData, name }) =>

@@ -151,7 +151,12 @@ export const stopApp = procedure({
   name: "apps.stop",
   summary: "Stop an app until it is started again",
   input: namedSchema,
-  output: appViewSchema,
+  output: appViewSchema.extend({
+    remarks: z
+      .array(z.string())
+      .optional()
+      .describe("The other apps and containers that can no longer reach it"),
+  }),
   right: { verb: "update", resource: "apps", name: "name" },
   changes: "state",
   isUntimed: true,

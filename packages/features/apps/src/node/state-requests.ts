@@ -82,7 +82,7 @@ export class StateRequests {
     if (registry.get(name)?.state === "stopped") return;
     throw new MeshError(
       "RESOURCE_EXHAUSTED",
-      "The app has stopped, but that was not saved, so it starts again when its node restarts. Free some disk space, and stop it again",
+      "The app has stopped, but that was not saved in the mesh, so its next change starts it again. Free some disk space, and stop it again",
     );
   }
 

@@ -80,10 +80,10 @@ export class Steps {
     if (name === undefined) return undefined;
     try {
       return await apps.exclusively(name, async () => {
-        const wasInterrupted = isHeld(apps.get(name));
+        const before = apps.get(name);
         if (this.#operationOn(name) === step.operation) await this.#rollBack(name);
         await supervisor.adjust(name);
-        return wasInterrupted ? this.#checkOldVersion(name, step) : undefined;
+        return isHeld(before) ? this.#checkOldVersion(name, before, step) : undefined;
       });
     } catch (error) {
       throw this.#failureOf("undo", name, error);
@@ -92,17 +92,26 @@ export class Steps {
     }
   }
 
-  async #checkOldVersion(app: string, { report, signal }: StepContext): Promise<string | undefined> {
+  async #checkOldVersion(
+    app: string,
+    { change }: LocalApp,
+    { report, signal }: StepContext,
+  ): Promise<string | undefined> {
     const { apps, nodes, registry, supervisor, tasks } = this.#components;
     const [record, { current }] = [registry.get(app), apps.get(app)];
-    if (current === undefined || record?.state !== "running" || copyOn(record, nodes.self) === undefined)
-      return undefined;
-    const outcome = `Revision ${current.record.revision.number} is back on ${nodes.nameOf(nodes.self)}`;
+    const project = change?.adoption?.project;
+    const runsHere =
+      current !== undefined && record?.state === "running" && copyOn(record, nodes.self) !== undefined;
+    const waitSeconds = (project === undefined ? record : change?.record)?.waitSeconds;
+    if (waitSeconds === undefined || (project === undefined && !runsHere)) return undefined;
+    const subject =
+      project === undefined ? `Revision ${current?.record.revision.number}` : `The project ${project}`;
+    const outcome = `${subject} is back on ${nodes.nameOf(nodes.self)}`;
     report(`${outcome}. Waiting until it is healthy`);
     try {
-      await supervisor.enforce(app);
+      if (project === undefined) await supervisor.enforce(app);
       await tasks.run(
-        { kind: "await-health", app, waitSeconds: record.waitSeconds, settleSeconds: SETTLE_SECONDS },
+        { kind: "await-health", app, project, waitSeconds, settleSeconds: SETTLE_SECONDS },
         { signal },
       );
       return `${outcome}, and is healthy`;
@@ -215,7 +224,8 @@ function adviceAfter(app: string, { change, current }: LocalApp): string {
   if (change === undefined) return logs;
   if (change.kind === "move") return `The app goes back to its old node. ${logs}`;
   if (!change.hasBegun) return "Nothing was changed on this node";
-  if (change.adoption) return `The Compose project ${change.adoption.project} is started again as it was`;
+  if (change.adoption)
+    return `The Compose project ${change.adoption.project} is started again, but its data is not rolled back`;
   if (current === undefined) return logs;
   const { problem, saved, unsaved = [] } = change;
   const outcome = "The app goes back to its previous files and images";

@@ -32,8 +32,8 @@ export class Supervisor {
   readonly #poll: SingleTimer;
   /** By app, in monotonic ms: when a start or stop may be repeated. Never after a start, because Docker restarts crashed containers. */
   readonly #retryAtMs = new Map<string, number>();
-  /** By app: the version of the record that a stop overrules, because a full disk could not store the next one. */
-  readonly #unsavedStops = new Map<string, number>();
+  /** By app: the version of the record that a stop overrules, or null after a start. The helper stores it with the mode. */
+  readonly #unsavedStops = new Map<string, number | null>();
   #copies: readonly CopyStatus[] = [];
 
   constructor(components: SupervisorComponents) {
@@ -75,10 +75,9 @@ export class Supervisor {
     this.#components.reporter.clearFailure(name);
   }
 
-  /** Keeps an app stopped until its record changes or the peer restarts, or ends that. */
+  /** Keeps an app stopped until its record changes, in case a full disk cannot store the stop; or ends that. */
   keepStopped(name: string, isKept: boolean): void {
-    if (isKept) this.#unsavedStops.set(name, this.#components.registry.require(name).version);
-    else this.#unsavedStops.delete(name);
+    this.#unsavedStops.set(name, isKept ? this.#components.registry.require(name).version : null);
   }
 
   /**
@@ -105,10 +104,15 @@ export class Supervisor {
     try {
       const copy = (await root.listAppCopies()).find(({ app }) => app === name);
       if (copy === undefined) return reporter.clearFailure(name);
-      const mode = isNeeded?.(copy) === true ? this.#wantedMode(copy) : this.#dueMode(copy);
+      const isRequested = isNeeded?.(copy) === true;
+      const mode = isRequested ? this.#wantedMode(copy) : this.#dueMode(copy);
       if (mode === undefined || isHeld(apps.get(name))) return;
-      await (mode === "fenced" ? this.#fence(copy) : root.setAppMode({ app: name, copy: copy.copy, mode }));
-      if (mode === "active") await this.#start(name);
+      const overrules = this.#overruledVersion(copy);
+      await (mode === "fenced"
+        ? this.#fence(copy)
+        : root.setAppMode({ app: name, copy: copy.copy, mode, overrules }));
+      const isRepair = !isRequested && copy.mode === "active" && copy.isGateOpen && !reporter.hasFailed(name);
+      if (mode === "active") await this.#start(name, isRepair);
       reporter.clearFailure(name);
     } catch (error) {
       reporter.noteFailure(name, errorMessage(error));
@@ -184,14 +188,20 @@ export class Supervisor {
   }
 
   /** Undefined without a verified record, because then nobody has decided anything. */
-  #wantedMode({ app, copy }: CopyStatus): AppMode | undefined {
+  #wantedMode(status: CopyStatus): AppMode | undefined {
+    const { app, copy } = status;
     const { nodes, registry } = this.#components;
     const record = registry.get(app);
     if (record === undefined) return undefined;
     if (copyOn(record, nodes.self) !== copy) return "fenced";
-    return record.state === "stopped" || this.#unsavedStops.get(app) === record.version
-      ? "stopped"
-      : "active";
+    return record.state === "stopped" || this.#overruledVersion(status) !== undefined ? "stopped" : "active";
+  }
+
+  /** The version of the app's record, if that says "running" only because a later stop could not be stored. */
+  #overruledVersion({ app, overrules }: CopyStatus): number | undefined {
+    const record = this.#components.registry.get(app);
+    const version = this.#unsavedStops.has(app) ? this.#unsavedStops.get(app) : overrules;
+    return record?.state === "running" && record.version === version ? record.version : undefined;
   }
 
   /** The mode that a copy has to be put in now; undefined if nothing is to be done. */
@@ -224,13 +234,13 @@ export class Supervisor {
     return mayRetry && !containers.some(({ state }) => state === "running") ? "active" : undefined;
   }
 
-  async #start(name: string): Promise<void> {
+  async #start(name: string, isRepair: boolean): Promise<void> {
     const { apps, names, root, tasks } = this.#components;
     if (apps.get(name).fenced !== undefined) await apps.update(name, { fenced: undefined });
     // The app starts even if the proxy fails. The next pass reports the failure.
     await names.update().catch(() => undefined);
     await withImages(this.#components, apps.get(name).current, () =>
-      tasks.run({ kind: "up", app: name, waitSeconds: 0 }),
+      tasks.run({ kind: "up", app: name, waitSeconds: 0, isRepair }),
     );
     // Every service may have zero replicas. Counting that as a success would repeat the start without a pause.
     const copy = (await root.listAppCopies()).find(({ app }) => app === name);

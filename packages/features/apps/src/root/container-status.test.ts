@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { inStopOrder, withNetworkUsers } from "./container-status.ts";
+import { inStopOrder, servicesToRepair, withNetworkUsers } from "./container-status.ts";
 
 describe("the order of stopping", () => {
   const db = { service: "db", dependencies: [] };
@@ -20,4 +20,22 @@ it("restarts a VPN's clients with it, but not the VPN with a client", () => {
   );
   expect(withNetworkUsers(["vpn"], all)).toEqual(["vpn", "client"]);
   expect(withNetworkUsers(["client"], all)).toEqual(["client"]);
+});
+
+describe("servicesToRepair", () => {
+  const installation = { imageIds: { seed: "", db: "", web: "" }, permanentServices: ["db"] };
+  const seed = { id: "1", service: "seed", state: "exited" } as const;
+  const web = { id: "2", service: "web", state: "running" } as const;
+
+  it("leaves out a finished one-off service", () => {
+    expect(servicesToRepair([seed, web], installation)).toEqual(["db", "web"]);
+  });
+
+  it("starts the whole app if nothing runs", () => {
+    expect(servicesToRepair([seed], installation)).toBeUndefined();
+  });
+
+  it("starts the whole app if a container has lost the network that it shared", () => {
+    expect(servicesToRepair([{ ...web, networks: ["container:3"] }], installation)).toBeUndefined();
+  });
 });

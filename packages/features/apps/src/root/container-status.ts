@@ -88,6 +88,27 @@ export function sortOut(
   };
 }
 
+/**
+ * The services to start after somebody has removed or replaced a container, which leaves out finished one-off services. Running
+ * ones are included, because Compose forgets a dependency on any service that it is not given.
+ *
+ * @returns undefined if the whole app has to be started: nothing runs, or a container has lost the one whose network it uses
+ */
+export function servicesToRepair(
+  containers: readonly Pick<ContainerStatus, "id" | "isUnmanaged" | "networks" | "service" | "state">[],
+  { imageIds, permanentServices = [] }: Pick<Installation, "imageIds" | "permanentServices">,
+): string[] | undefined {
+  const live = containers.filter(isLive);
+  const intact = live.filter(({ isUnmanaged }) => !isUnmanaged).map(({ id }) => `container:${id}`);
+  const isLost = (network: string): boolean => network.startsWith("container:") && !intact.includes(network);
+  const services = Object.keys(imageIds).filter(
+    (name) => permanentServices.includes(name) || live.some(({ service }) => service === name),
+  );
+  const needsAll =
+    live.length === 0 || services.length === 0 || containers.some(({ networks }) => networks?.some(isLost));
+  return needsAll ? undefined : services;
+}
+
 function portsOf(map: PortMap): readonly PublishedPort[] {
   const ports = Object.entries(map).flatMap(([key, bindings]) => {
     const [target, protocol = "tcp"] = key.split("/");

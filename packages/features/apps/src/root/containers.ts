@@ -140,7 +140,8 @@ export async function startApp(
     ),
     ...all.filter(({ isCommand, state }) => isCommand && state === "exited"),
   ]);
-  const selection = services === undefined ? [] : ["--no-deps", "--", ...services];
+  // Compose 2.26 hashes `depends_on`, which `--no-deps` changes, so it would recreate the containers.
+  const selection = services === undefined ? [] : ["--no-deps", "--no-recreate", "--", ...services];
   const up = (): Promise<ProgramResult> =>
     access.run("unshare", [...composeCommand(installation), "up", "--detach", "--no-build", ...selection], {
       timeoutMs,

@@ -8,6 +8,7 @@ import { writeJson } from "./json-files.ts";
 
 /** Enough for the description of a backup with the largest bundle. */
 const RESERVE_BYTES = 256 * 1_024;
+const SECTOR_BYTES = 512;
 const NEARLY_FULL_BYTES = 64 * 2 ** 20;
 
 const reserveIn = (folder: string): string => `${folder}/reserve`;
@@ -30,7 +31,8 @@ export async function reserveSpace(access: RootAccess, folder: string): Promise<
 /** As `writeJson`, but on a full disk it overwrites the file. The value must fit into one sector, so that this is atomic too. */
 export async function writeSmallJson(access: RootAccess, path: string, value: unknown): Promise<void> {
   try {
-    await writeJson(access, path, value);
+    // Padded, because a power cut could truncate a file that has grown in place.
+    await access.write(path, JSON.stringify(value).padEnd(SECTOR_BYTES), 0o600);
   } catch (error) {
     if (!isDiskFull(error) || !(await overwrite(path, JSON.stringify(value)))) throw error;
   }

@@ -16,14 +16,14 @@ import { createAppFolder, listApps, readMode, requireWholeData, writeMode } from
  *
  * @throws MeshError PERMISSION_DENIED for `active`, unless the node allows apps; and as `requireWholeData` and `requireData`
  */
-export async function setMode(access: RootAccess, { app, copy, mode }: ModeChange): Promise<void> {
+export async function setMode(access: RootAccess, { app, copy, mode, overrules }: ModeChange): Promise<void> {
   if (mode === "active") {
     await requireAllowed(access);
     await requireWholeData(access, app);
   }
   try {
     await createAppFolder(access, app);
-    await writeMode(access, app, { copy, mode });
+    await writeMode(access, app, { copy, mode, overrules });
   } catch (error) {
     // A read-only disk must not keep an app running. An operation that wanted to hold it can simply fail.
     if (mode === "stopped" || mode === "fenced") await halt(access, { app, mode });

@@ -109,6 +109,8 @@ export const keptInput = app.extend({ kept: ulidSchema, next: layoutSchema.optio
 export const modeInput = app.extend({
   copy: ulidSchema,
   mode: z.enum(["active", "stopped", "held", "fenced"]),
+  // The version of a record that says "running", if a full disk could not store the stop that came after it.
+  overrules: z.int().optional(),
 });
 export type ModeChange = z.infer<typeof modeInput>;
 export type AppMode = ModeChange["mode"];
@@ -179,8 +181,14 @@ const taskSchema = z.discriminatedUnion("kind", [
     web: webSchema.extend({ loopbackPort: portSchema }).nullable(),
     avoidNetworks: z.array(z.cidrv4()).max(64),
   }),
-  healthWait.extend(kind("up")),
-  healthWait.extend({ ...kind("await-health"), service: serviceNameSchema.optional() }),
+  // A repair does not repeat finished one-off services, and does not wait for health.
+  healthWait.extend({ ...kind("up"), isRepair: z.boolean().optional() }),
+  // `project` names a plain Compose project to wait for instead, after a failed adoption.
+  healthWait.extend({
+    ...kind("await-health"),
+    project: adoptionSchema.shape.project.optional(),
+    service: serviceNameSchema.optional(),
+  }),
   app.extend({ ...kind("restart"), service: serviceNameSchema.optional() }),
   app.extend({ ...kind("take-over"), adoption: adoptionSchema }),
   app.extend({ ...kind("give-back"), adoption: adoptionSchema }),

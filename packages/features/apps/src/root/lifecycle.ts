@@ -1,17 +1,19 @@
 // The tasks that start and remove an app.
 
-import { runChecked } from "@pi-controller/hosts";
+import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { installBootUnits } from "./boot.ts";
-import { sortOut } from "./container-status.ts";
+import { servicesToRepair, sortOut } from "./container-status.ts";
 import { listContainers, startApp } from "./containers.ts";
 import { dockerOn, list } from "./docker.ts";
 import { fence } from "./gate.ts";
 import { judgeApp } from "./health.ts";
 import { siteOf } from "./mount-site.ts";
+import { resumeAfterKill } from "./pause.ts";
 import { APP_LABEL, placesOf } from "./places.ts";
 import { forgetSightings } from "./presence.ts";
+import type { ContainerStatus } from "./results.ts";
 import { requireInstallation } from "./state.ts";
 import { eraseAppFolder } from "./stores.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
@@ -23,6 +25,7 @@ const DELETE_TIMEOUT_MS = 3_600_000;
 export async function up(context: TaskContext, task: TaskOf<"up">): Promise<void> {
   const { access, clock } = context;
   await installBootUnits(access);
+  if (task.isRepair === true) return repair(context, task.app);
   if (task.waitSeconds === 0) return startApp(access, task.app);
   const startedMs = clock.monotonic();
   await startApp(access, task.app, { timeoutMs: waitMsOf(task) }).catch((error: unknown) => {
@@ -32,11 +35,35 @@ export async function up(context: TaskContext, task: TaskOf<"up">): Promise<void
   await awaitHealth(context, task, startedMs);
 }
 
+async function repair(context: TaskContext, app: string): Promise<void> {
+  const { access } = context;
+  await resumeAfterKill(context, app);
+  const installation = await requireInstallation(access, app);
+  const { containers } = sortOut(await listContainers(access, app), installation);
+  const services = servicesToRepair(containers, installation);
+  await startApp(access, app, services && { services });
+}
+
 type Wait = Omit<TaskOf<"await-health">, "kind">;
 
 const waitMsOf = ({ settleSeconds = 0, waitSeconds }: Wait): number => (waitSeconds + settleSeconds) * 1_000;
 const late = ({ app, waitSeconds }: Wait, reason: string): MeshError =>
   new MeshError("DEADLINE_EXCEEDED", `App ${app} was not healthy within ${waitSeconds} s. ${reason}`);
+
+async function awaitedContainers(
+  access: RootAccess,
+  { app, project, service }: Wait,
+): Promise<ContainerStatus[]> {
+  // The services that were not running before an adoption are only created again.
+  if (project !== undefined)
+    return (await listContainers(access)).filter(
+      (each) => each.project === project && !each.isCommand && each.state !== "created",
+    );
+  const { containers } = sortOut(await listContainers(access, app), await requireInstallation(access, app));
+  // Stopped containers would pass for finished ones.
+  if (!(await access.exists(placesOf(app).gate))) throw new MeshError("ABORTED", `App ${app} was stopped`);
+  return containers.filter((each) => (service ?? each.service) === each.service);
+}
 
 /** @param startedMs when the wait began, in monotonic ms. @throws MeshError as `up` does */
 export async function awaitHealth(
@@ -44,8 +71,7 @@ export async function awaitHealth(
   wait: Wait,
   startedMs = clock.monotonic(),
 ): Promise<void> {
-  const { app, service, settleSeconds = 0 } = wait;
-  const installation = await requireInstallation(access, app);
+  const { app, settleSeconds = 0 } = wait;
   const deadline = startedMs + waitMsOf(wait);
   const seen = new Map<
     string,
@@ -57,9 +83,7 @@ export async function awaitHealth(
     }
   >();
   for (;;) {
-    const containers = sortOut(await listContainers(access, app), installation).containers.filter(
-      (each) => (service ?? each.service) === each.service,
-    );
+    const containers = await awaitedContainers(access, wait);
     const now = clock.monotonic();
     const observations = containers.map((container) => {
       const { health, id, restarts, startedAt } = container;
@@ -74,8 +98,6 @@ export async function awaitHealth(
         unhealthyMs: now - (unhealthySince ?? now),
       };
     });
-    // Stopped containers would pass for finished ones.
-    if (!(await access.exists(placesOf(app).gate))) throw new MeshError("ABORTED", `App ${app} was stopped`);
     if (containers.length === 0 && seen.size > 0)
       throw new MeshError("FAILED_PRECONDITION", `The containers of app ${app} were removed`);
     const verdict = judgeApp(observations, settleSeconds * 1_000, now >= deadline);

@@ -20,12 +20,16 @@ export async function oneOffCommand(
   const installation = await requireInstallation(access, app);
   const services = Object.keys(installation.imageIds).filter((name) => !isHookName(name));
   if (!services.includes(service))
-    throw new MeshError("NOT_FOUND", `App ${app} has no service ${service}, only ${services.join(", ")}`);
+    throw new MeshError(
+      "NOT_FOUND",
+      `App ${app} has no service ${service}, only ${services.join(", ")}. If it is in a profile, enable that first: pictl apps up --name ${app} --profile PROFILE`,
+    );
   await requireData(siteOf(access, app));
   if (!(await access.exists(placesOf(app).gate)))
     throw new MeshError(
       "FAILED_PRECONDITION",
       `App ${app} is stopped, or is being changed. See: pictl apps get ${app}`,
     );
-  return ["unshare", ...composeCommand(installation), "run", "--rm", "--no-deps"];
+  // A newer Compose would mix its progress into the command's output.
+  return ["unshare", ...composeCommand(installation), "--progress=quiet", "run", "--rm", "--no-deps"];
 }

@@ -1,5 +1,6 @@
 // Stops an app for a copy, and starts the same containers again. `compose up` would also repeat its one-off services.
-import { sleep } from "@pi-controller/runtime";
+import { writeFile } from "node:fs/promises";
+import { ifThere, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppData } from "./app-data.ts";
 import { inStopOrder, isLive } from "./container-status.ts";
@@ -17,6 +18,9 @@ const DEPENDENCY_WAIT_MS = 300_000;
 
 type Context = Pick<TaskContext, "access" | "clock">;
 
+/** The ids of the containers that a task has stopped, in case it is killed. It goes when the gate closes. */
+const pausedFile = (app: string): string => `${placesOf(app).gate}/paused`;
+
 /** `stop` and `resume` also throw MeshError FAILED_PRECONDITION if a hook has failed, after they have done their work. */
 export function pauseOf(context: Context, app: string): Pick<AppData, "isRunning" | "resume" | "stop"> {
   const { access } = context;
@@ -25,12 +29,28 @@ export function pauseOf(context: Context, app: string): Pick<AppData, "isRunning
     isRunning: async () => (await listContainers(access, app)).some(isLive),
     async stop() {
       stopped.push(...(await listContainers(access, app)).filter((each) => isLive(each) && !each.isCommand));
+      // Unlike `access.write`, this cannot create a gate that is closed.
+      await ifThere(writeFile(pausedFile(app), idsOf(stopped).join("\n"), { mode: 0o600 }));
       throwFirst(await stopApp(access, app));
     },
     async resume() {
       if (stopped.length > 0) throwFirst(await resume(context, app, stopped.splice(0)));
     },
   };
+}
+
+/** Starts the containers that a killed task has left stopped. @throws MeshError as `resume` of `pauseOf` */
+export async function resumeAfterKill(context: Context, app: string): Promise<void> {
+  const ids = (await context.access.read(pausedFile(app)))?.split("\n");
+  if (ids === undefined) return;
+  const containers = await listContainers(context.access, app);
+  throwFirst(
+    await resume(
+      context,
+      app,
+      containers.filter((each) => ids.includes(each.id) && !isLive(each)),
+    ),
+  );
 }
 
 function throwFirst([failure]: readonly string[]): void {
@@ -57,6 +77,7 @@ async function resume(context: Context, app: string, stopped: readonly Container
     const services = stopped.flatMap(({ project, service }) => (project === app ? (service ?? []) : []));
     if (services.length > 0 && (await mayRun())) await startApp(access, app, { services });
   }
+  await access.remove(pausedFile(app));
   await noteUse(siteOf(access, app));
   return failures;
 }

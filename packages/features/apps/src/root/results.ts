@@ -103,6 +103,8 @@ export interface CopyStatus {
   readonly app: string;
   readonly copy: string;
   readonly mode: AppMode;
+  /** See `modeInput`. */
+  readonly overrules?: number | undefined;
   /** False after a boot, until the mode is set again. */
   readonly isGateOpen: boolean;
   /** Set while the app cannot run, because a disk is missing or data has vanished. */

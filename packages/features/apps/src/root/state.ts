@@ -4,15 +4,12 @@ import { listFolder, type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { appNameSchema } from "../contract/index.ts";
 import { writeSmallJson } from "./full-disk.ts";
-import type { AppMode } from "./inputs.ts";
+import type { ModeChange } from "./inputs.ts";
 import { readJson } from "./json-files.ts";
 import { APPS_FOLDER, activationFile, placesOf } from "./places.ts";
 import type { Installation } from "./results.ts";
 
-export interface StoredMode {
-  readonly copy: string;
-  readonly mode: AppMode;
-}
+export type StoredMode = Readonly<Omit<ModeChange, "app">>;
 
 /** The apps that have a folder on this node. */
 export async function listApps(access: RootAccess): Promise<readonly string[]> {
@@ -30,7 +27,7 @@ export function readMode(access: RootAccess, app: string): Promise<StoredMode | 
 /** Durable when it resolves: a fenced copy must not be active again after a power cut. */
 export async function writeMode(access: RootAccess, app: string, mode: StoredMode): Promise<void> {
   const stored = await readMode(access, app);
-  if (stored?.copy !== mode.copy || stored.mode !== mode.mode)
+  if (stored?.copy !== mode.copy || stored.mode !== mode.mode || stored.overrules !== mode.overrules)
     await writeSmallJson(access, placesOf(app).mode, mode);
   await runChecked(access, "sync", [placesOf(app).folder]);
 }

@@ -11,11 +11,13 @@ import {
   type readAppLogs,
   type restartApp,
   type runInApp,
+  type stopApp,
 } from "../contract/index.ts";
 import { liveNodesOf, requireAlive, step } from "../deploy/app-operations.ts";
 import { readFilesHere, readLogsHere, restartHere } from "../node-procedures.ts";
 import type { TerminalCommand } from "../ports.ts";
 import type { AppStatus } from "./app-status.ts";
+import { remarksOnDependents } from "./dependents.ts";
 import { confirmState, setState } from "./set-state.ts";
 
 /** Everyday requests, which change no files or data. */
@@ -30,6 +32,13 @@ export class DailyRequests {
 
   setState(name: string, state: "running" | "stopped", call: CallContext): Promise<AppView> {
     return setState({ ...this.#components, status: this.#status }, { name, state }, call);
+  }
+
+  async stop(name: string, call: CallContext): Promise<z.infer<typeof stopApp.output>> {
+    const view = await this.setState(name, "stopped", call);
+    const nodes = view.instances.map(({ node }) => node);
+    const remarks = await remarksOnDependents(this.#components, { name, nodes }, call);
+    return remarks.length === 0 ? view : { ...view, remarks };
   }
 
   async restart(

@@ -1,8 +1,9 @@
 import { MeshError } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { deleteApp, deployApp, restartApp, startApp, stopApp, updateApp } from "../contract/index.ts";
+import { reachState } from "../node-procedures.ts";
 import type { AppMachine } from "../testing/app-machine.ts";
-import { AppMesh, MINUTE_MS, WIKI, wikiFiles } from "../testing/app-mesh.ts";
+import { AppMesh, idOf, MINUTE_MS, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 
 const BUSY = new MeshError("FAILED_PRECONDITION", "Docker is busy");
 const AT_B = { at: "b" } as const;
@@ -19,6 +20,24 @@ describe("a stop", () => {
   it("fails if the containers keep running", async () => {
     vi.spyOn(machine, "stop").mockRejectedValue(BUSY);
     await expect(mesh.call(stopApp, WIKI, AT_B)).rejects.toThrow(BUSY.message);
+  });
+
+  it("names the other users of the app's networks", async () => {
+    machine.networkUsers = [{ app: "bridge", name: "bridge-1", network: "iot", isRunning: true }];
+    const { remarks } = await mesh.call(stopApp, WIKI, AT_B);
+    expect(remarks).toEqual(["The app bridge will no longer reach wiki on the network iot."]);
+  });
+
+  it("that a full disk could not store lasts through a restart, until the next start", async () => {
+    const goal = { ...WIKI, node: idOf("a"), state: "stopped", version: null, isRepeated: false } as const;
+    await expect(mesh.call(reachState, { ...goal, request: "0".repeat(26) })).rejects.toThrow("not saved");
+    await mesh.restart("a");
+    await mesh.clock.advance(5 * MINUTE_MS);
+    expect(mesh.serving()).toEqual([]);
+    await mesh.call(startApp, WIKI);
+    await mesh.restart("a");
+    await mesh.clock.advance(5 * MINUTE_MS);
+    expect(mesh.serving()).toEqual(["a"]);
   });
 
   it("fails while the node is down, and takes effect when it returns", async () => {

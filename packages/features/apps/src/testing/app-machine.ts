@@ -37,7 +37,7 @@ interface Containers {
 
 /** What a node's disk has of an app. */
 export interface AppFolder {
-  mode?: { readonly copy: string; readonly mode: AppMode };
+  mode?: { readonly copy: string; readonly mode: AppMode; readonly overrules?: number };
   installation?: Installation | undefined;
   containers?: Containers | undefined;
   /** Set while data is being replaced. */
@@ -179,13 +179,13 @@ export class AppMachine {
     return folder;
   }
 
-  async setMode({ app, copy, mode }: ModeChange): Promise<void> {
+  async setMode({ app, copy, mode, overrules }: ModeChange): Promise<void> {
     if (mode === "active") {
       this.requireAllowed();
       this.requireWholeData(app);
     }
     const folder = this.folderOf(app);
-    folder.mode = { copy, mode };
+    folder.mode = { copy, mode, ...(overrules !== undefined && { overrules }) };
     if (mode === "active" && folder.dataProblem === undefined) return void this.memory.gates.add(app);
     this.memory.gates.delete(app);
     await this.stop(app);

@@ -94,8 +94,9 @@ export const machineTasks: Tasks = {
     if (task.waitSeconds > 0) await machineTasks["await-health"](run, { ...task, kind: "await-health" });
   },
 
-  async "await-health"({ machine, work }, { app }) {
+  async "await-health"({ machine, work }, { app, project }) {
     await work("waiting for health");
+    if (project !== undefined && !machine.stoppedProjects.has(project)) return;
     if (!machine.memory.gates.has(app)) throw new MeshError("ABORTED", `App ${app} was stopped`);
     const failed = machine.containersOf(app).find(({ health }) => health === "unhealthy");
     if (failed !== undefined)

@@ -19,7 +19,7 @@ interface ConfirmationComponents {
 
 interface ConfirmationOptions {
   readonly procedure: Command;
-  readonly options: Pick<CommandOptions, "affectedData" | "plan">;
+  readonly options: Pick<CommandOptions, "affectedData" | "plan" | "preview">;
   readonly line: CommandLine;
 }
 

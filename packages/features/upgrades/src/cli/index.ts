@@ -62,7 +62,7 @@ export const cli: FeatureCli = {
     }),
     ...updateCommands,
     command(sharePackage, { waitFor: packing }),
-    command(uploadPackage, { example: "pi-controller_0.2.0_arm64.deb" }),
+    command(uploadPackage, { example: "pi-controller_0.3.0_arm64.deb" }),
     ...debianCommands,
   ],
 };

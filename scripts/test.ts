@@ -118,7 +118,9 @@ function canRunYearAhead(): boolean {
 }
 
 function printMissingCapabilities(): void {
-  for (const { name, missing } of Object.values(capabilities)) {
-    if (missing !== undefined) console.log(`skipped: tests of ${name}: ${missing}`);
+  // Some capabilities are only for benchmarks.
+  const needed = new Set(findTestFiles().flatMap(({ needs }) => needs));
+  for (const [key, { name, missing }] of Object.entries(capabilities)) {
+    if (missing !== undefined && needed.has(key)) console.log(`skipped: tests of ${name}: ${missing}`);
   }
 }

@@ -178,7 +178,7 @@ function programMissing(program: string, debianPackage: string): string | undefi
     : undefined;
 }
 
-/** What some tests need; the rest run on any machine. */
+/** What some tests and benchmarks need; the rest run on any machine. */
 export const capabilities = {
   acme: {
     name: "lego, Pebble and Knot",
@@ -283,6 +283,17 @@ export const capabilities = {
       programMissing("mosquitto_pub", "mosquitto-clients") ??
       programMissing("openssl", "openssl") ??
       homeAssistantMissing(),
+  },
+  webhook: { name: "webhook", missing: programMissing("webhook", "webhook") },
+  openssl: { name: "OpenSSL", missing: programMissing("openssl", "openssl") },
+  etcd: { name: "etcd", missing: kubernetesToolsMissing() && programMissing("etcd", "etcd-server") },
+  serf: { name: "Serf", missing: programMissing("serf", "serf") },
+  nomad: { name: "Nomad", missing: findProgram("nomad") ? undefined : "needs nomad (conda-forge's nomad)" },
+  prometheus: {
+    name: "Prometheus",
+    missing:
+      programMissing("prometheus", "prometheus") ??
+      programMissing("prometheus-node-exporter", "prometheus-node-exporter"),
   },
   porcupine: { name: "Porcupine", missing: porcupineMissing() },
   systemd: {

@@ -9,7 +9,6 @@
 import { parseArgs } from "node:util";
 import type { AppNode } from "@pi-controller/apps/contract";
 import type { OperationView } from "@pi-controller/operations";
-import { capabilities } from "../capabilities.ts";
 import { bootLaptop, type Laptop, startDockerMesh } from "../support/machines/docker-mesh.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import type { MachineMesh } from "../support/machines/machine-mesh.ts";
@@ -45,8 +44,6 @@ notes.local:9443 {
 }
 `;
 
-for (const { name, missing } of [capabilities.machines, capabilities.objectStores])
-  if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 const cleanup = new Cleanup();
 let mesh: MachineMesh;
 let laptop: Laptop;

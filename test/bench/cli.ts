@@ -6,15 +6,12 @@ import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { bundleDirectory } from "../../scripts/processes.ts";
-import { capabilities } from "../capabilities.ts";
 import { kubectlProgram } from "../support/kubernetes-tools.ts";
 import { enrolMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 
 const ROUNDS = 20;
-const { missing } = capabilities.kubernetes;
-if (missing !== undefined) throw new Error(`The rival is kubectl: ${missing}`);
 
 const cleanup = new Cleanup();
 try {

@@ -14,7 +14,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { DeploymentSummary } from "@pi-controller/deployments/contract";
 import { type LiveChild, RUNTIME_LABEL } from "@pi-controller/deployments/testing";
-import { capabilities } from "../capabilities.ts";
 import { type KubeMesh, startKubeMesh } from "../support/kube-mesh.ts";
 import { type Cleanup, type PeerProcess, withCleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
@@ -28,8 +27,6 @@ const IDLE_MS = 60_000;
 /** The leader reads the gateway's ConfigMap once more, up to 30 s after the last change. */
 const SETTLING_MS = 35_000;
 
-const { name, missing } = capabilities.kubernetesMachines;
-if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 const { appliedS, idleRequests, requestsEach } = await withCleanup(measureOperator);
 const gatewayMs = await withCleanup(gatewayOverheadMs);
 console.log(

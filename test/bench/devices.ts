@@ -1,6 +1,5 @@
 // How soon a rule reacts to an input, beside the same automation in Home Assistant, and what history costs. Needs root.
 import { parseArgs } from "node:util";
-import { capabilities } from "../capabilities.ts";
 import { withCleanup } from "../support/peer-process.ts";
 import { median, quantile } from "../support/statistics.ts";
 import { measureHistory } from "./devices/history.ts";
@@ -15,10 +14,6 @@ const edges = Number(values.edges);
 if (!Number.isInteger(edges) || edges < 1 || edges > MAX_EDGES) {
   console.error(`--edges must be from 1 to ${MAX_EDGES}`);
   process.exit(2);
-}
-if (capabilities.homeAssistant.missing !== undefined) {
-  console.error(`This benchmark ${capabilities.homeAssistant.missing}`);
-  process.exit(1);
 }
 isolateThisProgram();
 

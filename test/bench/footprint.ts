@@ -147,11 +147,7 @@ async function timeToMesh(node: string): Promise<number> {
 
 /** The figures of a peer that runs a house, beside Home Assistant; none if that cannot run here. */
 function houseFigures(): Record<string, string> {
-  const { missing } = capabilities.homeAssistant;
-  if (missing !== undefined) {
-    console.log(`Skipping the house, which ${missing}`);
-    return {};
-  }
+  if ((capabilities.homeAssistant.missing ?? capabilities.webhook.missing) !== undefined) return {};
   const program = join(import.meta.dirname, "footprint", "house.ts");
   const { status, stdout } = runIsolated([program, String(idleSeconds)], ["ignore", "pipe", "inherit"]);
   if (status !== 0) throw new Error("The house could not be measured");

@@ -4,7 +4,6 @@ import { parseArgs } from "node:util";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { buildRelease } from "../compatibility/build-release.ts";
 import { withCleanup } from "../support/peer-process.ts";
-import { pigpiodMissing } from "../support/pigpiod-build.ts";
 import { GIVE_UP_MS, measureFaults } from "./guard/faults.ts";
 import { countFalseTrips } from "./guard/soak.ts";
 import { longestStalls } from "./guard/stalls.ts";
@@ -21,7 +20,6 @@ const soakMinutes = values["soak-minutes"] === undefined ? undefined : Number(va
 if (!Number.isInteger(rounds) || rounds < 1) refuse("--rounds must be a whole number of at least 1");
 if (soakMinutes !== undefined && !(soakMinutes > 0 && soakMinutes <= 1_000))
   refuse("--soak-minutes must be above 0 and at most 1000");
-if (pigpiodMissing() !== undefined) refuse(`This benchmark ${pigpiodMissing()}`);
 
 if (soakMinutes === undefined) {
   // The first build needs the network.

@@ -14,7 +14,6 @@ import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import type { Job, JobProgress } from "@pi-controller/jobs/contract";
 import { downloadPackagesOf } from "../../scripts/debian-source.ts";
-import { capabilities } from "../capabilities.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { allowRootLogin } from "../support/machines/root-login.ts";
@@ -22,7 +21,7 @@ import { RELEASE } from "../support/machines/system.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 import { waitFor } from "../support/wait.ts";
-import { Nomad, nomadProgram } from "./jobs/nomad.ts";
+import { Nomad } from "./jobs/nomad.ts";
 
 const { values: flags } = parseArgs({
   options: { rounds: { type: "string", default: "11" }, jobs: { type: "string", default: "100" } },
@@ -30,10 +29,6 @@ const { values: flags } = parseArgs({
 const NAMES = ["pi-a", "pi-b", "pi-c", "pi-d", "pi-e"];
 const CONCURRENT_CLIENTS = 10;
 const SPARE_IS_READY = "/run/pi-controller-jobs/_spare/offer";
-
-const { name, missing } = capabilities.machines;
-if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
-if (nomadProgram === undefined) throw new Error("The rival is Nomad: put conda-forge's nomad on the PATH");
 
 const cleanup = new Cleanup();
 try {

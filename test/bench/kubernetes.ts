@@ -7,7 +7,6 @@ import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import { runtimeEnvironment, runtimeFlags } from "../../scripts/build.ts";
-import { capabilities } from "../capabilities.ts";
 import { startKubeMesh } from "../support/kube-mesh.ts";
 import { relayedKubeconfig, startMachineCluster } from "../support/machines/machine-cluster.ts";
 import { pinClaimTemplate, pod, podSpec } from "../support/machines/pod-manifests.ts";
@@ -28,8 +27,6 @@ interface PodState {
   readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
 }
 
-const { name, missing } = capabilities.kubernetesMachines;
-if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 const pods = await withCleanup(timePods);
 console.log(`pods: ${pods.claim.toFixed(0)} ms with a pin, ${pods.plain.toFixed(0)} ms without`);
 const pins = await withCleanup(timeManyPins);

@@ -1,6 +1,5 @@
 // How soon a phone shows the first device tile, beside one static file from nginx, and how soon a tap reaches a pin.
 import { parseArgs } from "node:util";
-import { capabilities } from "../capabilities.ts";
 import { withCleanup } from "../support/peer-process.ts";
 import { median } from "../support/statistics.ts";
 import { type Load, Phone } from "./page/phone.ts";
@@ -31,11 +30,6 @@ const [rounds, taps] = [Number(values.rounds), Number(values.taps)];
 if (![rounds, taps].every((count) => Number.isInteger(count) && count > 0)) {
   console.error("--rounds and --taps must be positive whole numbers");
   process.exit(2);
-}
-for (const { missing } of [capabilities.browser, capabilities.browserTrust, capabilities.nginx]) {
-  if (missing === undefined) continue;
-  console.error(`This benchmark ${missing}`);
-  process.exit(1);
 }
 
 const { many, slow, tapMs, usual } = await withCleanup(async (cleanup) => {

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { ClusterChange } from "@pi-controller/clusters";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
-import { capabilities } from "../capabilities.ts";
 import { succeeds } from "../support/machines/installed-peer.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { createCluster, importRelease, writeClusterRelease } from "../support/machines/machine-cluster.ts";
@@ -27,8 +26,6 @@ rm -rf /usr/local/bin/k3s /etc/systemd/system/k3s.service /etc/rancher /var/lib/
 systemctl daemon-reload
 iptables-save | grep -v KUBE- | iptables-restore`;
 
-const { name, missing } = capabilities.kubernetesMachines;
-if (missing !== undefined) throw new Error(`This needs ${name}: ${missing}`);
 const cleanup = new Cleanup();
 try {
   const mesh = await startMachineMesh(cleanup, NAMES);

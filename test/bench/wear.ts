@@ -9,8 +9,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { MINUTE_MS } from "@pi-controller/schema";
+import { capabilities } from "../capabilities.ts";
 import { allAlive, answers, BundledPeers, stop } from "../support/bundled-peers.ts";
-import { findProgram } from "../support/find-program.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { LoopDisk } from "./wear/loop-disk.ts";
 
@@ -98,7 +98,7 @@ async function watchIdle(watched: readonly LoopDisk[]): Promise<number[]> {
 
 try {
   mkdirSync(join(scratch, "others"));
-  const hasRival = Object.values(RIVAL).every((program) => findProgram(program) !== undefined);
+  const hasRival = capabilities.prometheus.missing === undefined;
   if (!hasRival) console.log(`Without a rival: apt install ${Object.values(RIVAL).join(" ")}`);
   const own = makeDisk("peer");
   if (hasRival) await startRival(makeDisk("rival"));

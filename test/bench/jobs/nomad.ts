@@ -3,7 +3,6 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { globSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findProgram } from "../../support/find-program.ts";
 import { Host } from "../../support/namespaces.ts";
 import type { Cleanup } from "../../support/peer-process.ts";
 import { waitFor } from "../../support/wait.ts";
@@ -46,8 +45,6 @@ const CONFIG = `
   }
 `;
 
-export const nomadProgram = findProgram("nomad");
-
 export class Nomad {
   readonly #host: Host;
   readonly #directory: string;
@@ -70,7 +67,7 @@ export class Nomad {
     writeFileSync(join(directory, "agent.hcl"), CONFIG);
     // In namespaces of their own, its executors and mounts end with it.
     const contained = ["setpriv", "--pdeathsig", "KILL", "unshare", "--pid", "--mount-proc", "--kill-child"];
-    const command = [nomadProgram ?? "nomad", "agent", "-config=agent.hcl", `-data-dir=${directory}/data`];
+    const command = ["nomad", "agent", "-config=agent.hcl", `-data-dir=${directory}/data`];
     const [program = "", ...args] = [...host.wrapper, ...contained, ...command];
     // The environment stays empty, so that no proxy, token or address of this computer reaches it.
     const agent = spawn(program, args, {

@@ -13,6 +13,12 @@ export function lazyRunner(create: () => Promise<Runner>): Runner {
   return {
     capabilities: async () => (await runner()).capabilities(),
     hasSerialPort: async (...args) => (await runner()).hasSerialPort(...args),
+    // `start` reports the failure.
+    warmUp: () =>
+      void runner().then(
+        (created) => created.warmUp(),
+        () => undefined,
+      ),
     start: async (...args) => (await runner()).start(...args),
     extend: async (...args) => (await runner()).extend(...args),
     signal: async (...args) => (await runner()).signal(...args),

@@ -157,6 +157,8 @@ export interface Runner {
   capabilities(): Promise<RunnerCapabilities>;
   /** Whether this path exists on the machine now. Only `start` checks what it is. */
   hasSerialPort(path: string): Promise<boolean>;
+  /** Call it when a run is about to start here. It starts the root helper in the background, and never throws. */
+  warmUp(): void;
   /**
    * Starts a run, unless one with this id has been started before. A program that is missing ends with code 127.
    *

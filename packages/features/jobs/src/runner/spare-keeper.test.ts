@@ -26,26 +26,58 @@ function setUp() {
 describe("SpareKeeper", () => {
   it("prepares one spare after a burst of runs, for the latest of them", async () => {
     const { calls, clock, keeper, root } = setUp();
-    keeper.noteRun(plain);
-    keeper.noteRun(timed);
+    keeper.noteRun("plain", plain);
+    keeper.noteRun("timed", timed);
     await clock.advance(100);
     expect(calls()).toBe(0);
     await clock.advance(5_000);
     expect(root.prepareSpareSandbox.mock.calls).toEqual([[timed]]);
   });
 
+  it("leaves a short run's result time to be delivered before it prepares a spare", async () => {
+    const { calls, clock, keeper } = setUp();
+    keeper.noteRun("short", plain);
+    await clock.advance(200);
+    keeper.noteEnd("short");
+    await clock.advance(200);
+    expect(calls()).toBe(0);
+    await clock.advance(100);
+    expect(calls()).toBe(1);
+  });
+
+  it("prepares a spare during a long run, and no other at its end", async () => {
+    const { calls, clock, keeper } = setUp();
+    keeper.noteRun("long", plain);
+    await clock.advance(300);
+    expect(calls()).toBe(1);
+    await clock.advance(5_000);
+    keeper.noteEnd("long");
+    await clock.advance(5_000);
+    expect(calls()).toBe(1);
+  });
+
+  it("prepares a spare as soon as a run ends if runs come back to back", async () => {
+    const { calls, clock, keeper } = setUp();
+    for (const id of ["first", "second"]) {
+      keeper.noteRun(id, plain);
+      keeper.noteEnd(id);
+      await clock.advance(10);
+    }
+    expect(calls()).toBe(1);
+  });
+
   it("prepares another spare for a run that started while one was being built", async () => {
     const { clock, keeper, root } = setUp();
-    keeper.noteRun(plain);
+    keeper.noteRun("plain", plain);
     await clock.advance(BUILD_MS / 2);
-    keeper.noteRun(timed);
+    keeper.noteRun("timed", timed);
     await clock.advance(5_000);
     expect(root.prepareSpareSandbox.mock.calls).toEqual([[plain], [timed]]);
   });
 
   it("makes only the first matching run wait for a spare that is being built", async () => {
     const { clock, keeper } = setUp();
-    keeper.noteRun(plain);
+    keeper.noteRun("plain", plain);
     await clock.advance(BUILD_MS / 2);
     const started: number[] = [];
     for (const [index, shape] of [timed, plain, plain].entries())
@@ -58,7 +90,7 @@ describe("SpareKeeper", () => {
 
   it("polls the root helper until the spare sandbox is gone, then cleans up and stops", async () => {
     const { calls, clock, keeper, root } = setUp();
-    keeper.noteRun(plain);
+    keeper.noteRun("plain", plain);
     await clock.advance(90_000);
     expect(root.hasSpareSandbox.mock.calls.length).toBeGreaterThan(3);
     expect(root.dropSpareSandbox).not.toHaveBeenCalled();
@@ -74,7 +106,7 @@ describe("SpareKeeper", () => {
     root.prepareSpareSandbox.mockRejectedValue(
       new Error("This node's root helper does not support this action"),
     );
-    keeper.noteRun(plain);
+    keeper.noteRun("plain", plain);
     await clock.advance(HOUR_MS);
     expect(calls()).toBe(1);
   });
@@ -83,9 +115,10 @@ describe("SpareKeeper", () => {
     "leaves the helper alone if the peer stops %i ms after a run",
     async (ms) => {
       const { calls, clock, keeper, stopping } = setUp();
-      keeper.noteRun(plain);
+      keeper.noteRun("plain", plain);
       await clock.advance(ms);
       stopping.abort();
+      keeper.noteEnd("plain");
       const before = calls();
       await clock.advance(HOUR_MS);
       expect(calls()).toBe(before);

@@ -4,8 +4,12 @@ import { type Clock, type Logger, SingleTimer } from "@pi-controller/runtime";
 import type { jobActions } from "../root/index.ts";
 import type { SandboxShape } from "./spare.ts";
 
-/** By then a short run has ended and been reported, so preparing takes no CPU time from it. */
-const PREPARE_AFTER_MS = 250;
+/** The next spare waits for the end of a run only this long. */
+const SHORT_RUN_MS = 250;
+/** By this time after a run's end, its result has reached the client, so preparing takes no CPU time from it. */
+const DELIVERY_MS = 250;
+/** Runs that follow each other this closely would miss a spare that waits for the delivery. */
+const BACK_TO_BACK_MS = 750;
 /** The root helper exits after 30 idle seconds, and starting it takes as long as building a sandbox. */
 const CHECK_MS = 20_000;
 
@@ -28,6 +32,10 @@ export class SpareKeeper {
   /** The shape of the latest run, until a spare is requested for it. */
   #wanted: SandboxShape | undefined;
   #preparing: { readonly shape: SandboxShape; readonly done: Promise<void>; isAwaited: boolean } | undefined;
+  /** The latest run, until it ends. */
+  #latest: { readonly id: string; readonly isBackToBack: boolean } | undefined;
+  /** When the latest run started or ended, on the monotonic clock. */
+  #activeAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: SpareKeeperComponents) {
     this.#components = components;
@@ -39,6 +47,11 @@ export class SpareKeeper {
     });
   }
 
+  /** Whether a run has just started, and the next spare is yet to be requested. */
+  get isPlanning(): boolean {
+    return this.#wanted !== undefined;
+  }
+
   /** Waits for a spare of this shape that is half built, unless another run does so already. Never rejects. */
   async awaitSpare(shape: SandboxShape): Promise<void> {
     const preparing = this.#preparing;
@@ -48,16 +61,30 @@ export class SpareKeeper {
   }
 
   /** Call it once a run of this shape has started. */
-  noteRun(shape: SandboxShape): void {
+  noteRun(id: string, shape: SandboxShape): void {
+    const nowMs = this.#components.clock.monotonic();
+    this.#latest = { id, isBackToBack: nowMs - this.#activeAtMs < BACK_TO_BACK_MS };
+    this.#activeAtMs = nowMs;
     this.#wanted = shape;
     this.#check.cancel();
     this.#scheduleNext();
   }
 
+  /** Call it once any run has ended. */
+  noteEnd(id: string): void {
+    const { clock, signal } = this.#components;
+    if (this.#latest?.id !== id) return;
+    const { isBackToBack } = this.#latest;
+    this.#latest = undefined;
+    this.#activeAtMs = clock.monotonic();
+    if (signal.aborted || this.#wanted === undefined || this.#preparing !== undefined) return;
+    this.#preparation.set(isBackToBack ? 0 : DELIVERY_MS);
+  }
+
   #scheduleNext(): void {
     if (this.#components.signal.aborted || this.#preparing !== undefined) return;
     if (this.#wanted === undefined) this.#check.set(CHECK_MS);
-    else this.#preparation.ensure(PREPARE_AFTER_MS);
+    else this.#preparation.ensure(SHORT_RUN_MS);
   }
 
   #prepare(): void {

@@ -60,6 +60,10 @@ export class SupervisedRunner implements Runner {
     return existsSync(path);
   }
 
+  warmUp(): void {
+    this.#launcher.warmUp?.();
+  }
+
   async start(request: RunRequest): Promise<void> {
     const { id, inputs = [] } = request;
     if (request.needsSandbox === true && this.#lacksSandbox) {
@@ -130,7 +134,10 @@ export class SupervisedRunner implements Runner {
     using watch = new DirectoryWatch(this.#clock, [this.#state(id)]);
     for (;;) {
       const exit = await this.#exitOf(id);
-      if (exit !== undefined) return exit;
+      if (exit !== undefined) {
+        this.#launcher.noteEnd?.(id);
+        return exit;
+      }
       await watch.sleep(CHECK_MS, signal);
     }
   }

@@ -4,22 +4,42 @@ import type { RootClient } from "@pi-controller/hosts";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { HOUR_MS } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { jobActions } from "../root/index.ts";
 import type { RunSpec } from "./run-spec.ts";
 import { SupervisedRunner } from "./supervised-runner.ts";
 import { SystemdLauncher } from "./systemd-launcher.ts";
 
-it("starts a queued run with the deadline that was extended while it waited", async () => {
+function setUp(actions: Partial<RootClient<typeof jobActions>>) {
   const clock = new VirtualClock();
-  const killAtSeconds: number[] = [];
-  const startRun = async (spec: RunSpec) => void killAtSeconds.push(spec.killAtSeconds ?? 0);
-  const root = { startRun } as unknown as RootClient<typeof jobActions>;
+  const root = actions as RootClient<typeof jobActions>;
   const launcher = new SystemdLauncher(
     { clock, logger: silentLogger, root, signal: new AbortController().signal },
     join(tmpdir(), "no-such-machine"),
   );
-  const runner = new SupervisedRunner({ clock, launcher, logger: silentLogger });
+  return { clock, runner: new SupervisedRunner({ clock, launcher, logger: silentLogger }) };
+}
+
+it("wakes the root helper once for runs that arrive together", () => {
+  const hasSpareSandbox = vi.fn(() => Promise.reject(new Error("The helper is disabled")));
+  const { runner } = setUp({ hasSpareSandbox });
+  runner.warmUp();
+  runner.warmUp();
+  expect(hasSpareSandbox).toHaveBeenCalledOnce();
+});
+
+it("does not wake a root helper that has just started a run", async () => {
+  const hasSpareSandbox = vi.fn(async () => false);
+  const { runner } = setUp({ hasSpareSandbox, startRun: async () => undefined });
+  await runner.start({ id: "first", program: { kind: "command", argv: ["true"] } });
+  runner.warmUp();
+  expect(hasSpareSandbox).not.toHaveBeenCalled();
+});
+
+it("starts a queued run with the deadline that was extended while it waited", async () => {
+  const killAtSeconds: number[] = [];
+  const startRun = async (spec: RunSpec) => void killAtSeconds.push(spec.killAtSeconds ?? 0);
+  const { clock, runner } = setUp({ startRun });
   const start = (id: string) =>
     runner.start({ id, program: { kind: "command", argv: ["true"] }, deadlineMs: clock.monotonic() + 5_000 });
 

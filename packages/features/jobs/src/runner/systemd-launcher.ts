@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RootClient } from "@pi-controller/hosts";
 import { SerialQueue } from "@pi-controller/runtime";
@@ -29,6 +30,7 @@ export class SystemdLauncher implements Launcher {
   readonly #cleanups = new SerialQueue();
   /** Changes only with a reboot. */
   #hasMemoryCgroup: boolean | undefined;
+  #isWarmingUp = false;
 
   /** @param fileSystem where this process sees the machine's `/` */
   constructor(components: SystemdLauncherComponents, fileSystem = "/") {
@@ -54,6 +56,19 @@ export class SystemdLauncher implements Launcher {
     };
   }
 
+  warmUp(): void {
+    // The helper is running already if a spare is planned or waiting.
+    if (this.#isWarmingUp || this.#spares.isPlanning || existsSync(join(this.liveDirectory, SPARE))) return;
+    this.#isWarmingUp = true;
+    // Any call makes systemd start the helper, and the helper load the actions of jobs. `launch` reports failures.
+    void this.#root
+      .hasSpareSandbox()
+      .catch(() => undefined)
+      .finally(() => {
+        this.#isWarmingUp = false;
+      });
+  }
+
   async launch(currentSpec: () => RunSpec, inputs: readonly InputFile[]): Promise<void> {
     const spec = currentSpec();
     const { id } = spec;
@@ -63,7 +78,11 @@ export class SystemdLauncher implements Launcher {
     const shape = sandboxShapeOf(spec);
     if (shape !== undefined) await this.#spares.awaitSpare(shape);
     await this.#nextStartQueue().run(() => this.#root.startRun(currentSpec()));
-    if (shape !== undefined) this.#spares.noteRun(shape);
+    if (shape !== undefined) this.#spares.noteRun(id, shape);
+  }
+
+  noteEnd(id: string): void {
+    this.#spares.noteEnd(id);
   }
 
   async settle(id: string): Promise<void> {

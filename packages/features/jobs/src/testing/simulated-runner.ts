@@ -89,6 +89,10 @@ export class SimulatedRunner implements Runner {
     return { enforcesLimits: true, hasPodman: false, allowsRoot: false, ...this.#options.capabilities };
   }
 
+  warmUp(): void {
+    // A simulated run starts at once.
+  }
+
   async hasSerialPort(path: string): Promise<boolean> {
     return this.serialPorts.has(path);
   }

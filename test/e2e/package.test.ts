@@ -177,7 +177,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
       code: 0,
       stdout: expect.stringMatching(/^pi-a\n?$/),
     });
-    expect(await nodesFor("nemo")).toMatchObject({ code: 2, stderr: expect.stringContaining("pictl login") });
+    expect(await nodesFor("nemo")).toMatchObject({ code: 4, stderr: expect.stringContaining("pictl login") });
   });
 
   it("reads the journal through a group that only its service has, and redacts set-up codes", async () => {

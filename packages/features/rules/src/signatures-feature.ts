@@ -2,7 +2,7 @@ import type { Feature, SignedRecord } from "@pi-controller/feature";
 import { backgroundService, Reconciler, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { RuleSignaturesContext, RuleSignaturesPorts } from "./ports.ts";
-import { publishedRules, rulesCollection } from "./published.ts";
+import { publishedRules, rulesCollection, type SignedRule } from "./published.ts";
 import type { SignedRules } from "./signed-rules.ts";
 import { signedWithdrawals } from "./withdrawals.ts";
 
@@ -20,8 +20,9 @@ export function ruleSignaturesFeature(context: RuleSignaturesContext, ports: Rul
 
   // A signature that is first seen after it has lapsed proves nothing, so each is verified when it arrives.
   const verifier = backgroundService("rule signatures", (subscriptions) => {
+    const accepted = new WeakSet<SignedRule>();
     const passes = new Reconciler(context, {
-      pass: async () => (await load())?.verifyNew(),
+      pass: async () => (await load())?.verifyNew(accepted),
       failureMessage: "Could not verify the signatures of rules",
     });
     const watched = new Map<NodeId, Unsubscribe>();

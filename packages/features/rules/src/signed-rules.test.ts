@@ -1,5 +1,5 @@
 import type { SignedRecord } from "@pi-controller/feature";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { disableRule, specOf, updateRule } from "./contract/index.ts";
 import type { StoredRule } from "./node/rule-file.ts";
 import { rulesCollection } from "./published.ts";
@@ -37,6 +37,26 @@ it("lists a rule and its job grant while the rule's node is down", async () => {
     { description: expect.stringContaining("Rule rule on house: "), problem: undefined },
     { description: "Permission for the rule rule on house to run the job photo", problem: undefined },
   ]);
+});
+
+it.each([
+  ["does not look at an accepted rule again when another is saved", undefined, 2],
+  ["verifies a refused rule again, since its author may have become known", "user-removed", 3],
+] as const)("%s", async (_title, problem, lookups) => {
+  const home = await TestHome.start();
+  const components = home.componentsOf(SHED);
+  const wasAccepted = vi.fn(async () => false);
+  const signed = new SignedRules({
+    ...components,
+    jobs: { ...components.jobs, grantDigestOf: (job) => job },
+    signatures: { wasAccepted, problemOf: async () => problem },
+  });
+  const accepted = new WeakSet<object>();
+  for (const each of ["first", "second"]) {
+    await home.create({ name: each, when, actions: [{ type: "alert", title: "Open" }] });
+    await signed.verifyNew(accepted);
+  }
+  expect(wasAccepted).toHaveBeenCalledTimes(lookups);
 });
 
 it("offers to delete a rule, but not its job grant alone", async () => {

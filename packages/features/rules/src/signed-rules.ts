@@ -5,6 +5,7 @@ import { rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
 import type { RuleSignaturesContext, RuleSignaturesPorts } from "./ports.ts";
 import {
+  type PlacedRule,
   type PlacedSpec,
   placedSpecSchema,
   publishedRules,
@@ -75,18 +76,33 @@ export class SignedRules {
     return records;
   }
 
-  /** Verifies the signatures that this node has not accepted yet, so that it remembers the valid ones. */
-  async verifyNew(): Promise<void> {
-    const { signatures } = this.#components;
-    for (const entry of this.#entries()) {
-      for (const signed of [this.#signatureOf(entry), ...this.#grantsOf(entry).values()])
-        if (!(await signatures.wasAccepted(signed.digest))) await signatures.problemOf(signed);
+  /**
+   * Verifies the signatures that this node has not accepted yet, so that it remembers the valid ones.
+   *
+   * @param accepted the records that need no further look, to which it adds. A record stays the same object until it changes
+   */
+  async verifyNew(accepted: WeakSet<SignedRule>): Promise<void> {
+    for (const copy of publishedRules(this.#components)) {
+      if (copy.signed === undefined || accepted.has(copy.signed)) continue;
+      const [entry] = this.#entries([copy]);
+      if (entry !== undefined && (await this.#accept(entry))) accepted.add(copy.signed);
     }
   }
 
-  #entries(): Entry[] {
+  /** @returns whether this node has now accepted the rule and all its grants */
+  async #accept(entry: Entry): Promise<boolean> {
+    const { signatures } = this.#components;
+    let isAccepted = true;
+    for (const signed of [this.#signatureOf(entry), ...this.#grantsOf(entry).values()]) {
+      if (await signatures.wasAccepted(signed.digest)) continue;
+      if ((await signatures.problemOf(signed)) !== undefined) isAccepted = false;
+    }
+    return isAccepted;
+  }
+
+  #entries(copies: readonly PlacedRule[] = publishedRules(this.#components)): Entry[] {
     const entries = new Map<string, Entry>();
-    for (const { node: holder, signed, spec: published } of publishedRules(this.#components)) {
+    for (const { node: holder, signed, spec: published } of copies) {
       const spec = signed && placedSpecSchema.safeParse(parseJson(signed.text)).data;
       if (signed === undefined || spec?.name !== published.name) continue;
       const node = leadOf(spec, holder);

@@ -52,9 +52,12 @@ export function jobsFor(files: readonly TestFile[], history: History): Job[] {
   const unit = files.filter(isQuickUnitTest).map(({ path }) => path);
   const sharing = others.length === 0 ? "alone" : "any";
   const unitJob: Job = { name: "unit", projects: ["unit"], args: unit, sharing, isRetried: false };
-  return [...(unit.length > 0 ? [unitJob] : []), ...others].toSorted(
-    (one, other) => PHASES.indexOf(one.sharing) - PHASES.indexOf(other.sharing),
-  );
+  return inPhases([...(unit.length > 0 ? [unitJob] : []), ...others]);
+}
+
+/** Keeps the order within each phase. */
+export function inPhases(jobs: readonly Job[]): Job[] {
+  return jobs.toSorted((one, other) => PHASES.indexOf(one.sharing) - PHASES.indexOf(other.sharing));
 }
 
 /** The same job with the clock a year ahead. It has few files, and needs no core to itself. */

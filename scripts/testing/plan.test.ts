@@ -84,6 +84,12 @@ describe("npm test", () => {
     expect(planJobs(parseRequest([suite]), [check], {}).map((job) => job.allCases)).toEqual([allCases]);
   });
 
+  it("starts the generated checks with all their cases right after the timed tests", () => {
+    const check = describeTestFile("integration", "test/integration/promises/limits.test.ts", "");
+    const jobs = planJobs(parseRequest(["system"]), [...tests, check], history);
+    expect(jobs.slice(0, 2)).toMatchObject([{ sharing: "timed" }, { allCases: true }]);
+  });
+
   it("runs a whole project by its name", () => {
     expect(namesOf("integration")).toHaveLength(4);
     expect(plan("unit")).toMatchObject([

@@ -1,7 +1,7 @@
 // Turns the arguments of `npm test` into jobs.
 import { datedTests, gateTests, sampledTests } from "../../test/test-lists.ts";
 import type { History } from "./history.ts";
-import { type Job, jobsFor, withAllCases, yearAhead } from "./jobs.ts";
+import { inPhases, type Job, jobsFor, withAllCases, yearAhead } from "./jobs.ts";
 import { isListed, isQuick, PROJECTS, type TestFile } from "./test-files.ts";
 
 export const SUITES = [...PROJECTS, "year-ahead", "promises", "quick", "gate", "system"] as const;
@@ -42,11 +42,12 @@ export function planJobs(request: Request, tests: readonly TestFile[], history: 
   const jobsOf = (files: readonly TestFile[]): Job[] =>
     vitestArgs.length === 0 ? jobsFor(files, history) : filteredJobs(files, tests, vitestArgs);
   const sampled = listedIn("promises", sampledTests);
-  return [
-    ...jobsOf(chosen.filter((test) => !sampled.includes(test))),
+  return inPhases([
+    // These take minutes, while the history knows only their samples. At the end of a run they would leave cores idle.
     ...jobsOf(sampled).map(withAllCases),
+    ...jobsOf(chosen.filter((test) => !sampled.includes(test))),
     ...jobsOf(listedIn("year-ahead", datedTests)).map(yearAhead),
-  ];
+  ]);
 }
 
 /** @returns the files of these suites; all files if there is no suite */

@@ -69,13 +69,17 @@ async function addRule({ call, node, send }: TrialMesh, rule: Fields): Promise<v
   if (status !== "active") throw new Error(`The rule is ${String(status)}`);
 }
 
-/** Adds items until the list has `size` of them. Only the last is added in the way that is on trial. */
-function filling(list: string, add: (mesh: TrialMesh) => Promise<unknown>): Trial {
+/**
+ * Adds items until the list has `size` of them. Only the last is added in the way that is on trial.
+ *
+ * @param addEarlier a cheaper way to add the others
+ */
+function filling(list: string, add: (mesh: TrialMesh) => Promise<unknown>, addEarlier = add): Trial {
   return async (mesh, size) => {
     const { items } = (await mesh.call(list)) as { items: readonly Fields[] };
     const added = items.filter(({ builtIn, updatedBy }) => builtIn !== true && updatedBy !== null);
     for (let count = added.length; count < size; count++)
-      await add(count + 1 === size ? mesh : { ...mesh, send: mesh.call });
+      await (count + 1 === size ? add(mesh) : addEarlier({ ...mesh, send: mesh.call }));
   };
 }
 
@@ -303,8 +307,12 @@ export const SLOW_TRIALS: Readonly<Record<string, Trial>> = {
   "Custom roles": filling("roles.list", ({ password, send }) =>
     send("roles.put", { name: newName(), rules: [{ verbs: ["get"], resources: ["nodes"] }], password }),
   ),
-  Users: filling("users.list", ({ password, send }) =>
-    send("users.create", { name: newName(32), roles: ["monitor"], newPassword: randomUUID(), password }),
+  Users: filling(
+    "users.list",
+    ({ password, send }) =>
+      send("users.create", { name: newName(32), roles: ["monitor"], newPassword: randomUUID(), password }),
+    // An invited user has no password yet, whose hash is slow by design.
+    ({ password, send }) => send("users.invite", { displayName: newName(32), roles: ["monitor"], password }),
   ),
   "Locks held at once": filling("locks.list", ({ send }) =>
     send("locks.acquire", { name: newName(128), holder: wide(100), ttlMs: 300_000 }),

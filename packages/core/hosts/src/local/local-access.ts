@@ -2,8 +2,6 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { access, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { errorCode, errorMessage, ifThere, readAt, syncFile } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -32,6 +30,8 @@ export function localAccess(openSource?: OpenSource): RootAccess {
   };
 }
 
+const READ_BYTES = 16 * 1_024;
+
 /** Result code of SQLite (sqlite3.h). */
 const SQLITE_FULL = 13;
 
@@ -55,9 +55,7 @@ export function localFiles({
   return {
     async read(path) {
       try {
-        // Files in /proc report a size of zero, so read until the stream ends.
-        const content = await buffer(createReadStream(join(root, path), { end: MAX_TEXT_BYTES - 1 }));
-        return content.toString("utf8");
+        return await readText(join(root, path));
       } catch (error) {
         if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
         throw fileErrorOf(error, path);
@@ -105,9 +103,22 @@ export function localFiles({
         throw fileErrorOf(error, path);
       }),
 
-    write: (path, text, mode) => replace(root, path, mode, Readable.from([Buffer.from(text)])),
+    write: (path, text, mode) => replace(root, path, mode, [Buffer.from(text)]),
     copyIn: async (source, target, mode) => replace(root, target, mode, openSource(source), source.sha256),
   };
+}
+
+/** Files in /proc report a size of zero, so this reads to the end, or to `MAX_TEXT_BYTES`. */
+async function readText(path: string): Promise<string> {
+  await using file = await open(path, "r");
+  const chunks: Buffer[] = [];
+  for (let left = MAX_TEXT_BYTES; left > 0; ) {
+    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(Math.min(left, READ_BYTES)));
+    if (bytesRead === 0) break;
+    chunks.push(buffer.subarray(0, bytesRead));
+    left -= bytesRead;
+  }
+  return Buffer.concat(chunks).toString("utf8");
 }
 
 /** Writes beside the target, checks, syncs, and only then renames. */
@@ -115,7 +126,7 @@ async function replace(
   root: string,
   path: string,
   mode: number,
-  content: AsyncIterable<Uint8Array>,
+  content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   sha256?: string,
 ): Promise<void> {
   const target = join(root, path);
@@ -126,12 +137,12 @@ async function replace(
     await rm(partial, { force: true });
     {
       await using file = await open(partial, "wx", mode);
-      const hash = createHash("sha256");
+      const hash = sha256 === undefined ? undefined : createHash("sha256");
       for await (const chunk of content) {
-        hash.update(chunk);
+        hash?.update(chunk);
         await file.writeFile(chunk);
       }
-      if (sha256 !== undefined && hash.digest("hex") !== sha256) {
+      if (hash?.digest("hex") !== sha256) {
         throw new MeshError("INVALID_ARGUMENT", `The file sent for ${path} has the wrong SHA-256`);
       }
       await syncFile(file);

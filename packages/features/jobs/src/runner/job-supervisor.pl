@@ -89,10 +89,11 @@ sub run {
   open_input() if $spec{piped};
   open_control() unless $control;
   $SIG{TERM} = sub { stop('lost') };
-  $SIG{CHLD} = sub { };    # Interrupts select.
+  # An empty command ends the next select at once, if the signal has come too early to interrupt it.
+  $SIG{CHLD} = sub { local $!; syswrite $control, "\n" };
   $SIG{PIPE} = 'IGNORE';
   $peer_seen = now();
-  notify('READY=1');
+  notify('READY=1') if $action eq 'run';
   set_deadline($spec{deadline}) if defined $spec{deadline};
   # A peer that has started this program itself waits for its output to end.
   open STDOUT, '>', '/dev/null';
@@ -108,8 +109,8 @@ sub run {
   $is_over = 1;
   eval { write_file("$live/status", "$reason $status") };
   # Nothing of the run is alive any more, so the deadline has been met.
+  notify('WATCHDOG_USEC=0') if defined $deadline;
   undef $deadline;
-  notify('WATCHDOG_USEC=0');
   keep_output_files() if $child;
   record_result($reason, $status);
 }
@@ -282,7 +283,7 @@ sub wait_for_events {
   my ($readable, $writable) = ('', '');
   vec($readable, fileno $_, 1) = 1 for $control, wants_output() ? values %streams : ();
   vec($writable, fileno $terminal, 1) = 1 if length $pending_input && %streams;
-  # A SIGCHLD just before select goes unnoticed. That is most likely right after the child has closed its output.
+  # Perl defers signal handlers, so a SIGCHLD can still go unnoticed, most likely right after the child has closed its output.
   my $timeout = %streams ? 1 : 0.05;
   for my $time (grep { defined && $_ > $now } $deadline, $time_limit, $grace_end, $throttled_until) {
     $timeout = $time - $now if $time - $now < $timeout;

@@ -1,17 +1,32 @@
+// Bundles the programs that run as root.
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build, type Plugin } from "esbuild";
+import { build, type Plugin, transform } from "esbuild";
 import { builtinsWhenUsed, schemasWhenUsed } from "./bundle-plugins.ts";
 import { checkInitializers } from "./check-bundle.ts";
+import { builtinsAsConstants } from "./cli-package/builtins.ts";
+import { deferConstants } from "./cli-package/defer-constants.ts";
 import { repositoryRoot } from "./processes.ts";
+import { actionsWhenUsed } from "./root-actions-plugin.ts";
 
-/** Programs that run as root, each bundled into one small file. The helper starts on demand, and card.mjs before the peer. */
+/** Somebody waits for each start of these. NAME.js has the code, and NAME.mjs runs it with a cache of compiled code. */
+const scripts = { helper: "peer/src/helper/main.ts", apps: "peer/src/helper/apps.ts" } as const;
+
 const programs = {
-  // A job on an idle node waits for it, and needs few of its schemas and of Node's modules.
-  helper: { source: "peer/src/helper/main.ts", plugins: [builtinsWhenUsed, schemasWhenUsed] },
+  helper: { source: "scripts/root-entry.ts", plugins: [builtinsAsConstants] },
+  apps: { source: "scripts/root-entry.ts", plugins: [builtinsAsConstants] },
   card: { source: "peer/src/card/main.ts", plugins: [] },
-  // It starts for each task, and most tasks need neither HTTP nor TLS.
-  apps: { source: "peer/src/helper/apps.ts", plugins: [builtinsWhenUsed] },
   "apt-keys": { source: "peer/src/helper/apt-keys.ts", plugins: [builtinsWhenUsed] },
+} as const;
+
+const SYNTAX = { minifySyntax: true, minifyWhitespace: true, target: "node24" } as const;
+const OPTIONS = {
+  ...SYNTAX,
+  absWorkingDir: repositoryRoot,
+  bundle: true,
+  platform: "node",
+  format: "esm",
+  logLevel: "warning",
 } as const;
 
 /** Drops unused modules, even if their package is not marked as free of side effects. */
@@ -28,9 +43,11 @@ const onlyWhatIsUsed: Plugin = {
 };
 
 type ProgramName = keyof typeof programs;
+type ScriptName = keyof typeof scripts;
 
 export async function buildHelper(directory: string): Promise<void> {
   for (const name of Object.keys(programs) as ProgramName[]) await buildRootProgram(name, directory);
+  for (const name of Object.keys(scripts) as ScriptName[]) await buildRootScript(name, directory);
 }
 
 /** Makes NAME.mjs. */
@@ -38,20 +55,30 @@ export async function buildRootProgram(name: ProgramName, directory: string): Pr
   const { plugins, source } = programs[name];
   const outfile = join(directory, `${name}.mjs`);
   await build({
-    entryPoints: [join(repositoryRoot, source)],
+    ...OPTIONS,
+    entryPoints: [source],
     outfile,
-    bundle: true,
-    minifySyntax: true,
-    minifyWhitespace: true,
-    platform: "node",
-    format: "esm",
-    target: "node24",
     plugins: [...plugins, onlyWhatIsUsed],
     // For dependencies that are CommonJS inside.
-    banner: {
-      js: 'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);',
-    },
-    logLevel: "warning",
+    banner: { js: 'const require=process.getBuiltinModule("node:module").createRequire(import.meta.url);' },
   });
   checkInitializers(outfile);
+}
+
+/** Makes NAME.js, in which each constant, such as a schema or a set of actions, is evaluated when it is first read. */
+export async function buildRootScript(name: ScriptName, directory: string): Promise<void> {
+  const outfile = join(directory, `${name}.js`);
+  await build({
+    ...OPTIONS,
+    // Only the modules that an `import()` reaches have their constants deferred.
+    stdin: { contents: `await import("./${scripts[name]}");`, resolveDir: repositoryRoot },
+    outfile,
+    plugins: [actionsWhenUsed, builtinsAsConstants, schemasWhenUsed, onlyWhatIsUsed],
+  });
+  checkInitializers(outfile);
+  const { code } = await transform(deferConstants(readFileSync(outfile, "utf8")), {
+    ...SYNTAX,
+    treeShaking: true,
+  });
+  writeFileSync(outfile, `(async () => { "use strict";\n${code}})();\n`);
 }

@@ -65,7 +65,8 @@ describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a mac
     await buildHelper(directory);
     await machine.run(["mkdir", "--parents", PROGRAM]);
     await machine.copy(process.execPath, `${PROGRAM}/node`);
-    await machine.copy(join(directory, "helper.mjs"), `${PROGRAM}/helper.mjs`);
+    for (const name of ["helper.js", "helper.mjs"])
+      await machine.copy(join(directory, name), `${PROGRAM}/${name}`);
     for (const unit of ["pi-controller-helper.socket", "pi-controller-helper.service"]) {
       const path = `usr/lib/systemd/system/${unit}`;
       await machine.copy(join(repositoryRoot, "packaging/files", path), `/${path}`);

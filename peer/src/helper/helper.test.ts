@@ -5,7 +5,7 @@ import { text } from "node:stream/consumers";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { writeK3sFiles } from "@pi-controller/clusters/testing";
 import { hostActions } from "@pi-controller/hosts";
-import { HelperServer, helperClient } from "@pi-controller/hosts/helper";
+import { HelperServer, helperClient, lazyActionSet } from "@pi-controller/hosts/helper";
 import { startSimulatedHelper } from "@pi-controller/hosts/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { allowList } from "./allow-list.ts";
@@ -145,9 +145,9 @@ describe("the root helper", () => {
 
   it("does not start with two actions of the same name", () => {
     const components = { access: () => helper.access, journal: () => undefined, onIdle: () => undefined };
-    expect(() => new HelperServer({ ...components, allowList: [hostActions, hostActions] })).toThrow(
-      "Duplicate root action",
-    );
+    expect(
+      () => new HelperServer({ ...components, allowList: [hostActions, hostActions].map(lazyActionSet) }),
+    ).toThrow("Duplicate root action");
   });
 
   it("is named in the error when it is not available", async () => {

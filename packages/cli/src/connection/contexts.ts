@@ -2,7 +2,7 @@ import { access, constants, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { NotLoggedInError, readTextFile, UsageError, unreadableFile } from "@pi-controller/cli-kit";
-import { decodeTyped, errorCode, makeDirectory, readLimitedFile } from "@pi-controller/runtime";
+import { decodeTyped, errorCode, makeDirectory, readLimitedFileSync } from "@pi-controller/runtime";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -20,6 +20,8 @@ const contextSchema = z.object({
   issuerKeys: z.array(z.string()).optional(),
   /** The URL to try first, because no node has the login's address any more. */
   movedTo: z.url().optional(),
+  /** When the first node last reported its status, and a digest of its certificates at that time. */
+  lastCheck: z.object({ atMs: z.number(), chain: z.string() }).optional(),
   userName: z.string(),
   token: z.string(),
   tokenExpiresAt: z.string(),
@@ -32,7 +34,7 @@ export type ServerTrust = Pick<Context, "issuerKeys" | "rootCertificate" | "syst
 
 export interface Connection
   extends Omit<ServerTrust, "urls">,
-    Pick<Context, "movedTo" | "nodeNames" | "urls" | "userName"> {
+    Pick<Context, "lastCheck" | "movedTo" | "nodeNames" | "urls" | "userName"> {
   /** Null on the Unix socket, which needs no token. */
   readonly token: string | null;
   /** Known only for a saved login. */
@@ -61,7 +63,8 @@ export function settingsFile(env: NodeJS.ProcessEnv): string {
 export async function readSettings(file: string): Promise<Settings> {
   let text: string;
   try {
-    text = decodeTyped(await readLimitedFile(file));
+    // A stream would load a dozen of Node's modules, and start its threads.
+    text = decodeTyped(readLimitedFileSync(file));
   } catch (error) {
     if (errorCode(error) === "ENOENT") return { current: null, contexts: {} };
     throw unreadableFile(file, error);

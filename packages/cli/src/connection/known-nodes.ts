@@ -1,4 +1,5 @@
 // Chooses the node for a command, and keeps a saved login's nodes and root certificate current, so that the login outlives any of them.
+import { TLSSocket } from "node:tls";
 import { createClient } from "@pi-controller/client";
 import {
   firstPassing,
@@ -18,6 +19,7 @@ import {
   writeSettings,
 } from "./contexts.ts";
 import { acceptsConnections, discoverUrls, followsMesh, identitiesOf } from "./failover.ts";
+import { chainDigest, isCheckCurrent, maySkipChecks, preferredUrl } from "./last-check.ts";
 import { askUnverified, rootsAfter } from "./new-root.ts";
 import { transportOf } from "./transport.ts";
 
@@ -36,7 +38,18 @@ export async function liveConnectionOf(
   wanted: string | undefined,
   keepAlive = false,
 ): Promise<Connection> {
-  return refreshConnection(await connectionOf(env, wanted), settingsFile(env), keepAlive);
+  const connection = await connectionOf(env, wanted);
+  if (await isCheckCurrent(connection, keepAlive)) return { ...connection, urls: savedUrls(connection) };
+  return refreshConnection(connection, settingsFile(env), keepAlive);
+}
+
+/** Makes the next command ask for the mesh's nodes and root. @param file the saved logins */
+export async function forgetLastCheck({ lastCheck, token }: Connection, file: string): Promise<void> {
+  if (lastCheck !== undefined && token !== null) await saveLogin(file, token, { lastCheck: undefined });
+}
+
+function savedUrls(connection: Connection): string[] {
+  return [...new Set([preferredUrl(connection), ...connection.urls])];
 }
 
 /**
@@ -51,13 +64,14 @@ export async function refreshConnection(
   file: string,
   keepAlive = false,
 ): Promise<Connection> {
-  const { movedTo, token, urls } = connection;
+  const { token } = connection;
   if (token === null || !followsMesh(connection)) return connection;
   const ask = (url: string) => askNode(url, { ...connection, token }, keepAlive);
-  const saved = [...new Set([movedTo ?? [], urls].flat())];
+  const saved = savedUrls(connection);
   const answer = (await firstAnswer(saved, ask)) ?? (await firstAnswer(await discoverUrls(connection), ask));
   if (answer === undefined) return { ...connection, urls: saved, isUnreachable: true };
-  const changes = changesAfter(answer, connection);
+  const learned = changesAfter(answer, connection);
+  const changes = { ...learned, lastCheck: checkOf(answer, { ...connection, ...learned }) };
   const updated = { ...connection, ...changes };
   if (JSON.stringify(updated) !== JSON.stringify(connection)) await saveLogin(file, token, changes);
   return { ...updated, urls: [...new Set([answer.baseUrl, ...changes.urls])] };
@@ -91,6 +105,11 @@ function changesAfter({ baseUrl, nodes, rootCertificate }: Answer, { urls }: Con
   };
 }
 
+function checkOf({ baseUrl, chain }: Answer, connection: Connection): Context["lastCheck"] {
+  const isUseful = chain !== undefined && baseUrl === preferredUrl(connection) && maySkipChecks(connection);
+  return isUseful ? { atMs: Date.now(), chain } : undefined;
+}
+
 type Nodes = readonly Pick<EntryNode, "apiUrls" | "issuerKey" | "name" | "remote">[];
 
 interface Answer {
@@ -99,6 +118,8 @@ interface Answer {
   readonly nodes: Nodes | undefined;
   /** The roots to trust from now on. */
   readonly rootCertificate: string | null;
+  /** A digest of the certificates of a member that has named its nodes over TLS. */
+  readonly chain?: string | undefined;
 }
 
 /** @returns undefined if the node is unusable */
@@ -109,7 +130,11 @@ async function askNode(
 ): Promise<Answer | undefined> {
   const { rootCertificate: saved, token } = login;
   const options = { baseUrl, credentials: { bearer: token }, timeoutMs: STATUS_TIMEOUT_MS };
-  const client = createClient({ ...options, ...transportOf(login, undefined, keepAlive) });
+  let chain: string | undefined;
+  const transport = transportOf(login, undefined, keepAlive, ({ socket }) => {
+    if (socket instanceof TLSSocket) chain = chainDigest(socket);
+  });
+  const client = createClient({ ...options, ...transport });
   let rootCertificate = saved;
   try {
     const { nodes, principal, rootReplacement, state } = await client.session.status();
@@ -117,7 +142,12 @@ async function askNode(
     rootCertificate = saved && rootsAfter(saved, rootReplacement);
     if (principal === null) return { baseUrl, nodes: undefined, rootCertificate };
     // Earlier releases name their nodes only to users who may list them.
-    return { baseUrl, nodes: nodes ?? (await client.nodes.list({ state: "alive" })).items, rootCertificate };
+    return {
+      baseUrl,
+      chain,
+      nodes: nodes ?? (await client.nodes.list({ state: "alive" })).items,
+      rootCertificate,
+    };
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     if (saved !== null && isUnknownIssuerError(error)) {
@@ -134,7 +164,7 @@ async function askNode(
   }
 }
 
-async function saveLogin(file: string, token: string, changes: Changes): Promise<void> {
+async function saveLogin(file: string, token: string, changes: Partial<Context>): Promise<void> {
   try {
     // Read again, because another command may have logged in or out in the meantime.
     const settings = await readSettings(file);

@@ -6,8 +6,8 @@ import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
 import { type ConnectOptions, connectTo } from "./connect.ts";
-import type { Connection } from "./contexts.ts";
-import { liveConnectionOf } from "./known-nodes.ts";
+import { type Connection, settingsFile } from "./contexts.ts";
+import { forgetLastCheck, liveConnectionOf } from "./known-nodes.ts";
 
 interface SessionOptions extends ConnectOptions {
   /** Where to ask for a code of the second factor, if a change needs one. */
@@ -18,6 +18,8 @@ interface SessionOptions extends ConnectOptions {
 export class MeshSession implements Mesh {
   readonly names: MeshNames = new MeshNames(this);
   readonly client: () => Promise<Client>;
+  /** Makes the next command ask for the nodes and the root, because they may have changed. */
+  readonly forgetLastCheck: () => Promise<void>;
   readonly #connection: () => Promise<Connection>;
 
   /** @param context the value of `--context` */
@@ -31,6 +33,7 @@ export class MeshSession implements Mesh {
         (await import("@pi-controller/access/cli")).verifyCode(this, { env, terminal }, password),
     };
     this.#connection = once(() => liveConnectionOf(env, context, options.keepAlive));
+    this.forgetLastCheck = async () => forgetLastCheck(await this.#connection(), settingsFile(env));
     this.client = once(async () => connectTo(await this.#connection(), { ...options, ...prompt }));
   }
 
@@ -102,6 +105,7 @@ export class MeshSession implements Mesh {
 
   async #advised(error: unknown): Promise<unknown> {
     const isTimeout = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
+    if (isTimeout || isConnectionError(error)) await this.forgetLastCheck();
     // A new router drops the packets for an old address, which looks like a slow node.
     if (isTimeout && (await this.#connection()).isUnreachable)
       return addAdvice(error, await this.#connection());

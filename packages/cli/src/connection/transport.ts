@@ -1,11 +1,11 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
 import { Agent, type IncomingMessage, request as requestPlain } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
-import { connect } from "node:net";
+import { connect, isIP } from "node:net";
 import { pipeline, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { ReadableStream } from "node:stream/web";
-import tls, { type SecureContext } from "node:tls";
+import tls, { type SecureContext, type TLSSocket } from "node:tls";
 import {
   type ClientFetch,
   type ClientOptions,
@@ -31,8 +31,14 @@ const agents = new Map<string, Agent>();
  *
  * @param socketPath a Unix socket to use instead of TCP
  * @param keepAlive whether to keep an idle connection for 5 s, as Node's default agent does, instead of only for a moment
+ * @param onAnswer as for `quickFetch`
  */
-export function transportOf(trust: ServerTrust, socketPath?: string, keepAlive = false): Transport {
+export function transportOf(
+  trust: ServerTrust,
+  socketPath?: string,
+  keepAlive = false,
+  onAnswer?: (answer: IncomingMessage) => void,
+): Transport {
   return {
     fetch: quickFetch((url, { body }) => {
       // On a connection that stays open, the rest of a refused upload would still be sent.
@@ -41,8 +47,37 @@ export function transportOf(trust: ServerTrust, socketPath?: string, keepAlive =
         ...(socketPath === undefined ? trustIn(trust, url) : { socketPath }),
         agent: isShared && agentFor(trust, url, keepAlive),
       };
-    }),
+    }, onAnswer),
   };
+}
+
+/**
+ * Opens and verifies the connection for the next request to an HTTPS URL. It closes by itself unless that request follows at once.
+ *
+ * @returns undefined if the handshake fails or takes too long
+ */
+export async function connectAhead(
+  trust: ServerTrust,
+  url: URL,
+  { keepAlive, timeoutMs }: { readonly keepAlive: boolean; readonly timeoutMs: number },
+): Promise<TLSSocket | undefined> {
+  const host = url.hostname.replace(/^\[|\]$/g, "");
+  const address = { host, port: Number(url.port) || 443, ...(isIP(host) === 0 && { servername: host }) };
+  const socket = tls.connect({ ...address, ...trustIn(trust, url) }).setNoDelay();
+  const close = (): void => void socket.destroy();
+  socket.on("error", close).on("timeout", close).setTimeout(timeoutMs);
+  await new Promise((resolve) => socket.once("secureConnect", resolve).once("close", resolve));
+  if (socket.destroyed) return undefined;
+  const agent = agentFor(trust, url, keepAlive);
+  const createConnection = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    agent.createConnection = createConnection;
+    const { ca } = options as TlsTrust;
+    const fits =
+      options.host === host && Number(options.port) === address.port && ca === trust.rootCertificate;
+    return fits && socket.writable ? socket.off("timeout", close).ref() : createConnection(options, callback);
+  };
+  return socket.setTimeout(BRIEF_REUSE.timeout).unref();
 }
 
 /** Node reuses no connection whose identity check differs from its agent's, so each check has an agent. */

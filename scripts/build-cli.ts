@@ -1,7 +1,14 @@
+import { execFile } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type BuildOptions, build, type Plugin } from "esbuild";
-import { builtinsWhenUsed, schemasWhenUsed } from "./bundle-plugins.ts";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { type BuildOptions, build, type Plugin, transform } from "esbuild";
+import { schemasWhenUsed } from "./bundle-plugins.ts";
 import { checkInitializers } from "./check-bundle.ts";
+import { builtinsAsConstants } from "./cli-package/builtins.ts";
+import { deferConstants } from "./cli-package/defer-constants.ts";
+import { asAscii, withProcedureNames } from "./cli-package/rewrites.ts";
 import { repositoryRoot } from "./processes.ts";
 
 /** The command exits before a larger heap would matter, and avoids the garbage collections of a small one. */
@@ -18,9 +25,26 @@ const startFromBundle: Plugin = {
   },
 };
 
+/** Replaces the index of commands with its values. A new process computes them, because this one may have loaded older sources. */
+async function precomputedIndex(): Promise<Plugin> {
+  const print = "import(process.argv[1]).then((index) => console.log(JSON.stringify(index)))";
+  const { href } = pathToFileURL(join(SOURCES, "command-index.ts"));
+  const { stdout } = await promisify(execFile)(process.execPath, ["-e", print, href]);
+  const lines = Object.entries(JSON.parse(stdout) as object).map(
+    ([name, value]) =>
+      `export const ${name} = /* @__PURE__ */ JSON.parse(${JSON.stringify(JSON.stringify(value))});`,
+  );
+  return {
+    name: "precomputed-index",
+    setup(bundler) {
+      bundler.onLoad({ filter: /\bcommand-index\.ts$/ }, () => ({ contents: lines.join("\n") }));
+    },
+  };
+}
+
 /**
  * Builds the CLI: the small entry point pictl.mjs, and cli/program.js with all the rest. Node takes longer to resolve and link dozens
- * of chunks than to read that file, in which a module behind `import()` is still evaluated only when it is needed.
+ * of chunks than to read that file, in which each constant is evaluated only when it is first read.
  *
  * @param options for a Node other than the one that ships with the peer
  */
@@ -41,31 +65,32 @@ export async function buildCli(
     define: { PI_CONTROLLER_VERSION: JSON.stringify(version) },
     logLevel: "warning",
   };
+  const index = await precomputedIndex();
+  const entry = join(directory, "pictl.mjs");
   await build({
     ...common,
     entryPoints: [join(SOURCES, "main.ts")],
-    outfile: join(directory, "pictl.mjs"),
-    plugins: [builtinsWhenUsed, startFromBundle],
+    outfile: entry,
+    plugins: [builtinsAsConstants, index, startFromBundle],
   });
+  writeFileSync(entry, await deferred(readFileSync(entry, "utf8"), common));
   const program = join(directory, "cli/program.js");
-  const { metafile } = await build({
+  await build({
     ...common,
     entryPoints: [join(SOURCES, "program.ts")],
     outfile: program,
     // In a script, `import.meta` is a syntax error.
     define: { ...common.define, "import.meta.url": '""' },
-    plugins: [builtinsWhenUsed, schemasWhenUsed],
-    // Node can only save a script's code after it has run, not a module's. esbuild's own script format refuses a top-level await.
-    banner: { js: '(async () => { "use strict";' },
-    footer: { js: "})();" },
-    metafile: true,
+    plugins: [builtinsAsConstants, index, schemasWhenUsed],
+    inject: [...(options.inject ?? []), join(import.meta.dirname, "cli-package/light-globals.ts")],
   });
   checkInitializers(program);
-  const imported = Object.values(metafile.outputs)
-    .flatMap(({ imports }) => imports)
-    .find(({ kind }) => kind === "dynamic-import");
-  if (imported !== undefined)
-    throw new Error(
-      `pictl is a script, and cannot load ${imported.path} with import(). Use an import statement`,
-    );
+  const code = asAscii(await deferred(withProcedureNames(readFileSync(program, "utf8")), common));
+  // Node can only save a script's code after it has run, not a module's. esbuild's own script format refuses a top-level await.
+  writeFileSync(program, `(async () => { "use strict";\n${code}})();\n`);
+}
+
+async function deferred(code: string, { target = [] }: BuildOptions): Promise<string> {
+  const options = { minifySyntax: true, minifyWhitespace: true, treeShaking: true, target };
+  return (await transform(deferConstants(code), options)).code;
 }

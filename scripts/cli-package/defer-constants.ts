@@ -1,19 +1,22 @@
-// Makes a bundle evaluate each top-level constant when it is first read. pictl has thousands, mostly schemas, and a command uses few.
+// Makes a bundle evaluate each top-level constant and function when it is first read. pictl has thousands, mostly schemas, and a command uses few.
 //
-//   x = z.string()    becomes    function make$0() { return x = z.string(); }
-//   x.parse(text)     becomes    (x ?? make$0()).parse(text)
+//   x = z.string()    becomes    function $$0(which) { switch (which) { case 7: return x = z.string(); } }
+//   x.parse(text)     becomes    (x ?? $$0(7)).parse(text)
 //
 // Other top-level statements still run when their module is imported, and in the same order.
-import { type AnyNode, type Node, parse } from "acorn";
+import { type AnyNode, type Node, type Program, parse } from "acorn";
 import { full, simple } from "acorn-walk";
 import { calleeOf, namespaces, type WrappedModule, wrappedModules } from "./bundle-outline.ts";
 
+/** V8 must load every top-level function at the start, and a whole group at its first use. */
+const GROUP_SIZE = 10;
+
 interface Constant {
   readonly name: string;
-  /** The expression that sets it. One that destructures is shared by several constants. */
+  /** The expression or declaration that sets it. One that destructures is shared by several constants. */
   readonly definition: AnyNode;
-  /** Code that must run before the definition. */
-  readonly prelude?: string;
+  /** Code to put in front of the definition. */
+  readonly prefix?: string;
 }
 
 interface Edit extends Pick<Node, "start" | "end"> {
@@ -32,22 +35,24 @@ export function deferConstants(code: string): string {
   const objects = namespaces(program);
   const constants: readonly Constant[] = [
     ...constantsOf(program, modules),
-    ...objects.map(({ fill, name }) => ({ name, definition: fill, prelude: `${name}={},` })),
+    ...objects.map(({ fill, name }) => ({ name, definition: fill, prefix: `${name}={},` })),
   ];
   const literals = constants.filter(({ definition }) => isLiteral(definition));
   const deferred = constants.filter(({ definition }) => !isLiteral(definition));
   const definitions = new Set(constants.map(({ definition }) => definition));
   const edits = sorted([...readEdits(program, deferred), ...importEdits(program, modules, definitions)]);
-  const removals = [...definitions, ...objects.map(({ empty }) => empty)].map((node) => edit(node, "void 0"));
+  const removals = [
+    ...constants.map(({ definition, name }) =>
+      edit(definition, definition.type === "FunctionDeclaration" ? `var ${name};` : "void 0"),
+    ),
+    ...objects.map(({ empty }) => edit(empty, "void 0")),
+  ];
   const unused = [...modules.values()].filter((each) => !hasEffects(each, modules, definitions));
   const start = code.startsWith("#!") ? code.indexOf("\n") : 0;
   return [
     code.slice(0, start),
     ...literals.map(({ definition }) => `var ${code.slice(definition.start, definition.end)};`),
-    ...deferred.map(
-      ({ definition, name, prelude = "" }, index) =>
-        `function make$${index}(){return ${prelude}(${applyEdits(code, definition, edits)}),${name}}`,
-    ),
+    ...makers(deferred, (definition) => applyEdits(code, definition, edits)),
     applyEdits(
       code,
       { ...program, start },
@@ -56,10 +61,23 @@ export function deferConstants(code: string): string {
   ].join("\n");
 }
 
-/** A constant's name is bound exactly twice in the bundle, by `var` and by its definition. So nothing reassigns or shadows it. */
-function constantsOf(program: Node, modules: ReadonlyMap<string, WrappedModule>): readonly Constant[] {
+function makers(constants: readonly Constant[], codeOf: (definition: Node) => string): readonly string[] {
+  const cases = constants.map(
+    ({ definition, name, prefix = "" }, index) =>
+      `case ${index % GROUP_SIZE}:return(${prefix}${codeOf(definition)}),${name};`,
+  );
+  const groups = Map.groupBy(cases, (_case, index) => Math.floor(index / GROUP_SIZE));
+  return [...groups].map(([group, own]) => `function $$${group}($$){switch($$){${own.join("")}}}`);
+}
+
+/** The functions and variables that nothing reassigns or shadows. Such a variable is bound twice: by `var`, and by its definition. */
+function constantsOf(program: Program, modules: ReadonlyMap<string, WrappedModule>): readonly Constant[] {
   const bindings = Map.groupBy(boundNames(program), (name) => name);
-  return [...modules.values()]
+  const functions = program.body
+    .filter((statement) => statement.type === "FunctionDeclaration")
+    .filter(({ id }) => bindings.get(id.name)?.length === 1)
+    .map((definition) => ({ name: definition.id.name, definition, prefix: `${definition.id.name}=` }));
+  const variables = [...modules.values()]
     .flatMap(({ isAsync, steps }) => (isAsync ? [] : steps))
     .flatMap((step) => {
       if (step.type !== "AssignmentExpression" || step.operator !== "=") return [];
@@ -68,6 +86,7 @@ function constantsOf(program: Node, modules: ReadonlyMap<string, WrappedModule>)
         step.left.type !== "MemberExpression" && names.every((name) => bindings.get(name)?.length === 2);
       return isConstant ? names.map((name) => ({ name, definition: step })) : [];
     });
+  return [...functions, ...variables];
 }
 
 /** The names of variables, once for each place that declares or changes them. */
@@ -97,11 +116,14 @@ function readEdits(program: Node, constants: readonly Constant[]): readonly Edit
   const edits = new Map<number, Edit>();
   const rewrite = (node: AnyNode, isShorthand: boolean): void => {
     if (node.type !== "Identifier") return;
-    const { definition, index } = byName.get(node.name) ?? {};
+    const { definition, index = 0 } = byName.get(node.name) ?? {};
     // A definition may read its own variable, as a compiled enum does.
     if (definition === undefined || (definition.start <= node.start && node.end <= definition.end)) return;
     const key = isShorthand ? `${node.name}:` : "";
-    edits.set(node.start, edit(node, `${key}(${node.name}??make$${index}())`));
+    edits.set(
+      node.start,
+      edit(node, `${key}(${node.name}??$$${Math.floor(index / GROUP_SIZE)}(${index % GROUP_SIZE}))`),
+    );
   };
   simple(program, {
     Identifier: (node) => rewrite(node, false),

@@ -16,25 +16,6 @@ const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations", "pa
 /** `npm pack` names its file before it runs our scripts, so these two need a copy of the product's version. No other package has one. */
 const PACKED = ["packages/cli", "packages/client"];
 
-/** The features that `pictl` loads only when a command may need them. Other features' commands cannot refer to their objects. */
-const ON_DEMAND = [
-  "alerts",
-  "apps",
-  "deployments",
-  "devices",
-  "flags",
-  "history",
-  "jobs",
-  "locks",
-  "mqtt",
-  "rules",
-  "sensors",
-  "signatures",
-  "topology",
-  "views",
-  "workloads",
-];
-
 /** Each list of the catalog, with the entry point that it collects and the import clause for that. */
 const LISTS = {
   manifests: { entryPoint: "manifest", clause: (name: string) => `{ manifest as ${name} }` },
@@ -57,13 +38,10 @@ export function outdatedFiles(root: string): GeneratedFile[] {
       references: targets.map((target) => ({ path: relative(directory, target.directory) })),
     });
 
-  const onDemand = listed.filter(({ name }) => ON_DEMAND.includes(basename(name)));
-  const eager = listed.filter((each) => !onDemand.includes(each));
   const modules = [
     catalogModule("manifests", ["manifests"], listed),
     catalogModule("contracts", ["contracts"], listed),
-    catalogModule("pictl-eager", ["contracts", "cli"], eager),
-    catalogModule("pictl-on-demand", ["contracts", "cli"], onDemand),
+    catalogModule("pictl", ["contracts", "cli"], listed, { isLazy: true }),
   ];
   const { version } = JSON.parse(read(root, "package.json") ?? "{}") as { version?: string };
 
@@ -87,6 +65,7 @@ function catalogModule(
   module: string,
   lists: readonly (keyof typeof LISTS)[],
   packages: readonly WorkspacePackage[],
+  { isLazy = false } = {},
 ): GeneratedFile {
   const members = packages.flatMap(({ entryPoints, name }) =>
     lists.toSorted().flatMap((list) => {
@@ -95,7 +74,7 @@ function catalogModule(
       const key = camelCase(basename(name));
       // A module with both lists needs two names for each feature.
       const local = list === "cli" ? `${key}Cli` : key;
-      const property = local === key ? key : `${key}: ${local}`;
+      const property = isLazy ? `${key}: () => ${local}` : key;
       return [{ list, property, line: `import ${clause(local)} from "${name}/${entryPoint}";\n` }];
     }),
   );

@@ -1,10 +1,12 @@
+import { contracts } from "@pi-controller/catalog/pictl";
 import { UsageError } from "@pi-controller/cli-kit";
+import type { Definition } from "@pi-controller/client/definitions";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
-import { featureCommands, optionsOf } from "./features.ts";
-import { definitions, trackFeatures } from "./loaded-features.ts";
+import { type IndexedProcedure, indexedProcedures, nouns } from "./command-index.ts";
+import { optionsOf } from "./features.ts";
 import { synonyms } from "./tree/names.ts";
 import { shownName } from "./tree/translate.ts";
 
@@ -12,17 +14,14 @@ import { shownName } from "./tree/translate.ts";
 export type Command = ProcedureDefinition &
   Partial<Pick<UploadDefinition, "maxBytes"> & Pick<DownloadDefinition, "mediaType">>;
 
-const loaded: Command[] = [];
-trackFeatures(() => {
-  const all = definitions.map((definition): Command => {
-    if ("maxBytes" in definition) return { ...definition, effect: "write" };
-    return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
-  });
-  loaded.splice(0, Infinity, ...all);
-});
+/** Every procedure that is available over HTTP. Reading it builds the schemas of all features. */
+export const commands: readonly Command[] = indexedProcedures.map(commandOf);
 
-/** Every procedure that is available over HTTP. */
-export const commands: readonly Command[] = loaded;
+function commandOf({ contract, exportName }: IndexedProcedure): Command {
+  const definition = Reflect.get(contracts[contract](), exportName) as Definition;
+  if ("maxBytes" in definition) return { ...definition, effect: "write" };
+  return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
+}
 
 /** The words name no command. `run` replaces the message with suggestions, which need all features. */
 export class UnknownCommandError extends UsageError {
@@ -35,20 +34,14 @@ export interface FoundCommand {
   readonly words: readonly string[];
 }
 
-/** The first words of all declared commands that have a verb, such as `clusters`. */
-function nouns(): readonly string[] {
-  const handWritten = [...featureCommands.keys()].flatMap((name) => name.split(" ").slice(0, -1));
-  return [...new Set([...commands.map(({ name }) => nounOf(name)), ...handWritten])].toSorted();
-}
-
-function proceduresOf(noun: string): readonly Command[] {
-  return commands.filter(({ name }) => nounOf(name) === noun);
+function proceduresOf(noun: string): readonly IndexedProcedure[] {
+  const prefix = `${noun}.`;
+  return indexedProcedures.filter(({ name }) => name.startsWith(prefix));
 }
 
 /** Finds a noun by its singular or plural. */
 export function findNoun(word: string | undefined): string | undefined {
-  const known = nouns();
-  return known.find((noun) => noun === word || noun === `${word}s`);
+  return nouns.find((noun) => noun === word || noun === `${word}s`);
 }
 
 /** Finds the procedure for a declared `NOUN VERB`, or for `VERB NOUN` as in kubectl. @throws UnknownCommandError */
@@ -58,7 +51,7 @@ export function findCommand([first = "", second = "", ...words]: readonly string
   const list = verb === "get" && words.length === 0 ? withVerb(noun, "list") : undefined;
   const procedure = list ?? withVerb(noun, verb);
   if (procedure === undefined) throw new UnknownCommandError(`There is no command “${first} ${second}”`);
-  return { procedure, words };
+  return { procedure: commandOf(procedure), words };
 }
 
 /** Whether a word is a verb of that noun, or stands for one. */
@@ -70,11 +63,11 @@ export function hasOnlyList(noun: string): boolean {
   return proceduresOf(noun).length === 1 && hasVerb(noun, "list");
 }
 
-function withVerb(noun: string, verb: string): Command | undefined {
+function withVerb(noun: string, verb: string): IndexedProcedure | undefined {
   const all = proceduresOf(noun);
   return (
-    all.find(({ name }) => name === `${noun}.${verb}` || verbOf(name) === verb) ??
-    all.find(({ name }) => verbOf(name) === synonyms.get(verb))
+    all.find((each) => each.name === `${noun}.${verb}` || each.verb === verb) ??
+    all.find((each) => each.verb === synonyms.get(verb))
   );
 }
 

@@ -1,22 +1,27 @@
-import type { CommandOptions, CustomCommand, FeatureCli, NameCatalog } from "@pi-controller/cli-kit";
-import { features, trackFeatures } from "./loaded-features.ts";
+// Looks up the features' declarations for pictl. Each lookup evaluates only the features that have the answer.
+import { cli } from "@pi-controller/catalog/pictl";
+import type { CommandOptions, CustomCommand, NameCatalog } from "@pi-controller/cli-kit";
+import { catalogOwners, customCommandOwners, indexedProcedures, referenceEntries } from "./command-index.ts";
 
-// The features' declarations for pictl, merged into one lookup for each kind of declaration.
-export const catalogs: ReadonlyMap<string, NameCatalog> = merged((each) => each.catalogs);
-export const references: ReadonlyMap<string, string | null> = merged((each) => each.references);
-export const featureCommands: ReadonlyMap<string, CustomCommand> = merged((each) => each.customCommands);
+const references: ReadonlyMap<string, string | null> = new Map(referenceEntries);
+const mergedOptions = new Map<string, CommandOptions>();
 
-const options = new Map<string, CommandOptions>();
-trackFeatures(() => {
-  options.clear();
-  for (const entry of features.flatMap(({ commands = [] }) => commands)) {
-    for (const name of entry.procedures) options.set(name, { ...options.get(name), ...entry.options });
-  }
-});
+export function findCatalog(kind: string): NameCatalog | undefined {
+  const feature = new Map(catalogOwners).get(kind);
+  return feature && cli[feature]().catalogs?.[kind];
+}
+
+/** @param name its declared name, such as `pins read` */
+export function findFeatureCommand(name: string): CustomCommand | undefined {
+  const feature = new Map(customCommandOwners).get(name);
+  return feature && cli[feature]().customCommands?.[name];
+}
 
 /** @param procedure its name, such as `pins.reserve` */
 export function optionsOf(procedure: string): CommandOptions {
-  return options.get(procedure) ?? {};
+  const options = mergedOptions.get(procedure) ?? mergeOptions(procedure);
+  mergedOptions.set(procedure, options);
+  return options;
 }
 
 /** @returns the name of the catalog that a procedure's flag refers to, if any */
@@ -25,13 +30,11 @@ export function referenceOf(procedure: string, flag: string): string | undefined
   return (own === undefined ? references.get(`${procedure.split(".")[0]} ${flag}`) : own) ?? undefined;
 }
 
-function merged<T>(
-  part: (feature: FeatureCli) => Readonly<Record<string, T>> | undefined,
-): ReadonlyMap<string, T> {
-  const all = new Map<string, T>();
-  trackFeatures(() => {
-    for (const [key, value] of features.flatMap((feature) => Object.entries(part(feature) ?? {})))
-      all.set(key, value);
-  });
-  return all;
+function mergeOptions(procedure: string): CommandOptions {
+  const features = indexedProcedures.find(({ name }) => name === procedure)?.optionsFrom ?? [];
+  const merged: CommandOptions = {};
+  for (const { options, procedures } of features.flatMap((feature) => cli[feature]().commands ?? [])) {
+    if (procedures.includes(procedure)) Object.assign(merged, options);
+  }
+  return merged;
 }

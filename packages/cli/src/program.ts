@@ -1,9 +1,7 @@
-// Runs the command line of this process, and loads only the features that it needs.
+// Runs the command line of this process.
 import { allowSlowLinks } from "@pi-controller/runtime/slow-links";
-import { setOnlyCommandLine } from "./only-command-line.ts";
 
 allowSlowLinks();
-const argv = process.argv.slice(2);
-setOnlyCommandLine(argv);
+// The build defers only the constants of modules that an `import()` reaches.
 const { run } = await import("./run.ts");
-process.exitCode = await run(argv);
+process.exitCode = await run(process.argv.slice(2));

@@ -6,9 +6,9 @@ import {
   procedureFormats,
   UsageError,
 } from "@pi-controller/cli-kit";
+import { clearStop, clearStopOfAll } from "@pi-controller/client/routes";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { Reservations } from "@pi-controller/pins/cli";
-import { clearStop, clearStopOfAll } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { callWhole } from "./call-whole.ts";
@@ -99,6 +99,7 @@ async function invoke(invocation: Invocation): Promise<number> {
   const output = await call().catch((error: unknown) => {
     throw names.explain(error, input);
   });
+  if (procedure.changes === "credentials") await mesh.forgetLastCheck();
   const exitCode = await report(procedure, output, {
     client,
     csv,

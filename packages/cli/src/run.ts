@@ -27,7 +27,6 @@ import {
 import { withMesh } from "./connection/mesh-session.ts";
 import { commandHelp, usageOf } from "./help/help.ts";
 import { fieldsOf } from "./input/fields.ts";
-import { loadAllFeatures } from "./loaded-features.ts";
 import { runProcedure } from "./run-procedure.ts";
 import { processTerminal } from "./terminal.ts";
 import { dispatch } from "./tree/dispatch.ts";
@@ -59,7 +58,6 @@ export async function run(
 /** The help that lists the commands below these words. @returns undefined if there are none */
 async function listFor(argv: readonly string[]): Promise<string | undefined> {
   const { allCommandsHelp, generalHelp, groupHelp } = await import("./help/lists.ts");
-  await loadAllFeatures();
   const words = wordsOf(argv);
   if (words.length > 0) return words[0] === "help" ? allCommandsHelp() : groupHelp(words);
   if (parseCommandLine(argv, []).common.help !== true && argv.length > 0)
@@ -175,7 +173,7 @@ function commandOf(argv: readonly string[]): Command {
   const words = wordsOf(argv);
   const { procedure } = findCommand(words);
   const { procedure: list } = findCommand(words.slice(0, 2));
-  if (list === procedure) return procedure;
+  if (list.name === procedure.name) return procedure;
   const { flags, positional } = fieldsOf(list);
   try {
     return parseCommandLine(argv, [...positional, ...flags]).words.length === 2 ? list : procedure;

@@ -15,7 +15,7 @@ export const processTerminal: Terminal = {
       if (errorCode(error) !== "EPIPE") throw error;
     }),
   note: (text) => void process.stderr.write(text),
-  isInteractive: process.stdin.isTTY && process.stderr.isTTY,
+  isInteractive: process.stderr.isTTY && process.stdin.isTTY,
   // A serial console does not report its width.
   columns: process.stdout.isTTY ? process.stdout.columns || 80 : undefined,
   isPiped: !process.stdout.isTTY && !fstatSync(process.stdout.fd).isFile(),

@@ -52,7 +52,7 @@ const TERMINAL_LOGINS = "/api/v1/terminal-logins";
 export function sessionClient(http: HttpConnection, { callVoid, call }: ProcedureCalls) {
   return {
     session: {
-      ...loginClient(http, sessionStatusSchema),
+      ...loginClient(http, () => sessionStatusSchema),
       /** @throws MeshError UNAUTHENTICATED with the field `password` if the current password is wrong */
       changePassword: (change: PasswordChange, options?: CallOptions) =>
         callVoid(contract.changePassword, change, options),

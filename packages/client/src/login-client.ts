@@ -10,19 +10,19 @@ import type { HttpConnection } from "./http.ts";
 
 const SESSION = "/api/v1/session";
 
-/** Logs a browser in and out. @param schema validates the status */
-export function loginClient(http: HttpConnection, schema?: typeof sessionStatusSchema) {
+/** Logs a browser in and out. @param schema returns the schema of the status, which pictl builds only if it asks for one */
+export function loginClient(http: HttpConnection, schema?: () => typeof sessionStatusSchema) {
   return {
     /** The state of this peer, and who you are logged in as. Needs no login. */
     status: async (options?: CallOptions) =>
-      withAllRules(await http.read({ method: "GET", path: SESSION }, schema, options)),
+      withAllRules(await http.read({ method: "GET", path: SESSION }, schema?.(), options)),
     /**
      * Sets the session cookie in a browser.
      *
      * @throws MeshError UNAUTHENTICATED, with the field `code` if the user's second factor needs one; RESOURCE_EXHAUSTED
      */
     login: async (body: LoginRequest, options?: CallOptions) =>
-      withAllRules(await http.read({ method: "POST", path: SESSION, body }, schema, options)),
+      withAllRules(await http.read({ method: "POST", path: SESSION, body }, schema?.(), options)),
     async logout(options?: CallOptions): Promise<void> {
       await http.read({ method: "DELETE", path: SESSION }, undefined, options);
     },

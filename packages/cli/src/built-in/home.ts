@@ -1,3 +1,4 @@
+import { contracts } from "@pi-controller/catalog/pictl";
 import { type CustomCommand, contextFlag, readArguments, readText, UsageError } from "@pi-controller/cli-kit";
 
 /** More than other files, because it holds the scripts of all jobs. */
@@ -30,10 +31,7 @@ export const applyCommand: CustomCommand = {
     return withMesh(
       values.context,
       (mesh) => {
-        const listAlertChannels = async () => {
-          const { contracts } = await import("@pi-controller/catalog/pictl-on-demand");
-          return mesh.call(contracts.alerts.listChannels, {});
-        };
+        const listAlertChannels = () => mesh.call(contracts.alerts().listChannels, {});
         return applyHome({ env, listAlertChannels, mesh, terminal }, source, { dryRun, prune, yes });
       },
       {

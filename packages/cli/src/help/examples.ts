@@ -1,5 +1,5 @@
 import { type Command, commandName } from "../commands.ts";
-import { catalogs, optionsOf } from "../features.ts";
+import { findCatalog, optionsOf } from "../features.ts";
 import { type Field, fieldsOf, isNeeded, type ValueType } from "../input/fields.ts";
 
 /** A command line that shows how the command is typically used. */
@@ -20,5 +20,5 @@ function sampleOf(field: Field, type: ValueType): string {
   if (type.kind === "pin value") return "high";
   if (type.kind === "switch") return "yes";
   if (type.kind === "choice") return type.choices[0] ?? "";
-  return (type.kind === "reference" ? catalogs.get(type.to)?.sample : undefined) ?? field.flag.toUpperCase();
+  return (type.kind === "reference" ? findCatalog(type.to)?.sample : undefined) ?? field.flag.toUpperCase();
 }

@@ -9,7 +9,7 @@ import {
   type NameLookup,
 } from "@pi-controller/cli-kit";
 import { MeshError, slugOf } from "@pi-controller/schema";
-import { catalogs } from "../features.ts";
+import { findCatalog } from "../features.ts";
 
 /** Translates between the names that people use and the ids that the API takes. Each list is fetched once. */
 export class MeshNames implements NameLookup {
@@ -110,7 +110,7 @@ export class MeshNames implements NameLookup {
 }
 
 function catalogOf(kind: string): NameCatalog {
-  const catalog = catalogs.get(kind);
+  const catalog = findCatalog(kind);
   if (catalog === undefined)
     throw new MeshError("INTERNAL", `No feature declares the name catalog “${kind}”`);
   return catalog;

@@ -1,12 +1,8 @@
 import { exitCodes, type Format, isForPeople, plainText, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
+import { cancelOperation, getOperation } from "@pi-controller/client/routes";
 import { followOperation } from "@pi-controller/operations/cli";
-import {
-  cancelOperation,
-  getOperation,
-  type OperationView,
-  operationViewSchema,
-} from "@pi-controller/operations/contract";
+import type { OperationView } from "@pi-controller/operations/contract";
 import { type Command, nounOf, verbOf } from "../commands.ts";
 import { optionsOf } from "../features.ts";
 import type { MeshNames } from "../names/mesh-names.ts";
@@ -14,6 +10,7 @@ import { withNames } from "../names/show-names.ts";
 import type { CsvOptions } from "../output/csv.ts";
 import { outputText } from "../output/show.ts";
 import { meshZone, type TimeZoneSource } from "../output/zoned-times.ts";
+import { asOperation } from "./as-operation.ts";
 import { awaitWork } from "./background-work.ts";
 
 export interface Reporting {
@@ -127,5 +124,5 @@ function operationIn(output: unknown): OperationView | undefined {
   if (typeof output !== "object" || output === null) return undefined;
   // A cluster carries its latest operation, which this command has not started.
   if ("operation" in output && "id" in output) return undefined;
-  return operationViewSchema.safeParse("operation" in output ? output.operation : output).data;
+  return asOperation("operation" in output ? output.operation : output);
 }

@@ -7,10 +7,10 @@ import {
   type Terminal,
   tableText,
 } from "@pi-controller/cli-kit";
-import { operationViewSchema } from "@pi-controller/operations/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { optionsOf } from "../features.ts";
 import { type Labels, namer, withNamedFields } from "../names/show-names.ts";
+import { asOperation } from "../outcome/as-operation.ts";
 import type { CsvOptions } from "./csv.ts";
 import { operationPlanText } from "./operation-plan.ts";
 import { displayZone, inZone, isUtcTime, meshZone, type TimeZoneSource } from "./zoned-times.ts";
@@ -41,7 +41,7 @@ export async function outputText(
   const options = optionsOf(name);
   const ownZone = () => meshZone(options.hasTimes?.(output) === true ? timeZone : undefined);
   if (format === undefined && options.text !== undefined) return options.text(output, width, await ownZone());
-  const planned = format === undefined ? operationViewSchema.safeParse(output).data : undefined;
+  const planned = format === undefined ? asOperation(output) : undefined;
   if (planned?.state === "planned") return operationPlanText(planned);
   const rows = options.rows?.(output) ?? itemsOf(output);
   if (csv !== undefined) {

@@ -40,3 +40,10 @@ it.each([
 ])("keeps the code of %j in %s", (argv, name) => {
   expect(cacheNameOf(argv)).toBe(name);
 });
+
+it.each([
+  ["get nodes", "get.nodes.cache"],
+  ["run kitchen", "run.cache"],
+])("keeps the code of pictl %s in %s", (line, name) => {
+  expect(cacheNameOf(line.split(" "), ["nodes"])).toBe(name);
+});

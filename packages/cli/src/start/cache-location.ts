@@ -23,8 +23,13 @@ function ownerOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.uid ?? ownerOf(dirname(path));
 }
 
-/** The name of the cache file for a command line. Commands run different code, so each first word has its own. */
-export function cacheNameOf(argv: readonly string[]): string {
-  const [word = "help"] = argv.includes("--help") || argv.includes("-h") ? [] : argv;
-  return `${/^[a-z][a-z-]{0,31}$/.test(word) ? word : "other"}.cache`;
+/**
+ * The name of the cache file for a command line. Commands run different code, so each has its own.
+ *
+ * @param commandWords the second words that count; any other may be the name of a node
+ */
+export function cacheNameOf(argv: readonly string[], commandWords: readonly string[] = []): string {
+  const [word = "help", second = ""] = argv.includes("--help") || argv.includes("-h") ? [] : argv;
+  if (!/^[a-z][a-z-]{0,31}$/.test(word)) return "other.cache";
+  return commandWords.includes(second) ? `${word}.${second}.cache` : `${word}.cache`;
 }

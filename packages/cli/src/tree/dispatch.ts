@@ -2,15 +2,13 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { type Environment, exitCodeOfError, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
 import { MeshError, readChoice } from "@pi-controller/schema";
-import type { NamedCommand } from "../built-in.ts";
-import type { Command } from "../commands.ts";
+import { builtIn, type NamedCommand } from "../built-in.ts";
+import { type Command, findCommand } from "../commands.ts";
 import { commonOptions } from "../common-options.ts";
 import { withMesh } from "../connection/mesh-session.ts";
 import { fieldsOf, shownFlag } from "../input/fields.ts";
-import { loadAllFeatures } from "../loaded-features.ts";
 import { clusterVariants } from "./names.ts";
 import { shownName } from "./translate.ts";
-import { declaredCommands } from "./tree.ts";
 
 export const appKinds = ["compose", "cluster"] as const;
 type AppKind = (typeof appKinds)[number];
@@ -46,7 +44,6 @@ async function runForKind(invocation: Invocation, variant: string): Promise<numb
   const kinds = kind === undefined ? await lookUp(invocation, kindsOf) : [kind];
   // If both kinds have the name, the command keeps its released meaning.
   if (!kinds?.includes("cluster") || kinds.includes("compose")) return invocation.runOwn(args);
-  await loadAllFeatures();
   return invocation.runOther([...variant.split(" "), ...args.flatMap(nameAsArgument)]);
 }
 
@@ -56,7 +53,6 @@ function nameAsArgument(word: string): readonly string[] {
 }
 
 async function runOtherLogs(invocation: Invocation, notFound: MeshError): Promise<number> {
-  await loadAllFeatures();
   const noun = await lookUp(invocation, async (mesh, name) => {
     for (const kind of ["node", "app", "job"]) {
       if ([...(await mesh.names.labels(kind)).values()].includes(name)) return `${kind}s`;
@@ -125,9 +121,9 @@ async function parse({
   const read = (options: ParseArgsOptionsConfig) => parseArgs({ args: [...args], options, strict: false });
   const own = flagsOf(command);
   const parsed = read(own);
-  if (Object.keys(parsed.values).every((flag) => flag in own)) return parsed;
-  await loadAllFeatures();
-  return read({ ...flagsOf(declaredCommands().get(clusterVariants[declared] ?? "") ?? command), ...own });
+  const variant = clusterVariants[declared];
+  if (variant === undefined || Object.keys(parsed.values).every((flag) => flag in own)) return parsed;
+  return read({ ...flagsOf(builtIn(variant) ?? findCommand(variant.split(" ")).procedure), ...own });
 }
 
 function flagsOf(command: Command | NamedCommand): ParseArgsOptionsConfig {

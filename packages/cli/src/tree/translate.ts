@@ -1,4 +1,4 @@
-// Between shown and declared names. This runs before any feature is loaded, so it knows only the tables.
+// Between shown and declared names. It knows only the tables, so it evaluates no feature.
 import { parseArgs } from "node:util";
 import { commonOptions } from "../common-options.ts";
 import { clusterVariants, hidden, renamed, subNouns, synonyms } from "./names.ts";

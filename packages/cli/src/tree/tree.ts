@@ -1,4 +1,4 @@
-// The commands that people see. It is complete only after `loadAllFeatures`.
+// The commands that people see. Listing them evaluates all features, which only help, completion and suggestions need.
 import { builtIn, builtInNames, type NamedCommand } from "../built-in.ts";
 import { type Command, commands, declaredName, findNoun } from "../commands.ts";
 import { clusterVariants, hidden } from "./names.ts";

@@ -20,8 +20,20 @@ export function rightText({ verb, resource }: Right): string {
   return `${verb} ${resource}`;
 }
 
+/** A cache, because every request needs its endpoint twice. */
+const endpoints = new WeakMap<RouteSpec, Endpoint>();
+
 /** Describes a route to the gateway. A GET only reads, whatever right it needs; other routes without an effect are writes. */
-export function endpointOf({ access, action, method, path, policy }: RouteSpec): Endpoint {
+export function endpointOf(route: RouteSpec): Endpoint {
+  let endpoint = endpoints.get(route);
+  if (endpoint === undefined) {
+    endpoint = createEndpoint(route);
+    endpoints.set(route, endpoint);
+  }
+  return endpoint;
+}
+
+function createEndpoint({ access, action, method, path, policy }: RouteSpec): Endpoint {
   return {
     name: action ?? (typeof access === "string" ? `${method} ${path}` : rightText(access)),
     right: access,

@@ -71,10 +71,12 @@ function readFailure(error: unknown): MeshError {
   return error instanceof MeshError ? error : clientGone(error);
 }
 
+const decoder = new TextDecoder("utf-8", { fatal: true });
+
 export function parseJson(bytes: Uint8Array): unknown {
   let text: string;
   try {
-    text = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    text = decoder.decode(bytes);
   } catch (error) {
     throw new MeshError("INVALID_ARGUMENT", "The body must be UTF-8", { cause: error });
   }

@@ -111,10 +111,11 @@ const REMEMBERED_S = 600;
 export function allowOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
   const match = createRouter(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
   return async (ctx, next) => {
+    if (ctx.headers.origin === undefined) return next();
     const isPreflight = ctx.method === "OPTIONS";
     const method = isPreflight ? ctx.get("access-control-request-method") : ctx.method;
     const isShared = match(method, stateOf(ctx).target.path).kind === "route";
-    if (!isShared || ctx.headers.origin === undefined) return next();
+    if (!isShared) return next();
     // Some browsers present a client certificate even with a request that should have no credentials.
     if (!isPreflight && ctx.headers.authorization === undefined) return next();
     ctx.set("access-control-allow-origin", "*");

@@ -41,14 +41,16 @@ export function procedureRoutes(
 
 function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Gateway): Route {
   const spec = specOf(definition, http);
-  // Found on first use, like `bodyOptional`: doing so for every route would slow the peer's start.
+  // Found on first use: doing so for every route would slow the peer's start.
   let queryTypes: Fields | undefined;
+  let isBodyOptional: boolean | undefined;
   const success = successOf(definition.output, http);
   return {
     ...spec,
     get bodyOptional() {
       // A PUT replaces its object, so a missing body is a mistake.
-      return http.method === "POST" && spec.body?.safeParse({}).success === true ? true : undefined;
+      isBodyOptional ??= http.method === "POST" && spec.body?.safeParse({}).success === true;
+      return isBodyOptional || undefined;
     },
     async answer(request) {
       queryTypes ??= typesOf(spec.query);

@@ -1,5 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
-import type { Method, Route } from "./route.ts";
+import type { Route } from "./route.ts";
 
 export interface RequestTarget {
   /** Not decoded. */
@@ -33,46 +33,87 @@ export type RouteMatch =
   | { readonly kind: "other-method"; readonly allowed: readonly string[] }
   | { readonly kind: "none" };
 
-/** Creates a linear search for the first matching route. It takes the undecoded path without the query. */
+/** A tree of path patterns, with a level for each segment. */
+interface PathNode {
+  /** By the next segment; under `PARAMETER` for all parameters. */
+  children: Map<string, PathNode> | undefined;
+  /** The routes whose pattern ends here. */
+  entries: readonly RouteEntry[];
+}
+
+interface RouteEntry {
+  readonly route: Route;
+  /** The route's position in the list. Among several matches, the lowest wins. */
+  readonly rank: number;
+}
+
+/** No segment can be mistaken for it. */
+const PARAMETER = "/";
+
+/** Creates a search for the first matching route. It takes the undecoded path without the query. */
 export function createRouter(routes: readonly Route[]): (method: string, path: string) => RouteMatch {
-  const patterns = routes.flatMap((route) => {
-    const paths = route.allowsFinalSlash === true ? [route.path, `${route.path}/`] : [route.path];
-    return paths.map((path) => ({ route, pattern: path.split("/") }));
-  });
+  const root = emptyNode();
+  for (const [rank, route] of routes.entries()) {
+    insert(root, route.path, { route, rank });
+    if (route.allowsFinalSlash === true) insert(root, `${route.path}/`, { route, rank });
+  }
   return (method, path) => {
     const segments = path.split("/");
-    const allowed = new Set<Method | "HEAD">();
-    for (const { route, pattern } of patterns) {
-      const params = paramsOf(
-        pattern,
-        route.isPrefix === true ? segments.slice(0, pattern.length) : segments,
-      );
-      if (params === undefined) continue;
-      if (
-        route.isPrefix === true ||
-        route.method === method ||
-        (route.method === "GET" && method === "HEAD")
-      ) {
-        return { kind: "route", route, params };
-      }
-      allowed.add(route.method);
-      if (route.method === "GET") allowed.add("HEAD");
+    const found: RouteEntry[] = [];
+    collect(root, segments, 0, found);
+    if (found.length === 0) return { kind: "none" };
+    found.sort((one, other) => one.rank - other.rank);
+    for (const { route } of found) {
+      if (route.isPrefix === true || methodsOf(route).includes(method))
+        return { kind: "route", route, params: paramsOf(route, segments) };
     }
-    return allowed.size > 0 ? { kind: "other-method", allowed: [...allowed] } : { kind: "none" };
+    return { kind: "other-method", allowed: [...new Set(found.flatMap(({ route }) => methodsOf(route)))] };
   };
 }
 
-function paramsOf(
-  pattern: readonly string[],
+function emptyNode(): PathNode {
+  return { children: undefined, entries: [] };
+}
+
+function insert(root: PathNode, pattern: string, entry: RouteEntry): void {
+  let node = root;
+  for (const segment of pattern.split("/")) {
+    const key = segment.startsWith("{") ? PARAMETER : segment;
+    node.children ??= new Map();
+    const child = node.children.get(key) ?? emptyNode();
+    node.children.set(key, child);
+    node = child;
+  }
+  node.entries = node.entries.concat(entry);
+}
+
+/** Adds the routes at and below `node` that match the path to `found`. @param depth the number of segments that led to `node` */
+function collect(
+  node: PathNode | undefined,
   segments: readonly string[],
-): Record<string, string> | undefined {
-  if (pattern.length !== segments.length) return undefined;
+  depth: number,
+  found: RouteEntry[],
+): void {
+  if (node === undefined) return;
+  const segment = segments[depth];
+  for (const entry of node.entries) {
+    if (segment === undefined || entry.route.isPrefix === true) found.push(entry);
+  }
+  if (segment === undefined) return;
+  collect(node.children?.get(segment), segments, depth + 1, found);
+  collect(node.children?.get(PARAMETER), segments, depth + 1, found);
+}
+
+function methodsOf({ method }: Route): readonly string[] {
+  return method === "GET" ? ["GET", "HEAD"] : [method];
+}
+
+function paramsOf({ path }: Route, segments: readonly string[]): Record<string, string> {
   const params: Record<string, string> = {};
-  for (const [index, expected] of pattern.entries()) {
+  for (const [index, expected] of path.split("/").entries()) {
     const segment = segments[index] ?? "";
     // Invalid percent encoding is passed on unchanged, for the parameter's schema to reject.
     if (expected.startsWith("{")) params[expected.slice(1, -1)] = percentDecoded(segment) ?? segment;
-    else if (expected !== segment) return undefined;
   }
   return params;
 }

@@ -1,7 +1,7 @@
 import { cpuTimeMs } from "@pi-controller/runtime/testing";
 import type { MeshError, Resource, Verb } from "@pi-controller/schema";
 import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller/trust/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { authorize } from "../authorize.ts";
 import type { Principal } from "../caller.ts";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
@@ -79,6 +79,28 @@ describe("CredentialAuthenticator", () => {
     expect((await failure(ask({ bearer: revoked.token }))).message).toBe("The API token was revoked");
     await mesh.clock.advance(86_400_000);
     expect((await failure(ask({ bearer: token }))).message).toBe("The API token has expired");
+  });
+
+  it("ends an open request when its API token expires", async () => {
+    const found = (await ask({ bearer: (await newToken()).token })) as Principal;
+    await mesh.clock.advance(86_400_000 - 1);
+    expect(here.authenticator.stillValid(found)).toBe(true);
+    await mesh.clock.advance(1);
+    expect(here.authenticator.stillValid(found)).toBe(false);
+  });
+
+  it("ends an open request when its API token is revoked", async () => {
+    const { token, id } = await newToken();
+    const found = (await ask({ bearer: token })) as Principal;
+    await here.apiTokens.revoke(id, { password: TEST_PASSWORD }, acting(ada));
+    expect(here.authenticator.stillValid(found)).toBe(false);
+  });
+
+  it("does not compute an API token's rights again while the trust view is unchanged", async () => {
+    const found = (await ask({ bearer: (await newToken()).token })) as Principal;
+    const findUser = vi.spyOn(mesh.trust.view.users, "get");
+    expect(here.authenticator.stillValid(found)).toBe(true);
+    expect(findUser).not.toHaveBeenCalled();
   });
 
   it("reveals nothing about a token to a caller who only knows its id", async () => {

@@ -57,6 +57,8 @@ export class CredentialAuthenticator {
   readonly #bearers = new RecentMap<string, Principal>(MAX_KEPT);
   /** Lives as long as the principal is referenced. */
   readonly #bearerOf = new WeakMap<Principal, Bearer>();
+  /** The bearers that were verified against `#view`. An API token among them can only have expired since. */
+  #ofCurrentView = new WeakSet<Principal>();
   #view: TrustView | undefined;
 
   constructor(components: AuthenticatorComponents) {
@@ -90,9 +92,12 @@ export class CredentialAuthenticator {
     return unixUser === undefined ? undefined : principalOfUnixUser(unixUser, node, trust.view.accessModel);
   }
 
-  /** Whether a principal's credential is still valid. Streams check this periodically. */
+  /** Whether a principal's credential is still valid. Requests check this after their body, and streams periodically. */
   stillValid(principal: Principal): boolean {
-    const now = this.#renewed(this.#noteUse(principal));
+    this.#noteUse(principal);
+    const { nowMs } = this.#freshView();
+    if (principal.via === "api-token" && this.#ofCurrentView.has(principal)) return !isOver(principal, nowMs);
+    const now = this.#renewed(principal);
     return now !== undefined && JSON.stringify(now.rules) === JSON.stringify(principal.rules);
   }
 
@@ -130,7 +135,10 @@ export class CredentialAuthenticator {
     const { principal } = found;
     this.#bearerOf.set(principal, found);
     // If the view has changed during verification, the result is not cached.
-    if (view === this.#view) this.#bearers.set(key, principal);
+    if (view === this.#view) {
+      this.#bearers.set(key, principal);
+      this.#ofCurrentView.add(principal);
+    }
     return principal;
   }
 
@@ -203,6 +211,7 @@ export class CredentialAuthenticator {
       this.#view = view;
       this.#sessions.clear();
       this.#bearers.clear();
+      this.#ofCurrentView = new WeakSet();
     }
     return { view, nowMs: this.#components.trust.now() };
   }

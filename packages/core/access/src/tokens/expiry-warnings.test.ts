@@ -1,15 +1,11 @@
 import { DAY_MS } from "@pi-controller/schema";
 import { TEST_PASSWORD, testMesh } from "@pi-controller/trust/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { CredentialAuthenticator } from "../authentication/authenticator.ts";
 import { acting, origin, testLogins } from "../testing/logins.ts";
 import { ExpiryWarnings } from "./expiry-warnings.ts";
 
-/** Follows a token through its life. @returns its warnings, such as "day 76: 14 days" */
-async function warningsOf(
-  isUsedOn: (day: number) => boolean,
-  { days = 90, hasStream = false, revokedOn = -1 } = {},
-): Promise<string[]> {
+async function meshWithToken(days: number) {
   const mesh = await testMesh();
   onTestFinished(() => mesh.dispose());
   const { clock, node, trust } = mesh;
@@ -18,6 +14,15 @@ async function warningsOf(
   const ada = acting((await logins.sessions.login({ userName: "ada", password }, origin())).principal);
   const made = await logins.apiTokens.create({ name: "bridge", expiresInDays: days, password }, ada);
   await logins.dispose();
+  return { ada, clock, logins, made, node, password, trust };
+}
+
+/** Follows a token through its life. @returns its warnings, such as "day 76: 14 days" */
+async function warningsOf(
+  isUsedOn: (day: number) => boolean,
+  { days = 90, hasStream = false, revokedOn = -1 } = {},
+): Promise<string[]> {
+  const { ada, clock, logins, made, node, password, trust } = await meshWithToken(days);
   const found: string[] = [];
   const today = () => Math.floor((trust.now() - Date.parse(made.createdAt)) / DAY_MS);
   const warnings = new ExpiryWarnings({
@@ -65,4 +70,12 @@ it("does not announce a revoked token", async () => {
 
 it("does not announce a one-week token on its first day", async () => {
   expect(await warningsOf(() => true, { days: 7 })).toEqual(["day 5: 2 days"]);
+});
+
+it("checks a token once for a burst of requests", async () => {
+  const { clock, made, trust } = await meshWithToken(90);
+  const now = vi.fn(() => trust.now());
+  const warnings = new ExpiryWarnings({ clock, trust: { now, view: trust.view }, onExpiring() {} });
+  for (let count = 0; count < 10; count++) warnings.noteUse(made.id);
+  expect(now).toHaveBeenCalledOnce();
 });

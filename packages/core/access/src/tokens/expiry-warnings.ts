@@ -9,6 +9,8 @@ type Credential = StatementOf<"api-token" | "client-certificate">;
 const WARNING_DAYS = [2, 14];
 /** Long enough for a script that runs once a month. */
 const IN_USE_MS = 35 * DAY_MS;
+/** Requests within this time count as one use, so that a busy program does not pay for a check with each. */
+const SAME_USE_MS = 1_000;
 
 export interface ExpiryWarning {
   /** A token's id or a certificate's fingerprint. */
@@ -58,7 +60,10 @@ export class ExpiryWarnings implements Service {
   /** @param id a principal's `credentialId`. Those of other kinds of logins are ignored */
   noteUse(id: string): void {
     if (this.#isStopped || this.#find(id) === undefined) return;
-    const use = { ...this.#uses.get(id), usedAtMs: this.#components.clock.monotonic() };
+    const earlier = this.#uses.get(id);
+    const usedAtMs = this.#components.clock.monotonic();
+    if (usedAtMs - (earlier?.usedAtMs ?? -Infinity) < SAME_USE_MS) return;
+    const use = { ...earlier, usedAtMs };
     this.#uses.set(id, use);
     this.#check(id, use);
   }

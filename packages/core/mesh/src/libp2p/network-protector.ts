@@ -20,6 +20,7 @@ import {
   recogniseKey,
   SALT_BYTES,
 } from "./network-cipher.ts";
+import { skipUnheardEvents } from "./request-stream.ts";
 
 /** Deadline for the dialler's hello, which it sends in its first packet. */
 const HELLO_TIMEOUT_MS = 3_000;
@@ -143,6 +144,8 @@ class EncipheredConnection extends AbstractMultiaddrConnection {
       log: connection.log,
       inactivityTimeout: connection.inactivityTimeout,
     });
+    skipUnheardEvents(connection);
+    skipUnheardEvents(this);
     this.#connection = connection;
     this.#outgoing = outgoing;
     connection.addEventListener("message", ({ data }) => {

@@ -1,6 +1,7 @@
 import type { ConnectionEncrypter, SecuredConnection } from "@libp2p/interface";
 import { type NoiseComponents, noise } from "@libp2p/noise";
 import type { Uint8ArrayList } from "uint8arraylist";
+import { skipUnheardEvents } from "./request-stream.ts";
 
 const PREFIX_BYTES = 2;
 
@@ -27,5 +28,6 @@ function withCheapReads<Extensions>(secured: SecuredConnection<Extensions>): Sec
   const { decoder } = secured.connection as unknown as EncryptedStream;
   // Even an empty message is longer than an incomplete prefix, so the decoder waits for more.
   decoder.lengthDecoder = (buffer) => (buffer.byteLength < PREFIX_BYTES ? 0 : buffer.getUint16(0));
+  skipUnheardEvents(secured.connection);
   return secured;
 }

@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { backoffMs, type Clock, type Random, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { MAX_LOCKS } from "../limits.ts";
@@ -96,7 +96,7 @@ export class Acquirer {
       operation: "acquire",
       body: ({ generation }) => {
         this.#tokens.observe(foreign.highestToken);
-        [id, token] = [randomBytes(16).toString("hex"), this.#tokens.next(generation)];
+        [id, token] = [newLeaseId(), this.#tokens.next(generation)];
         return { name, id, token, holder, ttlMs, isWaiting: waitMs > 0 };
       },
       judge: judgeAcquire,
@@ -136,6 +136,11 @@ export class Acquirer {
         return { result: "contended" };
     }
   }
+}
+
+/** Unguessable, because it lets anybody renew and release. Unlike `randomBytes`, `randomUUID` draws its entropy in batches. */
+function newLeaseId(): string {
+  return randomUUID().replaceAll("-", "");
 }
 
 function unavailable(error: unknown): Outcome {

@@ -3,8 +3,10 @@ import { spawn } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TEST_CLIENT, testProvider } from "@pi-controller/access/oidc-testing";
+import { createClient } from "@pi-controller/client";
+import { startJob } from "@pi-controller/client/procedures";
 import type { Run } from "@pi-controller/jobs/contract";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
 import { addUser, bearerOf, json, nodeOf } from "../support/acts.ts";
 import { logInWithCertificate, logInWithOidc } from "../support/logins.ts";
@@ -69,6 +71,28 @@ beforeAll(async () => {
     API_KEY: SECRET,
   };
   expect(await pictl(`login ${first.url} --user ${first.access.userName}`)).toMatchObject({ code: 0 });
+});
+
+it("streams a direct job to its end in the response to its submission", async () => {
+  const [first] = peers;
+  const fetch = vi.fn(globalThis.fetch);
+  const client = createClient({ baseUrl: first.url, credentials: { bearer: first.access.apiToken }, fetch });
+  const run = async () => {
+    fetch.mockClear();
+    const { updates } = await startJob(client, { command: ["echo", "it ran"], direct: true });
+    let text = "";
+    for await (const { output } of updates) text += output.map(({ bytes }) => Buffer.from(bytes)).join("");
+    return { requests: fetch.mock.calls.length, text };
+  };
+  // On a busy machine, a job may outlast one response.
+  await expect.poll(run, SLOWLY).toEqual({ requests: 1, text: "it ran\n" });
+});
+
+it("exits with the code of a direct job", async () => {
+  expect(await pictl("run --direct --raw --shell", "echo it ran; exit 3")).toMatchObject({
+    code: 3,
+    stdout: "it ran\n",
+  });
 });
 
 describe.each([

@@ -220,6 +220,15 @@ class Agent {
     this.#child.stdin?.write(`${JSON.stringify({ id, url, init })}\n`);
     const { status, headers, text, error } = await answered;
     if (error !== undefined) throw new Error(error);
+    if (headers["content-type"] === "application/x-ndjson")
+      return {
+        status,
+        headers,
+        body: text
+          .trimEnd()
+          .split("\n")
+          .map((line): unknown => JSON.parse(line)),
+      };
     return { status, headers, body: text === "" ? undefined : (JSON.parse(text) as unknown) };
   }
 

@@ -14,11 +14,12 @@ export type CoreClient = ReturnType<typeof createCoreClient>;
  */
 export function createCoreClient(options: ClientOptions) {
   const { follow, followEvents, http, procedures } = connectionTo(options);
-  const { call, callWithRevision, download, upload } = procedures;
+  const { call, callWithRevision, download, stream, upload } = procedures;
   return {
     call,
     callWithRevision,
     download,
+    stream,
     upload,
     follow,
     withCodePrompt: <Result>(attempt: () => Promise<Result>) => http.withCodePrompt(attempt),

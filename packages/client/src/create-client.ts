@@ -51,7 +51,7 @@ export type Client = ReturnType<typeof createClient>;
  */
 export function createClient(options: ClientOptions) {
   const { follow, followEvents, http, linkTo, procedures, sockets, timeoutMs } = connectionTo(options);
-  const { call, callWithRevision, download, upload } = procedures;
+  const { call, callWithRevision, download, stream, upload } = procedures;
   const relay: SendRelayRequest = (request, callOptions) => http.relay(request, callOptions);
 
   function connectPins(node: NodeId, channelOptions: PinChannelOptions = {}): PinChannel {
@@ -67,6 +67,7 @@ export function createClient(options: ClientOptions) {
     /** Like `call`, and also returns the revision, which a later change takes as `ifMatch`. */
     callWithRevision,
     download,
+    stream,
     upload,
     /** Applies `onCodeNeeded` to a request that is sent by other means than this client. */
     withCodePrompt: <Result>(attempt: () => Promise<Result>) => http.withCodePrompt(attempt),

@@ -19,4 +19,6 @@ export interface ClientResponse {
   text(): Promise<string>;
   /** Needed only for downloads, functions and objects. */
   readonly body?: ReadableStream<Uint8Array> | null;
+  /** Used for a stream of JSON lines in place of `body`, because Node is slow to load web streams. */
+  readonly chunks?: AsyncIterable<Uint8Array>;
 }

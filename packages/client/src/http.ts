@@ -3,7 +3,7 @@ import {
   type OutgoingRelayRequest,
   type ReceivedRelayResponse,
 } from "@pi-controller/procedures/relay";
-import { EXTENDED_JSON } from "@pi-controller/procedures/route";
+import { EXTENDED_JSON, JSON_LINES } from "@pi-controller/procedures/route";
 import {
   fieldProblems,
   issueMessage,
@@ -16,6 +16,7 @@ import type * as z from "zod";
 import type { CallOptions } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
+import { jsonLines } from "./json-lines.ts";
 import { errorOfAnswer } from "./problem.ts";
 import { RequestTimeout } from "./request-timeout.ts";
 import type { ClientClock } from "./time.ts";
@@ -137,10 +138,7 @@ export class HttpConnection {
     if (parsed === undefined ? isMissing : !parsed.success) {
       if (!response.ok) throw errorOf(response, body);
       const problem = parsed?.error ? problemText(fieldProblems(parsed.error).slice(0, 1)) : "must be JSON";
-      throw new MeshError(
-        "INTERNAL",
-        `Unexpected response from the peer to ${request.method} ${request.path}: ${problem}`,
-      );
+      throw unexpectedResponse(request, problem);
     }
     const revision = (response.headers.get("etag") ?? "").replace(/^(?:W\/)?"(.*)"$/, "$1");
     return {
@@ -157,6 +155,20 @@ export class HttpConnection {
     call?: CallOptions,
   ): Promise<z.infer<Schema>> {
     return (await this.send(request, schema, call)).body;
+  }
+
+  /** Yields each line of a response in `JSON_LINES`, or the body of a plain one, without validation. @throws MeshError as `send` */
+  async *stream(request: HttpRequest, call: CallOptions = {}): AsyncGenerator<unknown, void> {
+    const accept = `${JSON_LINES}, application/json`;
+    yield* await this.withCodePrompt(() =>
+      this.#exchange({ ...request, accept }, call, async (response, timeout) => {
+        if (response.headers.get("content-type")?.startsWith(JSON_LINES)) return jsonLines(response, timeout);
+        const body = parseJson(await response.text());
+        if (!response.ok) throw errorOf(response, body);
+        if (body === undefined) throw unexpectedResponse(request, "must be JSON");
+        return [body];
+      }),
+    );
   }
 
   /**
@@ -239,6 +251,10 @@ export class HttpConnection {
       timeout.stop();
     }
   }
+}
+
+function unexpectedResponse({ method, path }: HttpRequest, problem: string): MeshError {
+  return new MeshError("INTERNAL", `Unexpected response from the peer to ${method} ${path}: ${problem}`);
 }
 
 function errorOf({ headers, status }: ClientResponse, body: unknown): MeshError {

@@ -3,7 +3,7 @@ import { pathFields, type Route } from "@pi-controller/procedures/route";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { CallOptions, ProcedureOptions } from "./call-options.ts";
+import type { CallOptions, ChangeOptions, ProcedureOptions } from "./call-options.ts";
 import { type Download, type HttpAnswer, type HttpConnection, type HttpRequest, segment } from "./http.ts";
 
 export interface ProcedureClient {
@@ -50,6 +50,12 @@ export interface Revised<T> {
 
 /** The variants of `call` that the other parts of the client are built on. */
 export interface ProcedureCalls extends ProcedureClient {
+  /** Yields a procedure's output, and then any that the peer adds to the response. `startJob` and `watchJob` are built on it. */
+  readonly stream: (
+    definition: Route,
+    input: Readonly<Record<string, unknown>>,
+    options?: ChangeOptions,
+  ) => AsyncIterable<unknown>;
   /** Also returns the status and the revision of the response. */
   readonly callWithResponse: <Input extends z.ZodObject, Output extends z.ZodType>(
     definition: Route<Input, Output>,
@@ -78,6 +84,8 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
   return {
     callWithResponse,
     call: async (definition, input, options) => (await callWithResponse(definition, input, options)).body,
+    stream: (definition, input, { idempotencyKey, ...options } = {}) =>
+      http.stream({ ...requestOf(definition, input), idempotencyKey }, options),
     async callWithRevision(definition, input, options) {
       const { body, revision } = await callWithResponse(definition, input, options);
       return { value: body, revision };

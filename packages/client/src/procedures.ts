@@ -19,6 +19,8 @@ export {
   type OutputLine,
   OutputLines,
   readOutput,
+  type StartedJob,
+  startJob,
   watchJob,
 } from "@pi-controller/jobs/follow";
 export { watchTopology } from "@pi-controller/topology/contract";

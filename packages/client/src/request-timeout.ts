@@ -19,9 +19,9 @@ export class RequestTimeout {
   }
 
   /** Starts the timer, or restarts it. */
-  start(): void {
+  start(timeoutMs: number = this.#timeoutMs): void {
     this.stop();
-    this.#timer = this.#clock.setTimer(() => this.#deadline.abort(), this.#timeoutMs);
+    this.#timer = this.#clock.setTimer(() => this.#deadline.abort(), timeoutMs);
   }
 
   stop(): void {

@@ -73,9 +73,9 @@ const overlapOf: StartRule = (started, earlier, job) => {
 };
 
 /** Retries on one machine share a lease, and so a token. */
-const tokenFallOf: StartRule = ({ machine, token }, earlier, { spec }) => {
+const tokenFallOf: StartRule = ({ machine, token }, earlier, { isDirect, spec }) => {
   if (spec.placement.kind !== "anywhere") return undefined;
-  if (token === undefined) return "without a token";
+  if (token === undefined) return isDirect ? undefined : "without a token";
   const last = earlier.at(-1);
   if (last?.token === undefined || token > last.token || (token === last.token && machine === last.machine))
     return undefined;

@@ -20,6 +20,7 @@ import type { Workload } from "./workload.ts";
 /** A job that a user has tried to submit. It may run even if the submission was never answered. */
 export interface Submission {
   readonly spec: JobSpec;
+  readonly isDirect: boolean;
   /** Set once a peer has accepted the job. */
   id?: string;
   /** The latest answer to a question about a one-off job. */
@@ -111,12 +112,15 @@ export class JobSubmissions implements Workload {
     const member = anyMember(world, random);
     if (member === undefined) return;
     const spec = jobSpecSchema.parse({ ...input, leaseMs: LEASE_MS });
-    const submission: Submission = { spec, wasShownSucceeded: false, isClosed: false };
+    const isDirect = !spec.reschedule && this.submissions.size % 2 === 0;
+    const submission: Submission = { spec, isDirect, wasShownSucceeded: false, isClosed: false };
     this.submissions.set(spec.name ?? "", submission);
     const trace = (text: string): void =>
       world.trace.add(world.clock.monotonic(), `${member.machine.name} ${text}`);
     try {
-      submission.id = (await member.peer.core.procedures.call(submitJob, spec, contextOf())).id;
+      submission.id = (
+        await member.peer.core.procedures.call(submitJob, { ...spec, direct: isDirect }, contextOf())
+      ).id;
     } catch (error) {
       return trace(`refuses ${spec.name}: ${outcomeOf(error)}`);
     }

@@ -42,6 +42,10 @@ export class MeshSession implements Mesh {
   readonly upload: Mesh["upload"] = async (...args) => (await this.client()).upload(...args);
   readonly download: Mesh["download"] = async (...args) => (await this.client()).download(...args);
 
+  async *stream(...args: Parameters<Client["stream"]>): AsyncGenerator<unknown, void> {
+    yield* (await this.client()).stream(...args);
+  }
+
   async nodes(): Promise<readonly NodeView[]> {
     return (await allPages((page) => this.call(listNodes, page))).items;
   }

@@ -251,6 +251,7 @@ async function send(
     status,
     headers: { get: (name) => [answer.headers[name]].flat()[0] ?? null },
     text: () => text(answer),
+    chunks: answer,
     get body() {
       return Readable.toWeb(answer) as globalThis.ReadableStream<Uint8Array>;
     },

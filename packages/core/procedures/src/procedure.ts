@@ -9,7 +9,7 @@ import {
 import * as z from "zod";
 import { pathFields } from "./route.ts";
 
-export { EXTENDED_JSON, pathFields } from "./route.ts";
+export { EXTENDED_JSON, JSON_LINES, pathFields } from "./route.ts";
 
 export interface Right {
   readonly verb: Verb;
@@ -51,6 +51,12 @@ export interface CallFacts {
 /** The `maxBodyBytes` of a procedure that takes files or long texts. JSON may spend six bytes on each of their characters. */
 export const LARGE_BODY_BYTES = 512 * 1024;
 
+/** A call of a long poll, without its `waitMs`. It must only read, because it is not audited. */
+export interface Continuation {
+  readonly definition: ProcedureDefinition;
+  readonly input: object;
+}
+
 export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   /**
@@ -83,6 +89,11 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
     readonly returns: string;
     applies(output: z.output<Output>, facts: CallFacts): boolean;
   };
+  /**
+   * The long poll that a waiting client would send next, if any. For a client that accepts `JSON_LINES`, the peer makes such
+   * calls itself for a few seconds, and sends each output as a further line of the same response.
+   */
+  continuation?(output: z.output<Output>): Continuation | undefined;
   /** The response has a `Location` header: the path followed by the output's `id`. */
   readonly isLocated?: true;
   /** Media type of an output that is text instead of JSON, such as `application/yaml`. */

@@ -26,6 +26,9 @@ export interface Route<Input extends z.ZodObject = z.ZodObject, Output extends z
 /** The media type of JSON responses that may have kinds of devices and rules which released clients reject. */
 export const EXTENDED_JSON = "application/vnd.pi-controller.v2+json";
 
+/** The media type of a response that has one JSON value on each line; see `HttpBinding.continuation`. */
+export const JSON_LINES = "application/x-ndjson";
+
 export function pathFields(path: string): readonly string[] {
   return [...path.matchAll(/\{([^}]+)\}/g)].map(([, name = ""]) => name);
 }

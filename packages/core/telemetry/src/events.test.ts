@@ -7,7 +7,7 @@ import {
   type MeshEvent,
   meshEvent,
 } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import type { EventInput } from "./event-bus.ts";
 import { decodeEvents, encodeEvents, MAX_EVENTS } from "./event-codec.ts";
@@ -22,6 +22,7 @@ const manifest = defineManifest({
     "cluster.node.removed": meshEvent({ name: z.string() }, text),
     "cluster.node.started": meshEvent({ name: z.string(), version: z.string(), bootEpoch: z.int() }, text),
     "cluster.node.stopping": meshEvent({ reason: z.string() }, text),
+    "sample.step.done": { ...meshEvent({}, text), isBatched: true },
     "cluster.node.alive": localEvent({ previous: z.string() }, text),
     "cluster.node.failed": localEvent({ previous: z.string() }, text),
     "cluster.node.left": localEvent({ previous: z.string() }, text),
@@ -71,6 +72,17 @@ function emitRemoved(
 }
 
 describe("Events", () => {
+  it("gossips batched events that are 100 ms apart in one message", async () => {
+    const { one, two, clock } = await make();
+    const publish = vi.spyOn(one.gossip, "publish");
+    for (let count = 0; count < 2; count++) {
+      one.bus.emit("sample.step.done", { node: one.id, data: {} });
+      await clock.advance(100);
+    }
+    expect(two.types()).toHaveLength(2);
+    expect(publish).toHaveBeenCalledTimes(1);
+  });
+
   it("calls a subscriber with the events of its type from any peer, until it unsubscribes", async () => {
     const { one, two, clock } = await make();
     const names: string[] = [];

@@ -41,6 +41,8 @@ export interface EventsOptions {
 const EVENTS_TOPIC = "events";
 /** Batches events that happen together. Well below the 250 ms in which they should reach all peers. */
 const BATCH_DELAY_MS = 10;
+/** For events with `isBatched`. It leaves the network 100 ms. */
+const LONG_BATCH_DELAY_MS = 150;
 /** The time that gossip needs after the first connection to learn the other peer's subscriptions. */
 const AUDIENCE_DELAY_MS = 500;
 const AUDIENCE_TIMEOUT_MS = 60_000;
@@ -59,6 +61,7 @@ export class Events implements Service {
   readonly #limitedLogger: Logger;
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #sendTimer: SingleTimer;
+  readonly #longBatchTimer: SingleTimer;
   #queue: MeshEvent[] = [];
   /** When queued events began to wait for a connection. */
   #aloneSinceMs: number | undefined;
@@ -73,6 +76,7 @@ export class Events implements Service {
       if (this.#shouldWait()) this.#sendTimer.set(AUDIENCE_DELAY_MS);
       else void this.#send();
     });
+    this.#longBatchTimer = new SingleTimer(components.clock, () => this.#sendTimer.ensure(0));
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
   }
 
@@ -124,17 +128,19 @@ export class Events implements Service {
       data: { ...data },
     };
     this.#components.log.append(event);
-    if (!manifest.events?.[type]?.isLocal) this.#enqueue(event);
+    const definition = manifest.events?.[type];
+    if (!definition?.isLocal) this.#enqueue(event, definition?.isBatched === true);
     return event;
   }
 
-  #enqueue(event: MeshEvent): void {
+  #enqueue(event: MeshEvent, isBatched: boolean): void {
     this.#queue.push(event);
     if (this.#queue.length > MAX_QUEUE) {
       this.#queue.shift();
       this.#limitedLogger.warn({}, "The event broadcast queue is full; dropped the oldest event");
     }
-    this.#sendTimer.ensure(BATCH_DELAY_MS);
+    if (isBatched) this.#longBatchTimer.ensure(LONG_BATCH_DELAY_MS);
+    else this.#sendTimer.ensure(BATCH_DELAY_MS);
   }
 
   /**
@@ -162,6 +168,7 @@ export class Events implements Service {
     const { gossip } = this.#components;
     const events = this.#queue;
     this.#queue = [];
+    this.#longBatchTimer.cancel();
     for (const payload of encodeEvents(events)) {
       try {
         await gossip.publish(EVENTS_TOPIC, payload);

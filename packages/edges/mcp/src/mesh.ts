@@ -23,11 +23,12 @@ export interface Mesh {
     procedure: ProcedureDefinition<Input, Output>,
     input: z.input<Input>,
   ): Promise<z.output<Output>>;
-  /** Repeats `read` until `isDone` or the time is up. @returns the last result */
+  /** Repeats `read` until `isDone` or the time is up. @param intervalMs 0 if `read` waits by itself @returns the last result */
   poll<Result>(
     read: () => Promise<Result>,
     isDone: (result: Result) => boolean,
     forMs: number,
+    intervalMs?: number,
   ): Promise<Result>;
 }
 
@@ -103,13 +104,14 @@ export class GatewayMesh implements Mesh {
     read: () => Promise<Result>,
     isDone: (result: Result) => boolean,
     forMs: number,
+    intervalMs: number = POLL_INTERVAL_MS,
   ): Promise<Result> {
     const { clock } = this.#components;
     const untilMs = clock.monotonic() + forMs;
     for (;;) {
       const result = await read();
       if (isDone(result) || clock.monotonic() >= untilMs || this.#options.ended.aborted) return result;
-      await sleep(clock, POLL_INTERVAL_MS);
+      await sleep(clock, intervalMs);
     }
   }
 

@@ -14,13 +14,18 @@ const job = { job: z.string(), name: z.string() };
 const run = { ...job, run: z.string(), attempt: z.int() };
 const terminal = { terminal: z.string(), by: z.string() };
 
+/** Lets all events of a short job share one message. */
+function batched<Definition extends object>(definition: Definition): Definition {
+  return { ...definition, isBatched: true };
+}
+
 export const manifest = defineManifest({
   name: "jobs",
   // Core declares `jobs`, and released roles grant it to operators. It therefore covers only the names and states of jobs.
   resources: { "job-execution": adminOnly, "job-directories": adminOnly, terminals: adminOnly },
   events: {
-    "jobs.job.submitted": meshEvent({ ...job, by: z.string() }, ({ by, name }) =>
-      info(`accepted job ${name} from ${by}`),
+    "jobs.job.submitted": batched(
+      meshEvent({ ...job, by: z.string() }, ({ by, name }) => info(`accepted job ${name} from ${by}`)),
     ),
     "jobs.job.changed": meshEvent({ ...job, by: z.string(), change: z.string() }, ({ by, change, name }) =>
       info(`${change} job ${name} for ${by}`),
@@ -36,10 +41,12 @@ export const manifest = defineManifest({
         `detected that the clock jumped back, and resumed the schedule of job ${name} from the current time`,
       ),
     ),
-    "jobs.run.started": meshEvent(run, ({ attempt, name }) =>
-      info(`started job ${name}${attempt > 1 ? ` (attempt ${attempt})` : ""}`),
+    "jobs.run.started": batched(
+      meshEvent(run, ({ attempt, name }) =>
+        info(`started job ${name}${attempt > 1 ? ` (attempt ${attempt})` : ""}`),
+      ),
     ),
-    "jobs.run.succeeded": meshEvent(run, ({ name }) => good(`finished job ${name}`)),
+    "jobs.run.succeeded": batched(meshEvent(run, ({ name }) => good(`finished job ${name}`))),
     "jobs.run.failed": meshEvent(
       { ...run, reason: z.string(), suspended: z.boolean().optional() },
       ({ name, reason }) => bad(`failed to run job ${name}: ${reason}`),

@@ -43,6 +43,8 @@ export const requests = peerMethods(
   {
     "jobs.deliver": { input: signedJobSchema, output: statusSchema },
     "jobs.offer": { input: signedJobSchema, output: offerAnswerSchema },
+    /** Like `jobs.deliver`, but a target that has no room now stores nothing, and answers null. */
+    "jobs.start": { input: signedJobSchema, output: statusSchema.nullable() },
     "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
     "jobs.signed-job": { input: z.object({ evidence: z.string().max(256) }), output: signedJobSchema },
     "jobs.claim": {

@@ -15,6 +15,7 @@ const RATE = { perSecond: 500, burst: 2_000, maxSenders: 1_024 };
 const TIMEOUT_MS: Readonly<Record<Method, number>> = {
   "jobs.deliver": 3_000,
   "jobs.offer": 8_000,
+  "jobs.start": 3_000,
   "jobs.status": 2_000,
   "jobs.claim": 2_000,
   "jobs.report": 3_000,

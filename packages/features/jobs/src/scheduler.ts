@@ -19,6 +19,7 @@ import { OverlapGuard } from "./execution/overlap-guard.ts";
 import { StartupCheck } from "./execution/startup-check.ts";
 import { type Duty, JobStore } from "./history/job-store.ts";
 import { Journal } from "./history/journal.ts";
+import { makeDurable } from "./history/make-durable.ts";
 import { Retention } from "./history/retention.ts";
 import { type DatabaseSource, Sql } from "./history/sql.ts";
 import { Members } from "./members.ts";
@@ -106,7 +107,7 @@ export class Scheduler implements Service {
     const submissions = new Submissions({
       ...parts,
       standing: this.#standing,
-      openJobs: () => this.#custodian.jobs,
+      custodian: this.#custodian,
       stopping: this.#stopping.signal,
     });
     const queries = new Queries({ ...parts, submissions });
@@ -144,6 +145,7 @@ export class Scheduler implements Service {
     this.api.followers.stop();
     this.#revocations.stop();
     await Promise.all([this.#standing.stop(), this.#custodian.stop(), this.#executor.stop()]);
+    this.#journal.stop();
     await this.#retention.stop();
   }
 
@@ -205,6 +207,7 @@ export class Scheduler implements Service {
   #attend(job: AcceptedJob, duties: readonly Duty[]): void {
     const { id, state } = job;
     if (isStanding(job)) this.#revocations.ensure();
+    else if (state === "active" && duties.includes("execution")) this.#context.runner.warmUp();
     if (duties.includes("execution")) this.#executor.attend(id);
     else this.#executor.wake(id);
     if (duties.includes("custody")) this.#custodian.attend(id);
@@ -223,7 +226,12 @@ export class Scheduler implements Service {
   }
 
   #handlers(admission: Admission, overlap: OverlapGuard): Handlers {
-    const { self } = this.#context.nodes;
+    const { clock, nodes } = this.#context;
+    const { self } = nodes;
+    const confirm = async (job: AcceptedJob): Promise<Status> => {
+      await makeDurable({ clock, nodes, store: this.#store }, job);
+      return this.#durableStatus(job.id);
+    };
     return {
       "jobs.deliver": async (signed) => {
         const job = await admission.verify(signed);
@@ -232,8 +240,11 @@ export class Scheduler implements Service {
         if (isStanding(job) || !isForHere)
           throw new MeshError("PERMISSION_DENIED", "The job is not assigned to this node");
         admission.accept(job);
-        await this.#store.synced(job.id);
-        return this.#durableStatus(job.id);
+        return confirm(job);
+      },
+      "jobs.start": async (signed) => {
+        const job = await this.#executor.startIfRoom(signed);
+        return job === undefined ? null : confirm(job);
       },
       "jobs.offer": (signed) => this.#executor.offer(signed),
       "jobs.status": async ({ job }, from) => ({

@@ -1,3 +1,4 @@
+import { sleep } from "@pi-controller/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { cancelJob } from "./contract/index.ts";
 import { Sql } from "./history/sql.ts";
@@ -7,6 +8,12 @@ import { JobMesh } from "./testing/job-mesh.ts";
 async function startOnHungDisk() {
   const mesh = await JobMesh.start(["pi-a"]);
   const disk = Promise.withResolvers<void>();
+  // A slow runner keeps the start out of the sync that confirms the submission.
+  const { runner } = mesh.machine("pi-a");
+  const capabilities = await runner.capabilities();
+  vi.spyOn(runner, "capabilities").mockImplementation(() =>
+    sleep(mesh.clock, 1_000).then(() => capabilities),
+  );
   const sync = vi.spyOn(Sql.prototype, "sync").mockResolvedValueOnce().mockReturnValue(disk.promise);
   onTestFinished(() => sync.mockRestore());
   const { id } = await mesh.submit({
@@ -56,3 +63,16 @@ it("tells another node of a run's result only once it is on the disk", async () 
   await expect(status().finally(disk.resolve)).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
   expect(new TextDecoder().decode(await status())).toContain("succeeded");
 });
+
+it.each([{ direct: true }, { placement: { kind: "all" } }] as const)(
+  "does not confirm the job %j before it is on the disk",
+  async (request) => {
+    const mesh = await JobMesh.start(["pi-a"]);
+    const disk = Promise.withResolvers<void>();
+    const sync = vi.spyOn(Sql.prototype, "sync").mockReturnValue(disk.promise);
+    onTestFinished(() => sync.mockRestore());
+    await expect(mesh.submit({ command: ["true"], ...request }).finally(disk.resolve)).rejects.toMatchObject({
+      code: "DEADLINE_EXCEEDED",
+    });
+  },
+);

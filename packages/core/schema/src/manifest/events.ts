@@ -22,6 +22,8 @@ export interface EventFormat {
 export interface EventDefinition<Data = Record<string, unknown>> {
   /** Whether the event stays in the log of the peer that emits it, instead of being gossiped. */
   readonly isLocal: boolean;
+  /** The event is usually followed by others at once, so it may wait a little to be gossiped with them. */
+  readonly isBatched?: true;
   readonly data: z.ZodType<Data>;
   describe(data: Data, format: EventFormat): EventText;
 }

@@ -193,7 +193,7 @@ function send(ctx: Context, route: Route, { status, body, headers = {} }: RouteA
     ctx.body = body;
     ctx.set("content-type", headers["content-type"] ?? kind);
   } else {
-    ctx.body = JSON.stringify(body);
+    ctx.body = body instanceof Readable ? body : JSON.stringify(body);
     ctx.set("content-type", headers["content-type"] ?? "application/json; charset=utf-8");
   }
 }

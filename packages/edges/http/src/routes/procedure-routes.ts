@@ -9,7 +9,7 @@ import {
   pathFields,
   takesKey,
 } from "@pi-controller/procedures";
-import { EXTENDED_JSON } from "@pi-controller/procedures/contract";
+import { EXTENDED_JSON, JSON_LINES } from "@pi-controller/procedures/contract";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
@@ -69,7 +69,9 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
         },
       });
       const answer = answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
-      return negotiated(answer, http, request.rawHeaders);
+      const next = request.rawHeaders.accept?.includes(JSON_LINES) ? http.continuation?.(output) : undefined;
+      if (next === undefined) return negotiated(answer, http, request.rawHeaders);
+      return (await import("./continued-answer.ts")).continuedAnswer({ gateway, request }, answer, next);
     },
   };
 }

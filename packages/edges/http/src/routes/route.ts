@@ -68,7 +68,7 @@ export interface RouteSpec {
 
 export interface RouteAnswer {
   readonly status: number;
-  /** Sent as JSON, or as text or bytes if the route's spec names a media type. */
+  /** Sent as JSON, or as text or bytes if the route's spec names a media type. A stream is sent as it is. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   /** Sets the browser's session cookie; null clears it. */

@@ -1,5 +1,6 @@
 import { getDeployment } from "@pi-controller/deployments/contract";
 import {
+  followJob,
   getJob,
   hasJobEnded,
   type JobSpecInput,
@@ -11,6 +12,7 @@ import {
 } from "@pi-controller/jobs/contract";
 import { readOutput } from "@pi-controller/jobs/follow";
 import { getOperation, type OperationView } from "@pi-controller/operations/contract";
+import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Mesh, optional, optionalPart } from "../mesh.ts";
 import { tool } from "../tool.ts";
@@ -22,6 +24,8 @@ const MAX_WAIT_SECONDS = 40;
 const DEFAULT_WAIT_SECONDS = 20;
 /** A job must not start long after the conversation that asked for it. */
 const START_WITHIN_MS = 60_000;
+/** Following a job transfers all its output, so a longer one is polled. */
+const FOLLOW_MS = 1_000;
 const MAX_OUTPUTS = 10;
 const TAIL_BYTES = 3_000;
 /** Output can only be read from its start, and a job may never stop writing. */
@@ -66,7 +70,8 @@ export const runJob = tool({
         ...obstacles.map(({ name, reasons }) => `Cannot start on ${name} now: ${reasons.join(", ")}`),
       ],
       async apply(mesh) {
-        const { id } = await mesh.call(submitJob, spec);
+        const { id } = await mesh.call(submitJob, { ...spec, direct: true });
+        await awaitShortJob(mesh, id);
         // The job exists now. An error would make the agent submit it again.
         return (
           (await optional(mesh, "result", getJob, () => jobResult(mesh, id, DEFAULT_WAIT_SECONDS))) ?? {
@@ -121,6 +126,20 @@ export function operationSummary(operation: OperationView): object {
       message: step.problem?.message ?? step.message ?? undefined,
     })),
   };
+}
+
+/** Resolves as soon as a short job has ended. Errors are left for `jobResult` to report. */
+async function awaitShortJob(mesh: Mesh, id: string): Promise<void> {
+  if (!mesh.allows(followJob)) return;
+  let cursor: string | undefined;
+  const hasEnded = async (): Promise<boolean> => {
+    const progress = await mesh.call(followJob, { id, cursor, waitMs: FOLLOW_MS });
+    ({ cursor } = progress);
+    return progress.isDone;
+  };
+  await mesh.poll(hasEnded, Boolean, FOLLOW_MS, 0).catch((error: unknown) => {
+    if (!(error instanceof MeshError)) throw error;
+  });
 }
 
 async function jobResult(mesh: Mesh, id: string, waitSeconds: number): Promise<object> {

@@ -93,7 +93,7 @@ describe("following a job", () => {
       command: ["sleep", "60"],
       placement: { kind: "nodes", nodes: [mesh.node("pi-b").id] },
     });
-    await mesh.clock.advance(100);
+    await mesh.clock.advance(500);
     let { cursor } = await mesh.call(followJob, { id, waitMs: 5_000 });
     ({ cursor } = await mesh.call(followJob, { id, cursor, waitMs: 100 }));
     mesh.clock.setTimer(
@@ -101,9 +101,10 @@ describe("following a job", () => {
         mesh.machine("pi-b").runner.print(mesh.started[0]?.request.id ?? "", "stdout", Buffer.from("now")),
       500,
     );
+    const printedMs = mesh.clock.monotonic() + 500;
     const progress = await mesh.call(followJob, { id, cursor, waitMs: 5_000 });
     expect(textOf(progress.chunks)).toBe("now");
-    expect(mesh.clock.monotonic()).toBeLessThan(1_000);
+    expect(mesh.clock.monotonic() - printedMs).toBeLessThan(100);
     expect(await mesh.call(followJob, { id, cursor })).toEqual(progress);
     await mesh.clock.advance(61_000);
     await expect(mesh.call(followJob, { id, cursor: progress.cursor })).rejects.toMatchObject({

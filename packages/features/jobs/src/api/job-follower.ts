@@ -15,6 +15,8 @@ const ANSWER_WITHIN_MS = 3_000;
 const RETRY_MS = 1_000;
 /** How long a custodian relies on the reports that it gets, before it also asks the other custodians. */
 const RELY_ON_REPORTS_MS = 1_000;
+/** For this long after a submission, targets answer only with output or a result. */
+const GATHER_MS = 500;
 /** Limit on the base64 in one response. Further output stays on its node until the reader has caught up. */
 const MAX_BATCH_LENGTH = 1024 ** 2;
 /** Ended runs that are remembered for each node, so that following a service for weeks needs no more memory. */
@@ -111,6 +113,7 @@ export class JobFollower {
     const { calls, clock } = this.#components;
     if (
       source.isPolling ||
+      this.#hasFinished(node, source) ||
       source.answer !== undefined ||
       clock.monotonic() < (source.failure?.retryAtMs ?? 0)
     )
@@ -118,10 +121,15 @@ export class JobFollower {
     const round = this.#round;
     const outputs = Object.fromEntries([...source.unread].map(([id, { cursor }]) => [id, cursor]));
     const waitMs = source.answeredRound < 0 || source.failure !== undefined ? 0 : POLL_MS;
-    const context = { ...call, signal: this.#closed.signal, timeoutMs: waitMs + ANSWER_WITHIN_MS };
+    const gatherMs = source.answeredRound < 0 ? this.#gatherMs() : 0;
+    const context = { ...call, signal: this.#closed.signal, timeoutMs: waitMs + gatherMs + ANSWER_WITHIN_MS };
     source.isPolling = true;
     void calls
-      .call(followAtNode, { node, job: this.#summary.id, cursor: source.cursor, outputs, waitMs }, context)
+      .call(
+        followAtNode,
+        { node, job: this.#summary.id, cursor: source.cursor, outputs, waitMs, gatherMs },
+        context,
+      )
       .then(({ changes: [news], cursor }) => {
         source.answer = { cursor, news: news ?? { waitingReason: null, runs: [], pages: [] }, round };
       })
@@ -132,6 +140,21 @@ export class JobFollower {
         source.isPolling = false;
         this.#wakeup.wake();
       });
+  }
+
+  /** A target has nothing to add after its success and all its output. A custodian still has news of other nodes. */
+  #hasFinished(node: NodeId, { runs, unread }: Source): boolean {
+    const { custodians, targets } = this.#summary;
+    if (!targets.includes(node) || custodians.includes(node) || unread.size > 0) return false;
+    // Without the custodian, only the targets can tell of its result, or of a cancellation.
+    if (!custodians.includes(this.#components.nodes.self)) return false;
+    return [...runs.values()].some(({ state }) => state === "succeeded");
+  }
+
+  #gatherMs(): number {
+    const { submittedAtMs, targets } = this.#summary;
+    const ageMs = Math.abs(this.#components.now() - submittedAtMs);
+    return targets.length === 0 ? 0 : Math.max(Math.floor(GATHER_MS - ageMs), 0);
   }
 
   #takeAnswers(): OutputChunk[] {
@@ -199,7 +222,7 @@ export class JobFollower {
     const copies = [...this.#copies.values()].map(({ round, run }) => {
       const source = this.#sources.get(run.node);
       const isAwaited = source !== undefined && source.failure === undefined && source.answeredRound <= round;
-      return isAwaited && run.startedAt !== null ? asRunning(run) : run;
+      return isAwaited && hasOutput(run) ? asRunning(run) : run;
     });
     const accounts = [...this.#sources].map(([node, { failure, runs }]) => ({
       node: failure === undefined ? node : undefined,

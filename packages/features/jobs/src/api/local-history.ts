@@ -89,12 +89,25 @@ export class LocalHistory {
     });
   }
 
-  /** Waits until a job's runs have changed since the cursor, or have more output. */
-  follow(
+  /**
+   * Waits until a job's runs have changed since the cursor, or have more output. For `gatherMs`, a mere start does not count, so
+   * that one answer covers a short run.
+   */
+  async follow(
     input: Input<typeof followAtNode>,
     { signal }: CallContext,
   ): Promise<{ cursor: string; news: News }> {
-    return this.#poll({ ...input, signal }, () => this.#news(input));
+    if (input.gatherMs === 0) return this.#poll({ ...input, signal }, () => this.#news(input));
+    return this.#poll({ job: input.job, signal, waitMs: input.gatherMs, needsNews: true }, async () => {
+      const reading = await this.#news(input);
+      const { pages, runs } = reading.result.news;
+      return {
+        ...reading,
+        hasNews:
+          pages.length > 0 ||
+          runs.some((run) => (hasRunEnded(run) && run.node === input.node) || run.reason !== null),
+      };
+    });
   }
 
   #history({ id }: AcceptedJob, limit: number, node: NodeId | undefined): RunRecord[] {
@@ -137,33 +150,57 @@ export class LocalHistory {
     return { result, hasNews: runs.length + pages.length > 0, open };
   }
 
-  /** Reads once. If nothing is new, reads again when the job changes in the store, a run prints, or the wait times out. */
+  /**
+   * Reads once. If nothing is new, reads again when the job changes in the store, a run prints, or the wait times out.
+   *
+   * @param wait.needsNews keep waiting after a change that is no news
+   */
   async #poll<Result>(
-    { job, signal, waitMs }: { job: string; signal?: AbortSignal | undefined; waitMs: number },
+    {
+      job,
+      needsNews = false,
+      signal,
+      waitMs,
+    }: { job: string; needsNews?: boolean; signal?: AbortSignal | undefined; waitMs: number },
     read: () => Promise<Reading<Result>>,
   ): Promise<Result> {
-    const { clock, runner, store } = this.#components;
+    const { clock, store } = this.#components;
+    const untilMs = clock.monotonic() + waitMs;
     const wakeup = new Wakeup(clock);
     const unsubscribe = store.observe(job, () => wakeup.wake());
-    const done = new AbortController();
     try {
-      const { hasNews, open, result } = await read();
-      if (hasNews || waitMs === 0) return result;
-      const waiting = signal === undefined ? done.signal : AbortSignal.any([signal, done.signal]);
-      const changed = wakeup.sleep(waitMs, waiting);
-      const printed = [...open]
-        .filter(([run]) => run.state === "running")
-        .map(async ([run, cursor]) => {
-          const { chunks } = await runner.readOutput(run.id, offsetOf(cursor), waitMs, waiting);
-          // The end of a run's output is reported only once its result is recorded.
-          if (chunks.length === 0) await changed;
-        });
-      await Promise.race([changed, ...printed]);
-      return (await read()).result;
+      for (let mayWait = true; ; mayWait = needsNews) {
+        const { hasNews, open, result } = await read();
+        const leftMs = untilMs - clock.monotonic();
+        if (hasNews || !mayWait || leftMs <= 0) return result;
+        await this.#awaitChange({ open, wakeup }, leftMs, signal);
+      }
     } finally {
-      done.abort();
       unsubscribe();
     }
+  }
+
+  async #awaitChange(
+    { open, wakeup }: Pick<Reading<unknown>, "open"> & { readonly wakeup: Wakeup },
+    waitMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const done = new AbortController();
+    const waiting = signal === undefined ? done.signal : AbortSignal.any([signal, done.signal]);
+    const changed = wakeup.sleep(waitMs, waiting);
+    const printed = [...open]
+      .filter(([run]) => run.state === "running")
+      .map(async ([run, cursor]) => {
+        const { chunks } = await this.#components.runner.readOutput(
+          run.id,
+          offsetOf(cursor),
+          waitMs,
+          waiting,
+        );
+        // The end of a run's output is reported only once its result is recorded.
+        if (chunks.length === 0) await changed;
+      });
+    await Promise.race([changed, ...printed]).finally(() => done.abort());
   }
 
   async #page(run: RunRecord, cursor: string): Promise<OutputPage> {

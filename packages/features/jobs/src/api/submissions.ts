@@ -8,9 +8,11 @@ import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
 import { MAX_STANDING_JOBS } from "../contract/index.ts";
 import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
 import { type JobRequest, type JobSpec, jobKindOf, jobWithTimeZone } from "../contract/spec.ts";
+import type { Custodian } from "../custody/custodian.ts";
 import { type DelegationComponents, delegableSchedule, signDelegated } from "../delegation.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Journal } from "../history/journal.ts";
+import { makeDurable } from "../history/make-durable.ts";
 import type { Members } from "../members.ts";
 import { checkSpec, nameOf } from "../model/check-spec.ts";
 import {
@@ -46,7 +48,7 @@ type Request = z.output<typeof submitJob.input> & JobSpec;
 
 export interface SubmissionComponents
   extends DelegationComponents,
-    Pick<SchedulerContext, "caughtUp" | "newId" | "now" | "timeZone"> {
+    Pick<SchedulerContext, "caughtUp" | "clock" | "newId" | "now" | "timeZone"> {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
@@ -54,7 +56,7 @@ export interface SubmissionComponents
   readonly peers: Pick<SchedulerRpc, "tryAsk">;
   readonly standing: Pick<StandingJobs, "publish" | "refresh">;
   readonly store: JobStore;
-  readonly openJobs: () => number;
+  readonly custodian: Pick<Custodian, "direct" | "jobs">;
   /** Aborts when the peer stops. */
   readonly stopping: AbortSignal;
 }
@@ -69,22 +71,28 @@ export class Submissions {
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED; as `CallContext.signIntent` */
   async submit(
-    { paused = false, secrets: values = {}, ...spec }: Request,
+    { direct = false, paused = false, secrets: values = {}, ...spec }: Request,
     call: CallContext,
   ): Promise<AcceptedJob> {
     checkSpec(spec, Object.keys(values), this.#components.now());
     requireRole(this.#components, spec);
     if (paused && jobKindOf(spec) === "once")
       throw fieldError("Invalid job", "paused", "needs a schedule or a service");
+    if (direct && jobKindOf(spec) !== "once")
+      throw fieldError("Invalid job", "direct", "needs a one-off job");
+    const isDirect = direct && runsAnywhere({ spec });
     const job: JobDefinition = {
-      ...this.#define(spec, call),
+      ...this.#define(isDirect ? { ...spec, reschedule: false } : spec, call),
       state: paused ? "paused" : "active",
       ...(spec.name !== undefined && jobKindOf(spec) === "once" && { isNamed: true }),
     };
     if (spec.inputs.length > 0)
       await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
     const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);
-    return this.#launch({ ...job, ...(secrets && { secrets }) }, call);
+    // Secrets and a role go to the holder of the lock. A node that declines a job in its name must not keep them.
+    const needsLock = secrets !== undefined || spec.role !== undefined;
+    const placed = isDirect && !needsLock ? await this.#launchDirectly(job, call) : undefined;
+    return placed ?? this.#launch({ ...job, ...(secrets && { secrets }) }, call);
   }
 
   /** Gives a schedule without a time zone that of the schedule that it replaces, or else the mesh's. */
@@ -173,9 +181,9 @@ export class Submissions {
 
   /** @throws MeshError RESOURCE_EXHAUSTED if there are too many jobs of its kind; INVALID_ARGUMENT if it is too large to store */
   requireRoomFor(spec: JobSpec): void {
-    const { openJobs, store } = this.#components;
+    const { custodian, store } = this.#components;
     if (jobKindOf(spec) === "once")
-      return requireRoom(openJobs(), MAX_OPEN_JOBS, "unfinished jobs on this node");
+      return requireRoom(custodian.jobs, MAX_OPEN_JOBS, "unfinished jobs on this node");
     // The record holds the JSON text as a string, which escapes it once more.
     if (JSON.stringify(JSON.stringify(spec)).length > MAX_STORED_LENGTH) {
       const limit = `${MAX_STORED_LENGTH / 1024} KiB, in which each quote and backslash counts four times`;
@@ -248,13 +256,33 @@ export class Submissions {
     return this.#dispatch(job, call.tell);
   }
 
+  /** @returns undefined if no node can start the job now */
+  async #launchDirectly(wanted: JobDefinition, call: CallContext): Promise<AcceptedJob | undefined> {
+    const job = await this.#components.custodian.direct.place(wanted, async (node) => {
+      const named = this.#define({ ...wanted.spec, placement: { kind: "nodes", nodes: [node] } }, call);
+      const signed = await this.#signFirst({ ...wanted, ...named }, call);
+      call.beginChange?.();
+      return signed;
+    });
+    if (job !== undefined) this.#announce(job, call.tell);
+    return job;
+  }
+
+  #announce(job: AcceptedJob, tell: CallContext["tell"]): void {
+    tell?.({ target: job.id });
+    this.#components.journal.emit(job, "jobs.job.submitted", {
+      job: job.id,
+      name: job.spec.name,
+      by: job.submittedBy,
+    });
+  }
+
   async #dispatch(job: AcceptedJob, tell?: CallContext["tell"]): Promise<AcceptedJob> {
-    const { admission, journal, nodes, peers, standing, store } = this.#components;
+    const { admission, nodes, peers, standing } = this.#components;
     if (isStanding(job)) await standing.publish(job);
     else admission.accept(job);
-    tell?.({ target: job.id });
-    journal.emit(job, "jobs.job.submitted", { job: job.id, name: job.spec.name, by: job.submittedBy });
-    await store.synced(job.id);
+    this.#announce(job, tell);
+    await makeDurable(this.#components, job);
     const others = job.custodians.filter((node) => node !== nodes.self);
     await Promise.all(others.map((node) => peers.tryAsk(node, "jobs.deliver", job.signed)));
     return job;

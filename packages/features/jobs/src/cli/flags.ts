@@ -72,6 +72,7 @@ export const runFlags = {
   ...jobFlags,
   file: { value: "FILE", short: "f", help: "Read the job from a YAML file, whose keys are these flags" },
   "dry-run": { help: "Show where the job would run, and why not elsewhere" },
+  direct: { help: "Start sooner: choose a node at once, as if you had named it. The job never moves" },
   detach: { short: "d", help: "Print the job's id, and do not wait" },
   raw: rawFlag,
   "output-dir": { value: "DIRECTORY", help: "Where to save output files; the current directory by default" },

@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import { getJob, type Job, listRuns, type Run } from "../contract/index.ts";
-import { readOutput } from "../follow/index.ts";
+import { readOutput, watchJob } from "../follow/index.ts";
 import { logsFlags } from "./flags.ts";
 import { runText } from "./outcome.ts";
 import { OutputPrinter } from "./output-printer.ts";
@@ -45,7 +45,8 @@ export function logs(args: readonly string[], { terminal, withMesh }: CommandEnv
     const problems: string[] = [];
     if (follow && run === undefined) {
       const notes = new StatusNotes();
-      const ended = await printJob({ mesh, terminal }, job, { ...selection, notes });
+      const updates = watchJob(mesh, job.id, { signal });
+      const ended = await printJob(terminal, { job, updates }, { node, notes, printer });
       for (const line of notes.summary(ended)) terminal.note(`${line}\n`);
     } else {
       problems.push(...(await printRuns({ mesh, terminal }, job, selection)));

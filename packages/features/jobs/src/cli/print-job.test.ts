@@ -1,6 +1,7 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { expect, it } from "vitest";
+import { watchJob } from "../follow/index.ts";
 import { sampleJob, sampleRun } from "../testing/sample-views.ts";
 import { OutputPrinter } from "./output-printer.ts";
 import { printJob } from "./print-job.ts";
@@ -15,11 +16,14 @@ it("warns that output may be incomplete if a node is not responding", async () =
   } as Caller;
   const { notes, terminal } = testTerminal();
   const printer = new OutputPrinter(terminal, { isRaw: true });
-  await printJob({ mesh, terminal }, job, {
-    printer,
-    notes: new StatusNotes(),
-    signal: new AbortController().signal,
-  });
+  await printJob(
+    terminal,
+    { job, updates: watchJob(mesh, job.id) },
+    {
+      printer,
+      notes: new StatusNotes(),
+    },
+  );
   expect(notes).toEqual(["pi-a: not responding, so its output may be incomplete\n"]);
   expect(printer.hasGap).toBe(true);
 });

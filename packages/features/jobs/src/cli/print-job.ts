@@ -1,6 +1,6 @@
-import type { Caller, Terminal } from "@pi-controller/cli-kit";
+import type { Terminal } from "@pi-controller/cli-kit";
 import { hasJobEnded, hasRunEnded, type Job, type Run } from "../contract/index.ts";
-import { type JobOutput, type JobUpdate, watchJob } from "../follow/index.ts";
+import type { JobOutput, JobUpdate, StartedJob } from "../follow/index.ts";
 import type { OutputPrinter } from "./output-printer.ts";
 import type { StatusNotes } from "./status-notes.ts";
 
@@ -11,19 +11,18 @@ interface PrintOptions {
   readonly onUpdate?: (job: Job) => void;
   /** The id of the only node whose output is wanted. */
   readonly node?: string | undefined;
-  readonly signal: AbortSignal;
 }
 
 /** Prints a job's output and progress until it ends. @returns the job as it ended. @throws MeshError as `watchJob` */
 export async function printJob(
-  { mesh, terminal }: { readonly mesh: Caller; readonly terminal: Terminal },
-  started: Job,
-  { node, notes, onUpdate, printer, signal }: PrintOptions,
+  terminal: Terminal,
+  started: StartedJob,
+  { node, notes, onUpdate, printer }: PrintOptions,
 ): Promise<Job> {
   const isWanted = (run: Run): boolean => node === undefined || run.node === node;
-  let job = started;
+  let { job } = started;
   try {
-    for await (const update of watchJob(mesh, started.id, { signal })) {
+    for await (const update of started.updates) {
       ({ job } = update);
       onUpdate?.(job);
       const runs = update.runs.filter(isWanted);

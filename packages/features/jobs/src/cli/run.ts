@@ -16,6 +16,7 @@ import {
 import { localTimeZone } from "@pi-controller/runtime";
 import { listOf, MeshError, rulesAllow } from "@pi-controller/schema";
 import { type Job, type JobSpec, jobKindOf, planJob, RUN_JOBS, submitJob } from "../contract/index.ts";
+import { type StartedJob, startJob } from "../follow/index.ts";
 import {
   type Destination,
   downloadOutputFiles,
@@ -45,6 +46,7 @@ interface Session extends Environment {
 export async function run(args: readonly string[], environment: CommandEnvironment): Promise<number> {
   const { env, terminal, withMesh } = environment;
   const options = await readOptions(args, terminal);
+  checkDirect(options);
   const script = await readScript(options, terminal);
   const submit = async (mesh: Mesh): Promise<number> => {
     const nodeIds: string[] = [];
@@ -82,6 +84,15 @@ async function readOptions(args: readonly string[], terminal: Terminal): Promise
   // Most jobs have no file, and start faster without the YAML parser.
   const { parseJobFile } = await import("./job-file.ts");
   return mergeOptions(parseJobFile(values.file, await readText(values.file, terminal)), typed);
+}
+
+/** @throws UsageError if `--direct` would defeat another option */
+function checkDirect(options: RunOptions): void {
+  const other = (["cluster", "detach", "lease", "reschedule", "schedule", "service"] as const).find(
+    (flag) => options[flag],
+  );
+  if (options.direct === true && other !== undefined)
+    throw new UsageError(`Choose either --direct or --${other}`);
 }
 
 async function readScript(
@@ -141,14 +152,22 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   const secrets = await readSecrets(options, session);
   const inputs = await uploadInputFiles(mesh, files);
   const replaces = await wouldReplace(mesh, spec);
-  const submitted = mesh
-    .call(submitJob, { ...spec, inputs, ...(Object.keys(secrets).length > 0 && { secrets }) })
-    .catch((error: unknown) => {
-      const text = error instanceof MeshError && error.code === "NOT_FOUND" ? noTargetsText(spec) : null;
-      throw text === null ? error : new MeshError("NOT_FOUND", text);
+  const request = {
+    ...spec,
+    inputs,
+    ...(Object.keys(secrets).length > 0 && { secrets }),
+    ...(options.direct === true && { direct: true }),
+  };
+  const explain = (error: unknown): never => {
+    const text = error instanceof MeshError && error.code === "NOT_FOUND" ? noTargetsText(spec) : null;
+    throw text === null ? error : new MeshError("NOT_FOUND", text);
+  };
+  if (waits)
+    return attend(session, (signal) => startJob(mesh, request, { signal }).catch(explain), {
+      ...options,
+      spec,
     });
-  if (waits) return attend(session, submitted, { ...options, spec });
-  const job = await submitted;
+  const job = await mesh.call(submitJob, request).catch(explain);
   await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
   if (replaces) terminal.note(`Replaced the existing job ${job.id}.\n`);
   if (options.output === undefined) terminal.note(submittedText(job));
@@ -172,10 +191,13 @@ async function warnOfFewKeepers({ mesh, terminal }: Session, spec: JobSpec): Pro
 /** Follows a one-off job to its end, and passes signals on to it. */
 async function attend(
   session: Session,
-  submitted: Promise<Job>,
+  submit: (signal: AbortSignal) => Promise<StartedJob>,
   { spec, ...options }: RunOptions & { readonly spec: JobSpec },
 ): Promise<number> {
   const { terminal } = session;
+  const following = new AbortController();
+  const started = submit(following.signal);
+  const submitted = started.then(({ job }) => job);
   const interruptHandler = new InterruptHandler(session, submitted, spec);
   const { detached } = interruptHandler;
   const printer = new OutputPrinter(terminal, { isRaw: options.raw === true });
@@ -185,8 +207,11 @@ async function attend(
     (signal) => void interruptHandler.handle(signal),
     async () => {
       const job = await submitted;
+      // Only now, so that the user always learns the job's id.
+      if (detached.aborted) following.abort();
+      detached.addEventListener("abort", () => following.abort());
       try {
-        return await printJob(session, job, { notes, onUpdate, printer, signal: detached });
+        return await printJob(terminal, await started, { notes, onUpdate, printer });
       } catch (error) {
         terminal.note(`The job may still be running. To follow it: pictl jobs logs ${job.id} --follow\n`);
         if (detached.aborted) return undefined;

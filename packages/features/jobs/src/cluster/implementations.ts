@@ -108,9 +108,10 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
   };
   return [
     implement(submitJob, async (input, call) => {
-      const { paused, secrets = {}, ...spec } = await withTimeZone(input, call);
+      const { direct, paused, secrets = {}, ...spec } = await withTimeZone(input, call);
       const cluster = await check(spec, Object.keys(secrets), call);
       if (cluster === undefined) return inMesh(submitJob, input, call);
+      if (direct === true) throw fieldError("Invalid job: direct", "direct", "is not supported in a cluster");
       if (paused === true) {
         throw fieldError(
           "Invalid job: paused",

@@ -1,9 +1,11 @@
-import { LARGE_BODY_BYTES, procedure } from "@pi-controller/procedures/contract";
+import { type Continuation, LARGE_BODY_BYTES, procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { secretValuesSchema } from "./attachments.ts";
 import { jobKindSchema, jobNameSchema, jobRequestSchema } from "./spec.ts";
 import {
+  type Job,
+  type JobProgress,
   jobDetailsSchema,
   jobIdSchema,
   jobProgressSchema,
@@ -46,21 +48,40 @@ const waitMs = z.coerce
   .describe("How long to wait for an update");
 const reachedSchema = z.object({ unreachable: unreachableSchema });
 
+const STREAMING =
+  "With `Accept: application/x-ndjson`, the responses of `jobs.follow` for the next 5 s come as further lines.";
+
+function following(input: { readonly id: string; readonly cursor?: string }): Continuation {
+  return { definition: followJob, input };
+}
+
 export const submitJob = procedure({
   name: "jobs.submit",
   summary: "Submit a job",
   description:
     "A job runs once, on a schedule, or as a service. A schedule or service replaces the one of the same name. The response " +
-    "does not wait for the job to start.",
+    `does not wait for the job to start. ${STREAMING}`,
   input: jobRequestSchema.extend({
     secrets: secretValuesSchema.optional().describe("Variables that only the node that runs the job may see"),
     paused: z.boolean().optional().describe("Store a schedule or service without starting it"),
+    direct: z
+      .boolean()
+      .optional()
+      .describe(
+        "Send a one-off “anywhere” job straight to a node with room, as if it were named. It never moves",
+      ),
   }),
   output: jobSchema,
   right: RUN_JOBS,
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 202, maxBodyBytes: LARGE_BODY_BYTES },
+  http: {
+    method: "POST",
+    path,
+    status: 202,
+    maxBodyBytes: LARGE_BODY_BYTES,
+    continuation: (job: Job) => following({ id: job.id }),
+  },
 });
 
 export const planJob = procedure({
@@ -134,7 +155,7 @@ export const followJob = procedure({
   summary: "Read the state and output of all runs of a job",
   description:
     "A long poll: repeat it with the `cursor` of each response until `isDone`. It starts with the first run of a one-off job, " +
-    "and with the latest runs of a schedule or service.",
+    `and with the latest runs of a schedule or service. ${STREAMING}`,
   input: z.strictObject({
     id,
     cursor: z.string().max(128).optional().describe("The cursor of the previous response"),
@@ -144,7 +165,12 @@ export const followJob = procedure({
   right: READ_JOB_CONTENTS,
   errors: ["NOT_FOUND", "OUT_OF_RANGE", "RESOURCE_EXHAUSTED", "UNAVAILABLE"],
   meanings: { OUT_OF_RANGE: "The cursor has expired, or is from another node" },
-  http: { method: "GET", path: `${path}/{id}/follow` },
+  http: {
+    method: "GET",
+    path: `${path}/{id}/follow`,
+    continuation: ({ cursor, isDone, job }: JobProgress) =>
+      isDone ? undefined : following({ id: job.id, cursor }),
+  },
 });
 
 export const cancelJob = procedure({

@@ -6,23 +6,26 @@ import { isStanding, isTargetedSchedule } from "../model/definition.ts";
 import { finalRuns, witnessesOf } from "../model/witnesses.ts";
 import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
 import { JobDelivery, type JobDeliveryComponents } from "./delivery.ts";
+import { DirectPlacer, type DirectPlacerComponents } from "./direct-placer.ts";
 import { PendingJobQueues } from "./pending-job-queues.ts";
-import { Placer, type PlacerComponents } from "./placer.ts";
+import { Placer } from "./placer.ts";
 import { WarmNodes } from "./warm-nodes.ts";
 
 export interface CustodianComponents
   extends Omit<JobDeliveryComponents, "peers">,
-    Omit<PlacerComponents, "queues" | "placed" | "warmNodes">,
-    Pick<SchedulerContext, "logger" | "random"> {
+    Omit<DirectPlacerComponents, "delivered" | "queues" | "placed" | "warmNodes">,
+    Pick<SchedulerContext, "random"> {
   readonly attachments?: Pick<AttachmentsPort, "inputs"> | undefined;
 }
 
 /** Ensures that the jobs in this node's custody run somewhere, or are reported as lost. */
 export class Custodian {
+  readonly direct: DirectPlacer;
   readonly #components: CustodianComponents;
   readonly #loops: JobLoops;
   readonly #queues: PendingJobQueues;
   readonly #placed = new Map<string, NodeId>();
+  readonly #delivered = new Set<string>();
   readonly #warmNodes: WarmNodes;
 
   constructor(components: CustodianComponents) {
@@ -30,6 +33,13 @@ export class Custodian {
     this.#loops = new JobLoops(components, (loop) => this.#keep(loop));
     this.#queues = new PendingJobQueues((id) => this.#loops.wake(id));
     this.#warmNodes = new WarmNodes(components.clock);
+    this.direct = new DirectPlacer({
+      ...components,
+      delivered: this.#delivered,
+      placed: this.#placed,
+      queues: this.#queues,
+      warmNodes: this.#warmNodes,
+    });
   }
 
   /** The number of jobs in custody. */
@@ -103,7 +113,7 @@ export class Custodian {
     await new Placer({ ...this.#components, ...shared }, loop).run();
     const job = store.job(id);
     if (job !== undefined && !isStanding(job) && (job.targets.length > 0 || job.state !== "active")) {
-      await new JobDelivery(this.#components, loop).run();
+      await new JobDelivery(this.#components, loop).run({ isDelivered: this.#delivered.delete(id) });
     }
     store.setDuty(id, "custody", false);
   }

@@ -37,9 +37,15 @@ export class JobDelivery {
     this.#startedMs = components.clock.monotonic();
   }
 
-  async run(): Promise<void> {
+  /** @param options.isDelivered the targets have just confirmed the job's first revision */
+  async run({ isDelivered }: { readonly isDelivered: boolean }): Promise<void> {
     const { store } = this.#components;
     const { id, signal, wakeup } = this.#loop;
+    if (isDelivered) {
+      for (const node of store.job(id)?.targets ?? [])
+        this.#contacts.set(node, { revision: 1, heardMs: this.#startedMs });
+      await wakeup.sleep(POLL_MS, signal);
+    }
     for (let job = store.job(id); job !== undefined; job = store.job(id)) {
       const current = job;
       const open = this.#openNodes(current);

@@ -141,7 +141,9 @@ export class Placer {
     const counts = Map.groupBy(placed.values(), (node) => node);
     const reasons: string[] = [];
     const runsOn = (id: NodeId): number => counts.get(id)?.length ?? 0;
-    for (const node of rankNodes(job.id, members.facts(), runsOn, (id) => warmNodes.hasSpareFor(job, id))) {
+    for (const node of rankNodes(job.id, members.facts(), runsOn, (id) =>
+      Number(warmNodes.hasSpareFor(job, id)),
+    )) {
       const known = members.isPresent(node.id) ? mismatches(job.spec, node) : ["down"];
       let answer: OfferAnswer = { result: "refused", reason: known.join(", ") };
       if (known.length === 0) {

@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { hasRunEnded } from "../contract/views.ts";
-import { type AcceptedJob, hasDirectory } from "../model/definition.ts";
+import { hasDirectory, type JobDefinition } from "../model/definition.ts";
 import { resourcesOf, usesSerialPorts } from "../model/placement.ts";
 import type { RunRecord } from "../model/runs.ts";
 import { SPARE_LIFETIME_MS } from "../runner/runner.ts";
@@ -17,7 +17,7 @@ export class WarmNodes {
   }
 
   /** Only a success counts, so that a node on which jobs fail does not attract the next ones. */
-  noteRuns(job: AcceptedJob, node: NodeId, runs: readonly RunRecord[]): void {
+  noteRuns(job: JobDefinition, node: NodeId, runs: readonly RunRecord[]): void {
     const run = runs.findLast(hasRunEnded);
     if (run === undefined || !canUseSpare(job)) return;
     const ranMs = Date.parse(run.endedAt ?? "") - Date.parse(run.startedAt ?? "");
@@ -26,13 +26,13 @@ export class WarmNodes {
     else this.#warmUntilMs.delete(node);
   }
 
-  hasSpareFor(job: AcceptedJob, node: NodeId): boolean {
+  hasSpareFor(job: JobDefinition, node: NodeId): boolean {
     return canUseSpare(job) && this.#clock.monotonic() < (this.#warmUntilMs.get(node) ?? 0);
   }
 }
 
 /** The counterpart of `sandboxShapeOf` for a job. */
-function canUseSpare(job: AcceptedJob): boolean {
+function canUseSpare(job: JobDefinition): boolean {
   const { spec } = job;
   const usesHardware = resourcesOf(spec).length > 0 || usesSerialPorts(spec);
   return (

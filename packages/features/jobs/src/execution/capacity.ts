@@ -58,7 +58,7 @@ export class CapacityTracker {
   }
 
   /**
-   * Waits until a run fits, and reserves for it. A smaller run may pass one that does not fit yet.
+   * Waits until a run fits, and reserves for it, unless that has been done. A smaller run may pass one that does not fit yet.
    *
    * @param onBlocked called with the reasons each time that it does not fit
    * @throws the signal's reason
@@ -69,6 +69,7 @@ export class CapacityTracker {
     onBlocked: (reason: string) => void,
     signal: AbortSignal,
   ): Promise<void> {
+    if (this.#reserved.has(key)) return;
     const waiter = { priority: spec.priority, wakeup: new Wakeup(this.#components.clock) };
     this.#waiting.add(waiter);
     try {

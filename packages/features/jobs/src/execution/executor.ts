@@ -8,13 +8,14 @@ import {
   type AcceptedJob,
   hasExpired,
   isStanding,
+  parseJob,
   runsAnywhere,
   type SignedJob,
 } from "../model/definition.ts";
 import { timeUntilDue } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
 import { type Progress, parseNote, unfinishedAttempt } from "../model/progress.ts";
-import { shortened } from "../model/runs.ts";
+import { runIdOf, shortened } from "../model/runs.ts";
 import type { Lease, SchedulerContext } from "../ports.ts";
 import { acquireJobLock, JobLock, type JobLockComponents } from "./job-lock.ts";
 import { JobWorker, type JobWorkerComponents } from "./job-worker.ts";
@@ -113,6 +114,34 @@ export class Executor {
     return claim;
   }
 
+  /**
+   * Takes a one-off job that names this node, if it can start now. Repeating the request is harmless.
+   *
+   * @returns undefined only if the job has not been stored, so that it is safe to send it elsewhere
+   */
+  async startIfRoom(signed: SignedJob): Promise<AcceptedJob | undefined> {
+    const { admission, capacity, logger, nodes, store } = this.#components;
+    try {
+      const job = await admission.verify(signed);
+      const survey = await capacity.survey(job.spec);
+      if (store.job(job.id) !== undefined) return job;
+      if (isStanding(job) || job.state !== "active" || !job.targets.includes(nodes.self)) return undefined;
+      if (this.#isStopped || capacity.obstacles(job.spec, survey).length > 0) return undefined;
+      admission.accept(job);
+      capacity.reserve(this.#firstRunId(job.id), job.spec);
+      return job;
+    } catch (error) {
+      const { id } = parseJob(signed);
+      if (store.job(id) !== undefined) throw error;
+      logger.info({ error, job: id }, "Could not take a job");
+      return undefined;
+    }
+  }
+
+  #firstRunId(job: string): string {
+    return runIdOf(job, { slot: 0, attempt: 1 }, this.#components.nodes.self);
+  }
+
   async #claim(offered: AcceptedJob): Promise<OfferAnswer> {
     const { admission, capacity, journal, members, now, overlap, store } = this.#components;
     const { id } = offered;
@@ -131,6 +160,7 @@ export class Executor {
       : capacity.obstacles(job.spec, survey);
     if (reasons.length > 0) return refused(reasons.join(", "));
     capacity.reserve(id, job.spec);
+    this.#components.runner.warmUp();
     try {
       return await this.#acquire(admission.accept(job));
     } finally {
@@ -201,6 +231,8 @@ export class Executor {
     } finally {
       this.#workers.delete(id);
     }
+    // The job may have been cancelled before its run began.
+    capacity.release(this.#firstRunId(id));
     if (lock !== undefined) {
       capacity.release(id);
       this.#components.onRoom();

@@ -16,16 +16,22 @@ const RETRY_DELAY_MS = 1_000;
 /** Long enough for a node to restart. */
 const MAX_RETRIES = 60;
 
-/** Port: the `call` of the SDK's client. */
+/** Port: the `call` and `stream` of the SDK's client. */
 export interface JobCaller {
   call<Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
     input: z.input<Input>,
     options?: CallOptions,
   ): Promise<z.output<Output>>;
+  /** Without it, each update takes a request. */
+  stream?(
+    definition: ProcedureDefinition,
+    input: Readonly<Record<string, unknown>>,
+    options?: CallOptions,
+  ): AsyncIterable<unknown>;
 }
 
-interface CallOptions {
+export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
@@ -51,29 +57,58 @@ export interface JobUpdate {
  * @param id the job's id or name
  * @throws MeshError the peer's error; UNAVAILABLE after a minute without an answer; CANCELLED when the signal aborts
  */
-export async function* watchJob(
+export function watchJob(
   client: JobCaller,
   id: string,
   options: CallOptions = {},
 ): AsyncGenerator<JobUpdate, void> {
+  return updatesOf(client, { id }, options);
+}
+
+/** Implements `watchJob`. @param job.response the rest of the response to its submission */
+export async function* updatesOf(
+  client: JobCaller,
+  { id, response }: { readonly id: string; readonly response?: AsyncIterable<unknown> },
+  options: CallOptions,
+): AsyncGenerator<JobUpdate, void> {
   const log = new ProgressLog();
   let input: z.input<typeof followJob.input> = { id, waitMs: LONG_POLL_MS };
-  for (;;) {
-    let progress: JobProgress;
+  let retries = 0;
+  let isDone = false;
+  for (let answers = response; !isDone; answers = undefined) {
     try {
-      progress = await retrying(() => client.call(followJob, input, options));
+      // Read to its end, so that the connection can be used again.
+      for await (const answer of answers ?? answersTo(client, { definition: followJob, input }, options)) {
+        const progress = answer as JobProgress;
+        // By id, because the name may pass to a newer job.
+        input = { ...input, id: progress.job.id, cursor: progress.cursor };
+        ({ isDone } = progress);
+        retries = 0;
+        yield log.add(progress);
+      }
     } catch (error) {
-      const hasExpired = error instanceof MeshError && error.code === "OUT_OF_RANGE";
-      if (!hasExpired || input.cursor === undefined) throw error;
-      input = { ...input, cursor: undefined };
-      log.rewind();
-      continue;
+      if (isDone) return;
+      if (error instanceof MeshError && error.code === "OUT_OF_RANGE" && input.cursor !== undefined) {
+        input = { ...input, cursor: undefined };
+        log.rewind();
+        continue;
+      }
+      if (!isTransient(error) || retries++ === MAX_RETRIES) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
     }
-    yield log.add(progress);
-    if (progress.isDone) return;
-    // By id, because the name may pass to a newer job.
-    input = { ...input, id: progress.job.id, cursor: progress.cursor };
   }
+}
+
+/** Sends one request, and yields each answer in its response. */
+export async function* answersTo(
+  client: JobCaller,
+  {
+    definition,
+    input,
+  }: { readonly definition: ProcedureDefinition; readonly input: Record<string, unknown> },
+  options: CallOptions,
+): AsyncGenerator<unknown, void> {
+  yield* client.stream?.(definition, input, options) ?? [await client.call(definition, input, options)];
 }
 
 /**
@@ -124,17 +159,6 @@ class ProgressLog {
     if (run === undefined || seen >= bytes.length) return [];
     this.#reported.set(key, start + bytes.length);
     return [{ run, stream, bytes: bytes.subarray(seen) }];
-  }
-}
-
-async function retrying<T>(request: () => Promise<T>): Promise<T> {
-  for (let retries = 0; ; retries++) {
-    try {
-      return await request();
-    } catch (error) {
-      if (!isTransient(error) || retries === MAX_RETRIES) throw error;
-      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
-    }
   }
 }
 

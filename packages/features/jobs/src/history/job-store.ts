@@ -61,6 +61,12 @@ export class JobStore {
     });
   }
 
+  /** Makes all earlier writes of a job durable. @throws the disk's error */
+  sync(id: string): Promise<void> {
+    this.#startSync(id);
+    return this.synced(id);
+  }
+
   job(id: string): AcceptedJob | undefined {
     const cached = this.#parsed.get(id);
     if (cached !== undefined) return cached;
@@ -101,7 +107,7 @@ export class JobStore {
     return this.#sql.all("SELECT 1 FROM spent_jobs WHERE id = ?", id).length > 0;
   }
 
-  /** Adds or replaces a job, and adds to this node's duties for it. */
+  /** Adds or replaces a job, and adds to this node's duties for it. A new one-off job is not durable before `sync`. */
   saveJob(job: AcceptedJob, duties: readonly Duty[]): void {
     const { expiresAtMs, id, signed, spec, state } = job;
     const save = (): void => {
@@ -112,10 +118,8 @@ export class JobStore {
       );
       for (const duty of duties) this.setDuty(id, duty, true);
     };
-    // A one-off job that was only offered need not be durable yet, and is synced together with the start of its run.
-    const isOnlyOffered = duties.length === 0 && state === "active" && !isStanding(job);
     this.#sql.transaction(save);
-    if (!isOnlyOffered) this.#startSync(id);
+    if (state !== "active" || isStanding(job)) this.#startSync(id);
     this.#parsed.set(id, job);
     this.#notify(id);
   }

@@ -1,4 +1,4 @@
-import { RateLimiter } from "@pi-controller/runtime";
+import { RateLimiter, type Timer } from "@pi-controller/runtime";
 import type { EventsOf, NodeId } from "@pi-controller/schema";
 import { hasRunEnded, isSuspension, type RunState } from "../contract/views.ts";
 import type { manifest } from "../manifest.ts";
@@ -12,6 +12,7 @@ import { finalRuns, witnessesOf } from "../model/witnesses.ts";
 import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { JobStore, JobUpdate } from "./job-store.ts";
+import { PROMPT_START_MS } from "./make-durable.ts";
 import type { Retention } from "./retention.ts";
 
 type Events = EventsOf<typeof manifest>;
@@ -23,6 +24,8 @@ const EVENT_RATE = { perSecond: 4, burst: 60, maxSenders: 2 };
 const MAX_OPEN_COPIES = 16;
 /** How many other nodes remember that a target has started a scheduled run. */
 const SCHEDULE_WITNESSES = 2;
+/** A run that ends within this time is reported only once. Well below the delay after which another custodian steps in. */
+const SHORT_RUN_MS = 500;
 const ROUTINE_EVENTS: readonly (keyof Events)[] = [
   "jobs.job.submitted",
   "jobs.run.started",
@@ -43,9 +46,15 @@ export class Journal {
   readonly endedRuns = new Map<RunState, number>();
   readonly #components: JournalComponents;
   readonly #eventRate = new RateLimiter(EVENT_RATE);
+  /** The delayed reports of starts, by job. */
+  readonly #startReports = new Map<string, Timer>();
 
   constructor(components: JournalComponents) {
     this.#components = components;
+  }
+
+  stop(): void {
+    for (const timer of this.#startReports.values()) timer.cancel();
   }
 
   /** Creates a record for an attempt on a node, without storing it. */
@@ -67,9 +76,7 @@ export class Journal {
     }
     // A run that is about to start is reported once it has.
     if (runs.length === 0 || runs.some(({ reason, state }) => state !== "waiting" || reason !== null)) {
-      for (const node of new Set([...this.#listenersOf(job), ...this.#witnessesOf(job, runs)])) {
-        this.#report(node, { job: job.id, progress, runs: [...runs] });
-      }
+      this.#reportToAll(job, { job: job.id, progress, runs: [...runs] });
     }
     this.shareResult(job, runs, job.targets);
   }
@@ -159,6 +166,24 @@ export class Journal {
     events.emit(type, { node: node ?? nodes.self, data, correlationId: job.correlationId });
   }
 
+  #reportToAll(job: AcceptedJob, report: InputOf<"jobs.report">): void {
+    this.#startReports.get(job.id)?.cancel();
+    this.#startReports.delete(job.id);
+    const mayWait = report.runs.some((run) => isPromptStart(job, run));
+    const later: NodeId[] = [];
+    for (const node of new Set([...this.#listenersOf(job), ...this.#witnessesOf(job, report.runs)])) {
+      // The submitter's followers learn from the report where the job runs.
+      if (mayWait && !(runsAnywhere(job) && node === job.custodians[0])) later.push(node);
+      else this.#report(node, report);
+    }
+    if (later.length === 0) return;
+    const send = (): void => {
+      this.#startReports.delete(job.id);
+      for (const node of later) this.#report(node, report);
+    };
+    this.#startReports.set(job.id, this.#components.clock.setTimer(send, SHORT_RUN_MS));
+  }
+
   /** Waits for the disk, because a report can end the custody of a job. A custodian that gets none asks for the status. */
   #report(node: NodeId, report: InputOf<"jobs.report">): void {
     const { peers, store } = this.#components;
@@ -210,4 +235,13 @@ export class Journal {
     );
     return next === undefined ? listeners : listeners.add(next);
   }
+}
+
+/**
+ * Whether a start is known without a report, from the answer to the delivery or from the lock's note. A schedule's runs
+ * never count, because witnesses and the overlap policy depend on their reports.
+ */
+function isPromptStart(job: AcceptedJob, { attempt, createdAt, startedAt, state }: RunRecord): boolean {
+  if (isStanding(job) || job.copyOf !== undefined || state !== "running" || attempt > 1) return false;
+  return runsAnywhere(job) || Date.parse(startedAt ?? "") - Date.parse(createdAt) < PROMPT_START_MS;
 }

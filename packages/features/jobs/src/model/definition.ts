@@ -158,6 +158,6 @@ export function lockNameOf({ copyOf, id }: Pick<JobDefinition, "copyOf" | "id">)
 }
 
 /** Whether the job's runs get a directory that outlasts them. */
-export function hasDirectory(job: AcceptedJob): boolean {
+export function hasDirectory(job: JobDefinition): boolean {
   return isStanding(job) || job.copyOf !== undefined || job.isNamed === true;
 }

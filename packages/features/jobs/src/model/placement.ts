@@ -70,17 +70,17 @@ export function obstacles(demand: Demand, node: NodeFacts, usage: NodeUsage): st
 }
 
 /**
- * Orders nodes, best first: by the fewest runs, then by the lowest CPU usage in quarters, then those with a spare sandbox,
+ * Orders nodes, best first: by the fewest runs, then by the lowest CPU usage in quarters, then by readiness,
  * then differently for each job.
  *
  * @param runsOn the number of runs that the caller knows of on a node
- * @param hasSpare whether a node probably has a sandbox ready for the job
+ * @param readinessOf is higher for a node that would start the job sooner
  */
 export function rankNodes(
   jobId: string,
   nodes: readonly NodeFacts[],
   runsOn: (node: NodeId) => number,
-  hasSpare: (node: NodeId) => boolean = () => false,
+  readinessOf: (node: NodeId) => number = () => 0,
 ): NodeFacts[] {
   const order = rendezvousOrder(
     `${jobId}/placement/`,
@@ -91,7 +91,7 @@ export function rankNodes(
     (one, other) =>
       runsOn(one.id) - runsOn(other.id) ||
       loadOf(one) - loadOf(other) ||
-      Number(hasSpare(other.id)) - Number(hasSpare(one.id)) ||
+      readinessOf(other.id) - readinessOf(one.id) ||
       order.indexOf(one.id) - order.indexOf(other.id),
   );
 }

@@ -63,10 +63,12 @@ try {
 async function measure(): Promise<void> {
   const startMs = performance.now();
   for (let stall = 1; stall <= Number(flags.stalls); stall++) {
+    const stallMs = performance.now();
     await stallOneOfEach(clusters);
     for (const cluster of clusters) falseDeaths.set(cluster, cluster.verdictsSince(startMs));
     const counts = clusters.map((cluster) => `${cluster.name} ${falseDeaths.get(cluster)}`);
     console.log(`stall ${stall}, false verdicts so far: ${counts.join(", ")}`);
+    printReasons(peers, stallMs);
   }
   await timeRounds("SIGSTOP", timeStop, stops);
   await timeRounds("SIGKILL", timeKill, kills);
@@ -79,11 +81,17 @@ async function timeRounds(
 ): Promise<void> {
   for (let round = 1; round <= rounds; round++) {
     for (const cluster of clusters) {
+      const startMs = performance.now();
       const tookMs = await time(cluster, random);
       times.get(cluster)?.push(tookMs);
       console.log(`round ${round}, ${cluster.name}: ${signal} ${tookMs.toFixed(0)} ms`);
+      printReasons(cluster, startMs);
     }
   }
+}
+
+function printReasons(cluster: Cluster, startMs: number): void {
+  for (const line of cluster.reasonsSince(startMs)) console.log(`  ${line}`);
 }
 
 function report(): void {

@@ -56,6 +56,18 @@ export abstract class Cluster {
     return sightings.filter(({ state, atMs }) => state === "dead" && atMs >= startMs).length;
   }
 
+  /** A line for each verdict since this moment, oldest first, except those adopted from another member. */
+  reasonsSince(startMs: number): string[] {
+    const members = [...this.members.values()];
+    const names = new Map(members.map(({ id, name }) => [id, name]));
+    return members
+      .flatMap(({ name, sightings }) => sightings.map((sighting) => ({ ...sighting, observer: name })))
+      .filter(({ state, atMs }) => state === "dead" && atMs >= startMs)
+      .filter(({ reason }) => reason !== undefined && !reason.startsWith("reported by"))
+      .sort((one, other) => one.atMs - other.atMs)
+      .map(({ member, observer, reason }) => `${observer} on ${names.get(member)}: ${reason}`);
+  }
+
   othersThan(member: MemberProcess): MemberProcess[] {
     return [...this.members.values()].filter((other) => other !== member);
   }

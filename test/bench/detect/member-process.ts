@@ -7,6 +7,8 @@ export interface Sighting {
   /** Who was seen, by id. */
   readonly member: string;
   readonly state: "alive" | "dead";
+  /** Serf gives none. */
+  readonly reason?: string;
   /** When the line that says so arrived here (`performance.now()`). */
   readonly atMs: number;
 }

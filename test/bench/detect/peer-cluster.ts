@@ -12,7 +12,7 @@ import { nodeCommand } from "../../../scripts/processes.ts";
 import { readChange } from "../../support/sightings.ts";
 import { waitFor } from "../../support/wait.ts";
 import { Cluster } from "./cluster.ts";
-import { MemberProcess } from "./member-process.ts";
+import { MemberProcess, type Sighting } from "./member-process.ts";
 
 interface Joined {
   readonly url: string;
@@ -82,8 +82,8 @@ export class PeerCluster extends Cluster {
 }
 
 /** Parses a peer's log line, keeping only the state changes that the competitor also reports. */
-function readPeer(line: string): { member: string; state: "alive" | "dead" } | undefined {
+function readPeer(line: string): Omit<Sighting, "atMs"> | undefined {
   const change = readChange(line);
   if (change?.state !== "alive" && change?.state !== "dead") return undefined;
-  return { member: change.node, state: change.state };
+  return { member: change.node, state: change.state, reason: change.reason };
 }

@@ -1,12 +1,18 @@
 import type { NodeId } from "@pi-controller/schema";
 import { CongestionDetector } from "./congestion.ts";
+import { TIMING } from "./timing.ts";
 
 /** A timer that fires this late shows that the process is short of CPU or memory, or was blocked. */
 const NOTABLE_LAG_MS = 100;
-/** Each ms of lag makes this peer count as busy for this many more. */
+/** Each ms of lag is remembered for this many more. */
 const HOLD_PER_LAG = 20;
-/** Each second of overload makes it count as busy for this long, which bridges the pauses of a build. */
-const HOLD_PER_OVERLOAD_MS = 5_000;
+/** Each second of overload is remembered for this long, which bridges the pauses of a build. */
+const HOLD_PER_OVERLOAD_MS = 6_000;
+/**
+ * This peer becomes busy with this much evidence: a stall, two seconds of overload, or repeated lag. A garbage collection
+ * or a brief burst of work stays below it, because idle machines have those too.
+ */
+const BUSY_FROM_HOLD_MS = TIMING.ownStallMs * HOLD_PER_LAG;
 const MAXIMUM_HOLD_MS = 30_000;
 /** How long a member counts as busy after it said so. Its predecessor on the ring asks far more often. */
 const CLAIM_LIFETIME_MS = 5_000;
@@ -17,6 +23,7 @@ const CLAIM_LIFETIME_MS = 5_000;
  */
 export class LoadTracker {
   readonly congestion = new CongestionDetector();
+  #heldUntilMs = -Infinity;
   #busyUntilMs = -Infinity;
   readonly #claimedAtMs = new Map<NodeId, number>();
 
@@ -55,6 +62,8 @@ export class LoadTracker {
 
   /** Evidence adds up, so a brief burst is soon forgotten and a lasting load is not. */
   #hold(durationMs: number, nowMs: number): void {
-    this.#busyUntilMs = Math.min(Math.max(this.#busyUntilMs, nowMs) + durationMs, nowMs + MAXIMUM_HOLD_MS);
+    const holdMs = Math.min(Math.max(this.#heldUntilMs - nowMs, 0) + durationMs, MAXIMUM_HOLD_MS);
+    this.#heldUntilMs = nowMs + holdMs;
+    if (holdMs >= BUSY_FROM_HOLD_MS || this.isSelfBusy(nowMs)) this.#busyUntilMs = this.#heldUntilMs;
   }
 }

@@ -394,13 +394,13 @@ export class MembershipTracker {
 
   #begin(id: NodeId, silentSinceMs: number): Suspicion {
     const suspicion = new Suspicion(id, silentSinceMs, 0.5 + 0.5 * this.#components.random.next());
-    suspicion.isBusy = this.load.hasClaimed(id, silentSinceMs);
+    suspicion.isSuspectBusy = this.load.hasClaimed(id, silentSinceMs);
     this.#suspicions.set(id, suspicion);
     return suspicion;
   }
 
   #extendTimeout(suspicion: Suspicion, nowMs: number): void {
-    suspicion.isBusy = true;
+    suspicion.isObserverBusy ||= this.load.isSelfBusy(nowMs);
     suspicion.isCongested ||= this.load.congestion.isActive(nowMs);
     this.#plan(suspicion);
   }

@@ -38,8 +38,10 @@ export class Suspicion {
   silentSinceMs: number;
   /** True once one of this peer's own probes has gone unanswered. */
   witnessed = false;
-  /** True once the suspect or this peer is known to be busy. */
-  isBusy = false;
+  /** True once the suspect is known to be busy. */
+  isSuspectBusy = false;
+  /** True once this peer has been busy during the suspicion. */
+  isObserverBusy = false;
   /** True once another peer has told the mesh that the suspect is busy. */
   isReportedBusy = false;
   /** True once this peer has found the mesh congested. */
@@ -74,8 +76,12 @@ export class Suspicion {
 
   /** Records an accusation that says that the suspect is busy. */
   reportedBusy(): void {
-    this.isBusy = true;
+    this.isSuspectBusy = true;
     this.isReportedBusy = true;
+  }
+
+  get isBusy(): boolean {
+    return this.isSuspectBusy || this.isObserverBusy;
   }
 
   /** The number of witnesses after the first. */
@@ -142,7 +148,11 @@ export class Suspicion {
 }
 
 /** A human-readable reason for a verdict. */
-export function deathReason({ confirmations, graceMs }: Suspicion, silentForMs: number): string {
-  const grace = graceMs > 0 ? ` (${Math.round(graceMs)} ms extra for a busy machine)` : "";
+export function deathReason(suspicion: Suspicion, silentForMs: number): string {
+  const { confirmations, graceMs, isObserverBusy, isSuspectBusy } = suspicion;
+  const busy = [isSuspectBusy && "the silent node", isObserverBusy && "the observer"]
+    .filter(Boolean)
+    .join(" and ");
+  const grace = graceMs > 0 ? ` (${Math.round(graceMs)} ms extra for a busy machine: ${busy})` : "";
   return `no response for ${silentForMs} ms${grace}, confirmed by ${confirmations} other nodes`;
 }

@@ -157,7 +157,7 @@ export class Swim {
   #take(input: SwimInput, nowMs: number): void {
     switch (input.kind) {
       case "tick":
-        if (input.isOverloaded === true) this.#tracker.load.overloaded(nowMs);
+        if (input.isOverloaded === true) this.#overloaded(nowMs);
         return;
       case "heard":
         this.#heard(input, nowMs);
@@ -198,6 +198,12 @@ export class Swim {
       case "leave":
         this.#tracker.leave();
     }
+  }
+
+  /** After the first second of overload, verdicts wait for the next sample, which shows whether the load lasts. */
+  #overloaded(nowMs: number): void {
+    this.#tracker.load.overloaded(nowMs);
+    if (!this.isBusy(nowMs)) this.#tracker.postpone(nowMs + TIMING.loadSampleMs);
   }
 
   #heard(input: SwimInput & { kind: "heard" }, nowMs: number): void {

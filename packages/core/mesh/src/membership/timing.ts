@@ -31,6 +31,8 @@ export const TIMING = {
   unconfirmedFactor: 3,
   /** The silence granted on a busy machine in a mesh of up to 10, about as long as Serf always grants. */
   busySilenceMs: 4_800,
+  /** The next sample of the machine's load is due within this time. */
+  loadSampleMs: 1_100,
   /** In a congested mesh, that silence is this many times as long. */
   congestedFactor: 2,
   /** How long before the verdict the final probe is sent. */

@@ -39,6 +39,11 @@ export interface RuleHandOver {
   memoOf(rule: string): Memo | undefined;
   /** Replaces a rule's memo with JSON data, or removes it with undefined. */
   leave(rule: string, data: unknown): void;
+  /**
+   * Calls `record` once, after the outputs that are changing now have been written. That is before any of them leaves its own
+   * memo, before `freeze`, and at the latest in the next turn of the event loop.
+   */
+  afterWrites(record: () => void): void;
   /** Ignores all further demands and memos of rules. Rules withdraw both when the peer stops, which must switch nothing. */
   freeze(): void;
 }
@@ -56,9 +61,9 @@ export interface DeviceDirectory {
 
   /** The last state that this node knows of. A device of another node is only kept current while it is watched. */
   stateOf(name: string): DeviceState;
-  /** Calls back synchronously for every change and every reading of this node's devices. */
+  /** Calls back for every change and reading of this node's devices, in a microtask that follows the writes of rules. */
   watchLocal(listener: StateListener): Unsubscribe;
-  /** Calls back with the current state of these devices, and then like `watchLocal`. They may be on any node, or not exist yet. */
+  /** Calls back with the current state of these devices, and then synchronously for every change and reading. They may be on any node, or not exist yet. */
   watch(names: readonly string[] | "all", listener: StateListener, options?: WatchOptions): Unsubscribe;
 
   /**

@@ -51,15 +51,18 @@ export class MeshDirectory implements DeviceDirectory {
   readonly #components: DirectoryComponents;
   readonly #firstUpdates: Emitter<Update>;
   readonly #updates: Emitter<Update>;
+  readonly #localUpdates: Emitter<Update>;
+  readonly #onError = (error: unknown): void =>
+    this.#components.logger.error({ error }, "A device watcher failed");
   readonly #watched = new Set<{ readonly names: readonly string[] | "all" }>();
 
   constructor(components: DirectoryComponents) {
     this.#components = components;
     this.blocks = components.blocks;
     this.handOver = components.handOver;
-    const onError = (error: unknown) => components.logger.error({ error }, "A device watcher failed");
-    this.#firstUpdates = new Emitter(onError);
-    this.#updates = new Emitter(onError);
+    this.#firstUpdates = new Emitter(this.#onError);
+    this.#updates = new Emitter(this.#onError);
+    this.#localUpdates = new Emitter(this.#onError);
   }
 
   list(): readonly DeviceInfo[] {
@@ -83,10 +86,18 @@ export class MeshDirectory implements DeviceDirectory {
   }
 
   watchLocal(listener: StateListener): Unsubscribe {
-    const { self } = this.#components.network;
-    return this.#updates.on(({ node, name, state }) => {
-      if (node === self) listener(name, state);
+    let isWatching = true;
+    const deliver = ({ name, state }: Update): void => {
+      if (isWatching) listener(name, state);
+    };
+    // Rules have queued their outputs' passes by now, so history and MQTT do not delay those.
+    const unsubscribe = this.#localUpdates.on((update) => {
+      Promise.resolve(update).then(deliver).catch(this.#onError);
     });
+    return () => {
+      isWatching = false;
+      unsubscribe();
+    };
   }
 
   watch(
@@ -168,8 +179,10 @@ export class MeshDirectory implements DeviceDirectory {
 
   /** Passes a device's new state on to the watchers. */
   publish(node: NodeId, name: string, state: DeviceState): void {
-    this.#firstUpdates.emit({ node, name, state });
-    this.#updates.emit({ node, name, state });
+    const update = { node, name, state };
+    this.#firstUpdates.emit(update);
+    this.#updates.emit(update);
+    if (node === this.#components.network.self) this.#localUpdates.emit(update);
   }
 
   /** Resolves once every watched node has answered or failed to. */

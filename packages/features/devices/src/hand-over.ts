@@ -1,6 +1,6 @@
 import type { Memo, RuleHandOver } from "@pi-controller/device-model";
 import type { GuardNotes } from "@pi-controller/hardware";
-import { sleep } from "@pi-controller/runtime";
+import { SingleTimer, sleep } from "@pi-controller/runtime";
 import * as z from "zod";
 import type { Demands } from "./demands.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
@@ -32,6 +32,8 @@ export class HandOver implements RuleHandOver {
   readonly #outputs = new Map<string, { readonly id: string; readonly adopt: Adopt; wasKept: boolean }>();
   /** The memos that were recent enough to adopt, by key. */
   readonly #inherited = new Map<string, Memo>();
+  readonly #recorders: (() => void)[] = [];
+  readonly #recordTimer: SingleTimer;
   #notes: GuardNotes | undefined;
   #settled: Promise<void> | undefined;
   #isRecent = false;
@@ -39,6 +41,7 @@ export class HandOver implements RuleHandOver {
 
   constructor(components: Components) {
     this.#components = components;
+    this.#recordTimer = new SingleTimer(components.clock, () => this.recordRules());
     this.clockOffsetMs = components.machineTime.uptimeMs() - components.clock.monotonic();
   }
 
@@ -77,7 +80,25 @@ export class HandOver implements RuleHandOver {
     if (!this.#isFrozen) this.setNote(keyOf(rule), data);
   }
 
+  afterWrites(record: () => void): void {
+    this.#recorders.push(record);
+    this.#recordTimer.ensure(0);
+  }
+
+  /** Runs the callbacks of `afterWrites` now. Never throws, so that a rule cannot break an output's pass. */
+  recordRules(): void {
+    this.#recordTimer.cancel();
+    for (const record of this.#recorders.splice(0)) {
+      try {
+        record();
+      } catch (error) {
+        this.#components.logger.error({ error }, "Failed to record the state of a rule");
+      }
+    }
+  }
+
   freeze(): void {
+    this.recordRules();
     this.#isFrozen = true;
     this.#components.demands.freeze();
   }

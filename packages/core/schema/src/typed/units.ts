@@ -4,10 +4,13 @@ const UNITS: readonly string[] = [
   "L mL gal m³ ft³ L/s L/min L/h m³/h gal/min",
 ].flatMap((line) => line.split(" "));
 
+/** Built at its first use, so that a program that meets no unit does not load Unicode's tables. */
+let unitsByPlain: ReadonlyMap<string, string> | undefined;
+
 /** The standard spelling of a unit as people type it, such as `m3`, `l`, `kwh` or `C`. Any other unit is only trimmed. */
 export function standardUnit(typed: string): string {
-  const plain = plainUnit(typed);
-  return UNITS.find((unit) => plainUnit(unit) === plain) ?? typed.trim();
+  unitsByPlain ??= new Map(UNITS.map((unit) => [plainUnit(unit), unit]));
+  return unitsByPlain.get(plainUnit(typed)) ?? typed.trim();
 }
 
 function plainUnit(text: string): string {

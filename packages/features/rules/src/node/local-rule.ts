@@ -64,6 +64,7 @@ export class LocalRule {
   #isWaiting = true;
   /** The peer is stopping, and the next one carries on from the checkpoint. */
   #isFrozen = false;
+  #hasUnrecordedProgress = false;
   /** Only set during `start`. */
   #memo: RuleMemo | undefined;
 
@@ -106,6 +107,7 @@ export class LocalRule {
 
   /** Saves its exact checkpoint for the next peer, and ignores what its own stop does to that. */
   freeze(): void {
+    this.#flushProgress();
     this.#isFrozen = true;
     this.#checkpoints.flush();
   }
@@ -176,6 +178,7 @@ export class LocalRule {
 
   #halt(): void {
     this.#running?.stop();
+    this.#flushProgress();
     this.#running = undefined;
     this.#recordProgress();
     this.#checkpoints.flush();
@@ -360,7 +363,7 @@ export class LocalRule {
       ...this.#components,
       firstOnset: this.#firstOnset,
       authorMaySee: (device) => this.#authorMaySee(device),
-      onProgress: () => this.#recordProgress(),
+      onProgress: () => this.#noteProgress(),
       onFired,
       onOutcome: (type, reason) => this.#noteOutcome(type, reason),
       onRunaway: (reason) => this.#suspend(reason),
@@ -394,7 +397,19 @@ export class LocalRule {
     );
   }
 
+  /** A firing makes progress several times, and recording each step would delay its outputs. */
+  #noteProgress(): void {
+    if (this.#hasUnrecordedProgress || this.#running === undefined) return;
+    this.#hasUnrecordedProgress = true;
+    this.#components.devices.handOver.afterWrites(() => this.#flushProgress());
+  }
+
+  #flushProgress(): void {
+    if (this.#hasUnrecordedProgress) this.#recordProgress();
+  }
+
   #recordProgress(): void {
+    this.#hasUnrecordedProgress = false;
     const { revision, spec } = this.record;
     const memo = this.#handedOver.length > 0 ? this.#running?.memo?.() : undefined;
     const checkpoint = this.#running?.checkpoint?.();

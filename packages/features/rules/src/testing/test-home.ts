@@ -102,6 +102,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       lastStopMs: async () => 0,
       memoOf: () => undefined,
       leave() {},
+      afterWrites: (record) => void this.clock.setTimer(record, 0),
       freeze() {},
     },
     catchUpOnOff: () => {},

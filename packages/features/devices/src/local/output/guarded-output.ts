@@ -73,6 +73,8 @@ export class GuardedOutput {
     const { handOver, intent, pin, record } = this.#components;
     // After a failed write the pin may still be on, so its last deadline stays.
     if (!pin.isInSync) return;
+    // The next peer must not adopt a command without the memo of the rule that is going to end it.
+    handOver.recordRules();
     const { id, settings } = record();
     const { offSinceMs, position, switchedMs } = pin;
     const memo: OutputMemo = { position, switchedMs, offSinceMs, ...intent.memo() };

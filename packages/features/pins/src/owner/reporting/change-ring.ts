@@ -93,17 +93,18 @@ export class ChangeRing implements ChangeFeed {
 
   #from(position: number, limit: number): readonly Slot[] {
     const oldest = Math.max(0, this.#next - this.#capacity);
-    const overwritten = [...this.#lastOfPin.values()]
-      .filter((slot) => slot.position >= position && slot.position < oldest)
-      .sort((one, other) => one.position - other.position)
-      .slice(0, limit);
-    const begin = Math.max(position, oldest);
-    const end = Math.min(this.#next, begin + limit - overwritten.length);
-    const kept = Array.from(
-      { length: Math.max(0, end - begin) },
-      (_, index) => this.#slots[(begin + index) % this.#capacity] as Slot,
-    );
-    return [...overwritten, ...kept];
+    const slots = position < oldest ? this.#latestBetween(position, oldest).slice(0, limit) : [];
+    for (let next = Math.max(position, oldest); next < this.#next && slots.length < limit; next++) {
+      slots.push(this.#slots[next % this.#capacity] as Slot);
+    }
+    return slots;
+  }
+
+  /** The pins' latest changes that lie in an overwritten range, oldest first. */
+  #latestBetween(begin: number, end: number): Slot[] {
+    return [...this.#lastOfPin.values()]
+      .filter(({ position }) => position >= begin && position < end)
+      .sort((one, other) => one.position - other.position);
   }
 
   #cursorAt({ position, lost }: Place): string {

@@ -233,7 +233,7 @@ describe("peers", () => {
     expect(thingsOf(other, one)).toEqual([]);
   });
 
-  test("fetch an update that is too large to broadcast", async () => {
+  test("promptly fetch an update that is too large to broadcast", async () => {
     const fixture = new Fixture();
     const [one, other] = [await fixture.add("a"), await fixture.add("b")];
     await fixture.connectAll();
@@ -241,7 +241,7 @@ describe("peers", () => {
     const note = "x".repeat(50_000);
     const writes = ["x", "y"].map((id) => one.documents.mesh.collection(things).put(id, { id, n: 1, note }));
     await fixture.finish(Promise.all(writes));
-    await fixture.run(3000);
+    await fixture.run(200);
     expect(thingsOf(other).map(({ id }) => id)).toEqual(["x", "y"]);
   });
 

@@ -48,6 +48,8 @@ export const MAX_DOCUMENT_BYTES = 8 * 1024 * 1024;
 const CONNECTED_WITHIN_MS = 250;
 /** Delay for updates that a broadcast will probably still deliver. */
 const SOON_WITHIN_MS = 2000;
+/** Spreads the fetches of a large update, for which a user may be waiting. */
+const SPREAD_PER_NODE_MS = 50;
 /**
  * How long a peer that knows others waits for its first exchange before it writes. A write to an outdated record is
  * concurrent with the change that the peer has missed, and either of them may win.
@@ -167,9 +169,10 @@ export class Documents implements Service {
     this.#own = own;
     this.#buckets = buckets;
     this.#broadcast = broadcast;
-    this.#receive = broadcastReceiver({ intake, logger }, (peer, urgency) =>
-      this.#scheduler.request(peer, urgency === "gap" ? 0 : SOON_WITHIN_MS),
-    );
+    this.#receive = broadcastReceiver({ intake, logger }, (peer, urgency) => {
+      const large = Math.min(SOON_WITHIN_MS, SPREAD_PER_NODE_MS * this.#set.announcedNodes().length);
+      this.#scheduler.request(peer, { gap: 0, large, soon: SOON_WITHIN_MS }[urgency]);
+    });
     const fetchTimeouts = new Map<NodeId, number>();
     this.#scheduler = new SyncScheduler({
       ...components,

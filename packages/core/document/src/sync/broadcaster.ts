@@ -53,18 +53,18 @@ export function broadcaster({ gossip, clock, logger, reachablePeers }: Broadcast
  * Handles broadcasts from other peers. Never rejects.
  *
  * @param onMissing called when data from that peer is missing: `gap` if certain, `soon` if it may be in
- * flight
+ * flight, `large` if every node has to fetch it
  */
 export function broadcastReceiver(
   { intake, logger }: { readonly intake: Intake; readonly logger: Logger },
-  onMissing: (peer: NodeId, urgency: "gap" | "soon") => void,
+  onMissing: (peer: NodeId, urgency: "gap" | "large" | "soon") => void,
 ): (message: GossipMessage) => Promise<void> {
   const reported = new Set<NodeId>();
   return async ({ from, payload }) => {
     try {
       const { header, parts } = decodeFrame(updateHeaderSchema, payload);
       const [update] = parts;
-      if (update === undefined) return onMissing(from, "soon");
+      if (update === undefined) return onMissing(from, "large");
       const outcome = await intake(remoteUpdate(from, header, update));
       if (outcome.verdict === "gap") onMissing(from, "gap");
       if (outcome.verdict === "unannounced") onMissing(from, "soon");

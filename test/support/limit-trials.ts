@@ -1,6 +1,7 @@
 // How to reach the limits that the manual states, on a real mesh. Requests go to one node, and concern another where they can.
 import { randomUUID } from "node:crypto";
 import { truncateSync } from "node:fs";
+import { MAX_ACTIONS, type Rule, specOf } from "@pi-controller/rules/contract";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -61,12 +62,22 @@ async function addSwitches(mesh: TrialMesh, count: number): Promise<string[]> {
 }
 
 /** Also reads the rule back in each way, since texts about a large rule have limits too. */
-async function addRule({ call, node, send }: TrialMesh, rule: Fields): Promise<void> {
+async function addRule({ call, node, send }: TrialMesh, rule: Fields): Promise<Rule> {
   const name = newName();
   await send("rules.create", { name, node, displayName: wide(64), ...rule });
   await call("rules.explain", { name });
-  const { status } = (await call("rules.get", { name })) as Fields;
-  if (status !== "active") throw new Error(`The rule is ${String(status)}`);
+  const saved = (await call("rules.get", { name })) as Rule;
+  if (saved.status !== "active") throw new Error(`The rule is ${saved.status}`);
+  return saved;
+}
+
+/** A rule of `count` alerts, whose texts have `characters` together. */
+function alerting(count: number, characters: number): Fields {
+  const text = (index: number): string => wide(Math.floor((characters + index) / count));
+  return {
+    when: NIGHTLY,
+    actions: times(count, (index) => ({ type: "alert", ...ALERT, text: text(index) })),
+  };
 }
 
 /**
@@ -148,8 +159,11 @@ export const TRIALS: Readonly<Record<string, Trial>> = {
     await mesh.send("devices.report", { name, values: each(1) });
     await mesh.call("history.device", { name });
   },
-  "Actions of a rule": (mesh, size) =>
-    addRule(mesh, { when: NIGHTLY, actions: times(size, () => ({ type: "alert", ...ALERT })) }),
+  "One rule, as JSON": async (mesh, size) => {
+    const { length } = JSON.stringify(specOf(await addRule(mesh, alerting(MAX_ACTIONS, 1_000))));
+    await addRule(mesh, alerting(MAX_ACTIONS, 1_000 + size - length));
+  },
+  "Actions of a rule": (mesh, size) => addRule(mesh, alerting(size, 15_000)),
   "Parts of a rule's condition, counting each all, any and not": async (mesh, size) => {
     const [output, ...inputs] = await addSwitches(mesh, 4);
     const all = times(size - 1, (index) => ({ device: inputs[index % inputs.length], is: "off" }));
@@ -279,6 +293,20 @@ export const SLOW_TRIALS: Readonly<Record<string, Trial>> = {
     truncateSync(path, size);
     return pictl("job-files", "upload", path);
   },
+  // These three come early, because each item makes the nodes check the author of every rule, flag and template.
+  "API tokens of a user": filling("api-tokens.list", ({ password, send }) =>
+    send("api-tokens.create", { name: newName(), expiresInDays: 1, password }),
+  ),
+  "Custom roles": filling("roles.list", ({ password, send }) =>
+    send("roles.put", { name: newName(), rules: [{ verbs: ["get"], resources: ["nodes"] }], password }),
+  ),
+  Users: filling(
+    "users.list",
+    ({ password, send }) =>
+      send("users.create", { name: newName(32), roles: ["monitor"], newPassword: randomUUID(), password }),
+    // An invited user has no password yet, whose hash is slow by design.
+    ({ password, send }) => send("users.invite", { displayName: newName(32), roles: ["monitor"], password }),
+  ),
   "All manifests of a cluster template together": (mesh, size) =>
     applyTemplate(mesh, "large", [size - 7 * 2 ** 19, ...times(7, () => 2 ** 19)]),
   "Cluster templates": filling("cluster-templates.list", (mesh) => applyTemplate(mesh, newName(20), [200])),
@@ -301,19 +329,6 @@ export const SLOW_TRIALS: Readonly<Record<string, Trial>> = {
     call("flags.set", { name: newName(), value: "a".repeat(4_000) }),
   ),
   Views: filling("views.list", ({ call }) => call("views.set", { name: newName(), items: [] })),
-  "API tokens of a user": filling("api-tokens.list", ({ password, send }) =>
-    send("api-tokens.create", { name: newName(), expiresInDays: 1, password }),
-  ),
-  "Custom roles": filling("roles.list", ({ password, send }) =>
-    send("roles.put", { name: newName(), rules: [{ verbs: ["get"], resources: ["nodes"] }], password }),
-  ),
-  Users: filling(
-    "users.list",
-    ({ password, send }) =>
-      send("users.create", { name: newName(32), roles: ["monitor"], newPassword: randomUUID(), password }),
-    // An invited user has no password yet, whose hash is slow by design.
-    ({ password, send }) => send("users.invite", { displayName: newName(32), roles: ["monitor"], password }),
-  ),
   "Locks held at once": filling("locks.list", ({ send }) =>
     send("locks.acquire", { name: newName(128), holder: wide(100), ttlMs: 300_000 }),
   ),

@@ -6,6 +6,7 @@ export {
   type Transaction,
 } from "./collection.ts";
 export { canonicalJson } from "./content/canonical-json.ts";
+export { MAX_RECORD_LENGTH } from "./content/limits.ts";
 export { Documents } from "./documents.ts";
 export {
   CATCH_UP_AFTER_BOOT,

@@ -37,7 +37,7 @@ export const ruleRecordSchema = z.object({
   revision: z.string().max(64),
 });
 
-export const MAX_RULE_TEXT_LENGTH = 32 * 1024;
+const MAX_RULE_TEXT_LENGTH = 32 * 1024;
 
 const signatureSchema = z.string().max(8_192);
 

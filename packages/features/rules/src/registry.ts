@@ -28,7 +28,6 @@ import {
   type Copies,
   groupCopies,
   isShared,
-  MAX_RULE_TEXT_LENGTH,
   type PlacedRule,
   type PlacedSpec,
   publishedRules,
@@ -36,7 +35,7 @@ import {
   viewOf,
 } from "./published.ts";
 import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
-import { requireRoom } from "./room.ts";
+import { requirePublishable, requireRoom } from "./room.ts";
 import { SharedRules } from "./shared-rules.ts";
 import { divide, leadOf } from "./shares.ts";
 import { digestOf } from "./signature.ts";
@@ -382,14 +381,9 @@ export class Registry {
     for (const { node } of spec.placement?.shares ?? [{ node: holder }])
       requireRoom(this.#components.documents.node(node).collection(rulesCollection).all(), spec);
     const text = JSON.stringify(spec);
-    if (text.length > MAX_RULE_TEXT_LENGTH)
-      throw fieldError(
-        "Invalid rule",
-        "actions",
-        `must be shorter: a rule can have ${MAX_RULE_TEXT_LENGTH} characters as JSON`,
-      );
     const jobGrants = await this.#jobGrants(spec, lead, call);
     const signed = { name: spec.name, text, signature: await signRecord(call, digestOf(lead, text)) };
+    requirePublishable({ ...signed, jobGrants });
     const others = spec.placement?.shares.slice(1) ?? [];
     return [
       { ...signed, node: lead, jobGrants },

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
 import { MAX_RULES_BYTES, requireRoom } from "./room.ts";
+import { TestHome } from "./testing/test-home.ts";
 
 const ruleNamed = (name: string): RuleSpec => ruleSpecSchema.parse({ name });
 const taking = (bytes: number) => ({
@@ -18,4 +19,13 @@ it("a node takes rules up to their total size, and names it beyond", () => {
 it("a rule that does not grow can be saved on a node that is over the total size", () => {
   const spec = ruleNamed("old");
   expect(() => requireRoom([taking(MAX_RULES_BYTES), { spec }], spec)).not.toThrow();
+});
+
+it.each([
+  ["long texts", "x".repeat(440), "28000 characters"],
+  ["texts full of quotes", '"'.repeat(180), "too many quotes"],
+])("a rule with %s is refused if it could not be listed", async (_what, text, reason) => {
+  const home = await TestHome.start();
+  const actions = Array.from({ length: 64 }, () => ({ type: "alert", title: "Open", text }) as const);
+  await expect(home.create({ when: { type: "change", device: "door" }, actions })).rejects.toThrow(reason);
 });

@@ -1,8 +1,23 @@
-import { MeshError } from "@pi-controller/schema";
-import type { PlacedSpec, PublishedRule } from "./published.ts";
+import { MAX_RECORD_LENGTH } from "@pi-controller/document";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import type { PlacedSpec, PublishedRule, SignedRule } from "./published.ts";
 
 /** A node's document holds 8 MiB, and has each rule twice. A rule that did not fit would run without being listed. */
 export const MAX_RULES_BYTES = 3 * 1024 ** 2;
+
+/** In characters of JSON. Both copies of a rule share one record with its signatures. */
+export const MAX_RULE_LENGTH = 28_000;
+/** For the record's author, time and revision. */
+const OTHER_FIELDS_LENGTH = 500;
+
+/** @throws MeshError INVALID_ARGUMENT if the rule is too long for a record of the document */
+export function requirePublishable(signed: SignedRule): void {
+  const refusal = (reason: string) => fieldError("Invalid rule", "actions", `must be shorter: ${reason}`);
+  if (signed.text.length > MAX_RULE_LENGTH)
+    throw refusal(`a rule can have ${MAX_RULE_LENGTH} characters as JSON`);
+  if (signed.text.length + JSON.stringify(signed).length + OTHER_FIELDS_LENGTH > MAX_RECORD_LENGTH)
+    throw refusal("it runs too many different jobs, or its texts have too many quotes");
+}
 
 /** @param published the rules of one node @throws MeshError RESOURCE_EXHAUSTED, unless the rule fits or does not grow */
 export function requireRoom(

@@ -179,9 +179,9 @@ const systemContexts = new WeakMap<readonly string[], SecureContext>();
 export function systemTrust(): TlsTrust {
   if (typeof tls.getCACertificates !== "function") return {};
   const roots = tls.getCACertificates("system");
-  const secureContext =
-    systemContexts.get(roots) ??
-    tls.createSecureContext({ ca: [...tls.getCACertificates("default"), ...roots] });
+  // The launcher's flags leave Node's bundled roots out of the default ones.
+  const all = () => new Set([...tls.rootCertificates, ...tls.getCACertificates("default"), ...roots]);
+  const secureContext = systemContexts.get(roots) ?? tls.createSecureContext({ ca: [...all()] });
   systemContexts.set(roots, secureContext);
   return { secureContext };
 }

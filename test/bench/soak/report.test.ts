@@ -4,7 +4,14 @@ import type { Sample } from "./samples.ts";
 
 /** Twelve samples, one a minute. */
 function samplesOf(peer: string, change: (minute: number) => Partial<Sample>): Sample[] {
-  const level = { heapMb: 25, anonymousMb: 70, pssMb: 120, descriptors: 45, diskMb: { history: 3 } };
+  const level = {
+    codeMb: 5,
+    dataMb: 20,
+    anonymousMb: 70,
+    pssMb: 120,
+    descriptors: 45,
+    diskMb: { history: 3 },
+  };
   return Array.from({ length: 12 }, (_, minute) => ({
     ...{ peer, minute, cpuSeconds: 5 + 3 * minute, ...level },
     ...change(minute),
@@ -16,6 +23,11 @@ describe("the report of a soak run", () => {
     const leaking = samplesOf("pi-a", (minute) => ({ descriptors: 20 + minute }));
     const figures = figuresOf([...leaking, ...samplesOf("pi-b", () => ({}))]);
     expect(figures).toMatchObject({ fds: "45.0", fds_rise: "3.0", anon_mb_rise: "0.0", cpu_percent: "5.0" });
+  });
+
+  it("tells growing code from growing data", () => {
+    const figures = figuresOf(samplesOf("pi-a", (minute) => ({ codeMb: minute })));
+    expect(figures).toMatchObject({ heap_mb_rise: "3.0", code_mb_rise: "3.0", data_mb_rise: "0.0" });
   });
 
   it("does not mistake a single spike for growth", () => {

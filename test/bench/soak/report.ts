@@ -19,7 +19,9 @@ const diskMb = (isCounted: (part: string) => boolean): Measure => {
 
 /** By their keys in the last line. */
 const MEASURES: Readonly<Record<string, Measure>> = {
-  heap_mb: (sample) => sample.heapMb,
+  heap_mb: (sample) => sample.codeMb + sample.dataMb,
+  code_mb: (sample) => sample.codeMb,
+  data_mb: (sample) => sample.dataMb,
   anon_mb: (sample) => sample.anonymousMb,
   pss_mb: (sample) => sample.pssMb,
   fds: (sample) => sample.descriptors,

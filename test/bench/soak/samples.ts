@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { cpuMs, memoryOf } from "../footprint/usage.ts";
-import { liveHeapMb } from "./heap.ts";
+import { type LiveHeap, liveHeap } from "./heap.ts";
 import type { Member } from "./mesh.ts";
 
 const MEGABYTE = 2 ** 20;
@@ -9,11 +9,9 @@ const MEGABYTE = 2 ** 20;
 const BLOCK_BYTES = 512;
 
 /** What one peer uses at one moment. */
-export interface Sample {
+export interface Sample extends LiveHeap {
   readonly peer: string;
   readonly minute: number;
-  /** After a forced garbage collection. */
-  readonly heapMb: number;
   readonly anonymousMb: number;
   readonly pssMb: number;
   readonly descriptors: number;
@@ -37,7 +35,7 @@ export async function sampleOf(member: Member, minute: number): Promise<Sample> 
     descriptors: readdirSync(`/proc/${child.pid}/fd`).length,
     cpuSeconds: cpuMs(child) / 1_000,
     diskMb: diskUse(dataDirectory),
-    heapMb: await liveHeapMb(inspectorPort),
+    ...(await liveHeap(inspectorPort)),
   };
 }
 

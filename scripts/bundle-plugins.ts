@@ -4,6 +4,8 @@ import { builtinModules, createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
 
+type Patch = readonly [passage: string, replacement: string, count?: number];
+
 /** LevelDB's addon for each architecture, as it comes with classic-level. */
 const levelAddons = {
   x64: "prebuilds/linux-x64/classic-level.node",
@@ -55,6 +57,7 @@ export const builtinsWhenUsed: Plugin = {
   name: "builtins-when-used",
   setup(build) {
     const load = createRequire(import.meta.url);
+    const exportsOf = (name: string) => Object.keys(load(`node:${name}`) as object);
     const names = new Set([...builtinModules, "sqlite"].map((name) => name.replace(/^node:/, "")));
     build.onResolve({ filter: /^(node:)?[a-z0-9_/]+$/ }, ({ path, kind, namespace }) => {
       const name = path.replace(/^node:/, "");
@@ -66,14 +69,15 @@ export const builtinsWhenUsed: Plugin = {
     });
     // esbuild copies a CommonJS module's exports in every file that imports it. With this wrapper, it does so only once.
     build.onLoad({ filter: /.*/, namespace: "builtin-exports" }, ({ path }) => ({
-      contents: `export * from "node:${path}"; export { default } from "node:${path}";`,
+      contents: `export { default, ${exportsOf(path).join()} } from "node:${path}";`,
       loader: "js",
     }));
     build.onLoad({ filter: /.*/, namespace: "builtin" }, ({ path }) => {
       const module = `process.getBuiltinModule("node:${path}")`;
-      const exported = Object.keys(load(`node:${path}`) as object);
       const gettersOn = (object: string) =>
-        exported.map((name) => `get ${name}() { return ${object}.${name}; }`).join(",\n");
+        exportsOf(path)
+          .map((name) => `get ${name}() { return ${object}.${name}; }`)
+          .join(",\n");
       const contents = loadedWhenUsed.has(path)
         ? `module.exports = { ${gettersOn(module)} };`
         : readWhenUsed.has(path)
@@ -123,7 +127,7 @@ export const tagsSortedWithoutLocale: Plugin = {
   name: "tags-sorted-without-locale",
   setup(build) {
     build.onLoad({ filter: /@libp2p\/peer-store\/dist\/src\/utils\/to-peer-pb\.js$/ }, ({ path }) => ({
-      contents: patched(path, "a.localeCompare(b)", "(a > b) - (a < b)", 2),
+      contents: patched(path, ["a.localeCompare(b)", "(a > b) - (a < b)", 2]),
       loader: "js",
     }));
   },
@@ -155,33 +159,51 @@ export const locksOfOneProcess: Plugin = {
 
 /** zod generates a parser for each object schema. That pays off only with frequent use, and most are used once. */
 const PARSES_BEFORE_COMPILING = 32;
+const MAY_COMPILE = "jit && fastEnabled && ctx?.async === false";
+const IS_FREQUENT = `(inst._zod.parses = (inst._zod.parses ?? 0) + 1) > ${PARSES_BEFORE_COMPILING}`;
+
+const zodPatches: Readonly<Record<string, readonly Patch[]>> = {
+  "core/core": [
+    [
+      "function $constructor(",
+      "function $constructor(...args) { return deferring.deferredClass(createClass, ...args); } function createClass(",
+    ],
+    ["inst?._zod?.traits", "deferring.traitsOf(inst)"],
+  ],
+  "core/util": [
+    [
+      "function clone(",
+      "function clone(...args) { return deferring.deferredClone(...args); } function eagerClone(",
+    ],
+    ["schema._zod.def", "deferring.definitionOf(schema)", 11],
+    ["defineBound(proto, key, desc.value)", "deferring.defineMethod(proto, key, desc.value)"],
+  ],
+  "core/schemas": [[MAY_COMPILE, `${MAY_COMPILE} && (fastpass || ${IS_FREQUENT})`]],
+  "classic/schemas": [["self._zod.def.shape", "self.def.shape"]],
+};
 
 /** Makes zod initialize a schema on first use (see deferred-schemas.ts), and compile it only if it is used often. */
 export const schemasWhenUsed: Plugin = {
   name: "schemas-when-used",
   setup(build) {
-    build.onLoad({ filter: /\/zod\/v4\/core\/core\.js$/ }, ({ path }) => {
-      const declaration = "function $constructor(";
-      const wrapper = `${declaration}...args) { return deferredClass(createClass, ...args); }
-        import { deferredClass } from ${JSON.stringify(join(import.meta.dirname, "deferred-schemas.ts"))};
-        function createClass(`;
-      return { contents: patched(path, declaration, wrapper), loader: "js" };
-    });
-    build.onLoad({ filter: /\/zod\/v4\/core\/schemas\.js$/ }, ({ path }) => {
-      const condition = "jit && fastEnabled && ctx?.async === false";
-      const isFrequent = `(inst._zod.parses = (inst._zod.parses ?? 0) + 1) > ${PARSES_BEFORE_COMPILING}`;
-      return {
-        contents: patched(path, condition, `${condition} && (fastpass || ${isFrequent})`),
+    const helpers = `import * as deferring from ${JSON.stringify(join(import.meta.dirname, "deferred-schemas.ts"))};`;
+    for (const [file, patches] of Object.entries(zodPatches)) {
+      build.onLoad({ filter: new RegExp(`/zod/v4/${file}\\.js$`) }, ({ path }) => ({
+        contents: helpers + patched(path, ...patches),
         loader: "js",
-      };
-    });
+      }));
+    }
   },
 };
 
-/** Reads a library's file, with a passage replaced. @throws Error if a new version of the library has changed that passage */
-function patched(path: string, passage: string, replacement: string, count = 1): string {
-  const parts = readFileSync(path, "utf8").split(passage);
-  if (parts.length !== count + 1)
-    throw new Error(`${path} no longer contains exactly ${count} occurrences of ${passage}`);
-  return parts.join(replacement);
+/** Reads a library's file, with passages replaced. @throws Error if a new version of the library has changed a passage */
+function patched(path: string, ...patches: readonly Patch[]): string {
+  let text = readFileSync(path, "utf8");
+  for (const [passage, replacement, count = 1] of patches) {
+    const parts = text.split(passage);
+    if (parts.length !== count + 1)
+      throw new Error(`${path} no longer contains exactly ${count} occurrences of ${passage}`);
+    text = parts.join(replacement);
+  }
+  return text;
 }

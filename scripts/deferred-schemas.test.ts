@@ -30,6 +30,27 @@ it("initializes a schema when it is used, and not when another is derived from i
   expect(await run(program, [schemasWhenUsed])).toEqual([[false, false], false, [false, true]]);
 });
 
+it.each([
+  "shape",
+  "extend({ c: z.null() })",
+  "pick({ a: true })",
+  "omit({ a: true })",
+  "partial()",
+  "describe('A')",
+])("neither initializes an object schema nor stores a method on it for %s", async (use) => {
+  const program = `
+    const define = () => { const base = z.object({ a: z.null(), b: z.null() }); base.${use}; return base; };
+    define();
+    const schema = define();
+    result = [schema instanceof z.ZodObject, Object.getOwnPropertyNames(schema).filter((key) => key !== "shape")];`;
+  expect(await run(program, [schemasWhenUsed])).toEqual([true, []]);
+});
+
+it("keeps methods working when they are passed as functions", async () => {
+  const program = `const { optional, parse } = z.string(); result = [parse("a"), optional().type];`;
+  expect(await run(program, [schemasWhenUsed])).toEqual(["a", "optional"]);
+});
+
 it("shows the state of a schema that has not been used", async () => {
   const program = `
     const read = () => [

@@ -8,14 +8,21 @@ type ClassFactory = (name: string, initializer: unknown, members?: object, param
 
 const DEFINITION: unique symbol = Symbol("definition");
 const PARENT: unique symbol = Symbol("parent");
+const TRAITS: unique symbol = Symbol("traits");
 
 interface Schema {
   /** Set until the schema is initialized. */
   [DEFINITION]?: object | undefined;
   /** The schema that this one was derived from, and inherits its description from. */
   [PARENT]?: Schema | undefined;
-  readonly _zod: { constr: unknown; parent?: Schema };
-  readonly def: object;
+  /** On the prototype: the names of the classes that `instanceof` accepts. */
+  readonly [TRAITS]?: ReadonlySet<string>;
+  readonly _zod: {
+    constr: unknown;
+    parent?: Schema;
+    readonly def: object;
+    readonly traits: ReadonlySet<string>;
+  };
 }
 
 /** Like zod's `$constructor`, which is `createClass`, but instances are initialized when their state is first read. */
@@ -23,7 +30,6 @@ export function deferredClass(
   createClass: ClassFactory,
   ...[name, initializer, members, params]: Parameters<ClassFactory>
 ): SchemaClass {
-  if (name === "ZodType") Object.assign(members ?? {}, { clone });
   const eager = createClass(name, initializer, members, params);
   // These are zod's errors.
   if (params !== undefined) return eager;
@@ -44,6 +50,7 @@ export function deferredClass(
     if (canDefer === true) return this;
     // The first instance puts the methods on the prototype, and shows which properties hold the state.
     initialize(this);
+    if (canDefer === undefined) Object.defineProperty(eager.prototype, TRAITS, { value: this._zod.traits });
     canDefer ??= interceptState(eager.prototype, Object.getOwnPropertyNames(this), initialize);
     return this;
   }
@@ -85,11 +92,43 @@ function interceptState(
   return true;
 }
 
+/** Reads a schema's definition without initializing it. */
+export function definitionOf(schema: Schema): object {
+  return schema[DEFINITION] ?? schema._zod.def;
+}
+
+/** Lets `instanceof` test any value without initializing it. */
+export function traitsOf(value: Partial<Schema> | null | undefined): ReadonlySet<string> | undefined {
+  return value?.[DEFINITION] === undefined ? value?._zod?.traits : value[TRAITS];
+}
+
 /** Replaces zod's `clone`, which would initialize both the original and the copy. */
-function clone(this: Schema, definition?: object, params?: { readonly parent?: boolean }): Schema {
-  const copy = Reflect.construct(this.constructor, [definition ?? this.def]) as Schema;
+export function deferredClone(
+  schema: Schema,
+  definition?: object,
+  params?: { readonly parent?: boolean },
+): Schema {
+  const copy = Reflect.construct(schema.constructor, [definition ?? definitionOf(schema)]) as Schema;
   if (definition !== undefined && params?.parent !== true) return copy;
-  if (copy[DEFINITION] === undefined) copy._zod.parent = this;
-  else copy[PARENT] = this;
+  if (copy[DEFINITION] === undefined) copy._zod.parent = schema;
+  else copy[PARENT] = schema;
   return copy;
+}
+
+/** By method: dozens of classes have the same ones. */
+const accessors = new WeakMap<object, PropertyDescriptor>();
+
+/** Defines a method that is bound when it is read. zod would also store it on the schema, though most are called only once. */
+export function defineMethod(prototype: object, key: string, method: () => unknown): void {
+  const accessor: PropertyDescriptor = accessors.get(method) ?? {
+    configurable: true,
+    get(this: Schema): unknown {
+      return method.bind(this);
+    },
+    set(this: Schema, value: unknown): void {
+      Object.defineProperty(this, key, { value, configurable: true, enumerable: true, writable: true });
+    },
+  };
+  accessors.set(method, accessor);
+  Object.defineProperty(prototype, key, accessor);
 }

@@ -19,6 +19,7 @@ import { type AnswerSpec, type RawRequest, type Route, type RouteAnswer, type Ro
 import { routeNames } from "./route-names.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
+type RequestSpec = Omit<RouteSpec, "answers">;
 
 const READ_ERRORS: readonly ErrorCode[] = ["NOT_FOUND", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"];
 const WRITE_ERRORS: readonly ErrorCode[] = [...READ_ERRORS, "ALREADY_EXISTS", "ABORTED"];
@@ -44,9 +45,14 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
   // Found on first use: doing so for every route would slow the peer's start.
   let queryTypes: Fields | undefined;
   let isBodyOptional: boolean | undefined;
+  let answers: RouteSpec["answers"] | undefined;
   const success = successOf(definition.output, http);
   return {
     ...spec,
+    get answers() {
+      // V8 stores an object with keys such as 200 as an array of that length, which makes 1 MB for all routes.
+      return (answers ??= answersOf(definition, http));
+    },
     get bodyOptional() {
       // A PUT replaces its object, so a missing body is a mistake.
       isBodyOptional ??= http.method === "POST" && spec.body?.safeParse({}).success === true;
@@ -91,7 +97,7 @@ function withLooseBody(request: RawRequest, { http, input }: ProcedureDefinition
 }
 
 /** Merges path, query and body into one input. Each is validated separately, so that an error says where it is. */
-async function inputOf(request: RawRequest, spec: RouteSpec, queryTypes: Fields): Promise<Fields> {
+async function inputOf(request: RawRequest, spec: RequestSpec, queryTypes: Fields): Promise<Fields> {
   const query = spec.query === undefined ? {} : typedFields(request.query, queryTypes);
   if (spec.params !== undefined) parseInput(spec.params, request.params, "path");
   if (spec.query !== undefined) parseInput(spec.query, query, "query");
@@ -156,7 +162,7 @@ function negotiated(
   };
 }
 
-function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
+function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec {
   const { input, right, effect, withForce, allUsersRight, isUrgent, isSecret, isFrequent, isSampled } =
     definition;
   const { method, path } = http;
@@ -190,7 +196,6 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RouteSpec {
     body,
     maxBodyBytes: http.maxBodyBytes,
     headers: headersOf(definition, method),
-    answers: answersOf(definition, http),
     errors: definition.errors ?? (effect === "read" ? READ_ERRORS : WRITE_ERRORS),
     meanings: definition.meanings,
   };

@@ -1,4 +1,4 @@
-// The timers that fire in an idle minute of virtual time, against a recorded budget.
+// The timers that fire in an idle minute of virtual time, against the list of those that are allowed.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,13 +7,17 @@ import { MINUTE_MS } from "@pi-controller/schema";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { beDeterministic } from "../world/determinism.ts";
 import { World } from "../world/world.ts";
-import { HOW_TO_UPDATE, overBudget } from "./timer-budget.ts";
-import { TimerCensus } from "./timer-census.ts";
+import { clockTimers, nativeTimers } from "./allowed-timers.ts";
+import { TimerCensus, trackNativeTimers } from "./timer-census.ts";
 import { filesSettled, wholeMember } from "./whole-member.ts";
 
 /** Work that follows the start is over by then. Off the full minute, so that no regular timer is due at the boundary. */
 const WARM_UP_MS = 100_250;
 const PEERS = 5;
+/** A change elsewhere shifts the random numbers, and with them the jitter of every timer. */
+const TOLERANCE = 0.1;
+const ADVICE =
+  "Wait for an event instead, start the timer only when its feature is used, or give its reason in allowed-timers.ts";
 
 let census: TimerCensus;
 beforeEach(() => {
@@ -22,10 +26,14 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 
-function expectWithinBudget(scenario: string, fired: ReadonlyMap<string, number>): void {
+function expectWithinBudget(fired: ReadonlyMap<string, number>): void {
   // A census that recognised no source would be within any budget.
   expect([...fired.keys()]).toContain("packages/core/hardware/src/hardware-monitor.ts");
-  expect(overBudget(scenario, fired), HOW_TO_UPDATE).toEqual([]);
+  const excess = [...fired].filter(([file, count]) => {
+    const [perMinute] = clockTimers[file] ?? [];
+    return perMinute === undefined || Math.round(count) > perMinute + Math.ceil(perMinute * TOLERANCE);
+  });
+  expect(Object.fromEntries(excess), ADVICE).toEqual({});
 }
 
 it("an idle peer with all features stays within its timer budget", async () => {
@@ -33,12 +41,20 @@ it("an idle peer with all features stays within its timer budget", async () => {
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   // Ahead of the real clock, by which the mesh is founded.
   const clock = new VirtualClock({ startMs: Date.now() + 10 * MINUTE_MS, settle: filesSettled });
+  const pendingNativeTimers = trackNativeTimers();
   const member = await wholeMember(directory, clock);
   await member.start(new AbortController().signal);
   try {
     await clock.advance(WARM_UP_MS);
     const fired = await census.count(clock, MINUTE_MS);
-    expectWithinBudget("alone, with all features", fired);
+    expect
+      .soft(
+        pendingNativeTimers().filter((source) => !(source in nativeTimers)),
+        ADVICE,
+      )
+      .toEqual([]);
+    expect(pendingNativeTimers()).toContain("@libp2p/gossipsub");
+    expectWithinBudget(fired);
   } finally {
     const stopped = member.stop();
     await clock.advance(MINUTE_MS);
@@ -59,5 +75,5 @@ it("a member of a simulated mesh of five stays within its timer budget", async (
     machine.powerOff();
   }
   const perPeer = new Map([...fired].map(([file, count]) => [file, count / PEERS]));
-  expectWithinBudget("in a mesh of five", perPeer);
+  expectWithinBudget(perPeer);
 });

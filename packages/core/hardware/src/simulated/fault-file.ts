@@ -40,7 +40,7 @@ export interface FaultFileComponents extends WatchedFileComponents {
   readonly control: SimulatedControl;
 }
 
-const LOOK_INTERVAL_MS = 500;
+const READ_DELAY_MS = 500;
 /** The file holds only a few words. */
 const MAX_BYTES = 1_024;
 
@@ -56,7 +56,7 @@ export function faultFile(
   return watchedFile(components, {
     name: "simulated-faults",
     file,
-    intervalMs: LOOK_INTERVAL_MS,
+    delayMs: READ_DELAY_MS,
     maxBytes: MAX_BYTES,
     onText(text) {
       const { faults, unknown } = parseBoardFaults(text);

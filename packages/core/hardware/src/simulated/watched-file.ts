@@ -1,13 +1,15 @@
-import { open } from "node:fs/promises";
+import { watch } from "node:fs";
+import { open, readlink } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import {
   type Clock,
   decodeTyped,
   errorCode,
   type Logger,
-  repeat,
   SerialQueue,
   type Service,
-  type Timer,
+  SingleTimer,
+  Subscriptions,
 } from "@pi-controller/runtime";
 
 export interface WatchedFileComponents {
@@ -19,14 +21,15 @@ export interface WatchedFileOptions {
   readonly name: string;
   /** Path of the file; it need not exist, which is the same as an empty one. */
   readonly file: string;
-  readonly intervalMs: number;
+  /** From a change until the file is read, so that a writer who has emptied it can finish. */
+  readonly delayMs: number;
   /** Anything beyond this is ignored. */
   readonly maxBytes: number;
   /** Called with the text whenever it has changed, and at the start unless it is empty. Must not throw. */
   readonly onText: (text: string) => void;
 }
 
-/** A polled text file through which another process controls this one. */
+/** A text file through which another process controls this one. */
 export interface WatchedFile extends Service {
   /** Reads the file immediately, so that its contents apply from the start. */
   start(): Promise<void>;
@@ -36,11 +39,13 @@ export interface WatchedFile extends Service {
 
 export function watchedFile(
   { clock, logger }: WatchedFileComponents,
-  { name, file, intervalMs, maxBytes, onText }: WatchedFileOptions,
+  { name, file, delayMs, maxBytes, onText }: WatchedFileOptions,
 ): WatchedFile {
   // Serializes reads, so that an older one cannot override a newer one.
   const queue = new SerialQueue();
-  let timer: Timer | undefined;
+  const watchers = new Subscriptions();
+  const nextLook = new SingleTimer(clock, () => void watchAndLook());
+  let isRunning = false;
   let known = "";
 
   const look = () =>
@@ -50,6 +55,28 @@ export function watchedFile(
       known = text;
       onText(text);
     });
+
+  /** Stops watching until then, because the databases in the same directory would report each of their writes. */
+  function lookSoon(): void {
+    watchers.end();
+    nextLook.ensure(delayMs);
+  }
+
+  async function watchAndLook(): Promise<void> {
+    const target = resolve(dirname(file), await readlink(file).catch(() => resolve(file)));
+    if (!isRunning) return;
+    try {
+      // A watch of the file itself would miss its creation, and end when an editor replaces it.
+      for (const directory of new Set([dirname(file), dirname(target)])) {
+        const watcher = watch(directory, { persistent: false }, lookSoon).on("error", lookSoon);
+        watchers.add(() => watcher.close());
+      }
+    } catch {
+      // The directory is missing, or the system has no watches left. Poll until that changes.
+      lookSoon();
+    }
+    await look();
+  }
 
   async function read(): Promise<string | undefined> {
     try {
@@ -67,12 +94,15 @@ export function watchedFile(
     name,
     look,
     async start() {
-      timer?.cancel();
+      isRunning = true;
       known = "";
-      await look();
-      timer = repeat(clock, intervalMs, look, () => {});
+      await watchAndLook();
     },
     /** The last contents remain in effect. */
-    stop: async () => timer?.cancel(),
+    async stop() {
+      isRunning = false;
+      watchers.end();
+      nextLook.cancel();
+    },
   };
 }

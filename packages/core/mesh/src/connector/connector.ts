@@ -1,5 +1,6 @@
 import {
   backoffMs,
+  Emitter,
   pick,
   type Random,
   type Service,
@@ -101,6 +102,8 @@ export class Connector implements Service {
   #adjacent: ReadonlySet<NodeId> = new Set();
   readonly #subscriptions = new Subscriptions();
   readonly #nextPass: SingleTimer;
+  /** Every disconnection, and every change of the roster or the gater, leads to a pass. */
+  readonly #passes: Emitter<void>;
   #running: AbortController | undefined;
 
   /** @throws MeshError INVALID_ARGUMENT for an invalid join target */
@@ -109,7 +112,11 @@ export class Connector implements Service {
     this.#self = components.network.self;
     this.#nextPass = new SingleTimer(components.clock, () => this.#pass());
     const isMember = (peer: NodeId) => components.gater.allows(peer) && components.members().includes(peer);
-    this.#joins = (options.join ?? []).map((target) => joinLoop(components, target, isMember));
+    this.#passes = new Emitter((error) =>
+      components.logger.error({ error }, "Could not check a join target"),
+    );
+    const observe = (listener: () => void) => this.#passes.on(listener);
+    this.#joins = (options.join ?? []).map((target) => joinLoop(components, target, { isMember, observe }));
   }
 
   async start(): Promise<void> {
@@ -239,6 +246,7 @@ export class Connector implements Service {
       .sort(([, a], [, b]) => a.dueMs - b.dueMs);
     for (const [peer] of due.slice(0, MAX_DIALS_AT_A_TIME - this.#dialling.size)) void this.#dial(peer);
     this.#trim(nowMs);
+    this.#passes.emit();
     if (this.#isSettled()) return;
     const nextMs = Math.min(
       ...[...this.#redials.values()].map(({ dueMs }) => dueMs),

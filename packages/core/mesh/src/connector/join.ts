@@ -1,5 +1,13 @@
 import { lookup } from "node:dns/promises";
-import { backoffMs, type Clock, type Logger, type Random, sleep } from "@pi-controller/runtime";
+import {
+  abortable,
+  backoffMs,
+  type Clock,
+  type Logger,
+  type Random,
+  sleep,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import { describeNetworkError, fieldError, type MeshError, type NodeId } from "@pi-controller/schema";
 import { withoutPeerId } from "../libp2p/dial-plan.ts";
 import type { DialResult, Network } from "../network.ts";
@@ -72,24 +80,30 @@ export interface JoinComponents {
   readonly lookUpHost?: LookUpHost;
 }
 
+interface KnownPeers {
+  /** Whether a peer is in the roster; the connector redials those itself. */
+  readonly isMember: (peer: NodeId) => boolean;
+  /** Calls back when a peer may have left the roster or disconnected. */
+  readonly observe: (listener: () => void) => Unsubscribe;
+}
+
 /** Shared by all addresses of a target, though each gets a minimum. */
 const DIAL_TIMEOUT_MS = 5_000;
 const LEAST_DIAL_TIMEOUT_MS = 2_000;
 const BACKOFF = { initialMs: 1_000, maximumMs: 15_000, jitterFraction: 0.2 } as const;
-/** How often to check that the peer that answered is still known. */
-const CHECK_INTERVAL_MS = 5_000;
+/** From a change until the check that the peer that answered is still known. It also limits the rate of dials. */
+const CHECK_DELAY_MS = 5_000;
 
 /**
  * Dials one `--join` target until the peer there is in the roster.
  *
- * @param isMember whether a peer is in the roster; the connector redials those itself
  * @returns the loop, which runs until its signal aborts and may then reject with the signal's reason
  * @throws MeshError INVALID_ARGUMENT for an invalid target
  */
 export function joinLoop(
   { clock, logger, lookUpHost: lookUp = lookUpHost, network, random }: JoinComponents,
   text: string,
-  isMember: (peer: NodeId) => boolean,
+  { isMember, observe }: KnownPeers,
 ): (signal: AbortSignal) => Promise<void> {
   const target = parseJoinTarget(text);
   let lastReason: string | undefined;
@@ -139,8 +153,13 @@ export function joinLoop(
   /** A peer that answered once but is neither connected nor in the roster may have been replaced. */
   async function whileKnown(peer: NodeId, signal: AbortSignal): Promise<void> {
     const isConnected = () => network.status().connections.some((connection) => connection.peer === peer);
-    do await sleep(clock, CHECK_INTERVAL_MS, signal);
-    while (isMember(peer) || isConnected());
+    for (;;) {
+      await sleep(clock, CHECK_DELAY_MS, signal);
+      if (!isMember(peer) && !isConnected()) return;
+      const changed = Promise.withResolvers<void>();
+      const unsubscribe = observe(changed.resolve);
+      await abortable(changed.promise, signal).finally(unsubscribe);
+    }
   }
 }
 

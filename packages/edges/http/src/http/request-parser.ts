@@ -47,7 +47,7 @@ export interface ServerComponents {
 
 type Options = Pick<ApiSettings, "plainHttp" | "hsts" | "limits">;
 
-/** How often Node checks for requests that take too long. */
+/** How often Node checks for requests that take too long, while there are connections. */
 const TIMEOUT_CHECK_MS = 1_000;
 /** Node's error code for headers that arrive too slowly. It is used here for bodies too. */
 const REQUEST_TIMEOUT = "ERR_HTTP_REQUEST_TIMEOUT";
@@ -61,6 +61,7 @@ export class RequestParser {
   readonly #options: Options;
   readonly #tunnels = new Set<Duplex>();
   #server: Server | undefined;
+  #connections = 0;
 
   constructor(components: ServerComponents, options: Options) {
     this.#components = components;
@@ -80,9 +81,15 @@ export class RequestParser {
 
   /** Takes over a connection, or closes it after `stop`. */
   accept(socket: Socket): void {
-    if (this.#server === undefined) socket.destroy();
+    const server = this.#server;
+    if (server === undefined || socket.destroyed) return void socket.destroy();
+    // The server never listens itself. This event starts Node's timer for slow requests, and `close` stops it.
+    if (this.#connections++ === 0) server.emit("listening");
+    socket.once("close", () => {
+      if (--this.#connections === 0) server.close();
+    });
     // Node documents this event as the way to hand a connection to a server.
-    else this.#server.emit("connection", socket);
+    server.emit("connection", socket);
   }
 
   /** Serves a request that has been parsed, here or by the HTTP/2 server. */
@@ -122,8 +129,6 @@ export class RequestParser {
     server.on("clientError", (error, socket) => this.#refuse(error, socket));
     // Closes stalled connections. A WebSocket removes this timeout, and has a heartbeat instead.
     server.setTimeout(limits.stalledTimeoutMs);
-    // The server never listens itself, but Node only checks for slow requests after this event.
-    server.emit("listening");
     return server;
   }
 

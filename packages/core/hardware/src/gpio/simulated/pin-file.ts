@@ -11,7 +11,7 @@ export interface PinFileComponents extends WatchedFileComponents {
   readonly pins: SimulatedPins;
 }
 
-const LOOK_INTERVAL_MS = 200;
+const READ_DELAY_MS = 200;
 const MAX_BYTES = 8_192;
 
 /**
@@ -27,7 +27,7 @@ export function pinFile(
   return watchedFile(components, {
     name: "simulated-pins",
     file,
-    intervalMs: LOOK_INTERVAL_MS,
+    delayMs: READ_DELAY_MS,
     maxBytes: MAX_BYTES,
     onText(text) {
       const { scene, unknown } = parsePinScene(text, pins.lines);

@@ -1,5 +1,5 @@
 import { encodeJson, readPayload } from "@pi-controller/mesh";
-import { RecentMap, SingleTimer } from "@pi-controller/runtime";
+import { BoundedCache, SingleTimer } from "@pi-controller/runtime";
 import type { OperationsComponents } from "./components.ts";
 import type { OperationStore } from "./operation-store.ts";
 import { partKey } from "./records.ts";
@@ -10,8 +10,8 @@ export interface ProgressGossipComponents extends Pick<OperationsComponents, "go
 }
 
 const INTERVAL_MS = 1_000;
-/** Limit on tracked steps; the least recently updated is evicted. */
-const MAX_KEPT = 2_000;
+/** Room for some 2,000 steps. */
+const MAX_KEPT_BYTES = 1024 * 1024;
 
 /**
  * Progress of running steps, broadcast so that every peer shows the same progress bar. It is kept in memory only:
@@ -25,7 +25,7 @@ export interface ProgressGossip {
 
 /** Subscribes immediately. May be called before the network starts. */
 export function progressGossip({ clock, gossip, logger, store }: ProgressGossipComponents): ProgressGossip {
-  const latest = new RecentMap<string, StepProgress>(MAX_KEPT);
+  const latest = new BoundedCache<string, StepProgress>({ maxBytes: MAX_KEPT_BYTES });
   const unsent = new Map<string, StepProgress>();
   const sending = new SingleTimer(clock, send);
   gossip.subscribe(PROGRESS_TOPIC, ({ from, payload }) => {

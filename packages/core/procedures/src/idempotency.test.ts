@@ -1,6 +1,6 @@
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { Idempotency } from "./idempotency.ts";
+import { Idempotency, MAX_RESULT_BYTES } from "./idempotency.ts";
 
 const contextOf = (userName: string, idempotencyKey?: string) => ({
   requester: { userName, userId: `user-${userName}`, refusal: () => undefined },
@@ -32,6 +32,27 @@ describe("repeated requests", () => {
     const { idempotency, run } = make();
     await idempotency.once(contextOf("ada", "key-00001"), { a: 1 }, run);
     expect(() => idempotency.once(contextOf("ada", "key-00001"), { a: 2 }, run)).toThrow("Idempotency-Key");
+  });
+
+  it.each([
+    ["was too large to keep", MAX_RESULT_BYTES],
+    ["made room for a later one", MAX_RESULT_BYTES / 2],
+  ])("do not run again if their result %s", async (_, bytes) => {
+    const { idempotency, run } = make();
+    const large = async () => "x".repeat(bytes);
+    for (const key of ["key-00001", "key-00002"])
+      expect(await idempotency.once(contextOf("ada", key), {}, large)).toHaveLength(bytes);
+    const repeat = () => idempotency.once(contextOf("ada", "key-00001"), {}, run);
+    await expect(repeat()).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+    await expect(repeat()).rejects.toThrow("has already succeeded");
+    expect(await run()).toBe(1);
+  });
+
+  it("succeed if the first had no result", async () => {
+    const { idempotency } = make();
+    const once = () => idempotency.once(contextOf("ada", "key-00001"), {}, async () => undefined);
+    await once();
+    await expect(once()).resolves.toBeUndefined();
   });
 
   it("run again if the result says that nothing was done", async () => {

@@ -1,4 +1,4 @@
-/** A map of bounded size that evicts the least recently written entry. */
+/** A map of bounded size that evicts the least recently written entry. Use `BoundedCache` if entries vary in size. */
 export class RecentMap<Key, Value> extends Map<Key, Value> {
   readonly #maximum: number;
 

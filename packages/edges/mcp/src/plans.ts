@@ -1,11 +1,13 @@
 import { randomUUID } from "node:crypto";
-import { type Clock, RecentMap } from "@pi-controller/runtime";
+import { BoundedCache, type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Mesh } from "./mesh.ts";
 
 export const PLAN_LIFETIME_MS = 5 * 60_000;
 const MAX_PLANS_PER_OWNER = 32;
 const MAX_OWNERS = 32;
+/** For all owners. A plan's details include its script or file. */
+const MAX_PLAN_BYTES = 8 * 1024 * 1024;
 
 /** A change whose names have been resolved, and which only needs a confirmation. */
 export interface Plan {
@@ -29,7 +31,6 @@ export interface OwnPlans {
 }
 
 interface StoredPlan {
-  readonly plan: Plan;
   readonly binding: string | undefined;
   readonly expiresAtMs: number;
 }
@@ -38,6 +39,7 @@ interface StoredPlan {
 export class Plans {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #byOwner = new RecentMap<string, RecentMap<string, StoredPlan>>(MAX_OWNERS);
+  readonly #byId = new BoundedCache<string, Plan>({ maxBytes: MAX_PLAN_BYTES });
 
   constructor(clock: Pick<Clock, "monotonic">) {
     this.#clock = clock;
@@ -48,16 +50,19 @@ export class Plans {
       add: (plan, binding) => {
         const id = randomUUID();
         const own = this.#byOwner.get(owner) ?? new RecentMap<string, StoredPlan>(MAX_PLANS_PER_OWNER);
-        own.set(id, { plan, binding, expiresAtMs: this.#clock.monotonic() + PLAN_LIFETIME_MS });
+        this.#byId.set(id, plan);
+        own.set(id, { binding, expiresAtMs: this.#clock.monotonic() + PLAN_LIFETIME_MS });
         this.#byOwner.set(owner, own);
         return id;
       },
       take: (id, binding) => {
         const own = this.#byOwner.get(owner);
         const stored = own?.get(id);
-        own?.delete(id);
+        const plan = this.#byId.get(id);
+        if (own?.delete(id) === true) this.#byId.delete(id);
         if (
           stored === undefined ||
+          plan === undefined ||
           stored.binding !== binding ||
           stored.expiresAtMs <= this.#clock.monotonic()
         ) {
@@ -66,7 +71,7 @@ export class Plans {
             "The plan is unknown, has expired or was already used. Make a new one",
           );
         }
-        return stored.plan;
+        return plan;
       },
     };
   }

@@ -1,10 +1,10 @@
 import { setImmediate } from "node:timers/promises";
 import {
+  BoundedCache,
   type Clock,
   Emitter,
   type Logger,
   limitedLogger,
-  RecentMap,
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { type AccessModel, MeshError } from "@pi-controller/schema";
@@ -26,9 +26,7 @@ import { type RejectedStatement, type TrustView, viewOf } from "./view.ts";
 const LOG_PERIOD_MS = 60_000;
 /** Statements verified before yielding to the event loop: about 30 ms on a Pi. */
 const READ_IN_ONE_TURN = 100;
-/** Count and length limits for the cache of refused statements, a few megabytes in total. */
-const MAX_REFUSED = 1_000;
-const MAX_REFUSED_LENGTH = 4_096;
+const MAX_REFUSED_BYTES = 4 * 1024 * 1024;
 
 export interface MergeResult {
   /** Keys of statements that were new. */
@@ -62,7 +60,7 @@ export class Trust {
   readonly #changed: Emitter<TrustView>;
   readonly #publishers = new Set<(keys: readonly string[]) => Promise<void>>();
   /** Recently refused statements by envelope JSON, so that resending one does not repeat its signature checks. */
-  readonly #refused = new RecentMap<string, SignedStatement>(MAX_REFUSED);
+  readonly #refused = new BoundedCache<string, SignedStatement>({ maxBytes: MAX_REFUSED_BYTES });
   readonly #limitedLogger: Logger;
   /** The clock for all timestamps and expiry checks. */
   readonly clock: MajorityClock;
@@ -169,8 +167,7 @@ export class Trust {
     const addition = this.#add(incoming);
     this.#commit(addition, { mustLast: false });
     for (const [signed, reason] of addition.refused) {
-      const json = JSON.stringify(signed.envelope);
-      if (json.length <= MAX_REFUSED_LENGTH) this.#refused.set(json, signed);
+      this.#refused.set(JSON.stringify(signed.envelope), signed);
       rejected.push({ key: signed.key, reason });
     }
     for (const { key, reason } of rejected) {

@@ -1,4 +1,4 @@
-import { RecentMap, type Unsubscribe } from "@pi-controller/runtime";
+import { BoundedCache, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type AcceptedJob, isStanding, parseJob, type SignedJob } from "../model/definition.ts";
 import { type Progress, parseNote, type RunKey } from "../model/progress.ts";
@@ -35,7 +35,7 @@ export interface JobFilter {
 /** The jobs that this node has accepted, its own runs, and copies of those that other nodes have reported to it. */
 export class JobStore {
   readonly #sql: Sql;
-  readonly #parsed = new RecentMap<string, AcceptedJob>(256);
+  readonly #parsed = new BoundedCache<string, AcceptedJob>({ maxBytes: 4 * 1024 * 1024 });
   readonly #listeners = new Map<string, Set<() => void>>();
   /** The sync that each job's last durable write is waiting for. */
   readonly #syncs = new Map<string, Promise<void>>();

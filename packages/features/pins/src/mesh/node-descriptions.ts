@@ -1,5 +1,5 @@
 import { demand, expectMember } from "@pi-controller/procedures";
-import { RecentMap } from "@pi-controller/runtime";
+import { BoundedCache } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { reservationsIn, stopsIn } from "../collections.ts";
 import type { OwnGpio } from "../owner/pin-owner.ts";
@@ -11,8 +11,8 @@ import type { GpioUseCaseComponents } from "./ports.ts";
 type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "documents" | "clock">;
 
 const ANSWERS_WITHIN_MS = 2_000;
-/** A header description takes about 10 kB. */
-const MAX_KEPT = 256;
+/** A header description takes about 16 kB. */
+const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
 /** Describes the pin capabilities of nodes, falling back to their last answer. */
 export function nodeDescriptions({
@@ -21,7 +21,7 @@ export function nodeDescriptions({
   nodes,
   procedures,
 }: Components): Pick<GpioUseCases, "node"> {
-  const kept = new RecentMap<NodeId, OwnGpio>(MAX_KEPT);
+  const kept = new BoundedCache<NodeId, OwnGpio>({ maxBytes: MAX_KEPT_BYTES });
 
   /** The node's last answer, updated from its documents. */
   function lastKnown(node: NodeId, error: MeshError): OwnGpio {

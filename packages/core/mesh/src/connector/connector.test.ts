@@ -157,6 +157,15 @@ describe("Connector", () => {
     expect(peer.log.some((line) => line.startsWith("Joined the mesh"))).toBe(true);
   });
 
+  it("dials a --join target again when it disconnects without being in the roster", async () => {
+    const { clock, startPeer } = simulation();
+    await startPeer("peer-0001", []);
+    const peer = await startPeer("peer-0000", [], { join: ["peer-0001:4101"] });
+    // After a minute, the connection is closed as unneeded.
+    await clock.advance(90_000);
+    expect(peer.log.filter((line) => line.startsWith("Joined the mesh"))).toHaveLength(2);
+  });
+
   it("joins through a host name that also resolves to itself and to a non-member", async () => {
     const { clock, startPeer } = simulation();
     const gater = new ScriptedGater("peer-0001");

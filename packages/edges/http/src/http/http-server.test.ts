@@ -204,6 +204,17 @@ describe("one port for TLS and HTTP", () => {
     expect(await untilClosed(socket)).toMatch(/^HTTP\/1\.1 408 /);
   });
 
+  it("still times out slow requests after a time without connections", async () => {
+    const limits = { ...defaultLimits, headersTimeoutMs: 100, requestTimeoutMs: 200 };
+    const { port } = await start({ tls: await newCertificates(), limits });
+    const first = await handshake(port);
+    first.write("GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+    await untilClosed(first);
+    const second = await handshake(port);
+    second.write("GET / HTTP/1.1\r\nHost: localhost\r\nX-");
+    expect(await untilClosed(second)).toMatch(/^HTTP\/1\.1 408 /);
+  });
+
   it("sends HSTS only if enabled, and only over TLS", async () => {
     const tls = await newCertificates();
     const header = async (url: string) => (await ask(url)).headers["strict-transport-security"];

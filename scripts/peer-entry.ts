@@ -9,7 +9,18 @@ import { CodeCache } from "./code-cache.ts";
 declare const PI_CONTROLLER_LAYER_OF: Readonly<Record<string, string>>;
 
 /** By then, a peer has also run the code for its first connections and requests. */
-const SETTLE_AFTER_MS = 10_000;
+const SETTLE_AFTER_MS = 5_000;
+/** V8 collects twice to shrink the heap of a process that has gone quiet, 8 to 16 s after its start. */
+const SHRINK_WITHIN_MS = 20_000;
+/** V8's default for the number of full collections after which it discards a function that has not run. */
+const USUAL_BYTECODE_AGE = 6;
+/** The larger modules of Node that every start loads. Listening on a port loads `cluster`. */
+const BUILTINS_AT_START = ["assert", "cluster", "crypto", "dns", "http", "perf_hooks", "worker_threads"];
+
+// Any change of a flag makes V8 reject the compiled code of Node's own modules, so those come first.
+for (const name of BUILTINS_AT_START) process.getBuiltinModule(name);
+// V8 never discards a function that its baseline compiler has compiled, even if only the start needed it.
+setFlagsFromString("--no-sparkplug");
 
 const directory = import.meta.dirname;
 const cache = new CodeCache(join(process.env.CACHE_DIRECTORY ?? directory, "compile-cache"));
@@ -31,7 +42,9 @@ async function settle(): Promise<void> {
   // A peer is seldom shut down cleanly.
   await cache.saveInBackground();
   cache.close();
-  // Makes V8 collect sooner and compact its heap, which otherwise grows for hours under use. It is set late because it makes
-  // V8 reject the compiled code of Node's own modules, which would slow the start by a fifth.
+  // Makes V8 collect sooner and compact its heap, which otherwise grows for hours under use.
   setFlagsFromString("--optimize-for-size");
+  // Lets the next collections discard the code of the start. An idle peer would take hours to reach the usual age.
+  setFlagsFromString("--sparkplug --bytecode-old-age=1");
+  setTimeout(() => setFlagsFromString(`--bytecode-old-age=${USUAL_BYTECODE_AGE}`), SHRINK_WITHIN_MS).unref();
 }

@@ -1,4 +1,5 @@
 // Features: upgrades, pins
+// test/kubernetes/release-upgrade.test.ts has the upgrade from the last release.
 import { lstatSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { OperationView } from "@pi-controller/operations";
@@ -10,13 +11,11 @@ import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { repositoryManifest } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { latestRelease } from "../compatibility/releases.ts";
 import { askItself, type Command, commandOver, upload } from "../support/machines/installed-peer.ts";
 import { packLater } from "../support/machines/later-package.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { MeshWatch } from "../support/machines/mesh-watch.ts";
-import { releasePackage } from "../support/machines/release-package.ts";
 import { smallPackage } from "../support/machines/small-package.ts";
 import { endOf } from "../support/operation-end.ts";
 import { Cleanup } from "../support/peer-process.ts";
@@ -31,8 +30,7 @@ import { waitFor } from "../support/wait.ts";
 
 const NAMES = ["pi-a", "pi-b", "pi-c"];
 const UPGRADED_WITHIN_MS = 600_000;
-/** The suffix makes it newer than the last release, which has the same version until the next one is made. */
-const FIRST = `${repositoryManifest().version}+1`;
+const FIRST = repositoryManifest().version;
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
@@ -43,7 +41,7 @@ function breakOn(hostName: string, directory: string): void {
   writeFileSync(launcher, text.replace("\n", `\n[ "$(uname -n)" = ${hostName} ] && exit 1\n`));
 }
 
-describe.skipIf([capabilities.machines, capabilities.history, capabilities.repositories].some(skipWithout))(
+describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWithout))(
   "an upgrade of three machines",
   { timeout: UPGRADED_WITHIN_MS },
   () => {
@@ -60,17 +58,16 @@ describe.skipIf([capabilities.machines, capabilities.history, capabilities.repos
     const packages = { first: "", broken: "", good: "" };
 
     beforeAll(async () => {
-      const [small, old] = await Promise.all([smallPackage(cleanup), releasePackage(latestRelease)]);
+      const small = await smallPackage(cleanup);
       const directory = cleanup.temporaryDirectory();
-      packages.first = join(directory, "first.deb");
-      packLater(small.packageFile, packages.first, { suffix: "+1", isPacked: true });
+      packages.first = small.packageFile;
       packages.broken = join(directory, "broken.deb");
       const change = (unpacked: string) => breakOn("pi-c", unpacked);
       packLater(packages.first, packages.broken, { suffix: "+2", isPacked: true, change });
       packages.good = join(directory, "good.deb");
       packLater(packages.first, packages.good, { suffix: "+3", isPacked: true });
       const mesh = await startMachineMesh(cleanup, NAMES, {
-        packageFile: old,
+        packageFile: packages.first,
         withLayers: small.withNode,
         kubernetes: false,
       });
@@ -91,13 +88,11 @@ describe.skipIf([capabilities.machines, capabilities.history, capabilities.repos
       await command("PUT", `gpio/${granted.id}`, { token: granted.token, value: { level: "high" } });
       return granted;
     };
-    const haveVersion = (version?: string) =>
-      waitFor(`all nodes report ${version ?? "a version"}`, async () => {
+    const haveVersion = (version: string) =>
+      waitFor(`all nodes report ${version}`, async () => {
         const { items } = await command<UpgradeList>("GET", "upgrades");
-        const known = items.filter((item) => item.isAlive && item.version !== null);
-        return (
-          known.length === NAMES.length && known.every((item) => item.version === (version ?? item.version))
-        );
+        const known = items.filter((item) => item.isAlive);
+        return known.length === NAMES.length && known.every((item) => item.version === version);
       });
     /** Read from any node that answers, since the one that was asked first also goes down briefly. */
     const view = async (id: string) => {
@@ -113,20 +108,11 @@ describe.skipIf([capabilities.machines, capabilities.history, capabilities.repos
     const check = () => command<UpdateStatus>("POST", "updates/check", {});
     const update = () => command<OperationView>("POST", "updates", { password: access.password });
 
-    it("upgrades a mesh of the last release to the package in a release folder", async () => {
+    it("finds nothing to upgrade in the release that is installed", async () => {
       await publish(packages.first);
-      const file = `pi-controller_${FIRST}_${ownArchitecture()}.deb`;
-      await first.run(["curl", "--fail", "--silent", "--output", `/root/${file}`, `${site.address}/${file}`]);
-      await pictl("upgrades", "upload", `/root/${file}`);
-      await haveVersion();
-      const { id } = await start();
-      expect(await endOf(() => view(id), UPGRADED_WITHIN_MS)).toMatchObject({ state: "done", problem: null });
       await haveVersion(FIRST);
-    });
-
-    it("checks for updates at the address and with the key of the installed release", async () => {
-      expect(await command("GET", "updates")).toMatchObject({ enabled: false, address: site.address });
-      await pictl("updates", "enable");
+      await first.run(["tee", "/root/key.asc"], key.publicKey);
+      await pictl("updates", "enable", "--address", site.address, "--release-key", "/root/key.asc");
       const release = { version: FIRST, outdatedNodes: [] };
       expect(await check()).toMatchObject({ keyFingerprint: key.fingerprint, release, problem: null });
     });

@@ -1,0 +1,190 @@
+// A home with devices, rules, a job, a Compose app and a cluster. It is set up and checked with commands that the last release has too.
+import type { AppView } from "@pi-controller/apps/contract";
+import type { ClusterView } from "@pi-controller/clusters";
+import type { Device } from "@pi-controller/devices/contract";
+import type { Changes } from "@pi-controller/history/contract";
+import { expect, it } from "vitest";
+import { DOCKER_PACKAGES, importBusybox } from "../support/machines/docker.ts";
+import { PORT } from "../support/machines/installed-peer.ts";
+import { type MachineCluster, startMachineCluster } from "../support/machines/machine-cluster.ts";
+import { pinClaimTemplate, pod, podSpec } from "../support/machines/pod-manifests.ts";
+import type { Cleanup } from "../support/peer-process.ts";
+import { waitFor } from "../support/wait.ts";
+
+const SLOWLY = { interval: 1_000 };
+const HOME_FILE = `devices:
+  - { name: pump, node: pi-a, kind: switch, class: pump, gpio: 20, maxOn: 2h }
+  - { name: lamp, node: pi-b, kind: switch, class: light, gpio: 21 }
+  - { name: freezer, node: pi-a, kind: switch, gpio: 22, afterRestart: last }
+  - { name: heater, node: pi-a, kind: switch, class: heater, gpio: 23 }
+  - { name: water, node: pi-a, kind: counter, gpio: 26, meter: water, unit: L }
+  - { name: air, node: pi-b, kind: sensor, source: api, unit: °C }
+  - { name: heating, node: pi-a, kind: thermostat, sensor: air, output: heater, target: 20, minOnSeconds: 1, minOffSeconds: 1 }
+rules:
+  - { name: show-pump, while: { device: pump, is: on }, keep: [{ device: lamp, value: on }] }
+jobs:
+  - { name: report, schedule: { cron: "0 7 29 2 *" }, placement: { kind: all }, command: [uname, -n] }
+`;
+const COMPOSE_FILE = `services:
+  web:
+    image: local/box:1
+    command: httpd -f -p 3000 -h /data
+    expose: [3000]
+    stop_signal: SIGKILL
+    restart: unless-stopped
+    volumes: ["volume:/data/volume", "./folder:/data/folder"]
+    healthcheck: { test: "true", interval: 1m, start_period: 1m, start_interval: 500ms }
+volumes: { volume: {} }
+`;
+
+export interface Home extends MachineCluster {
+  /** Runs a script as root on pi-a, which has the app, the cluster's server and most devices. */
+  readonly onFirst: (script: string) => Promise<string>;
+}
+
+/** Needs `capabilities.kubernetesMachines`. */
+export async function startHome(cleanup: Cleanup, packageFile: string): Promise<Home> {
+  // An empty unit file masks the unit.
+  const files = { "etc/systemd/system/caddy.service": "", "etc/systemd/system/docker-registry.service": "" };
+  const cluster = await startMachineCluster(cleanup, { packageFile, packages: DOCKER_PACKAGES, files });
+  const [first] = cluster.machines;
+  const home = { ...cluster, onFirst: (script: string) => first.run(["sh", "-ec", script]) };
+  await home.apply([pinClaimTemplate, pod("blink", podSpec({ node: "pi-a", claimsPin: true }))]);
+
+  await first.run(["tee", "/root/home.yaml"], HOME_FILE);
+  await home.pictl("apply", "-f", "/root/home.yaml");
+  await home.pictl("devices", "update", "water", "--start-count", "48210");
+  await set(home, "freezer", "on");
+  await set(home, "heating", 22);
+  await set(home, "pump", "on");
+  await set(home, "pump", "off");
+
+  await first.run(["pi-controller", "allow-apps"]);
+  await importBusybox(first, "local/box:1");
+  await home.onFirst("mkdir /root/notes; docker save --output /root/box.tar local/box:1");
+  await first.run(["tee", "/root/notes/compose.yaml"], COMPOSE_FILE);
+  await home.pictl("images", "upload", "/root/box.tar", "--no-wait");
+  await home.pictl("apps", "up", "/root/notes", "--node", "pi-a", "--yes");
+  await home.becomesReady("pod/blink");
+  return home;
+}
+
+function set(home: Home, device: string, value: string | number): Promise<unknown> {
+  return waitFor(`${device} takes a command`, () =>
+    home.command("POST", `devices/${device}/state`, { value }),
+  );
+}
+
+async function valuesOf(home: Home, device: string): Promise<unknown> {
+  return (await home.command<Device>("GET", `devices/${device}`)).state.values;
+}
+
+async function changesOfPump(home: Home): Promise<string[]> {
+  const { items } = await home.command<Changes>("GET", "devices/pump/changes");
+  return items.map(({ at, values }) => `${at} ${values.on}`);
+}
+
+/** Writes to both the app's volume and its folder. */
+function writeNote(home: Home, text: string): Promise<string> {
+  return home.onFirst(`echo ${text} | docker exec -i notes-web-1 tee /data/volume/note /data/folder/note`);
+}
+
+/** Reads both copies through the app's name, trusting the mesh's root. Port 443 is left to the cluster. */
+async function expectNote(home: Home, text: string): Promise<void> {
+  const script = `curl -fsS -o /root/root.pem http://127.0.0.1:${PORT}/root.pem
+    curl -fsS --cacert /root/root.pem --resolve notes.local:8443:127.0.0.1 'https://notes.local:8443/{volume,folder}/note'`;
+  await expect.poll(() => home.onFirst(script), SLOWLY).toBe(`${text}\n${text}`);
+}
+
+/** What a change of version must preserve. */
+export interface Snapshot {
+  readonly homeFile: string;
+  readonly changes: readonly string[];
+  /** The id of a backup of the app, whose note is "saved". The running app's note is "newer". */
+  readonly backup: string;
+  /** The id of the pod's container. */
+  readonly container: string;
+}
+
+function containerOfPod(home: Home): Promise<string> {
+  return home.kubectl("get", "pod/blink", "--output=jsonpath={.status.containerStatuses[0].containerID}");
+}
+
+export async function takeSnapshot(home: Home): Promise<Snapshot> {
+  await writeNote(home, "saved");
+  await home.pictl("apps", "backup", "notes");
+  const { items } = await home.command<{ items: [{ id: string }] }>("GET", "apps/notes/backups");
+  await writeNote(home, "newer");
+  return {
+    homeFile: await home.pictl("export"),
+    changes: await changesOfPump(home),
+    backup: items[0].id,
+    container: await containerOfPod(home),
+  };
+}
+
+/** Declares the tests that the home has its data, and still works. */
+export function itStillWorks(home: () => Home, before: () => Snapshot): void {
+  const values = (device: string) => expect.poll(() => valuesOf(home(), device), SLOWLY);
+
+  it("keeps an output's state, a meter's count and a thermostat's target", async () => {
+    await values("freezer").toMatchObject({ on: 1 });
+    await values("water").toMatchObject({ count: 48_210 });
+    await values("heating").toMatchObject({ target: 22 });
+  });
+
+  it("keeps a device's history", async () => {
+    expect(before().changes.length).toBeGreaterThan(1);
+    expect(await changesOfPump(home())).toEqual(expect.arrayContaining([...before().changes]));
+  });
+
+  it("runs a rule across both nodes", async () => {
+    await set(home(), "pump", "on");
+    await values("lamp").toMatchObject({ on: 1 });
+    await set(home(), "pump", "off");
+    await values("lamp").toMatchObject({ on: 0 });
+  });
+
+  it("runs a thermostat whose sensor is on the other node", async () => {
+    await home().pictl("devices", "report", "air", "30");
+    await values("heater").toMatchObject({ on: 0 });
+    await home().pictl("devices", "report", "air", "10");
+    await values("heater").toMatchObject({ on: 1 });
+  });
+
+  it("exports the same devices, rules, jobs and apps", async () => {
+    expect(await home().pictl("export")).toBe(before().homeFile);
+  });
+
+  it("runs a command on both nodes", async () => {
+    const output = await home().pictl("run", "--all", "--shell", "--", "echo from-$(uname -n)");
+    expect(output.match(/from-pi-./g)?.toSorted()).toEqual(["from-pi-a", "from-pi-b"]);
+  });
+
+  it("serves the app with its data", async () => {
+    await expect
+      .poll(() => home().command<AppView>("GET", "apps/notes"), SLOWLY)
+      .toMatchObject({ state: "running" });
+    await expectNote(home(), "newer");
+  });
+
+  it("restores the app from the other version's backup", async () => {
+    await home().pictl("apps", "restore", "notes", "pi-a", "--backup", before().backup, "--yes");
+    await expectNote(home(), "saved");
+  });
+
+  it("has a healthy cluster", () =>
+    expect
+      .poll(() => home().command<ClusterView>("GET", "clusters/home"), SLOWLY)
+      .toMatchObject({ state: "ready", nodes: [{ drift: [] }, { drift: [] }] }));
+
+  it("has left the pod running", async () => {
+    expect(await containerOfPod(home())).toBe(before().container);
+  });
+
+  it("gives the pod's pin to a new pod", async () => {
+    await home().kubectl("delete", "pod/blink");
+    await home().apply([pod("blink", podSpec({ node: "pi-a", claimsPin: true }))]);
+    await home().becomesReady("pod/blink");
+  });
+}

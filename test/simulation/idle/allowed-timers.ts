@@ -17,6 +17,7 @@ export const clockTimers: Readonly<Record<string, Allowance>> = {
     6,
     "Node has no event for a new host name or address",
   ],
+  "packages/core/mesh/src/connector/join.ts": [2, "Retries targets at which no other node has answered"],
   "packages/core/trust/src/certificates/node-certificates.ts": [
     1,
     "Certificates expire by a clock that may jump",

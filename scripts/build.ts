@@ -87,6 +87,7 @@ export const PEER_SOURCES: readonly string[] = [
   "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas}.ts",
   "scripts/{check-bundle,chunk-loader,chunk-scripts,code-cache,module-as-function,peer-entry}.ts",
   "scripts/root-{actions-plugin,entry,loader}.ts",
+  "scripts/cli-package/*.ts",
   "{package.json,pnpm-lock.yaml}",
 ];
 

@@ -288,6 +288,7 @@ export const capabilities = {
   openssl: { name: "OpenSSL", missing: programMissing("openssl", "openssl") },
   etcd: { name: "etcd", missing: kubernetesToolsMissing() && programMissing("etcd", "etcd-server") },
   serf: { name: "Serf", missing: programMissing("serf", "serf") },
+  strace: { name: "strace", missing: programMissing("strace", "strace") },
   nomad: { name: "Nomad", missing: findProgram("nomad") ? undefined : "needs nomad (conda-forge's nomad)" },
   prometheus: {
     name: "Prometheus",

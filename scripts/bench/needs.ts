@@ -24,7 +24,7 @@ export function benchmarkNeeds(flags: readonly string[]): ReadonlyMap<string, Ne
     ["gossip", { required: [] }],
     ["gpio", { required: [], optional: [capabilities.kernel] }],
     ["guard", { required: [capabilities.pigpiod, capabilities.namespaces, capabilities.history] }],
-    ["jobs", { required: [capabilities.machines, capabilities.nomad] }],
+    ["jobs", { required: [capabilities.machines, capabilities.nomad, capabilities.strace] }],
     ["kubernetes", { required: [capabilities.kubernetesMachines] }],
     ["lease", { required: [capabilities.etcd] }],
     ["lock", { required: [capabilities.etcd] }],

@@ -88,6 +88,18 @@ describe("SpareKeeper", () => {
     expect(started).toEqual([0, 2, 1]);
   });
 
+  it("is active from a run's start until its spare is gone", async () => {
+    const { clock, keeper, root } = setUp();
+    keeper.noteRun("plain", plain);
+    for (const ms of [0, BUILD_MS / 2, 90_000]) {
+      await clock.advance(ms);
+      expect(keeper.isActive).toBe(true);
+    }
+    root.hasSpareSandbox.mockResolvedValue(false);
+    await clock.advance(30_000);
+    expect(keeper.isActive).toBe(false);
+  });
+
   it("polls the root helper until the spare sandbox is gone, then cleans up and stops", async () => {
     const { calls, clock, keeper, root } = setUp();
     keeper.noteRun("plain", plain);

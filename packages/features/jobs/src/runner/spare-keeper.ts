@@ -47,9 +47,9 @@ export class SpareKeeper {
     });
   }
 
-  /** Whether a run has just started, and the next spare is yet to be requested. */
-  get isPlanning(): boolean {
-    return this.#wanted !== undefined;
+  /** Whether a spare is planned, being built or waiting, which keeps the root helper running. */
+  get isActive(): boolean {
+    return this.#wanted !== undefined || this.#preparing !== undefined || this.#check.isSet;
   }
 
   /** Waits for a spare of this shape that is half built, unless another run does so already. Never rejects. */

@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RootClient } from "@pi-controller/hosts";
 import { SerialQueue } from "@pi-controller/runtime";
@@ -57,8 +56,7 @@ export class SystemdLauncher implements Launcher {
   }
 
   warmUp(): void {
-    // The helper is running already if a spare is planned or waiting.
-    if (this.#isWarmingUp || this.#spares.isPlanning || existsSync(join(this.liveDirectory, SPARE))) return;
+    if (this.#isWarmingUp || this.#spares.isActive) return;
     this.#isWarmingUp = true;
     // Any call makes systemd start the helper, and the helper load the actions of jobs. `launch` reports failures.
     void this.#root

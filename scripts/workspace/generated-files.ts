@@ -74,7 +74,7 @@ function catalogModule(
       const key = camelCase(basename(name));
       // A module with both lists needs two names for each feature.
       const local = list === "cli" ? `${key}Cli` : key;
-      const property = isLazy ? `${key}: () => ${local}` : key;
+      const property = isLazy ? `${key}: (): typeof ${local} => ${local}` : key;
       return [{ list, property, line: `import ${clause(local)} from "${name}/${entryPoint}";\n` }];
     }),
   );

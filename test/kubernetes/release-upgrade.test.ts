@@ -137,7 +137,7 @@ function describeUpgrade(): void {
 function describeGoingBack(): void {
   beforeAll(async () => {
     // The last release has to accept certificates that this one has issued.
-    await home.pictl("certificates", "certify", "--apps");
+    await home.pictl("apps", "certify", "notes");
     before = await takeSnapshot(home);
   });
 

@@ -51,6 +51,13 @@ export class CheckpointStore {
     this.#turn.ensure(0);
   }
 
+  /** Handles an update now instead of in the next turn of the event loop. The budget still applies. */
+  applyPending(): void {
+    if (!this.#turn.isSet) return;
+    this.#turn.cancel();
+    this.#onChange();
+  }
+
   /** Saves the latest checkpoint regardless of the budget, and leaves no timer. */
   flush(): void {
     this.#quiet.cancel();

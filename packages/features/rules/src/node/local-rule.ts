@@ -112,6 +112,12 @@ export class LocalRule {
     this.#checkpoints.flush();
   }
 
+  /** Brings the record's checkpoint up to date, so that a firing is not saved without the outputs that it has to switch off. */
+  beforeSave(): void {
+    this.#flushProgress();
+    this.#checkpoints.applyPending();
+  }
+
   /** See `RunningRule.distrustCard`. */
   distrustCard(): void {
     if (this.#running === undefined) this.#dropCheckpoint("Its node started from an old copy of its card");

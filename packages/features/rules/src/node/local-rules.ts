@@ -450,6 +450,7 @@ export class LocalRules implements Service {
   }
 
   async #saveProgress(): Promise<void> {
+    for (const rule of this.#rules.values()) rule.beforeSave();
     this.#saveTimer.cancel();
     await this.#changes
       .run(() => this.#storage.write(this.#recordsExcept(undefined), { maySpill: true }))

@@ -52,6 +52,10 @@ export class MeshDirectory implements DeviceDirectory {
   readonly #firstUpdates: Emitter<Update>;
   readonly #updates: Emitter<Update>;
   readonly #localUpdates: Emitter<Update>;
+  /** The calls of `watchLocal`'s listeners that `publish` has yet to schedule, oldest first. */
+  readonly #localCalls: (() => void)[] = [];
+  /** The updates that are being published, oldest first. They nest if a rule sets a number or a thermostat. */
+  readonly #publishing: Update[] = [];
   readonly #onError = (error: unknown): void =>
     this.#components.logger.error({ error }, "A device watcher failed");
   readonly #watched = new Set<{ readonly names: readonly string[] | "all" }>();
@@ -87,12 +91,10 @@ export class MeshDirectory implements DeviceDirectory {
 
   watchLocal(listener: StateListener): Unsubscribe {
     let isWatching = true;
-    const deliver = ({ name, state }: Update): void => {
-      if (isWatching) listener(name, state);
-    };
-    // Rules have queued their outputs' passes by now, so history and MQTT do not delay those.
-    const unsubscribe = this.#localUpdates.on((update) => {
-      Promise.resolve(update).then(deliver).catch(this.#onError);
+    const unsubscribe = this.#localUpdates.on(({ name, state }) => {
+      this.#localCalls.push(() => {
+        if (isWatching) listener(name, state);
+      });
     });
     return () => {
       isWatching = false;
@@ -113,6 +115,15 @@ export class MeshDirectory implements DeviceDirectory {
       delivered.set(name, state);
       listener(name, state);
     };
+    const seen = new WeakSet<Update>(this.#publishing);
+    // A rule that corrects a value does so before later watchers have got that value.
+    const deliverInOrder = (name: string) => {
+      for (const update of this.#publishing) {
+        if (update.name !== name || seen.has(update)) continue;
+        seen.add(update);
+        if (catalog.find(name)?.node === update.node) deliver(name, update.state);
+      }
+    };
     // Also covers a device that appears, moves or is deleted, and a state that arrives before its device.
     const catchUp = () => {
       this.#followNodes();
@@ -126,9 +137,8 @@ export class MeshDirectory implements DeviceDirectory {
     this.#watched.add(watcher);
     subscriptions.add(
       catalog.observe(catchUp),
-      (isFirst ? this.#firstUpdates : this.#updates).on(({ node, name, state }) => {
-        if ((names === "all" || names.includes(name)) && catalog.find(name)?.node === node)
-          deliver(name, state);
+      (isFirst ? this.#firstUpdates : this.#updates).on(({ name }) => {
+        if (names === "all" || names.includes(name)) deliverInOrder(name);
       }),
       () => {
         this.#watched.delete(watcher);
@@ -180,9 +190,13 @@ export class MeshDirectory implements DeviceDirectory {
   /** Passes a device's new state on to the watchers. */
   publish(node: NodeId, name: string, state: DeviceState): void {
     const update = { node, name, state };
+    if (node === this.#components.network.self) this.#localUpdates.emit(update);
+    this.#publishing.push(update);
     this.#firstUpdates.emit(update);
     this.#updates.emit(update);
-    if (node === this.#components.network.self) this.#localUpdates.emit(update);
+    this.#publishing.pop();
+    // Rules have queued their outputs' passes by now, so history and MQTT do not delay those.
+    for (const call of this.#localCalls.splice(0)) Promise.resolve().then(call).catch(this.#onError);
   }
 
   /** Resolves once every watched node has answered or failed to. */

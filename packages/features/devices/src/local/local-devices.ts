@@ -357,10 +357,11 @@ export class LocalDevices implements Service {
 
   #add(record: DeviceRecord): RunningDevice {
     const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
-      this.#components.onState(current.name, state);
       this.#log.add(current.name, { ...state, units: unitsOf(current) });
       this.#events.stateChanged(current, state, before);
       if (hasRuntimeValues(current)) this.#values.request();
+      // Last, because a rule may set this device again before the call returns.
+      this.#components.onState(current.name, state);
     };
     const device = new RunningDevice({ ...this.#deviceComponents(), report }, record);
     this.#running.set(record.name, device);

@@ -96,6 +96,21 @@ describe("CredentialAuthenticator", () => {
     expect(here.authenticator.stillValid(found)).toBe(false);
   });
 
+  it("ends an open request when the user of its API token loses a role", async () => {
+    await addAdmin(mesh);
+    const { token } = await newToken();
+    const found = (await ask({ bearer: token })) as Principal;
+    const {
+      version: _,
+      issuedAt: __,
+      ...user
+    } = mesh.trust.view.users.get(ada.userId ?? "") ?? mesh.authority.user.user;
+    await mesh.trust.publish([mesh.trust.sign({ ...user, roles: ["monitor"] }, [mesh.authority])]);
+    // A later request caches the token again.
+    await ask({ bearer: token });
+    expect(here.authenticator.stillValid(found)).toBe(false);
+  });
+
   it("does not compute an API token's rights again while the trust view is unchanged", async () => {
     const found = (await ask({ bearer: (await newToken()).token })) as Principal;
     const findUser = vi.spyOn(mesh.trust.view.users, "get");

@@ -29,3 +29,11 @@ it.each([
   const actions = Array.from({ length: 64 }, () => ({ type: "alert", title: "Open", text }) as const);
   await expect(home.create({ when: { type: "change", device: "door" }, actions })).rejects.toThrow(reason);
 });
+
+it("a rule with the most actions of 0.2.0 is accepted, even if all its texts are quotes", async () => {
+  const home = await TestHome.start();
+  const alert = { type: "alert", title: '"'.repeat(120), text: '"'.repeat(500) } as const;
+  const actions = Array.from({ length: 16 }, () => alert);
+  const rule = await home.create({ when: { type: "change", device: "door" }, actions });
+  expect(rule.status).toBe("active");
+});

@@ -54,6 +54,18 @@ describe("a one-off job from another node", () => {
     expect(mesh.machine("pi-b").database).toBeUndefined();
   });
 
+  it("is not repeated if it must not move, and its node and lock note are lost just after its start", async () => {
+    const mesh = await JobMesh.start(ABC);
+    await mesh.describe("pi-a", { labels: { gpu: "" } });
+    await mesh.submit({ command: ["sleep", "60"], needs: { labels: "gpu" }, reschedule: false });
+    await mesh.clock.advance(200);
+    mesh.powerOff("pi-a");
+    mesh.locks.notes.clear();
+    await mesh.describe("pi-b", { labels: { gpu: "" } });
+    await mesh.clock.advance(120_000);
+    expect(mesh.started.map(({ node }) => node)).toEqual(["pi-a"]);
+  });
+
   it.each(["alive", "suspect"] as const)(
     "is not replayed after its lock note is erased, when the other nodes are %s",
     async (state) => {

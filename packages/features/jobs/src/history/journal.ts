@@ -243,5 +243,7 @@ export class Journal {
  */
 function isPromptStart(job: AcceptedJob, { attempt, createdAt, startedAt, state }: RunRecord): boolean {
   if (isStanding(job) || job.copyOf !== undefined || state !== "running" || attempt > 1) return false;
-  return runsAnywhere(job) || Date.parse(startedAt ?? "") - Date.parse(createdAt) < PROMPT_START_MS;
+  // A note can be lost, and then only the report keeps a job that must not move from starting again.
+  if (runsAnywhere(job)) return job.spec.reschedule;
+  return Date.parse(startedAt ?? "") - Date.parse(createdAt) < PROMPT_START_MS;
 }

@@ -127,6 +127,40 @@ describe("following a job", () => {
   });
 });
 
+describe("resuming a stream that broke off", () => {
+  /** Reads ahead of a client that gets none of the texts. @returns the responses, and a way to ask for one again */
+  async function readAhead(texts: readonly string[]) {
+    const mesh = await JobMesh.start(["pi-a"]);
+    const { id } = await mesh.submit({ command: ["sleep", "60"], placement: { kind: "all" } });
+    await mesh.clock.advance(1_000);
+    const after = (previous: JobProgress | undefined) =>
+      mesh.call(followJob, { id, cursor: previous?.cursor, waitMs: 1_000 });
+    const responses = [await after(undefined)];
+    for (const text of texts) {
+      mesh.machine("pi-a").runner.print(mesh.started[0]?.request.id ?? "", "stdout", Buffer.from(text));
+      responses.push(await after(responses.at(-1)));
+    }
+    return { after, responses };
+  }
+
+  it("repeats all the responses that the client has missed", async () => {
+    const { after, responses } = await readAhead(["a", "b", "c"]);
+    const repeated = [await after(responses[0]), await after(responses[1]), await after(responses[2])];
+    expect(repeated.map(({ chunks }) => textOf(chunks))).toEqual(["a", "b", "c"]);
+  });
+
+  it("forgets the oldest responses beyond a size limit", async () => {
+    const { after, responses } = await readAhead(Array.from({ length: 30 }, () => "x".repeat(30_000)));
+    await expect(after(responses[0])).rejects.toMatchObject({ code: "OUT_OF_RANGE" });
+  });
+
+  it("ends a stream after a large response, so that little can be in transit", async () => {
+    const { responses } = await readAhead(["x".repeat(30_000)]);
+    const continues = responses.map((each) => followJob.http?.continuation?.(each) !== undefined);
+    expect(continues).toEqual([true, false]);
+  });
+});
+
 describe("job retention", () => {
   it("keeps history and output for thirty days, across restarts (nomad#25162)", async () => {
     const mesh = await JobMesh.start(["pi-a"]);

@@ -12,6 +12,8 @@ const MAX_READERS = 128;
 const IDLE_MS = 60_000;
 /** How long the last response of a finished job is kept, in case the request is repeated. */
 const DONE_MS = 2_000;
+/** In characters of JSON. A stream runs ahead of its client, who may therefore have missed several responses. */
+const MAX_RECENT_LENGTH = 512 * 1024;
 
 export interface FollowersComponents extends JobFollowerComponents, Pick<SchedulerContext, "newId"> {
   readonly queries: Pick<Queries, "findToFollow">;
@@ -25,7 +27,10 @@ interface Reader {
   readonly requests: SerialQueue;
   readonly expiry: SingleTimer;
   responses: number;
-  last?: JobProgress;
+  /** The latest responses, oldest first. The last one is kept whatever its length. */
+  readonly recent: { readonly progress: JobProgress; readonly length: number }[];
+  recentLength: number;
+  isDone: boolean;
 }
 
 /** The readers of `jobs.follow`. A cursor names a reader and counts its responses, so a repeated request loses nothing. */
@@ -51,15 +56,18 @@ export class Followers {
       input.cursor === undefined ? await this.#open(input.id, call) : this.#readers.get(readerId);
     if (reader?.userName !== call.requester.userName) throw expired();
     return reader.requests.run(async () => {
-      if (reader.last !== undefined && Number(count) === reader.responses - 1) return reader.last;
-      if (Number(count) !== reader.responses) throw expired();
+      const missed = reader.responses - Number(count);
+      const repeated = reader.recent[reader.recent.length - missed];
+      if (repeated !== undefined) return repeated.progress;
+      if (missed !== 0) throw expired();
       reader.expiry.set(IDLE_MS);
       const progress = await reader.follower.next(input.waitMs, call);
       if (progress.isDone) await this.#components.store.synced(input.id);
-      reader.last = { ...progress, cursor: `${reader.id}.${++reader.responses}` };
+      const response = { ...progress, cursor: `${reader.id}.${++reader.responses}` };
+      remember(reader, response);
       if (progress.isDone) reader.follower.close();
       if (this.#readers.has(reader.id)) reader.expiry.set(progress.isDone ? DONE_MS : IDLE_MS);
-      return reader.last;
+      return response;
     });
   }
 
@@ -72,7 +80,7 @@ export class Followers {
     const { runs, summary } = isKnown
       ? { summary: summaryOf(stored), runs: [] }
       : await queries.findToFollow(jobId, call);
-    if ([...this.#readers.values()].filter(({ last }) => last?.isDone !== true).length >= MAX_READERS) {
+    if ([...this.#readers.values()].filter(({ isDone }) => !isDone).length >= MAX_READERS) {
       throw new MeshError(
         "RESOURCE_EXHAUSTED",
         `Too many clients are following jobs on this node (the limit is ${MAX_READERS})`,
@@ -86,6 +94,9 @@ export class Followers {
       requests: new SerialQueue({ maxWaiting: 2, refusal: expired }),
       expiry: new SingleTimer(clock, () => this.#close(reader)),
       responses: 0,
+      recent: [],
+      recentLength: 0,
+      isDone: false,
     };
     this.#readers.set(reader.id, reader);
     return reader;
@@ -96,6 +107,15 @@ export class Followers {
     reader.expiry.cancel();
     this.#readers.delete(reader.id);
   }
+}
+
+function remember(reader: Reader, progress: JobProgress): void {
+  const { length } = JSON.stringify(progress);
+  reader.recent.push({ progress, length });
+  reader.recentLength += length;
+  reader.isDone = progress.isDone;
+  while (reader.recentLength > MAX_RECENT_LENGTH && reader.recent.length > 1)
+    reader.recentLength -= reader.recent.shift()?.length ?? 0;
 }
 
 function expired(): MeshError {

@@ -49,7 +49,10 @@ const waitMs = z.coerce
 const reachedSchema = z.object({ unreachable: unreachableSchema });
 
 const STREAMING =
-  "With `Accept: application/x-ndjson`, the responses of `jobs.follow` for the next 5 s come as further lines.";
+  "With `Accept: application/x-ndjson`, the responses of `jobs.follow` for up to 5 s come as further lines.";
+
+/** A response with more base64 ends its stream, because a peer can repeat only so much if the connection breaks. */
+const MAX_STREAMED_LENGTH = 32 * 1024;
 
 function following(input: { readonly id: string; readonly cursor?: string }): Continuation {
   return { definition: followJob, input };
@@ -168,8 +171,10 @@ export const followJob = procedure({
   http: {
     method: "GET",
     path: `${path}/{id}/follow`,
-    continuation: ({ cursor, isDone, job }: JobProgress) =>
-      isDone ? undefined : following({ id: job.id, cursor }),
+    continuation({ chunks, cursor, isDone, job }: JobProgress) {
+      const length = chunks.reduce((sum, { base64 }) => sum + base64.length, 0);
+      return isDone || length > MAX_STREAMED_LENGTH ? undefined : following({ id: job.id, cursor });
+    },
   },
 });
 

@@ -15,7 +15,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { localTimeZone } from "@pi-controller/runtime";
 import { listOf, MeshError, rulesAllow } from "@pi-controller/schema";
-import { type Job, type JobSpec, jobKindOf, planJob, RUN_JOBS, submitJob } from "../contract/index.ts";
+import { type Job, type JobSpec, jobKindOf, planJob, RUN_JOBS } from "../contract/index.ts";
 import { type StartedJob, startJob } from "../follow/index.ts";
 import {
   type Destination,
@@ -88,7 +88,7 @@ async function readOptions(args: readonly string[], terminal: Terminal): Promise
 
 /** @throws UsageError if `--direct` would defeat another option */
 function checkDirect(options: RunOptions): void {
-  const other = (["cluster", "detach", "lease", "reschedule", "schedule", "service"] as const).find(
+  const other = (["cluster", "lease", "reschedule", "schedule", "service"] as const).find(
     (flag) => options[flag],
   );
   if (options.direct === true && other !== undefined)
@@ -167,7 +167,8 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
       ...options,
       spec,
     });
-  const job = await mesh.call(submitJob, request).catch(explain);
+  // Without `stream`, the response ends with the job.
+  const { job } = await startJob({ call: (...args) => mesh.call(...args) }, request).catch(explain);
   await printAs(options.output, { data: job, text: `${job.id}\n` }, terminal);
   if (replaces) terminal.note(`Replaced the existing job ${job.id}.\n`);
   if (options.output === undefined) terminal.note(submittedText(job));

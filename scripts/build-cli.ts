@@ -11,12 +11,8 @@ import { deferConstants } from "./cli-package/defer-constants.ts";
 import { asAscii, withProcedureNames } from "./cli-package/rewrites.ts";
 import { repositoryRoot } from "./processes.ts";
 
-export const CLI_FLAGS = [
-  // The command exits before a larger heap would matter, and avoids the garbage collections of a small one.
-  "--min-semi-space-size=16",
-  // Keeps Node from parsing its bundled roots in advance. pictl names the roots of each connection itself.
-  "--use-openssl-ca",
-] as const;
+/** The command exits before a larger heap would matter, and avoids the garbage collections of a small one. */
+export const CLI_FLAGS = ["--min-semi-space-size=16"] as const;
 
 const SOURCES = join(repositoryRoot, "packages/cli/src");
 

@@ -61,12 +61,17 @@ export const runtimeEnvironment = {
 
 const assignments = Object.entries(runtimeEnvironment).map(([name, value]) => `${name}=${value}`);
 
-const LAUNCHER = `#!/bin/sh
+export const LAUNCHER = `#!/bin/sh
 # Starts the peer that lies beside this file, with settings for a machine with little memory; by the Node beside it, if
 # there is one. Called pictl, it starts the command line.
 here=$(dirname "$(readlink -f "$0")")
 if [ -z "$NODE" ] && [ -x "$here/node" ]; then NODE=$here/node; fi
-case $0 in pictl | */pictl) exec "\${NODE:-node}" ${CLI_FLAGS.join(" ")} "$here/pictl.mjs" "$@" ;; esac
+case $0 in pictl | */pictl)
+  # Keeps Node from parsing its bundled roots in advance: pictl names the roots of each connection itself.
+  # Node refuses to start if the environment chooses other roots.
+  if [ -z "$NODE_OPTIONS$NODE_USE_SYSTEM_CA" ]; then roots=--use-openssl-ca; else roots=; fi
+  exec "\${NODE:-node}" ${CLI_FLAGS.join(" ")} $roots "$here/pictl.mjs" "$@" ;;
+esac
 if [ "$1" = allow-apps ]; then exec "\${NODE:-node}" "$here/apps.mjs" "$@"; fi
 export ${assignments.join(" ")}
 exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"

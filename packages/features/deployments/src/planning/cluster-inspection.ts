@@ -5,8 +5,8 @@ import { MeshError } from "@pi-controller/schema";
 import type { DeploymentsContext, MeshCluster } from "../ports.ts";
 import type { LiveChild } from "../runtime/children.ts";
 import { listClaims } from "../volumes/volume-claims.ts";
-import { type ClusterInspection, inspectCluster } from "./cluster-procedure.ts";
 import type { PlanCluster } from "./facts.ts";
+import { type ClusterInspection, inspectCluster } from "./node-procedures.ts";
 
 const ANSWER_WITHIN_MS = 10_000;
 const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";

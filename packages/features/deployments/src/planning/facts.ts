@@ -4,7 +4,7 @@ import type { Board } from "@pi-controller/schema";
 import type { MeasuredDisk } from "../ports.ts";
 import type { DeploymentRequest } from "../registry/model.ts";
 import type { Revision } from "../registry/revisions.ts";
-import type { ClusterInspection } from "./cluster-procedure.ts";
+import type { ClusterInspection } from "./node-procedures.ts";
 import type { Uptime } from "./uptime.ts";
 
 export interface NodePins {

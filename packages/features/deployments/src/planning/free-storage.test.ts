@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { claimName } from "../runtime/names.ts";
-import type { ClusterInspection } from "./cluster-procedure.ts";
 import { sampleCluster, sampleFacts } from "./facts.fixture.ts";
 import type { PlanNode } from "./facts.ts";
 import { measureFreeStorage } from "./free-storage.ts";
 import { makePlan } from "./make-plan.ts";
+import type { ClusterInspection } from "./node-procedures.ts";
 import { planStore } from "./store-plan.ts";
 
 const GIB = 2 ** 30;

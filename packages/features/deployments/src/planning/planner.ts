@@ -14,9 +14,9 @@ import { ENGINES, engineFor } from "../store/engines.ts";
 import { askServers } from "./cluster-inspection.ts";
 import { dependsOnPins } from "./eligibility.ts";
 import { baseRevision, type NodePins, type PlanCluster } from "./facts.ts";
-import { reportFreeStorage } from "./free-storage-procedure.ts";
 import { makePlan } from "./make-plan.ts";
 import { availablePins, placementsOn } from "./node-pins.ts";
+import { reportFreeStorage } from "./node-procedures.ts";
 import { UptimeSurvey, type UptimeSurveyComponents } from "./uptime-survey.ts";
 
 const ANSWER_WITHIN_MS = 3_000;

@@ -1,6 +1,6 @@
 import type { DeploymentsContext, DeploymentsPorts } from "../ports.ts";
+import type { UptimeReport } from "./node-procedures.ts";
 import { observe, UPTIME_EVENTS } from "./uptime.ts";
-import type { UptimeReport } from "./uptime-procedure.ts";
 
 /** Bounds the time that a Pi spends on reading its log. A mesh with more events is measured over less than 30 days. */
 const MAX_EVENTS = 3_000;

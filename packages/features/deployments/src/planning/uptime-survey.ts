@@ -1,8 +1,8 @@
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { DeploymentsContext } from "../ports.ts";
+import { reportUptime } from "./node-procedures.ts";
 import { estimateUptime, isPlausible, type Observation, type Uptime } from "./uptime.ts";
-import { reportUptime } from "./uptime-procedure.ts";
 
 /** Each node then has at least two observers besides itself. */
 const OBSERVERS = 3;

@@ -3,10 +3,10 @@ import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { claimName } from "../runtime/names.ts";
 import { askServers } from "./cluster-inspection.ts";
-import type { ClusterInspection } from "./cluster-procedure.ts";
 import { type RequestChanges, sampleCluster, sampleFacts } from "./facts.fixture.ts";
 import type { PlanCluster, PlanFacts } from "./facts.ts";
 import { makePlan } from "./make-plan.ts";
+import type { ClusterInspection } from "./node-procedures.ts";
 
 const DATA = { name: "data", path: "/data", sizeBytes: 2 ** 30 };
 const EMPTY: ClusterInspection = { volumes: [], hasDefaultStorageClass: true, hasIngressClass: true };

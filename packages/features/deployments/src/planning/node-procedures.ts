@@ -1,8 +1,8 @@
+// The questions that the planner asks other nodes. They have no routes, so nothing else can call them.
 import { procedure } from "@pi-controller/procedures";
 import { dnsLabelSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** It has no route, so only the planner can call it. */
 export const inspectCluster = procedure({
   name: "deployments.inspect-cluster",
   summary:
@@ -25,3 +25,24 @@ export const inspectCluster = procedure({
   at: ({ node }) => node,
 });
 export type ClusterInspection = z.infer<typeof inspectCluster.output>;
+
+export const reportFreeStorage = procedure({
+  name: "deployments.report-free-storage",
+  summary: "Report how much space this node has for new volumes",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: z.object({ freeBytes: z.int().min(0) }),
+  right: { verb: "create", resource: "deployments" },
+  at: ({ node }) => node,
+});
+
+export const reportUptime = procedure({
+  name: "deployments.report-uptime",
+  summary: "Report the downtime that this node has observed for each node",
+  input: z.strictObject({ node: nodeIdSchema }),
+  output: z.object({
+    items: z.array(z.object({ node: nodeIdSchema, observedMs: z.int().min(0), downMs: z.int().min(0) })),
+  }),
+  right: { verb: "create", resource: "deployments" },
+  at: ({ node }) => node,
+});
+export type UptimeReport = z.infer<typeof reportUptime.output>;

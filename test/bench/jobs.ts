@@ -58,7 +58,7 @@ try {
   console.log(`the same on idle nodes: ${firstStart.toFixed(0)} ms, Nomad ${nomadFirst.toFixed(0)} ms`);
   const [all, pdsh] = await mediansInTurns(
     async () => {
-      const elapsedMs = await timeMs(() => mesh.pictl("run", "--all", "--", "true"));
+      const elapsedMs = await timeMs(() => first.run(["pictl", "run", "--all", "--", "true"]));
       await awaitSpares(mesh.machines);
       return elapsedMs;
     },
@@ -66,8 +66,8 @@ try {
   );
   console.log(`on all nodes: ${all.toFixed(0)} ms, pdsh ${pdsh.toFixed(0)} ms`);
   const perSecond = await jobsPerSecond(mesh, "direct");
-  const movablePerSecond = await jobsPerSecond(mesh, "movable");
   const syncs = await syncsPerJob(mesh, "direct");
+  const movablePerSecond = await jobsPerSecond(mesh, "movable");
   const movableSyncs = await syncsPerJob(mesh, "movable");
   console.log(
     `jobs start_ms=${start.toFixed(0)} nomad_ratio=${(start / nomadStart).toFixed(2)} ` +

@@ -64,7 +64,8 @@ const assignments = Object.entries(runtimeEnvironment).map(([name, value]) => `$
 export const LAUNCHER = `#!/bin/sh
 # Starts the peer that lies beside this file, with settings for a machine with little memory; by the Node beside it, if
 # there is one. Called pictl, it starts the command line.
-here=$(dirname "$(readlink -f "$0")")
+self=$(readlink -f "$0")
+here=\${self%/*}
 if [ -z "$NODE" ] && [ -x "$here/node" ]; then NODE=$here/node; fi
 case $0 in pictl | */pictl)
   # Keeps Node from parsing its bundled roots in advance: pictl names the roots of each connection itself.

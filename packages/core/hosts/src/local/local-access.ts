@@ -145,7 +145,8 @@ async function replace(
       if (hash?.digest("hex") !== sha256) {
         throw new MeshError("INVALID_ARGUMENT", `The file sent for ${path} has the wrong SHA-256`);
       }
-      await syncFile(file);
+      // /run is in memory.
+      if (!path.startsWith("/run/")) await syncFile(file);
     }
     await (path.startsWith("/boot/") ? renameOnFat(partial, target) : rename(partial, target));
   } catch (error) {

@@ -186,6 +186,31 @@ describe("pictl run", () => {
     expect(await ended).toMatchObject({ code: 7, stdout: expect.stringMatching(/^pi-. \| bye$/m) });
   });
 
+  it("says that a job is still running when its pipe is closed", async () => {
+    const { child, ended, prints } = start(
+      "run pi-a --name piped --shell",
+      "while echo x; do sleep 0.2; done",
+    );
+    await prints("stdout", "x");
+    child.stdout?.destroy();
+    const result = await ended;
+    await pictl("jobs cancel piped");
+    expect(result).toMatchObject({ code: 141, stderr: expect.stringContaining("may still be running") });
+  });
+
+  it("sends even a single last answer as JSON lines if asked to", async () => {
+    await pictl("run pi-a --name finished", "true");
+    const { id } = JSON.parse((await pictl("jobs get finished -o json")).stdout);
+    const { access, url } = peers[0];
+    const headers = { accept: "application/x-ndjson", authorization: `Bearer ${access.apiToken}` };
+    const follow = (query = {}) =>
+      fetch(`${url}/api/v1/jobs/${id}/follow?${new URLSearchParams(query).toString()}`, { headers });
+    const lines = (await (await follow()).text()).trim().split("\n");
+    const response = await follow({ cursor: JSON.parse(lines.at(-1) ?? "").cursor });
+    expect(response.headers.get("content-type")).toBe("application/x-ndjson");
+    expect(JSON.parse(await response.text())).toMatchObject({ isDone: true });
+  });
+
   it("explains why a job fits no node, and cancels it on Ctrl-C", async () => {
     const { child, ended, prints } = start("run --memory 900G", "true");
     await eventually("run --memory 900G --dry-run", "true").toMatchObject({

@@ -1,5 +1,5 @@
 import { STATUS_CODES } from "node:http";
-import { EXTENDED_JSON } from "@pi-controller/procedures/contract";
+import { EXTENDED_JSON, JSON_LINES } from "@pi-controller/procedures/contract";
 import { mapInTurns, nextTurn } from "@pi-controller/runtime/turns";
 import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -159,12 +159,13 @@ function responseOf(answer: AnswerSpec): JsonSchema {
   };
 }
 
-function contentOf({ body, extendedBody }: AnswerSpec): JsonSchema {
+function contentOf({ body, extendedBody, isStreamable }: AnswerSpec): JsonSchema {
   if (body === null) return {};
   if (typeof body === "string") return { content: { [body]: { schema: { type: "string" } } } };
   const json = (schema: z.ZodType) => ({ schema: schemaOrReference(schema, "output") });
   const extended = extendedBody && { [EXTENDED_JSON]: json(extendedBody) };
-  return { content: { "application/json": json(body), ...extended } };
+  const lines = isStreamable && { [JSON_LINES]: { schema: { type: "string" } } };
+  return { content: { "application/json": json(body), ...extended, ...lines } };
 }
 
 function problemResponses(route: RouteSpec): JsonSchema {

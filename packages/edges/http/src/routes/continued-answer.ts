@@ -13,7 +13,7 @@ interface Exchange {
 }
 
 /** Streams an answer and those of the long polls that follow it, at the client's pace. See `HttpBinding.continuation`. */
-export function continuedAnswer(exchange: Exchange, answer: RouteAnswer, next: Continuation): RouteAnswer {
+export function continuedAnswer(exchange: Exchange, answer: RouteAnswer, next?: Continuation): RouteAnswer {
   return {
     ...answer,
     body: Readable.from(linesOf(exchange, answer.body, next), { objectMode: false }),
@@ -22,9 +22,9 @@ export function continuedAnswer(exchange: Exchange, answer: RouteAnswer, next: C
   };
 }
 
-async function* linesOf(exchange: Exchange, body: unknown, first: Continuation): AsyncGenerator<string> {
+async function* linesOf(exchange: Exchange, body: unknown, first?: Continuation): AsyncGenerator<string> {
   yield `${JSON.stringify(body)}\n`;
-  for (let next: Continuation | undefined = first; next !== undefined; ) {
+  for (let next = first; next !== undefined; ) {
     const output: unknown = await poll(exchange, next);
     if (output === undefined) return;
     yield `${JSON.stringify(output)}\n`;

@@ -75,8 +75,9 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
         },
       });
       const answer = answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
-      const next = request.rawHeaders.accept?.includes(JSON_LINES) ? http.continuation?.(output) : undefined;
-      if (next === undefined) return negotiated(answer, http, request.rawHeaders);
+      if (http.continuation === undefined || !request.rawHeaders.accept?.includes(JSON_LINES))
+        return negotiated(answer, http, request.rawHeaders);
+      const next = http.continuation(output);
       return (await import("./continued-answer.ts")).continuedAnswer({ gateway, request }, answer, next);
     },
   };
@@ -223,6 +224,7 @@ function answersOf(
     description,
     body: isEmpty ? null : (mediaType ?? basic?.output ?? output),
     ...(basic && { extendedBody: output }),
+    isStreamable: http.continuation !== undefined,
     headers: [...etag, ...(isLocated === true ? (["Location"] as const) : [])],
   });
   return {

@@ -20,6 +20,8 @@ export interface AnswerSpec {
   readonly body: z.ZodType | string | null;
   /** The schema of a body of the type `EXTENDED_JSON`. */
   readonly extendedBody?: z.ZodType;
+  /** Whether a client can ask for `JSON_LINES` instead. */
+  readonly isStreamable?: boolean;
   readonly headers?: readonly ("ETag" | "Location" | "Set-Cookie")[];
 }
 

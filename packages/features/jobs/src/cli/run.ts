@@ -211,12 +211,18 @@ async function attend(
       // Only now, so that the user always learns the job's id.
       if (detached.aborted) following.abort();
       detached.addEventListener("abort", () => following.abort());
+      const noteUnfinished = (): void =>
+        terminal.note(`The job may still be running. To follow it: pictl jobs logs ${job.id} --follow\n`);
+      // pictl exits early when it cannot write the output, as in `pictl run ... | head`.
+      process.once("exit", noteUnfinished);
       try {
         return await printJob(terminal, await started, { notes, onUpdate, printer });
       } catch (error) {
-        terminal.note(`The job may still be running. To follow it: pictl jobs logs ${job.id} --follow\n`);
+        noteUnfinished();
         if (detached.aborted) return undefined;
         throw error;
+      } finally {
+        process.off("exit", noteUnfinished);
       }
     },
   );

@@ -42,7 +42,10 @@ export function createAnnouncers(components: AnnouncerComponents, self: NodeId):
 }
 
 /** The other members that could answer for the mesh's host name. Those at other sites cannot, even if their addresses fit. */
-function hostNameCandidates({ documents, membership }: AnnouncerComponents["core"], self: NodeId): HostMesh {
+export function hostNameCandidates(
+  { documents, membership }: AnnouncerComponents["core"],
+  self: NodeId,
+): HostMesh {
   const stateOf = (node: NodeId) => membership.member(node)?.state ?? "unknown";
   const announcements = documents.mesh.collection(announcementsCollection);
   return {
@@ -52,7 +55,8 @@ function hostNameCandidates({ documents, membership }: AnnouncerComponents["core
         .filter((node) => node !== self && ["alive", "suspect"].includes(stateOf(node)))
         .filter((node) => !membership.isRemote(node))
         .map((id) => ({ id, urls: announcements.get(id)?.apiUrls ?? [] })),
-    knows: (node) => stateOf(node) !== "unknown" && !membership.isRemote(node),
+    // A slow neighbour can seem remote. Once it is dead, its claim must not block the name until it expires.
+    knows: (node) => stateOf(node) === "dead" || (stateOf(node) !== "unknown" && !membership.isRemote(node)),
     observe: (listener) => membership.observe(listener),
   };
 }

@@ -47,12 +47,9 @@ it("an idle peer with all features stays within its timer budget", async () => {
   try {
     await clock.advance(WARM_UP_MS);
     const fired = await census.count(clock, MINUTE_MS);
-    expect
-      .soft(
-        pendingNativeTimers().filter((source) => !(source in nativeTimers)),
-        ADVICE,
-      )
-      .toEqual([]);
+    // Little real time has passed, so the start's one-off timers may still be pending. A poller always has one.
+    const unlisted = () => pendingNativeTimers().filter((source) => !(source in nativeTimers));
+    await expect.poll(unlisted, { message: ADVICE, timeout: 20_000 }).toEqual([]);
     expect(pendingNativeTimers()).toContain("@libp2p/gossipsub");
     expectWithinBudget(fired);
   } finally {

@@ -26,8 +26,8 @@ export const telemetryMutations: readonly Mutation[] = [
     name: "events-are-resent",
     file: `${folder}/events.ts`,
     find: `    this.#queue = [];
-    for (const payload`,
-    replace: "    for (const payload",
+    this.#longBatchTimer`,
+    replace: "    this.#longBatchTimer",
     why: "An event is sent once, so traffic does not grow with the history.",
     invariant: "bounds",
     hunt: { peers: 3, minutes: 1, faultsPerPeerMinute: 0 },

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { seededRandom } from "@pi-controller/runtime";
-import { repositoryRoot } from "../../scripts/processes.ts";
+import { bundleDirectory } from "../../scripts/processes.ts";
 import { median, quantile } from "../support/statistics.ts";
 import { underBuildLoad } from "./detect/build-load.ts";
 import type { Cluster } from "./detect/cluster.ts";
@@ -28,7 +28,7 @@ const { values: flags } = parseArgs({
     busy: { type: "boolean", default: false },
     stalls: { type: "string", default: "10" },
     /** The peer program; it must accept the peer's flags. */
-    program: { type: "string", default: join(repositoryRoot, "peer", "src", "main.ts") },
+    program: { type: "string", default: join(bundleDirectory, "peer.mjs") },
     "without-serf": { type: "boolean", default: false },
     seed: { type: "string", default: String(Date.now() % 2 ** 31) },
   },

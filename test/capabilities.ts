@@ -178,7 +178,7 @@ function programMissing(program: string, debianPackage: string): string | undefi
     : undefined;
 }
 
-/** What some tests and benchmarks need; the rest run on any machine. */
+/** Programs and privileges that some tests and benchmarks need. */
 export const capabilities = {
   acme: {
     name: "lego, Pebble and Knot",

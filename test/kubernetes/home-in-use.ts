@@ -96,7 +96,7 @@ async function expectNote(home: Home, text: string): Promise<void> {
   await expect.poll(() => home.onFirst(script), SLOWLY).toBe(`${text}\n${text}`);
 }
 
-/** What a change of version must preserve. */
+/** The state that must survive an upgrade or a downgrade. */
 export interface Snapshot {
   readonly homeFile: string;
   readonly changes: readonly string[];

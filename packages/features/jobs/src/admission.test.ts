@@ -54,7 +54,7 @@ describe("a one-off job from another node", () => {
     expect(mesh.machine("pi-b").database).toBeUndefined();
   });
 
-  it("is not repeated if it must not move, and its node and lock note are lost just after its start", async () => {
+  it("runs only once without rescheduling, even if its node and lock note are lost as it starts", async () => {
     const mesh = await JobMesh.start(ABC);
     await mesh.describe("pi-a", { labels: { gpu: "" } });
     await mesh.submit({ command: ["sleep", "60"], needs: { labels: "gpu" }, reschedule: false });

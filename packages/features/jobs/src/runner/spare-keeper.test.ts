@@ -45,7 +45,7 @@ describe("SpareKeeper", () => {
     expect(calls()).toBe(1);
   });
 
-  it("prepares a spare during a long run, and no other at its end", async () => {
+  it("prepares exactly one spare sandbox, while a long run is in progress", async () => {
     const { calls, clock, keeper } = setUp();
     keeper.noteRun("long", plain);
     await clock.advance(300);

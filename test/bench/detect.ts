@@ -13,6 +13,7 @@ import { bundleDirectory } from "../../scripts/processes.ts";
 import { median, quantile } from "../support/statistics.ts";
 import { underBuildLoad } from "./detect/build-load.ts";
 import type { Cluster } from "./detect/cluster.ts";
+import type { MemberProcess } from "./detect/member-process.ts";
 import { PeerCluster } from "./detect/peer-cluster.ts";
 import { stallOneOfEach, timeKill, timeStop } from "./detect/rounds.ts";
 import { SerfCluster } from "./detect/serf-cluster.ts";
@@ -61,11 +62,10 @@ try {
 
 /** Under load, the first stall coincides with the load's start. Kills come last, because restarts are a load too. */
 async function measure(): Promise<void> {
-  const startMs = performance.now();
   for (let stall = 1; stall <= Number(flags.stalls); stall++) {
     const stallMs = performance.now();
     await stallOneOfEach(clusters);
-    for (const cluster of clusters) falseDeaths.set(cluster, cluster.verdictsSince(startMs));
+    countFalseDeaths(stallMs);
     const counts = clusters.map((cluster) => `${cluster.name} ${falseDeaths.get(cluster)}`);
     console.log(`stall ${stall}, false verdicts so far: ${counts.join(", ")}`);
     printReasons(peers, stallMs);
@@ -82,11 +82,20 @@ async function timeRounds(
   for (let round = 1; round <= rounds; round++) {
     for (const cluster of clusters) {
       const startMs = performance.now();
-      const tookMs = await time(cluster, random);
+      const victim = cluster.nextVictim();
+      const tookMs = await time(cluster, victim, random);
+      countFalseDeaths(startMs, victim);
       times.get(cluster)?.push(tookMs);
       console.log(`round ${round}, ${cluster.name}: ${signal} ${tookMs.toFixed(0)} ms`);
       printReasons(cluster, startMs);
     }
+  }
+}
+
+/** Counts in both clusters, because each also runs during the other's rounds. */
+function countFalseDeaths(startMs: number, victim?: MemberProcess): void {
+  for (const [cluster, count] of falseDeaths) {
+    falseDeaths.set(cluster, count + cluster.falseVerdictsSince(startMs, victim));
   }
 }
 

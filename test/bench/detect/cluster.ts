@@ -50,10 +50,12 @@ export abstract class Cluster {
     return victim;
   }
 
-  /** How many times any member has declared another one dead since this moment (`performance.now()`). */
-  verdictsSince(startMs: number): number {
-    const sightings = [...this.members.values()].flatMap((member) => member.sightings);
-    return sightings.filter(({ state, atMs }) => state === "dead" && atMs >= startMs).length;
+  /** How many times a member other than the victim was declared dead since this moment (`performance.now()`). */
+  falseVerdictsSince(startMs: number, victim?: MemberProcess): number {
+    return [...this.members.values()]
+      .flatMap((member) => member.sightings)
+      .filter(({ member, state, atMs }) => state === "dead" && atMs >= startMs && member !== victim?.id)
+      .length;
   }
 
   /** A line for each verdict since this moment, oldest first, except those adopted from another member. */

@@ -10,8 +10,7 @@ const STALL_SECONDS = 2;
 const AFTER_STALL_MS = 3_000;
 
 /** SIGKILL until all others know. @returns ms; the member runs again afterwards */
-export async function timeKill(cluster: Cluster, random: Random): Promise<number> {
-  const victim = cluster.nextVictim();
+export async function timeKill(cluster: Cluster, victim: MemberProcess, random: Random): Promise<number> {
   const tookMs = await timeSignal(cluster, victim, "SIGKILL", random);
   await cluster.restart(victim);
   await cluster.converged();
@@ -19,8 +18,7 @@ export async function timeKill(cluster: Cluster, random: Random): Promise<number
 }
 
 /** Sends SIGSTOP and waits until all others declare it down. @returns ms; the member is resumed afterwards */
-export async function timeStop(cluster: Cluster, random: Random): Promise<number> {
-  const victim = cluster.nextVictim();
+export async function timeStop(cluster: Cluster, victim: MemberProcess, random: Random): Promise<number> {
   const tookMs = await timeSignal(cluster, victim, "SIGSTOP", random);
   victim.signal("SIGCONT");
   await cluster.converged();

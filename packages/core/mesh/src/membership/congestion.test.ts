@@ -34,6 +34,58 @@ describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)"
   }, 60_000);
 });
 
+it.each([1, 2, 3])("Few peers of 20 broadcast the verdict on a hung member (seed %i)", async (seed) => {
+  const mesh = await SimulatedMesh.of(20, seed, { latencyMs: 10 });
+  await mesh.clock.advance(10_000);
+  mesh.hub.pause(mesh.get(3).id);
+  await mesh.clock.advance(3_000);
+  const deaths = mesh.all.flatMap(({ changes }) => changes.filter(({ member }) => member.state === "dead"));
+  expect(deaths).toHaveLength(19);
+  expect(deaths.filter(({ reason }) => reason.startsWith("no response")).length).toBeLessThanOrEqual(3);
+});
+
+describe("A peer that reads a backlog for 30 s before its timer fires", () => {
+  function afterBacklog() {
+    const driver = new SwimDriver().with("member-a", "member-b", "member-c");
+    driver.pass(1_500, (id) => id !== "member-a");
+    driver.effects.length = 0;
+    for (let message = 0; message < 1_000; message++) {
+      driver.nowMs += 30;
+      driver.message();
+    }
+    return driver;
+  }
+
+  it("sends nothing in that time", () => {
+    expect(afterBacklog().effects).toEqual([]);
+  });
+
+  it("does not count that time as a suspect's silence", () => {
+    const driver = afterBacklog();
+    driver.do({ kind: "tick" });
+    driver.pass(3_000, (id) => id !== "member-a");
+    expect(driver.state("member-a")).toBe("suspect");
+    driver.pass(4_000, (id) => id !== "member-a");
+    expect(driver.state("member-a")).toBe("dead");
+  });
+
+  it("then checks only the suspects that have not refuted", () => {
+    const driver = afterBacklog();
+    driver.message(...["member-b", "member-c"].map((id) => about(id, "suspect", { by: "member-a" })));
+    driver.news(about("member-b", "alive", { incarnation: 1 }));
+    expect(driver.probes()).toEqual([]);
+    // One more stall delays the regular probes.
+    driver.nowMs += 600;
+    driver.do({ kind: "tick" });
+    expect(driver.probes()).toEqual(["member-c"]);
+  });
+
+  it("counts as busy", () => {
+    const driver = afterBacklog();
+    expect(driver.swim.isBusy(driver.nowMs)).toBe(true);
+  });
+});
+
 describe("A peer", () => {
   const members = ["member-a", "member-b", "member-c", "member-d", "member-e"];
   const refutations = members.map((id) => about(id, "alive", { incarnation: 1 }));
@@ -91,6 +143,16 @@ describe("A peer", () => {
     driver.news(about("member-c", "suspect", { incarnation: 1, by: "member-b" }));
     driver.pass(500, (id) => id !== "member-c");
     expect(driver.broadcasts()).toMatchObject([{ id: "member-c", busy: true }]);
+  });
+
+  it("repeats a check that its own stall has interrupted", () => {
+    const driver = new SwimDriver().with(...members);
+    driver.nowMs += 10;
+    driver.news(about("member-c", "suspect", { by: "member-b" }));
+    driver.effects.length = 0;
+    driver.nowMs += 800;
+    driver.do({ kind: "tick" });
+    expect(driver.probes()).toEqual(["member-c"]);
   });
 
   it("does not back off while it has CPU to spare", () => {

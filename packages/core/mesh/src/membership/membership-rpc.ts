@@ -145,7 +145,7 @@ export class MembershipRpc {
     timeoutMs: number,
     read: (answer: Uint8Array) => T,
   ): Promise<Answer<T>> {
-    if (this.#waiting >= MAX_WAITING) return "unsendable";
+    if (this.#waiting >= MAX_WAITING) return "silent";
     this.#waiting++;
     try {
       return read(await this.#network.request(peer, method, question, { timeoutMs }));

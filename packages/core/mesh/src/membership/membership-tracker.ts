@@ -26,6 +26,8 @@ const UPDATES_PER_MESSAGE = 16;
 const MAXIMUM_REPORTED_SILENCE_MS = 1_000;
 /** After this process stalls, verdicts wait this long so that queued messages are read first. */
 const GRACE_AFTER_STALL_MS = 500;
+/** After a shorter stall, there is enough time to wait for an accusation and refute that. */
+const ANNOUNCED_STALL_MS = 1_000;
 /** How long a connected suspect has to refute an accusation before another peer's verdict counts. */
 const TIME_TO_REFUTE_MS = 500;
 /** Roughly how many neighbours act on an event that all of them see at once, regardless of their number. */
@@ -285,17 +287,21 @@ export class MembershipTracker {
   }
 
   /**
-   * Handles a stall of this process, which must not count as other members' silence. They may be about to
-   * declare this peer dead, so it refutes that before even reading their messages. In a congested mesh it waits
-   * to be accused, because its broadcast would make the others stall in turn.
+   * Handles a stall of this process, which must not count as other members' silence. After a long one, they
+   * may be about to declare this peer dead, so it refutes that before even reading their messages. In a congested
+   * mesh it waits to be accused, because its broadcast would make the others stall in turn.
    */
   discountStall(lostMs: number, nowMs: number): void {
-    if (this.table.present > 0 && !this.load.mustBackOff(nowMs)) {
+    if (lostMs >= ANNOUNCED_STALL_MS && this.table.present > 0 && !this.load.mustBackOff(nowMs)) {
       this.local.renew();
       this.#broadcast({ id: this.#id, ...this.local.report });
     }
     for (const suspicion of this.#suspicions.values()) {
-      suspicion.discountStall(lostMs, nowMs + GRACE_AFTER_STALL_MS);
+      // The silence may have begun during the stall.
+      suspicion.discountStall(
+        Math.min(lostMs, nowMs - suspicion.silentSinceMs),
+        nowMs + GRACE_AFTER_STALL_MS,
+      );
       this.#plan(suspicion);
     }
   }
@@ -367,7 +373,7 @@ export class MembershipTracker {
     const silentForMs = Math.min(update.silentForMs ?? 0, MAXIMUM_REPORTED_SILENCE_MS);
     const silentSinceMs = Math.max(nowMs - silentForMs, member.lastHeardMs ?? -Infinity);
     this.#change(member, "suspect", update, reason, nowMs);
-    const suspicion = this.#begin(member.id, silentSinceMs);
+    const suspicion = this.#begin(member.id, silentSinceMs, this.#components.random.next());
     if (update.busy === true) suspicion.reportedBusy();
     const mustSayBusy = suspicion.isBusy && !suspicion.isReportedBusy;
     if (update.by !== undefined) suspicion.addWitness(update.by);
@@ -389,11 +395,11 @@ export class MembershipTracker {
 
   #suspect(member: Member, silentSinceMs: number, reason: string, nowMs: number): Suspicion {
     this.#change(member, "suspect", member, reason, nowMs);
-    return this.#begin(member.id, silentSinceMs);
+    return this.#begin(member.id, silentSinceMs, 0);
   }
 
-  #begin(id: NodeId, silentSinceMs: number): Suspicion {
-    const suspicion = new Suspicion(id, silentSinceMs, 0.5 + 0.5 * this.#components.random.next());
+  #begin(id: NodeId, silentSinceMs: number, stagger: number): Suspicion {
+    const suspicion = new Suspicion(id, silentSinceMs, stagger);
     suspicion.isSuspectBusy = this.load.hasClaimed(id, silentSinceMs);
     this.#suspicions.set(id, suspicion);
     return suspicion;

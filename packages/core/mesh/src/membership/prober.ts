@@ -59,7 +59,10 @@ export class Prober {
   readonly #accused = new Map<NodeId, MemberUpdate | undefined>();
   readonly #challengedAtMs = new Map<NodeId, number>();
   #lastNumber = 0;
+  readonly #deferredChecks = new Set<NodeId>();
   isBackingOff = false;
+  /** While set, checks wait for `runDueTimers`, because the refutation may be among the unread messages. */
+  isDeferringChecks = false;
 
   constructor(components: Components, self: NodeId, nowMs: number) {
     this.#components = components;
@@ -80,6 +83,7 @@ export class Prober {
   }
 
   runDueTimers(nowMs: number): void {
+    this.#sendDeferredChecks(nowMs);
     // Collect first, because handling one probe may send others.
     const due: Probe[] = [];
     for (const probe of this.#probes.values()) if (probe.dueAtMs <= nowMs) due.push(probe);
@@ -91,6 +95,10 @@ export class Prober {
   }
 
   send(target: NodeId, purpose: ProbePurpose, nowMs: number): void {
+    if (purpose === "check" && this.isDeferringChecks) {
+      this.#deferredChecks.add(target);
+      return;
+    }
     const accusation = this.#accused.get(target);
     this.#accused.delete(target);
     if (this.#isAwaitingAddress(target, nowMs)) return;
@@ -144,8 +152,11 @@ export class Prober {
     return probe?.target;
   }
 
-  /** Discards the outstanding probes after this process stalled, because their timing is meaningless. */
+  /** Discards the outstanding probes after this process stalled, because their timing is meaningless. Checks are repeated. */
   discountStall(nowMs: number): void {
+    for (const { purpose, target } of this.#probes.values()) {
+      if (purpose === "check") this.#deferredChecks.add(target);
+    }
     this.#probes.clear();
     this.health.adjust(1);
     this.schedule.restart(nowMs);
@@ -175,6 +186,14 @@ export class Prober {
   /** Checks never back off: idle peers must learn that a suspect is busy before they reach a verdict. */
   #multiplier(purpose: ProbePurpose): number {
     return Math.max(this.health.multiplier, this.isBackingOff && purpose === "turn" ? BACKOFF_MULTIPLIER : 1);
+  }
+
+  #sendDeferredChecks(nowMs: number): void {
+    for (const id of this.#deferredChecks) {
+      this.#deferredChecks.delete(id);
+      const member = this.#components.table.get(id);
+      if (member !== undefined && member.state !== "alive") this.send(id, "check", nowMs);
+    }
   }
 
   #isOverdue(id: NodeId): boolean {

@@ -20,7 +20,7 @@ describe("suspicionTimeoutMs", () => {
 
 describe("Suspicion", () => {
   const witnessed = (silentSinceMs: number) => {
-    const suspicion = new Suspicion("suspect-0000", silentSinceMs, 0.5);
+    const suspicion = new Suspicion("suspect-0000", silentSinceMs, 0);
     suspicion.witnessed = true;
     suspicion.plan(0, LIMITS, 0);
     return suspicion;
@@ -43,7 +43,7 @@ describe("Suspicion", () => {
   });
 
   it("waits longer if the suspicion is only second-hand", () => {
-    const suspicion = new Suspicion("suspect-0000", 0, 0.5);
+    const suspicion = new Suspicion("suspect-0000", 0, 0);
     suspicion.plan(0, LIMITS, 0);
     expect(suspicion.verdictAtMs).toBe(3_000);
     suspicion.witnessed = true;

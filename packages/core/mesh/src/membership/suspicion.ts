@@ -2,6 +2,10 @@ import type { NodeId } from "@pi-controller/schema";
 
 /** Lifeguard's K: the number of independent confirmations that make a suspicion certain. */
 export const CONFIRMATIONS_WANTED = 2;
+/** The range of multiples of the timeout for which a peer waits, once one of its own probes has gone unanswered. */
+const WITNESS_FACTORS = [1, 1.1] as const;
+/** The same for a peer that has only been told. */
+const SECOND_HAND_FACTORS = [1.5, 2] as const;
 
 /** How long a member must have been silent before it is declared dead. */
 export interface SilenceLimits {
@@ -53,17 +57,17 @@ export class Suspicion {
   checkAtMs = Infinity;
   #lastChanceGiven = false;
   #notBeforeMs = -Infinity;
-  readonly #secondHandFraction: number;
+  readonly #stagger: number;
   readonly #witnesses = new Set<NodeId>();
 
   /**
-   * @param secondHandFraction extra fraction of the timeout to wait while the suspicion is only second-hand, so that a
-   * large mesh does not announce one death a thousand times
+   * @param stagger 0 for the peer that noticed first, and random up to 1 for the others. All share one deadline, so
+   * they would otherwise broadcast the same verdict at the same moment
    */
-  constructor(suspect: NodeId, silentSinceMs: number, secondHandFraction: number) {
+  constructor(suspect: NodeId, silentSinceMs: number, stagger: number) {
     this.suspect = suspect;
     this.silentSinceMs = silentSinceMs;
-    this.#secondHandFraction = secondHandFraction;
+    this.#stagger = stagger;
   }
 
   /** @returns true if the witness is new, and was still needed */
@@ -96,9 +100,10 @@ export class Suspicion {
    */
   plan(wanted: number, limits: SilenceLimits, busyMs: number): void {
     const usualMs = suspicionTimeoutMs(this.confirmations, wanted, limits);
-    this.graceMs = this.isBusy ? Math.max(busyMs - usualMs, 0) : 0;
-    const silenceMs = usualMs + this.graceMs;
-    const waitMs = this.witnessed ? silenceMs : silenceMs * (1 + this.#secondHandFraction);
+    const [least, most] = this.witnessed ? WITNESS_FACTORS : SECOND_HAND_FACTORS;
+    const factor = least + (most - least) * this.#stagger;
+    this.graceMs = this.isBusy ? factor * Math.max(busyMs - usualMs, 0) : 0;
+    const waitMs = factor * usualMs + this.graceMs;
     this.verdictAtMs = Math.max(this.silentSinceMs + waitMs, this.#notBeforeMs);
   }
 

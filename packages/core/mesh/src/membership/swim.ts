@@ -135,19 +135,22 @@ export class Swim {
     return this.#tracker.view(buckets, told);
   }
 
-  /** Processes an input and runs whatever is due. */
+  /**
+   * Processes an input and runs whatever is due. While a tick is overdue, only that tick runs anything. An overloaded
+   * process may read messages for seconds before its timers fire, and answers then wait unread on other connections.
+   * Probing and accusing in that time would give all peers still more to read.
+   */
   handle(input: SwimInput, nowMs: number): readonly SwimEffect[] {
     this.#effects = [];
-    const lateMs = nowMs - this.#wakeAtMs;
-    const { ownDelayMs, ownStallMs } = TIMING;
-    this.#tracker.load.lagged(lateMs, nowMs);
-    this.#prober.isBackingOff = this.#tracker.load.mustBackOff(nowMs);
-    if (lateMs > ownStallMs) this.#recoverFromStall(lateMs, nowMs);
-    else if (lateMs > ownDelayMs) this.#postpone(nowMs + 2 * lateMs);
+    const isAwaitingTick = nowMs >= this.#wakeAtMs && input.kind !== "tick";
+    this.#prober.isDeferringChecks = isAwaitingTick;
+    // A stall that continues is counted only once.
+    const lateMs = nowMs - Math.max(this.#wakeAtMs, this.#stalledAtMs);
+    if (!isAwaitingTick || lateMs > TIMING.ownStallMs) this.#accountForDelay(lateMs, nowMs);
     this.#take(input, nowMs);
     if (this.#tracker.local.leaving) {
       this.#wakeAtMs = Infinity;
-    } else {
+    } else if (!isAwaitingTick) {
       this.#runDueTimers(nowMs);
       this.#wakeAtMs = this.#nextDueAtMs(nowMs);
     }
@@ -306,6 +309,13 @@ export class Swim {
 
   #nextDueAtMs(nowMs: number): number {
     return Math.min(this.#prober.nextDueAtMs(nowMs), this.#tracker.nextDueAtMs, this.#syncAtMs);
+  }
+
+  #accountForDelay(lateMs: number, nowMs: number): void {
+    this.#tracker.load.lagged(lateMs, nowMs);
+    this.#prober.isBackingOff = this.#tracker.load.mustBackOff(nowMs);
+    if (lateMs > TIMING.ownStallMs) this.#recoverFromStall(lateMs, nowMs);
+    else if (lateMs > TIMING.ownDelayMs) this.#postpone(nowMs + 2 * lateMs);
   }
 
   #recoverFromStall(lateMs: number, nowMs: number): void {

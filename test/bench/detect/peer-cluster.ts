@@ -56,7 +56,8 @@ export class PeerCluster extends Cluster {
       `${name} answers`,
       async () => {
         if (!peer.running) throw new Error(`${name} ended:\n${peer.output}`);
-        if (url === undefined || meshAddress === undefined) return undefined;
+        if (url === undefined || meshAddress === undefined)
+          throw new Error(`${name} is starting:\n${peer.output}`);
         const session = await askAt(url)("/api/v1/session");
         const { node, state } = session.body as { node: string; state: string };
         return { node, state, url, meshAddress };

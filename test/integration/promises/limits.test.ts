@@ -165,6 +165,8 @@ it("a device takes each setting at its limit, or names a setting that rules it o
       if (!(field.replace(/\W.*/, "") in createDevice.input.shape)) faults.push(`${title}: ${String(error)}`);
     }
   }
+  // Its pin would count in the trial of reservations.
+  await call("devices.delete", { name: "heater" });
   expect(faults).toEqual([]);
 });
 

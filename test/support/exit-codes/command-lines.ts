@@ -47,6 +47,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   "sensors scan": "kitchen",
   setup: "--node URL",
   "signatures renew": "--unverified",
+  "tablets delete": "wall",
+  "tablets pair": "wall hall 7K2M-9QXD",
   "terminals close": `kitchen ${SAMPLE_ULID} ${KEY}`,
   "terminals open": "kitchen 80 24",
   "terminals read": `kitchen ${SAMPLE_ULID} ${KEY} 0`,

@@ -289,5 +289,6 @@ export const approveTerminalLogin = procedure({
   output: z.null(),
   right: "authenticated",
   changes: "credentials",
+  isUntimed: true,
   http: { method: "POST", path: "/api/v1/terminal-logins/approve" },
 });

@@ -20,5 +20,6 @@ export const keepMachine = procedure({
   right: { verb: "revoke", resource: "nodes", name: "id" },
   changes: "credentials",
   effect: "destructive",
+  isUntimed: true,
   http: { method: "POST", path: "/api/v1/nodes/{id}/keep-machine" },
 });

@@ -55,6 +55,7 @@ export const setBootLevels = procedure({
   changes: "configuration",
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
+  isUntimed: true,
   http: { method: "PUT", path },
 });
 

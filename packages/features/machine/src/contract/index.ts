@@ -45,6 +45,7 @@ export const protectNode = procedure({
   changes: "configuration",
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
+  isUntimed: true,
   http: { method: "PUT", path: `${node}/protection` },
 });
 
@@ -59,6 +60,7 @@ export const restartNode = procedure({
   changes: "configuration",
   effect: "destructive",
   errors: ["UNAVAILABLE"],
+  isUntimed: true,
   http: { method: "POST", path: `${node}/restart` },
 });
 

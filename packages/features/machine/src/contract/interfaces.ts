@@ -46,6 +46,7 @@ export const setInterface = procedure({
   changes: "configuration",
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
+  isUntimed: true,
   http: { method: "PUT", path },
 });
 

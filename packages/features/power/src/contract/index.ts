@@ -98,6 +98,7 @@ export const restartNodes = procedure({
   changes: "configuration",
   effect: "destructive",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  isUntimed: true,
   http: { method: "POST", path: `${path}/restart`, status: 202 },
 });
 
@@ -113,6 +114,7 @@ export const shutDownNodes = procedure({
   changes: "configuration",
   effect: "destructive",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  isUntimed: true,
   http: { method: "POST", path: `${path}/shutdown`, status: 202 },
 });
 

@@ -76,6 +76,7 @@ export const provisionNode = procedure({
   changes: "configuration",
   changesWithPassword: "credentials",
   effect: "write",
+  isUntimed: true,
   http: { method: "POST", path: "/api/v1/nodes/{id}/provision" },
 });
 
@@ -89,6 +90,7 @@ export const deprovisionNode = procedure({
   changes: "configuration",
   changesWithPassword: "credentials",
   effect: "destructive",
+  isUntimed: true,
   http: { method: "POST", path: "/api/v1/nodes/{id}/deprovision" },
 });
 

@@ -172,6 +172,7 @@ export const startDebianUpdates = procedure({
   changes: "configuration",
   effect: "write",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
+  isUntimed: true,
   http: { method: "POST", path, status: 202 },
 });
 
@@ -188,6 +189,7 @@ export const scheduleDebianUpdates = procedure({
   right: MAY_UPDATE,
   changes: "configuration",
   effect: "write",
+  isUntimed: true,
   http: { method: "PUT", path: `${path}/window` },
 });
 

@@ -97,6 +97,7 @@ export const startUpgrade = procedure({
   right: { verb: "create", resource: "upgrades" },
   changes: "configuration",
   effect: "write",
+  isUntimed: true,
   http: { method: "POST", path: upgrades, status: 202 },
 });
 

@@ -66,5 +66,6 @@ export const startSystemUpgrade = procedure({
   right: { verb: "create", resource: "upgrades" },
   changes: "configuration",
   effect: "write",
+  isUntimed: true,
   http: { method: "POST", path: systems, status: 202 },
 });

@@ -101,6 +101,7 @@ export const enableUpdates = procedure({
   right: mayUpgrade,
   changes: "configuration",
   effect: "write",
+  isUntimed: true,
   http: { method: "PUT", path },
 });
 

@@ -1,0 +1,14 @@
+import { contracts } from "@pi-controller/catalog/contracts";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
+import { expect, it } from "vitest";
+
+const procedures = Object.values(contracts)
+  .flatMap((contract): unknown[] => Object.values(contract))
+  .filter((exported): exported is ProcedureDefinition => Object.hasOwn(Object(exported), "right"));
+
+// On a small or busy machine, the check alone can use up the deadline.
+it("sets no deadline on a procedure that checks a password", () => {
+  const confirmed = procedures.filter(({ input }) => "password" in input.shape);
+  expect(confirmed.map(({ name }) => name)).toContain("power.restart");
+  expect(confirmed.filter(({ isUntimed }) => !isUntimed).map(({ name }) => name)).toEqual([]);
+});

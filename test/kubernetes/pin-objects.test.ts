@@ -200,16 +200,17 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
     });
 
     it("grants only as many waiting objects as the quota has room for", async () => {
+      // A name from an earlier test would return to its former node, and one board cannot power two of these.
       const pin = (gpio: number) =>
-        manifest("GPIOPin", `pin-${gpio}`, { pin: gpio, mode: "output", power: "100mW" });
+        manifest("GPIOPin", `load-${gpio}`, { pin: gpio, mode: "output", power: "100mW" });
       const waiting = [20, 21, 25, 26];
       await cluster.apply(manifest("GPIOQuota", "few", { hard: { gpiopins: "1", "power-budget": "500mW" } }));
       await expect.poll(() => cluster.read<Quota>("gq/few"), POLL).toHaveProperty("status");
       await cluster.apply(pin(16));
-      await cluster.reaches("gpiopin/pin-16", "Ready");
+      await cluster.reaches("gpiopin/load-16", "Ready");
       await cluster.apply(...waiting.map(pin));
-      for (const gpio of waiting) await cluster.reaches(`gpiopin/pin-${gpio}`, "QuotaExceeded");
-      await cluster.kubectl("delete", "gpiopin/pin-16");
+      for (const gpio of waiting) await cluster.reaches(`gpiopin/load-${gpio}`, "QuotaExceeded");
+      await cluster.kubectl("delete", "gpiopin/load-16");
       await expect.poll(readyNames, POLL).toHaveLength(1);
       await cluster.patch("gq/few", { spec: { hard: { gpiopins: 2 } } });
       await expect.poll(() => cluster.kubectl("get", "gq"), POLL).toMatch(/few +2 +200mW/);

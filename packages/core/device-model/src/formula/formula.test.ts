@@ -127,6 +127,30 @@ describe("a time window", () => {
     expect(minuteOf({ 0: 2, 40: 85, 50: 2, 60: 85 }).get("median")).toBe(2);
   });
 
+  it("moves a median across a step without values in between", () => {
+    const window = new TimeWindow(60_000, { onlyRises: false });
+    const medians = new Set<number>();
+    for (let nowMs = 0; nowMs < 120_000; nowMs += 250) {
+      window.record(nowMs < 60_250 ? 950 : 200, nowMs);
+      medians.add(window.get("median"));
+    }
+    expect([...medians]).toEqual([950, 200]);
+  });
+
+  it("keeps frequent spikes out of a long median", () => {
+    const window = new TimeWindow(24 * 3_600_000, { onlyRises: false });
+    for (let minute = 0; minute <= 24 * 60; minute++)
+      window.record(minute % 12 === 0 ? 85 : 20, minute * 60_000);
+    expect(window.get("median")).toBe(20);
+  });
+
+  it("restores a median that was saved without typical values", () => {
+    const slice = { startMs: -1_000, knownMs: 1_000, area: 3_000, lowest: 2, highest: 4, change: 2 };
+    const window = new TimeWindow(60_000, { onlyRises: false });
+    window.restore({ slices: [slice], last: { value: 4, untilMs: 0 } }, 0);
+    expect(window.get("median")).toBe(3);
+  });
+
   it("counts a change across a gap only if the gap is within the window", () => {
     expect([30, 90].map((end) => minuteOf({ 0: 2, 10: undefined, [end]: 9 }).get("change"))).toEqual([7, 0]);
   });

@@ -14,6 +14,8 @@ const sliceSchema = z.object({
   lowest: z.number(),
   highest: z.number(),
   change: z.number(),
+  /** A recorded value near the mean. Medians use it, because the mean itself blends steps and spikes. */
+  typical: z.number().optional(),
 });
 type Slice = z.infer<typeof sliceSchema>;
 
@@ -99,6 +101,7 @@ export class TimeWindow {
       const endMs = Math.min(nowMs, slice.startMs + this.sliceMs);
       slice.knownMs += endMs - last.untilMs;
       slice.area += (endMs - last.untilMs) * last.value;
+      slice.typical = nearest(slice.area / slice.knownMs, slice.typical ?? last.value, last.value);
       last.untilMs = endMs;
     }
   }
@@ -115,14 +118,20 @@ export class TimeWindow {
   }
 
   #median(): number | undefined {
-    const known = this.#slices.filter(({ knownMs }) => knownMs > 0);
+    const known = this.#slices
+      .filter(({ knownMs }) => knownMs > 0)
+      .map(({ area, knownMs, typical }) => ({ knownMs, value: typical ?? area / knownMs }));
     let leftMs = known.reduce((sum, { knownMs }) => sum + knownMs, 0) / 2;
-    for (const { area, knownMs } of known.sort((a, b) => a.area / a.knownMs - b.area / b.knownMs)) {
+    for (const { knownMs, value } of known.sort((a, b) => a.value - b.value)) {
       leftMs -= knownMs;
-      if (leftMs <= 0) return area / knownMs;
+      if (leftMs <= 0) return value;
     }
     return undefined;
   }
+}
+
+function nearest(target: number, one: number, other: number): number {
+  return Math.abs(one - target) <= Math.abs(other - target) ? one : other;
 }
 
 function shifted({ last, slices }: z.infer<typeof savedSchema>, byMs: number): z.infer<typeof savedSchema> {

@@ -60,6 +60,8 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       await serves("x");
       await home.kubectl("uncordon", "pi-a");
       await waitFor(`${NAME} is available`, async () => (await unit())?.state === "Available", PATIENTLY);
+      // kube-proxy may route to a new Service only some time after its pod is ready.
+      await waitFor("its store responds", () => pictl("objects", "list", NAME).then(() => true), PATIENTLY);
       await pictl("objects", "put", NAME, "order", "item=tea");
       first = await volumeNode();
     });

@@ -16,6 +16,8 @@ import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { browserClock } from "../time/page-clock.ts";
 
 const WITHIN_SECONDS = 60;
+/** A change reloads systemd, which takes many seconds on a slow Pi. */
+export const CHANGE_TIMEOUT_MS = 30_000;
 
 interface Properties extends DialogCallbacks {
   /** The form's initial values. */
@@ -40,11 +42,15 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
     setPreviews(await Promise.all(asked));
   };
   const turnOn = async () => {
-    const tried = await client.call(tryFirewall, {
-      nodes: everywhere ? undefined : nodes.map(({ id }) => id),
-      ...settings,
-      withinSeconds: WITHIN_SECONDS,
-    });
+    const tried = await client.call(
+      tryFirewall,
+      {
+        nodes: everywhere ? undefined : nodes.map(({ id }) => id),
+        ...settings,
+        withinSeconds: WITHIN_SECONDS,
+      },
+      { timeoutMs: CHANGE_TIMEOUT_MS },
+    );
     const trying = tried.items.filter(({ state }) => state === "trying").map(({ id }) => id);
     if (trying.length === 0) throw problemOf(tried.items);
     // Names the nodes by id, because a node that its rules have cut off would no longer count as online.

@@ -14,7 +14,7 @@ import { useClient, useMay } from "../context.ts";
 import type { NodeProperties } from "../features/define-feature.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
-import { FirewallDialog, problemOf, settingsOfAll } from "./firewall-dialog.tsx";
+import { CHANGE_TIMEOUT_MS, FirewallDialog, problemOf, settingsOfAll } from "./firewall-dialog.tsx";
 
 /** The firewall of one node, or of all nodes if none is given. */
 export function FirewallPanel({ node }: Partial<NodeProperties>) {
@@ -54,9 +54,11 @@ function Firewalls({ items, everywhere, reload }: Properties) {
   const isDisabled = lost.value || submission.busy || (!everywhere && example.obstacle !== null);
   const turnOff = () =>
     submission.run(async () => {
-      const { items: results } = await client.call(removeFirewall, {
-        nodes: everywhere ? undefined : [example.id],
-      });
+      const { items: results } = await client.call(
+        removeFirewall,
+        { nodes: everywhere ? undefined : [example.id] },
+        { timeoutMs: CHANGE_TIMEOUT_MS },
+      );
       reload();
       if (results.some(({ problem }) => problem !== null)) throw problemOf(results);
     });

@@ -1,7 +1,11 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import { TestMesh } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
+import { sleep } from "@pi-controller/runtime";
 import { expect, it } from "vitest";
+import { confirmFirewall, removeFirewall, tryFirewall } from "./contract/index.ts";
 import { type FirewallPorts, firewallFeature } from "./feature.ts";
+import { manifest } from "./manifest.ts";
 
 it("changes all running nodes by default, and reports a named node that is down", async () => {
   const isOn: Readonly<Record<string, boolean>> = { "pi-10": true, "pi-3": false, "pi-2": true };
@@ -24,4 +28,37 @@ it("changes all running nodes by default, and reports a named node that is down"
   expect(await remove?.run({ nodes: ["pi-3"] }, context)).toEqual({
     items: [{ ...off("pi-3"), state: "unknown", problem: expect.stringContaining("when it is back") }],
   });
+});
+
+it.each([
+  ["trying", tryFirewall],
+  ["on", confirmFirewall],
+  ["off", removeFirewall],
+])("reports the state %s for machines whose systemd takes 20 s", async (state, change) => {
+  const ports: FirewallPorts = {
+    ownPorts: () => ({ mdns: true, meshPort: 4001, page: null }),
+    clusterPlace: () => undefined,
+    addressPeers: () => [],
+  };
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features(context) {
+      const slowly = () => sleep(context.clock, 20_000);
+      const root = {
+        firewall: async () => ({ kept: null, trying: "trial" }),
+        tryFirewall: slowly,
+        keepFirewall: slowly,
+        removeFirewall: slowly,
+      };
+      const machine = {
+        host: { listeners: async () => [] },
+        rootClient: () => root,
+        roster: { apiOf: () => ({ apiUrls: ["https://pi.invalid"] }) },
+      };
+      return { firewall: firewallFeature({ ...context, ...machine } as unknown as FeatureContext, ports) };
+    },
+  });
+  await mesh.add("pi-a", "pi-b");
+  const result = { state, problem: null };
+  expect((await mesh.call(change, {})).items).toMatchObject([result, result]);
 });

@@ -1,4 +1,4 @@
-// Procedures that nodes call on each other, on a user's behalf.
+// Procedures that nodes call on each other, on a user's behalf. Each reloads systemd, which takes many seconds on a slow Pi.
 
 import { procedure } from "@pi-controller/procedures";
 import { nodeIdSchema } from "@pi-controller/schema";
@@ -22,6 +22,7 @@ export const tryHere = procedure({
   right: update,
   at,
   isPart: true,
+  isUntimed: true,
 });
 
 export const keepHere = procedure({
@@ -32,6 +33,7 @@ export const keepHere = procedure({
   right: update,
   at,
   isPart: true,
+  isUntimed: true,
 });
 
 export const removeHere = procedure({
@@ -42,4 +44,5 @@ export const removeHere = procedure({
   right: { verb: "delete", resource: "firewall" },
   at,
   isPart: true,
+  isUntimed: true,
 });

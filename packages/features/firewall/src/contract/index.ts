@@ -109,6 +109,7 @@ export const tryFirewall = procedure({
   output: resultsSchema,
   right: { verb: "update", resource: "firewall" },
   changes: "configuration",
+  isUntimed: true,
   http: { method: "POST", path: `${firewall}/try` },
 });
 
@@ -122,6 +123,7 @@ export const confirmFirewall = procedure({
   output: resultsSchema,
   right: { verb: "update", resource: "firewall" },
   changes: "configuration",
+  isUntimed: true,
   http: { method: "POST", path: `${firewall}/confirm` },
 });
 
@@ -132,6 +134,7 @@ export const removeFirewall = procedure({
   output: resultsSchema,
   right: { verb: "delete", resource: "firewall" },
   changes: "configuration",
+  isUntimed: true,
   effect: "write",
   http: { method: "POST", path: `${firewall}/remove` },
 });

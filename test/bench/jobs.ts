@@ -129,6 +129,8 @@ async function awaitSpares(machines: readonly Machine[]): Promise<void> {
 async function makeIdle({ machines }: MachineMesh): Promise<void> {
   for (const machine of machines) {
     await machine.run(["systemctl", "stop", "pi-controller-job-*", "pi-controller-helper.service"]);
+    // Quick rounds would otherwise reach systemd's limit on starts.
+    await machine.run(["systemctl", "reset-failed", "pi-controller-helper.service"]);
     await machine.run(["rm", "-rf", "/run/pi-controller-jobs/_spare", "/var/lib/pi-controller-jobs/_spare"]);
   }
 }

@@ -1,10 +1,10 @@
-// Features: pins, backups, logs, nodes
+// Features: pins, backups, logs, nodes, jobs
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TargetView } from "@pi-controller/backups/contract";
 import type { GpioView } from "@pi-controller/pins/contract";
 import type { NodePage } from "@pi-controller/schema";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { runtimeFlags } from "../../scripts/build.ts";
 import { becomesMember, claimMesh, type MeshAccess } from "../../scripts/mesh-setup.ts";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
@@ -26,12 +26,14 @@ import {
 } from "../support/machines/installed-peer.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
+import { logIn } from "../support/machines/machine-mesh.ts";
 import { debianSystem, OLDEST_RELEASE } from "../support/machines/system.ts";
 import { Cleanup, PeerProcess, withCleanup } from "../support/peer-process.ts";
 import { makeKit, resetCodeIn } from "../support/reset-code.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PREPARED_WITHIN_MS = 900_000;
+const HELPER_SOCKET = "pi-controller-helper.socket";
 const PROGRAM = "usr/lib/pi-controller";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -255,6 +257,30 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     for (const place of ["/srv/backups", "/home/backups"])
       await expect(add(place)).rejects.toThrow("sandbox");
     await expect(add("/var/tmp/backups")).rejects.toThrow("systemd empties");
+  });
+
+  it("names the root helper as the reason why a job cannot start", async () => {
+    const pictl = await logIn(one, access);
+    await pictl("run", "--", "true");
+    await one.run(["systemctl", "stop", HELPER_SOCKET]);
+    onTestFinished(async () => void (await one.run(["systemctl", "start", HELPER_SOCKET])));
+    await expect(pictl("run", "--", "true")).rejects.toThrow("could not start: This needs the root helper");
+  });
+
+  it("gets its root helper back after systemd has given up on it", async () => {
+    const socketIs = async (state: string) =>
+      (await one.attempt(["systemctl", "is-active", HELPER_SOCKET])).stdout.trim() === state;
+    await waitFor("the helper has started too often", async () => {
+      await one.attempt([
+        "sh",
+        "-c",
+        "for _ in $(seq 6); do systemctl restart pi-controller-helper || break; done",
+      ]);
+      return socketIs("failed");
+    });
+    await waitFor("its socket is open again", () => socketIs("active"));
+    const pictl = await logIn(one, access);
+    expect(await pictl("run", "--", "echo", "back")).toBe("pi-a | back");
   });
 
   it("restarts as the same member after a kill and after a reboot", async () => {

@@ -154,7 +154,10 @@ export class Task {
       return undefined;
     } catch (error) {
       // The failure may have come after the process began.
-      await runner.remove(starting.id);
+      await runner.signal(starting.id, "SIGKILL");
+      await runner.wait(starting.id);
+      // This fails too if the root helper is down. The files are then removed with the run's history.
+      await runner.remove(starting.id).catch(() => undefined);
       return { state: "failed", reason: `could not start: ${errorMessage(error)}` };
     }
   }

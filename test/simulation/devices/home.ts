@@ -76,6 +76,7 @@ function storeIn(file: MemoryFile): RuleStore {
     exists: () => file.text !== undefined,
     open: async () => ({
       read: async () => JSON.parse(file.text ?? "[]") as StoredRule[],
+      checkWritable: async () => {},
       write: (rules) => file.write(JSON.stringify(rules)),
     }),
   };

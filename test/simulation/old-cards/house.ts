@@ -206,6 +206,7 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
       exists: () => machine.disk.files.read("rules").length > 0,
       open: async () => ({
         read: async () => JSON.parse((await rulesFile.read()) ?? "[]") as StoredRule[],
+        checkWritable: async () => {},
         write: (stored) => rulesFile.write(JSON.stringify(stored)),
       }),
     },

@@ -103,6 +103,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       exists: () => textOn(machine, "rules") !== undefined,
       open: async () => ({
         read: async () => JSON.parse((await rulesFile.read()) ?? "[]") as StoredRule[],
+        checkWritable: async () => {},
         async write(stored, { maySpill } = {}) {
           const text = JSON.stringify(stored);
           await (maySpill ? rulesFile.write(text) : rulesFile.writeDurably(text));

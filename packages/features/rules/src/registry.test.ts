@@ -99,7 +99,7 @@ describe("saving a rule", () => {
   it("changes nothing when the disk is full", async () => {
     const home = await TestHome.start();
     const before = await home.create({ when, actions: [set("lamp")] });
-    home.isDiskFull = true;
+    home.fullDisks.add(HOUSE);
     for (const definition of [disableRule, deleteRule])
       await expect(
         home.callsAt(HOUSE).call(definition as typeof deleteRule, { name }, home.as("ada")),

@@ -3,6 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
 import {
+  createRule,
   deleteRule,
   disableRule,
   enableRule,
@@ -182,7 +183,19 @@ describe("editing a rule with several nodes", () => {
     expect(await home.rule()).toMatchObject({ status: "active" });
   });
 
-  it("says which nodes have the new version if one cannot store it", async () => {
+  it.each([HOUSE, SHED])("changes no node while the disk of %s is full", async (node) => {
+    const home = await homeWith();
+    const before = new Map(home.disks);
+    const actions = [set("heater"), set("pump")];
+    home.fullDisks.add(node);
+    await expect(home.call(updateRule, { name, when, actions })).rejects.toThrow("nothing was changed");
+    await expect(home.call(createRule, { name: "new", when, actions })).rejects.toThrow(
+      "nothing was changed",
+    );
+    expect(home.disks).toEqual(before);
+  });
+
+  it("says which nodes have the new version if a disk fills up during the save", async () => {
     const home = await homeWith();
     vi.spyOn(home.disks, "set").mockImplementation((node) => {
       if (node === SHED) throw new MeshError("UNAVAILABLE", "The disk is full");

@@ -188,7 +188,8 @@ export class LocalRules implements Service {
 
   /** Changes nothing. @throws MeshError as `replace` */
   async checkReplace(submission: Submission, call: CallContext): Promise<Checked> {
-    await this.#admit(submission, call);
+    const record = await this.#admit(submission, call);
+    await this.#storage.checkWritable([...this.#recordsExcept(submission.name), record]);
     return { revision: this.#revisionOf(submission.name) };
   }
 

@@ -40,6 +40,16 @@ it("keeps rules from a newer version without running them", async () => {
   expect(JSON.parse(await readFile(path, "utf8"))).toEqual({ rules: [newer] });
 });
 
+it("leaves no file behind when it checks the disk", async () => {
+  await new RuleFile(path, silentLogger).checkWritable([rule]);
+  expect(await readdir(directory)).toEqual([]);
+});
+
+it("fails the check if the file cannot be written", async () => {
+  const file = new RuleFile(join(directory, "missing", "rules.json"), silentLogger);
+  await expect(file.checkWritable([rule])).rejects.toMatchObject({ code: "UNAVAILABLE" });
+});
+
 it("sets a damaged file aside", async () => {
   await writeFile(path, "[]");
   expect(await new RuleFile(path, silentLogger).read()).toEqual([]);

@@ -1,4 +1,5 @@
-import { readFile, rename, rm } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
@@ -48,6 +49,8 @@ export interface RuleStorage {
   read(): Promise<StoredRule[]>;
   /** Replaces all rules, and resolves once they are on the disk. Calls must not overlap. */
   write(rules: readonly StoredRule[], options?: WriteOptions): Promise<void>;
+  /** Changes nothing. Rejects if the disk would not accept these rules now. */
+  checkWritable(rules: readonly StoredRule[]): Promise<void>;
 }
 
 export interface WriteOptions {
@@ -106,16 +109,37 @@ export class RuleFile implements RuleStorage {
 
   /** @throws MeshError UNAVAILABLE */
   async write(rules: readonly StoredRule[], { maySpill }: WriteOptions = {}): Promise<void> {
-    const entries = [...this.#unreadable, ...rules.map(withoutReminders)];
+    const entries = this.#entries(rules);
     const text = JSON.stringify({ rules: entries });
     try {
       // An empty list is synced first, so that a power cut cannot bring the last rule back.
       await (maySpill && entries.length > 0 ? this.#text.write(text) : this.#text.writeDurably(text));
       if (entries.length === 0) await rm(this.#path);
     } catch (error) {
-      throw new MeshError("UNAVAILABLE", "The node could not write its rules to the disk", { cause: error });
+      throw writeError(error);
     }
   }
+
+  /** Writes a temporary file. A full or read-only disk refuses that even without a sync. @throws MeshError UNAVAILABLE */
+  async checkWritable(rules: readonly StoredRule[]): Promise<void> {
+    const temporary = `${this.#path}.${randomUUID()}`;
+    const text = JSON.stringify({ rules: this.#entries(rules) });
+    try {
+      await writeFile(temporary, text, { mode: 0o600 });
+    } catch (error) {
+      throw writeError(error);
+    } finally {
+      await rm(temporary, { force: true });
+    }
+  }
+
+  #entries(rules: readonly StoredRule[]): unknown[] {
+    return [...this.#unreadable, ...rules.map(withoutReminders)];
+  }
+}
+
+function writeError(cause: unknown): MeshError {
+  return new MeshError("UNAVAILABLE", "The node could not write its rules to the disk", { cause });
 }
 
 /** Release 0.2.0 would not run an alarm with this field, so it is stored only in the signed text, which that release keeps. */

@@ -69,7 +69,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   readonly jobRuns: string[] = [];
   /** Each node's stored rules, as JSON. */
   readonly disks = new Map<string, string>();
-  isDiskFull = false;
+  /** The nodes that cannot write their rules. */
+  readonly fullDisks = new Set<string>();
   jobError: MeshError | undefined;
   readonly #raised = new Set<string>();
   readonly #definitions = new Emitter<void>(rethrow);
@@ -230,14 +231,18 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   }
 
   #storeOf(node: string): RuleStore {
+    const requireSpace = (): void => {
+      if (this.fullDisks.has(node)) throw new MeshError("UNAVAILABLE", "The disk is full");
+    };
     return {
       exists: () => this.disks.has(node),
       open: async () => ({
         read: async () => JSON.parse(this.disks.get(node) ?? "[]") as StoredRule[],
         write: async (stored) => {
-          if (this.isDiskFull) throw new MeshError("UNAVAILABLE", "The disk is full");
+          requireSpace();
           this.disks.set(node, JSON.stringify(stored));
         },
+        checkWritable: async () => requireSpace(),
       }),
     };
   }

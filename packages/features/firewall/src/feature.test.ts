@@ -2,6 +2,7 @@ import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { confirmFirewall, removeFirewall, tryFirewall } from "./contract/index.ts";
 import { type FirewallPorts, firewallFeature } from "./feature.ts";
@@ -10,6 +11,7 @@ import { manifest } from "./manifest.ts";
 it("changes all running nodes by default, and reports a named node that is down", async () => {
   const isOn: Readonly<Record<string, boolean>> = { "pi-10": true, "pi-3": false, "pi-2": true };
   const components = {
+    clock: new VirtualClock(),
     nodes: {
       self: "pi-10",
       nameOf: (id: string) => id,
@@ -30,11 +32,8 @@ it("changes all running nodes by default, and reports a named node that is down"
   });
 });
 
-it.each([
-  ["trying", tryFirewall],
-  ["on", confirmFirewall],
-  ["off", removeFirewall],
-])("reports the state %s for machines whose systemd takes 20 s", async (state, change) => {
+/** @param delayMs how long each change takes on a node */
+async function slowMesh(delayMs: (name: string) => number) {
   const ports: FirewallPorts = {
     ownPorts: () => ({ mdns: true, meshPort: 4001, page: null }),
     clusterPlace: () => undefined,
@@ -43,7 +42,7 @@ it.each([
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const slowly = () => sleep(context.clock, 20_000);
+      const slowly = () => sleep(context.clock, delayMs(context.nodes.nameOf(context.nodes.self)));
       const root = {
         firewall: async () => ({ kept: null, trying: "trial" }),
         tryFirewall: slowly,
@@ -59,6 +58,25 @@ it.each([
     },
   });
   await mesh.add("pi-a", "pi-b");
+  return mesh;
+}
+
+const changes = [
+  ["trying", tryFirewall],
+  ["on", confirmFirewall],
+  ["off", removeFirewall],
+] as const;
+
+it.each(changes)("reports the state %s for machines whose systemd takes 20 s", async (state, change) => {
+  const mesh = await slowMesh(() => 20_000);
   const result = { state, problem: null };
   expect((await mesh.call(change, {})).items).toMatchObject([result, result]);
+});
+
+it.each(changes)("reports the state %s without waiting for a stalled node", async (state, change) => {
+  const mesh = await slowMesh((name) => (name === "pi-b" ? 29_000 : 1));
+  expect((await mesh.call(change, {})).items).toMatchObject([
+    { state, problem: null },
+    { state: "unknown", problem: expect.stringContaining("may still take effect") },
+  ]);
 });

@@ -1,5 +1,5 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, implement, within } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
   confirmFirewall,
@@ -41,10 +41,12 @@ export interface FirewallPorts {
 }
 
 const OFFLINE = "This node is down: change its firewall when it is back";
+/** Below the 30 s that pictl and the page wait, so that a stalled node does not hide the results of the others. */
+const NODE_TIMEOUT_MS = 25_000;
 
 /** Manages the firewalls of all nodes. Each node decides its own rules. */
 export function firewallFeature(components: FeatureContext, ports: FirewallPorts): Feature {
-  const { boardOf, calls, documents, isSimulated, nodes } = components;
+  const { boardOf, calls, clock, documents, isSimulated, nodes } = components;
   const network = () => ({
     ...ports.ownPorts(),
     cluster: clusterPlace(components, ports),
@@ -76,7 +78,9 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
         const node = describe(id);
         if (!nodes.isAlive(id)) return { ...node, state: "unknown", problem: OFFLINE };
         try {
-          return { ...node, state: await change(id), problem: null };
+          const what = "The change may still take effect: it";
+          const state = await within(clock, NODE_TIMEOUT_MS, what, change(id), "DEADLINE_EXCEEDED");
+          return { ...node, state, problem: null };
         } catch (error) {
           if (!(error instanceof MeshError)) throw error;
           const state = error instanceof TrialStillOpen ? "trying" : "unknown";

@@ -1,5 +1,5 @@
 // Features: all
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Locator, Page, Request } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
@@ -120,14 +120,28 @@ async function untilLoaded(page: Page): Promise<void> {
   await page.evaluate(EFFECTS_ARE_DONE);
 }
 
+/** Clicks a button and waits for the requests that it sends, because some dialogs open only once their data has arrived. */
+async function press(page: Page, button: Locator): Promise<void> {
+  const requests: Request[] = [];
+  const onRequest = (request: Request) => void requests.push(request);
+  page.on("request", onRequest);
+  await button.click();
+  await page.evaluate(EFFECTS_ARE_DONE);
+  page.off("request", onRequest);
+  for (const request of requests) {
+    const response = await request.response();
+    // A stream never finishes.
+    if (response?.headers()["content-type"]?.startsWith("application/json")) await response.finished();
+  }
+}
+
 /** Presses each button on a page once. @returns the titles of the dialogs that opened; all are closed again */
 async function openDialogs(page: Page, path: string): Promise<string[]> {
   const titles: string[] = [];
   // Skips buttons that act immediately, and the header's, which are the same on all pages.
   const buttons = page.locator("main button:visible:enabled:not([type=submit]):not(:text-is('Log out'))");
   for (let index = 0; index < (await buttons.count()); index++) {
-    const button = buttons.nth(index);
-    await button.click();
+    await press(page, buttons.nth(index));
     await untilLoaded(page);
     const dialog = page.getByRole("dialog");
     if ((await dialog.count()) === 0) continue;

@@ -1,86 +1,88 @@
-// Builds the I2C and SPI addons for the Node that runs the peer, unless they are built for it already. pnpm would build
-// them for the system's Node, and the peer could not load those. Runs after each install. A machine without a compiler goes
-// without them, and the peer reports that when one is needed. `build-addons.mjs FOLDER ARCHITECTURE` cross-compiles them in
-// another installation, for a package. Plain JavaScript without dependencies, since it runs before any are installed.
+// Compiles the I2C and SPI addons for the Node that runs the peer, unless that is done already. A checkout can do without
+// them. `build-addons.mjs FOLDER ARCHITECTURE` builds them for a package, which cannot, and cross-compiles if necessary.
+//
+// It calls the compiler itself: node-gyp builds for the system's Node, and Debian's links to that Node's library.
+// Plain JavaScript without dependencies, since npm may run it on the user's Node.
 import { spawnSync } from "node:child_process";
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, renameSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
-const [, , root = fileURLToPath(new URL("..", import.meta.url)), architecture = process.arch] = process.argv;
-const isForeign = architecture !== process.arch;
-const runtimePackage = join(root, "node_modules", `node-linux-${architecture}`);
-const runtime = join(runtimePackage, "bin", "node");
-/** Debian's names for the cross compilers. */
-const targets = { arm64: "aarch64-linux-gnu", x64: "x86_64-linux-gnu" };
-const compilers = isForeign
-  ? Object.fromEntries(
-      Object.entries({ CC: "gcc", CXX: "g++", AR: "ar" }).map(([variable, program]) => [
-        variable,
-        `${targets[architecture]}-${program}`,
-      ]),
-    )
-  : {};
-const addons = [
-  { name: "i2c-bus", purpose: "I2C" },
-  { name: "spi-device", purpose: "SPI" },
+const include = (...names) => names.map((name) => `#include "src/${name}.cc"\n`).join("");
+
+/** Each `source` joins the files of the package's binding.gyp, because parsing V8's headers for each takes most of the time. */
+const ADDONS = [
+  { name: "i2c-bus", target: "i2c", source: include("i2c") },
+  {
+    name: "spi-device",
+    target: "spi",
+    source: [
+      include("spi", "spidevice", "open", "close", "transfer", "setoptions"),
+      // The last file has a private class with the name of a shared one.
+      "#define SpiOptions CurrentSpiOptions\n",
+      include("getoptions"),
+    ].join(""),
+  },
 ];
+/** The options of Node's common.gypi that affect these addons. */
+const FLAGS = [
+  ...["-shared", "-fPIC", "-pthread", "-std=gnu++20", "-O3"],
+  ...["-fno-rtti", "-fno-exceptions", "-fno-strict-aliasing"],
+  ...["-DBUILDING_NODE_EXTENSION", "-DUSING_UV_SHARED=1", "-DUSING_V8_SHARED=1"],
+];
+const CROSS_COMPILERS = {
+  arm64: { program: "aarch64-linux-gnu-g++", debianPackage: "g++-aarch64-linux-gnu" },
+  x64: { program: "x86_64-linux-gnu-g++", debianPackage: "g++-x86-64-linux-gnu" },
+};
 
-function directoryOf(name) {
-  try {
-    return dirname(
-      createRequire(join(root, "packages", "core", "hardware", "package.json")).resolve(
-        `${name}/package.json`,
-      ),
-    );
-  } catch {
-    // It is an optional dependency, so it may be missing.
-    return undefined;
+const [folder, architecture = process.arch] = process.argv.slice(2);
+const root = resolve(folder ?? fileURLToPath(new URL("..", import.meta.url)));
+const runtime = join(root, "node_modules", `node-linux-${architecture}`);
+const isNative = architecture === process.arch;
+const compiler = isNative ? { program: "g++", debianPackage: "g++" } : CROSS_COMPILERS[architecture];
+
+/** False for an addon that was built for another version of Node. A cross-compiled addon cannot be tried here. */
+function isUsable(file) {
+  if (!existsSync(file)) return false;
+  const load = ["-e", "require(process.argv[1])", file];
+  return !isNative || spawnSync(join(runtime, "bin", "node"), load).status === 0;
+}
+
+/** @throws Error with the compiler's output */
+function compile(directory, source, file) {
+  const nan = dirname(createRequire(join(directory, "package.json")).resolve("nan/package.json"));
+  const includes = ["-I", join(runtime, "include", "node"), "-I", nan];
+  const unfinished = `${file}.${process.pid}`;
+  mkdirSync(dirname(file), { recursive: true });
+  const args = [...FLAGS, ...includes, "-w", "-o", unfinished, "-x", "c++", "-"];
+  const { error, signal, status, stderr } = spawnSync(compiler.program, args, {
+    cwd: directory,
+    encoding: "utf8",
+    input: source,
+  });
+  if (error?.code === "ENOENT") {
+    throw new Error(`There is no compiler. Install it: sudo apt install ${compiler.debianPackage}`);
   }
+  if (status !== 0)
+    throw new Error(`${compiler.program} ended with ${status ?? signal}:\n${stderr ?? error}`);
+  renameSync(unfinished, file);
 }
 
-function loads(directory) {
-  // A cross-compiled addon cannot be loaded here, so only check that it exists.
-  if (isForeign) return existsSync(join(directory, "build", "Release"));
-  return spawnSync(runtime, ["-e", "require(process.argv[1])", directory]).status === 0;
+function build({ name, target, source }) {
+  const link = join(root, "packages", "core", "hardware", "node_modules", name);
+  // npm runs this script too, and does not install the workspace's dependencies.
+  if (!existsSync(link)) return;
+  const file = join(link, "build", "Release", `${target}.node`);
+  if (isUsable(file)) return;
+  compile(realpathSync(link), source, file);
+  if (!isUsable(file)) throw new Error(`Node cannot load ${file}.`);
 }
 
-/** The node-gyp of the npm or npx that runs us, or else that of the npm next to the system's Node. */
-function nodeGyp() {
-  const named = process.env.npm_config_node_gyp;
-  if (named !== undefined && existsSync(named)) return named;
-  const prefix = join(dirname(realpathSync(process.execPath)), "..");
-  const folders = ["lib/node_modules/npm/node_modules", "share/nodejs"];
-  return folders.map((folder) => join(prefix, folder, "node-gyp/bin/node-gyp.js")).find(existsSync);
-}
-
-if (process.platform === "linux" && existsSync(runtime)) {
-  for (const { name, purpose } of addons) {
-    const directory = directoryOf(name);
-    if (directory === undefined || loads(directory)) continue;
-    const gyp = nodeGyp();
-    const built =
-      gyp === undefined
-        ? undefined
-        : spawnSync(process.execPath, [gyp, "rebuild", `--arch=${architecture}`], {
-            cwd: directory,
-            encoding: "utf8",
-            // Passed as a variable, since npm's own variables would override an argument.
-            env: { ...process.env, ...compilers, npm_config_nodedir: runtimePackage },
-          });
-    if (built?.status === 0 && loads(directory)) {
-      console.log(`Built ${name} for the peer's Node version.`);
-    } else {
-      const reason =
-        built === undefined
-          ? "node-gyp was not found"
-          : (built.stderr.match(/^gyp ERR! stack (.*)$/m)?.[1] ?? "see node-gyp");
-      // An installation can do without the addons; a package cannot.
-      if (process.argv.length > 2) process.exitCode = 1;
-      console.log(
-        `Skipped ${name} (${reason}): the peer runs, but cannot use ${purpose}. To build it: sudo apt install build-essential python3, then node scripts/build-addons.mjs`,
-      );
-    }
-  }
+try {
+  for (const addon of ADDONS) build(addon);
+} catch (error) {
+  console.error(`The I2C and SPI addons were not built. ${error.message}`);
+  if (folder !== undefined) process.exitCode = 1;
+  else console.error("Only real buses need them. To try again: node scripts/build-addons.mjs");
 }

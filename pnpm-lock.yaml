@@ -20,12 +20,6 @@ importers:
       '@vitest/coverage-v8':
         specifier: 5.1.1
         version: 5.1.1(vitest@5.1.1)
-      acorn:
-        specifier: 8.19.2
-        version: 8.19.2
-      acorn-walk:
-        specifier: 8.3.5
-        version: 8.3.5
       ajv:
         specifier: 8.20.0
         version: 8.20.0
@@ -72,25 +66,28 @@ importers:
 
   manual:
     dependencies:
+      '@11ty/eleventy':
+        specifier: 3.1.8
+        version: 3.1.8(supports-color@10.2.2)
+      github-slugger:
+        specifier: 2.0.0
+        version: 2.0.0
+      markdown-it:
+        specifier: 15.0.3
+        version: 15.0.3
       minisearch:
         specifier: 7.2.0
         version: 7.2.0
+      prismjs:
+        specifier: 1.30.0
+        version: 1.30.0
       stemmer:
         specifier: 2.0.1
         version: 2.0.1
     devDependencies:
-      '@11ty/eleventy':
-        specifier: 3.1.8
-        version: 3.1.8(supports-color@10.2.2)
       '@types/prismjs':
         specifier: 1.26.6
         version: 1.26.6
-      github-slugger:
-        specifier: 2.0.0
-        version: 2.0.0
-      prismjs:
-        specifier: 1.30.0
-        version: 1.30.0
 
   packages/catalog:
     dependencies:
@@ -2086,6 +2083,18 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  scripts:
+    dependencies:
+      acorn:
+        specifier: 8.19.2
+        version: 8.19.2
+      acorn-walk:
+        specifier: 8.3.5
+        version: 8.3.5
+      esbuild:
+        specifier: 0.28.2
+        version: 0.28.2
+
   test:
     dependencies:
       '@libp2p/crypto':
@@ -2253,6 +2262,9 @@ importers:
       '@pi-controller/workloads':
         specifier: workspace:*
         version: link:../packages/features/workloads
+      esbuild:
+        specifier: 0.28.2
+        version: 0.28.2
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
@@ -2422,13 +2434,12 @@ importers:
       uqr:
         specifier: 0.1.3
         version: 0.1.3
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
-    devDependencies:
       vite:
         specifier: 8.3.8
         version: 8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
 packages:
 

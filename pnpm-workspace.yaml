@@ -5,6 +5,7 @@ packages:
   - packages/edges/*
   - manual
   - peer
+  - scripts
   - ui
   - test
 

@@ -12,7 +12,6 @@ export const bundleDirectory = join(repositoryRoot, "dist");
 /** What the scripts read of the repository's package.json. */
 export interface RepositoryManifest {
   readonly version: string;
-  readonly config: { readonly pnpm: string };
   readonly optionalDependencies: Readonly<Record<string, string>>;
 }
 

@@ -4,7 +4,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { installedProgram, repositoryManifest, repositoryRoot, run } from "./processes.ts";
+import { installedProgram, repositoryRoot, run } from "./processes.ts";
 import { type GeneratedFile, outdatedFiles } from "./workspace/generated-files.ts";
 
 const { values: flags } = parseArgs({
@@ -31,5 +31,5 @@ async function write(files: readonly GeneratedFile[]): Promise<number> {
 /** @returns the exit code */
 async function install(): Promise<number> {
   if (!flags.install) return 0;
-  return run(["npx", "--yes", `pnpm@${repositoryManifest().config.pnpm}`, "install", "--no-frozen-lockfile"]);
+  return run(["sh", "scripts/pnpm", "install", "--no-frozen-lockfile"]);
 }

@@ -25,6 +25,8 @@ interface NpmManifest {
 
 /** Workspace packages that are bundled apart from the peer, so that its `meta.json` does not cover them. */
 const BUNDLED_APART = ["manual", "packages/cli", "packages/client", "packages/core/cli-kit", "ui"];
+/** Dependencies of those packages that only build them. */
+const BUILD_TOOLS = new Set(["@11ty/eleventy", "github-slugger", "markdown-it", "prismjs", "vite"]);
 /** `deps` is where addons keep the C libraries that they link in, such as LevelDB. */
 const LICENCE_FILES = ["{LICENSE,LICENCE,License,license,NOTICE}*", "deps/**/{LICENSE,COPYING}"];
 
@@ -87,6 +89,7 @@ function installedFor(directory: string, nodeModules: string): string[] {
   const { dependencies, optionalDependencies } = readNpmManifest(directory);
   return Object.entries({ ...dependencies, ...optionalDependencies })
     .filter(([name, range]) => !range.startsWith("workspace:") && existsSync(join(nodeModules, name)))
+    .filter(([name]) => !BUILD_TOOLS.has(name))
     .map(([name]) => realpathSync(join(nodeModules, name)));
 }
 

@@ -2,78 +2,55 @@
 import { copyFileSync, existsSync, globSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildCache } from "../../test/support/build-cache.ts";
-import { missingPackages } from "../../test/support/find-program.ts";
-import { repositoryManifest, repositoryRoot, run, secondsSince } from "../processes.ts";
+import { repositoryRoot, run } from "../processes.ts";
 import { type Architecture, architectures, ownArchitecture } from "./architecture.ts";
 
-const compilers: Readonly<Record<Architecture, Readonly<Record<string, string>>>> = {
-  arm64: { "aarch64-linux-gnu-g++": "g++-aarch64-linux-gnu" },
-  amd64: { "x86_64-linux-gnu-g++": "g++-x86-64-linux-gnu" },
-};
+const ADDON_BUILDER = join(repositoryRoot, "scripts", "build-addons.mjs");
 
 /**
- * Installs the locked versions for an architecture and compiles native code, once per set of versions.
+ * Provides the locked versions for an architecture, with their native code compiled.
  *
  * @returns a directory laid out like the repository, with the `node_modules` of its root and of packages/core/hardware
- * @throws Error that names the missing Debian packages
+ * @throws Error after pnpm or the compiler has printed why it failed
  */
 export async function installFor(architecture: Architecture): Promise<string> {
-  const builder = join(repositoryRoot, "scripts", "build-addons.mjs");
-  // The versions of Node and of what is compiled; other dependencies change more often, and are in the bundle.
-  const node = repositoryManifest().optionalDependencies[`node-linux-${architectures[architecture]}`];
-  const inputs = [join(repositoryRoot, "packages/core/hardware/package.json"), builder];
-  const directory = buildCache(`dependencies-${architecture}`, `Node ${node}`, inputs);
-  if (existsSync(directory)) return directory;
-  const native = architecture === ownArchitecture() ? { "g++": "g++" } : compilers[architecture];
-  const missing = missingPackages({ ...native, make: "make", python3: "python3" });
-  if (missing.length > 0) {
-    throw new Error(`A package for ${architecture} needs these Debian packages: ${missing.join(" ")}`);
-  }
-  const startedMs = performance.now();
-  mkdirSync(dirname(directory), { recursive: true });
-  const temporary = mkdtempSync(`${directory}-`);
-  try {
-    const manifests = ["package.json", "*/package.json", "packages/**/package.json", "pnpm-*.yaml"];
-    for (const file of globSync(manifests, { cwd: repositoryRoot, exclude: ["**/node_modules", "dist"] })) {
-      mkdirSync(join(temporary, dirname(file)), { recursive: true });
-      copyFileSync(join(repositoryRoot, file), join(temporary, file));
-    }
-    const processor = architectures[architecture];
-    const pnpm = `pnpm@${repositoryManifest().config.pnpm}`;
-    const install = [
-      "npx",
-      "--yes",
-      pnpm,
-      "install",
-      "--frozen-lockfile",
-      "--ignore-scripts",
-      "--prod",
-      "--silent",
-    ];
-    const target = [`--cpu=${processor}`, "--os=linux", "--libc=glibc"];
-    const parts = ["--filter", "pi-controller", "--filter", "@pi-controller/hardware"];
-    await succeed([...install, ...target, ...parts], temporary);
-    await succeed(["node", builder, temporary, processor], temporary);
-    try {
-      renameSync(temporary, directory);
-    } catch (error) {
-      // Another build may have created it meanwhile.
-      if (!existsSync(directory)) throw error;
-    }
-  } finally {
-    rmSync(temporary, { recursive: true, force: true });
-  }
-  console.log(`Dependencies for ${architecture} are ready after ${secondsSince(startedMs)}.`);
+  const directory = architecture === ownArchitecture() ? repositoryRoot : await download(architecture);
+  const code = await run([process.execPath, ADDON_BUILDER, directory, architectures[architecture]]);
+  if (code !== 0) throw new Error(`The package for ${architecture} needs these addons: see above.`);
   return directory;
 }
 
-async function succeed(command: readonly string[], directory: string): Promise<void> {
-  // Drop npm's script variables, which hold this repository's settings. Keep only the path to node-gyp.
-  const env = Object.fromEntries(
-    Object.entries(process.env).filter(
-      ([name]) => !name.startsWith("npm_") || name === "npm_config_node_gyp",
-    ),
-  );
-  const code = await run(command, { cwd: directory, env, stdio: ["ignore", "inherit", "inherit"] });
-  if (code !== 0) throw new Error(`${command.join(" ")} exited with code ${code}`);
+/** Installs another architecture's packages into the cache, once per lock file. @returns their directory */
+async function download(architecture: Architecture): Promise<string> {
+  const inputs = [join(repositoryRoot, "pnpm-lock.yaml"), ADDON_BUILDER];
+  const directory = buildCache(`dependencies-${architecture}`, "pnpm", inputs);
+  if (existsSync(directory)) return directory;
+  mkdirSync(dirname(directory), { recursive: true });
+  const temporary = mkdtempSync(`${directory}-`);
+  try {
+    copyManifests(temporary);
+    const processor = architectures[architecture];
+    const command = [
+      ...["bash", join(repositoryRoot, "scripts", "install-dependencies"), "--prod", "--trust-lockfile"],
+      ...[`--cpu=${processor}`, "--os=linux", "--libc=glibc"],
+      ...["--filter", "pi-controller", "--filter", "@pi-controller/hardware"],
+    ];
+    const code = await run(command, { cwd: temporary, stdio: ["ignore", "ignore", "inherit"] });
+    if (code !== 0) throw new Error(`The dependencies for ${architecture} were not installed: see above.`);
+    renameSync(temporary, directory);
+  } catch (error) {
+    // Another build may have created it meanwhile.
+    if (!existsSync(directory)) throw error;
+  } finally {
+    rmSync(temporary, { recursive: true, force: true });
+  }
+  return directory;
+}
+
+function copyManifests(directory: string): void {
+  const manifests = ["package.json", "*/package.json", "packages/**/package.json", "pnpm-*.yaml"];
+  for (const file of globSync(manifests, { cwd: repositoryRoot, exclude: ["**/node_modules", "dist"] })) {
+    mkdirSync(join(directory, dirname(file)), { recursive: true });
+    copyFileSync(join(repositoryRoot, file), join(directory, file));
+  }
 }

@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { workingCopy } from "../../scripts/bootstrap/working-copy.mjs";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
@@ -39,6 +40,7 @@ beforeAll(() => {
       join(repository, "scripts", `${script}.mjs`),
     );
   }
+  copyFileSync(join(repositoryRoot, "pnpm-lock.yaml"), join(repository, "pnpm-lock.yaml"));
   writeFileSync(join(repository, "scripts", "bootstrap.mjs"), QUICK_BUILD);
   const manifest = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8")) as object;
   writeFileSync(join(repository, "package.json"), JSON.stringify({ ...manifest, devDependencies: {} }));
@@ -61,6 +63,15 @@ beforeAll(() => {
 it("a global installation from a git address outlives npm's clone", () => {
   npmInstall(folder, "--global", "--prefix", join(folder, "prefix"), address);
   expect(run(folder, join(folder, "prefix", "bin", "pictl"))).toBe("built cli\n");
+});
+
+it("a peer that is installed from a git address gets the repository's lock file", () => {
+  npmInstall(folder, "--global", "--prefix", join(folder, "locked"), address);
+  vi.stubEnv("HOME", folder);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const copy = workingCopy(join(folder, "locked", "lib", "node_modules", "pi-controller"));
+  const lockIn = (root) => readFileSync(join(root, "pnpm-lock.yaml"), "utf8");
+  expect(lockIn(copy)).toBe(lockIn(repositoryRoot));
 });
 
 it("an installation into a project builds the SDK too", () => {

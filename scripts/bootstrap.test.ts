@@ -1,0 +1,140 @@
+import { execFile, execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { repositoryRoot } from "./processes.ts";
+
+let folder;
+let project;
+let registry;
+let tarballs;
+
+/** Packs a package for the test's registry. @returns its entry in a lock file */
+function publish(name, manifest = {}) {
+  const directory = join(folder, name);
+  mkdirSync(join(directory, "package"), { recursive: true });
+  writeFileSync(
+    join(directory, "package/package.json"),
+    JSON.stringify({ name, version: "1.0.0", ...manifest }),
+  );
+  writeFileSync(join(directory, "package/run"), `#!/bin/sh\nexec "${process.execPath}" "$@"\n`, {
+    mode: 0o755,
+  });
+  const tarball = execFileSync("tar", ["-cz", "package"], { cwd: directory });
+  tarballs.set(name, tarball);
+  const integrity = `sha512-${createHash("sha512").update(tarball).digest("base64")}`;
+  return { resolution: { integrity }, hasBin: "bin" in manifest };
+}
+
+/** A project with the real bootstrap and pnpm, whose dependencies are a runtime and a linter. */
+function writeProject() {
+  for (const name of ["bootstrap", "bootstrap.mjs", "build-addons.mjs", "install-dependencies", "pnpm"]) {
+    cpSync(join(repositoryRoot, "scripts", name), join(project, "scripts", name), { recursive: true });
+  }
+  const needs = (version) => ({
+    devDependencies: { linter: version },
+    optionalDependencies: { runtime: version },
+  });
+  const files = {
+    "package.json": needs("1.0.0"),
+    "pnpm-workspace.yaml": { storeDir: join(folder, "store"), fetchRetries: 0 },
+    "pnpm-lock.yaml": {
+      lockfileVersion: "9.0",
+      settings: { autoInstallPeers: true, excludeLinksFromLockfile: false },
+      importers: { ".": needs({ specifier: "1.0.0", version: "1.0.0" }) },
+      packages: {
+        "linter@1.0.0": publish("linter"),
+        "runtime@1.0.0": publish("runtime", { bin: { node: "run" } }),
+      },
+      snapshots: { "linter@1.0.0": {}, "runtime@1.0.0": { optional: true } },
+    },
+  };
+  for (const [name, content] of Object.entries(files))
+    writeFileSync(join(project, name), JSON.stringify(content));
+  for (const name of ["start", "check"])
+    writeFileSync(join(project, `scripts/${name}.ts`), `console.log("ran")`);
+}
+
+function bootstrap(program, { flags = [] } = {}) {
+  const { HOME, PATH, XDG_CACHE_HOME } = process.env;
+  const address = `http://127.0.0.1:${registry.address().port}`;
+  const env = { HOME, PATH, XDG_CACHE_HOME, npm_config_registry: address };
+  const args = [...flags, "scripts/bootstrap.mjs", `scripts/${program}.ts`];
+  return new Promise((resolve) => {
+    execFile(process.execPath, args, { cwd: project, env }, (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    );
+  });
+}
+
+const hasLinter = () => existsSync(join(project, "node_modules/linter"));
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), "bootstrap-"));
+  project = join(folder, "my project");
+  tarballs = new Map();
+  registry = createServer((request, response) => {
+    const tarball = tarballs.get(request.url.split("/")[1]);
+    if (tarball === undefined) request.socket.destroy();
+    else response.end(tarball);
+  });
+  await once(registry.listen(0, "127.0.0.1"), "listening");
+  writeProject();
+});
+
+afterEach(() => {
+  registry.close();
+  rmSync(folder, { recursive: true });
+});
+
+it("installs the tools for checks only when a program other than the demo runs", async () => {
+  expect(await bootstrap("start")).toMatchObject({ code: 0, stdout: "ran\n" });
+  expect(hasLinter()).toBe(false);
+  await bootstrap("check");
+  expect(hasLinter()).toBe(true);
+});
+
+it("keeps a contributor's tools when the demo runs after a change to the lock file", async () => {
+  await bootstrap("check");
+  const lock = join(project, "pnpm-lock.yaml");
+  writeFileSync(lock, `${readFileSync(lock, "utf8")}\n`);
+  expect((await bootstrap("start")).stderr).toContain("Dependencies are ready");
+  expect(hasLinter()).toBe(true);
+});
+
+it("prints nothing of its own once the dependencies are installed", async () => {
+  await bootstrap("start");
+  expect(await bootstrap("start")).toEqual({ code: 0, stdout: "ran\n", stderr: "" });
+});
+
+it.each(["linter", "runtime"])("resumes after the download of the %s has failed", async (name) => {
+  const tarball = tarballs.get(name);
+  tarballs.delete(name);
+  const failed = await bootstrap("check");
+  expect(failed).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/Failed to fetch.*Run the command again/s),
+  });
+  tarballs.set(name, tarball);
+  expect(await bootstrap("check")).toMatchObject({ code: 0, stdout: "ran\n" });
+});
+
+it("refuses a package that differs from the lock file's", async () => {
+  publish("linter", { description: "changed" });
+  expect(await bootstrap("check")).toMatchObject({ code: 1, stderr: expect.stringMatching(/integrity/i) });
+});
+
+it.each([
+  ["platform", "darwin", /macOS.*dev container/s],
+  ["platform", "win32", /Windows.*dev container.*wsl --install/s],
+  ["arch", "arm", /64-bit Raspberry Pi OS/],
+])("gives advice before installing anything when the %s is %s", async (key, value, advice) => {
+  const pretend = `data:text/javascript,Object.defineProperty(process, "${key}", { value: "${value}" })`;
+  const result = await bootstrap("start", { flags: ["--import", pretend] });
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringMatching(advice) });
+  expect(existsSync(join(project, "node_modules"))).toBe(false);
+});

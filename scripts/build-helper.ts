@@ -1,7 +1,7 @@
 // Bundles the programs that run as root.
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { build, type Plugin, transform } from "esbuild";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { build, type Plugin, type ResolveResult, transform } from "esbuild";
 import { builtinsWhenUsed, schemasWhenUsed } from "./bundle-plugins.ts";
 import { checkInitializers } from "./check-bundle.ts";
 import { builtinsAsConstants } from "./cli-package/builtins.ts";
@@ -34,13 +34,28 @@ const onlyWhatIsUsed: Plugin = {
   name: "only-what-is-used",
   setup(bundler) {
     const again = Symbol("again");
+    // Each call of `resolve` reads the directories and their package.json files afresh, so calls are avoided where possible.
+    const resolved = new Map<string, Promise<ResolveResult>>();
     bundler.onResolve({ filter: /^/ }, async ({ path, pluginData, kind, ...options }) => {
       if (pluginData === again || kind === "entry-point") return undefined;
-      const found = await bundler.resolve(path, { ...options, kind, pluginData: again });
-      return { ...found, sideEffects: false };
+      if (/^\..*\.ts$/.test(path)) return { path: join(options.resolveDir, path), sideEffects: false };
+      const key = [
+        kind,
+        path,
+        path.startsWith(".") ? options.resolveDir : packageOf(options.resolveDir),
+      ].join();
+      const found = resolved.get(key) ?? bundler.resolve(path, { ...options, kind, pluginData: again });
+      resolved.set(key, found);
+      return { ...(await found), sideEffects: false };
     });
   },
 };
+
+/** The nearest folder with a package.json. All files below it see the same dependencies. */
+function packageOf(folder: string): string {
+  const parent = dirname(folder);
+  return parent === folder || existsSync(join(folder, "package.json")) ? folder : packageOf(parent);
+}
 
 type ProgramName = keyof typeof programs;
 type ScriptName = keyof typeof scripts;

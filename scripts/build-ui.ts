@@ -1,8 +1,12 @@
 // Builds the web UI and the manual, each when its sources have changed since the last time.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import type { SpawnOptions } from "node:child_process";
+import { globSync } from "node:fs";
 import { join } from "node:path";
+import { buildIfChanged } from "./build-if-changed.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { nodeCommand, repositoryRoot, run, secondsSince } from "./processes.ts";
+import { precompress } from "./precompress.ts";
+import { nodeCommand, repositoryRoot, run } from "./processes.ts";
+import { reserve } from "./reservation.ts";
 
 export const uiDirectory = join(repositoryRoot, "ui", "dist");
 /** Peers serve the manual as part of the UI's files. */
@@ -11,45 +15,59 @@ export const manualDirectory = join(uiDirectory, "manual");
 const UI_SOURCES = [
   "ui/{src,public}/**/*",
   "ui/*.{ts,html,json}",
-  "packages/{schema,client,core/*,features/*}/src/**/*.ts",
+  "packages/{client,core/*,features/*}/src/**/*",
+  "scripts/{build-ui,precompress}.ts",
   "pnpm-lock.yaml",
 ];
 
-export const MANUAL_SOURCES: readonly string[] = ["{docs,firmware-notes,manual/src}/**/*", "*.md"];
+export const MANUAL_SOURCES: readonly string[] = [
+  "{docs,firmware-notes,manual/src}/**/*",
+  "*.md",
+  "ui/public/icon.svg",
+  "ui/src/style/tokens.css",
+  "pnpm-lock.yaml",
+];
 
-/** @throws Error when a build fails */
+/** What Vite generates, as opposed to what it copies from ui/public. */
+const COMPRESSED_FILES = ["index.html", "sw.js", "assets/*.{css,js,svg}"];
+
+/** Builds the UI and the manual as they ship, one step at a time to save memory. @throws Error when a build fails */
 export async function buildUi(): Promise<void> {
-  const vite = join(repositoryRoot, "ui", "node_modules", ".bin", "vite");
+  await buildUncompressedUi();
+  await buildManual();
+  using _reservation = await reserve(uiDirectory);
+  await precompress(globSync(COMPRESSED_FILES, { cwd: uiDirectory }).map((name) => join(uiDirectory, name)));
+}
+
+/** Enough for a browser on this machine: compressing takes as long as building. @throws Error when the build fails */
+export function buildUncompressedUi(): Promise<void> {
+  const args = ["node_modules/vite/bin/vite.js", "build", "--logLevel", "warn", "--no-emptyOutDir"];
   // Under Vitest, NODE_ENV is `test`, for which Vite makes a larger development build.
   const env = { ...process.env, NODE_ENV: "production" };
-  await buildIfChanged("web UI", uiDirectory, UI_SOURCES, () =>
-    run([vite, "build", "--logLevel", "warn"], { cwd: join(repositoryRoot, "ui"), env }),
-  );
-  // Second, because Vite empties the directory.
-  await buildIfChanged("manual", manualDirectory, MANUAL_SOURCES, () =>
-    run([...nodeCommand, "manual/src/build.ts", manualDirectory], { cwd: repositoryRoot }),
-  );
+  return buildIfChanged({
+    what: "the web UI",
+    directory: uiDirectory,
+    keep: ["manual"],
+    sources: () => fingerprintOf(UI_SOURCES),
+    build: () => runBuilder("web UI", args, { cwd: join(repositoryRoot, "ui"), env }),
+  });
 }
 
-/** The fingerprint of the sources that a directory was built from; undefined if it is not built. */
-export function builtFrom(directory: string): string | undefined {
-  const stamp = join(directory, ".sources");
-  return existsSync(stamp) ? readFileSync(stamp, "utf8") : undefined;
+/** @throws Error when the build fails */
+export function buildManual(): Promise<void> {
+  // Even in quiet mode, Eleventy prints a summary to standard output.
+  const options: SpawnOptions = { stdio: ["ignore", "ignore", "inherit"] };
+  return buildIfChanged({
+    what: "the manual",
+    directory: manualDirectory,
+    sources: () => fingerprintOf(MANUAL_SOURCES),
+    build: () => runBuilder("manual", ["manual/src/build.ts", manualDirectory], options),
+  });
 }
 
-/** @param build returns an exit code */
-async function buildIfChanged(
-  what: string,
-  directory: string,
-  patterns: readonly string[],
-  build: () => Promise<number>,
-): Promise<void> {
-  const sources = fingerprintOf(patterns);
-  if (builtFrom(directory) === sources) return;
-  const startedMs = performance.now();
-  if ((await build()) !== 0) throw new Error(`The ${what} failed to build: see above.`);
-  writeFileSync(join(directory, ".sources"), sources);
-  console.log(`Built the ${what} (${secondsSince(startedMs)}).`);
+async function runBuilder(what: string, args: readonly string[], options: SpawnOptions): Promise<void> {
+  const code = await run([...nodeCommand, ...args], options);
+  if (code !== 0) throw new Error(`The ${what} failed to build: see above.`);
 }
 
 if (import.meta.main) await buildUi();

@@ -5,30 +5,25 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
-import { build, type Metafile } from "esbuild";
+import { dirname, join, relative } from "node:path";
+import { build, type Metafile, stop as stopEsbuild } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
-import { buildUi, builtFrom, manualDirectory, uiDirectory } from "./build-ui.ts";
+import { buildIfChanged, builtFrom } from "./build-if-changed.ts";
+import { buildUi, manualDirectory, uiDirectory } from "./build-ui.ts";
 import { copyAddons } from "./bundle-addons.ts";
-import {
-  builtinsWhenUsed,
-  fewMediaTypes,
-  levelAddonBesideBundle,
-  locksOfOneProcess,
-  schemasWhenUsed,
-  sha256OfNode,
-  systemOfSystemInformation,
-  tagsSortedWithoutLocale,
-} from "./bundle-plugins.ts";
+import { builtinsWhenUsed } from "./bundle-plugins.ts";
 import { type ChunkScript, chunkScripts, type Layer, layerOf } from "./chunk-scripts.ts";
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { bundleDirectory, repositoryManifest, repositoryRoot, secondsSince } from "./processes.ts";
+import { buildCompanions, OPTIONS, peerOptions } from "./peer-bundle.ts";
+import { bundleDirectory, repositoryManifest, repositoryRoot } from "./processes.ts";
+import { reserve } from "./reservation.ts";
 
 /** Entries of dist/ other than the program: packages, build metadata, and data of peers and tests. */
 const besideProgram: ReadonlySet<string> = new Set([
@@ -86,36 +81,25 @@ const NODE_CHECK = `if (Number(process.versions.node.split(".")[0]) < 24) {
 
 /** The bundle's sources. */
 export const PEER_SOURCES: readonly string[] = [
-  "packages/**/src/**/*",
+  "packages/{*,*/*}/src/**/*",
   "{peer,ui}/src/**/*",
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
   "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas}.ts",
   "scripts/{check-bundle,chunk-loader,chunk-scripts,code-cache,module-as-function,peer-entry}.ts",
+  "scripts/{build-ui,peer-bundle,precompress}.ts",
   "scripts/root-{actions-plugin,entry,loader}.ts",
   "scripts/cli-package/*.ts",
   "{package.json,pnpm-lock.yaml}",
 ];
 
-const PERL_PROGRAMS = [
-  "packages/core/hardware/src/guard/output-guard.pl",
-  "packages/features/jobs/src/runner/job-supervisor.pl",
-];
+/** `npm start` leaves these uncompiled, so they can appear after a build. */
+const COMPILED_ADDONS = "packages/core/hardware/node_modules/{i2c-bus,spi-device}/build/Release/*.node";
+
+/** A soft limit, for a Pi with 1 GB. esbuild needs about this much, so a lower one only costs CPU time. */
+const ESBUILD_MEMORY_LIMIT = "550MiB";
 
 const MAIN = "peer/src/main.ts";
-
-const OPTIONS = {
-  // What `inputs` of the metafile are relative to.
-  absWorkingDir: repositoryRoot,
-  bundle: true,
-  // Identifiers are not minified, since names shown in errors and logs would have to be restored at run time.
-  minifySyntax: true,
-  minifyWhitespace: true,
-  platform: "node",
-  format: "esm",
-  target: "node24",
-  logLevel: "warning",
-} as const;
 
 /** The files that a member loads at its start. There are several so that other commands and stages load less. */
 const LAYERS: Readonly<Record<string, Layer>> = {
@@ -133,67 +117,69 @@ const LAYERS: Readonly<Record<string, Layer>> = {
 
 /** Makes dist/peer.mjs and dist/pictl.mjs with their launchers, and dist/ui, unless they are there for these sources. */
 export async function buildPeer(): Promise<void> {
-  const sources = fingerprintOf(PEER_SOURCES);
-  if (builtFrom(bundleDirectory) !== sources) await buildPrograms(sources);
-  // A change to the manual alone is not worth a new bundle.
-  const manual = join(bundleDirectory, "ui", "manual");
-  if (builtFrom(manual) === builtFrom(manualDirectory)) return;
-  rmSync(manual, { recursive: true, force: true });
-  cpSync(manualDirectory, manual, { recursive: true });
+  await buildIfChanged({
+    what: "dist/peer.mjs",
+    directory: bundleDirectory,
+    keep: ["packages"],
+    sources: () => fingerprintOf([...PEER_SOURCES, COMPILED_ADDONS]),
+    build: buildPrograms,
+  });
+  await updateManual();
 }
 
-/** @param sources their fingerprint */
-async function buildPrograms(sources: string): Promise<void> {
-  const startedMs = performance.now();
-  const { version } = repositoryManifest();
-  mkdirSync(bundleDirectory, { recursive: true });
-  for (const name of readdirSync(bundleDirectory).filter((entry) => entry !== "packages")) {
-    rmSync(join(bundleDirectory, name), { recursive: true });
-  }
-  await buildChunks(version);
-  await buildThreads();
+/** A change to the manual alone is not worth a new bundle. */
+async function updateManual(): Promise<void> {
+  using _reservation = await reserve(bundleDirectory);
+  const manual = join(bundleDirectory, "ui", "manual");
+  const sources = builtFrom(manualDirectory);
+  if (sources !== undefined && builtFrom(manual) === sources) return;
+  const unfinished = `${manual}.unfinished`;
+  for (const folder of [manual, unfinished]) rmSync(folder, { recursive: true, force: true });
+  cpSync(manualDirectory, unfinished, { recursive: true });
+  renameSync(unfinished, manual);
+}
+
+async function buildPrograms(): Promise<void> {
+  await buildChunks();
+  await buildCompanions(bundleDirectory);
   warnOfWideSources();
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
   cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
-  for (const program of PERL_PROGRAMS)
-    cpSync(join(repositoryRoot, program), join(bundleDirectory, basename(program)));
   copyAddons(bundleDirectory, repositoryRoot);
   await buildHelper(bundleDirectory);
-  await buildCli(bundleDirectory, version);
-  writeFileSync(join(bundleDirectory, ".sources"), sources);
-  console.log(`Built dist/peer.mjs (${secondsSince(startedMs)}).`);
+  await buildCli(bundleDirectory, repositoryManifest().version);
+  await stopEsbuild();
+}
+
+/** Runs a large build in an esbuild process of its own, whose memory is free again for the next step. */
+async function withLittleMemory<Result>(runBuild: () => Promise<Result>): Promise<Result> {
+  await stopEsbuild();
+  const isLimited = "GOMEMLIMIT" in process.env;
+  if (!isLimited) process.env.GOMEMLIMIT = ESBUILD_MEMORY_LIMIT;
+  try {
+    return await runBuild();
+  } finally {
+    // Other Go programs that this process starts must not inherit the limit.
+    if (!isLimited) delete process.env.GOMEMLIMIT;
+    await stopEsbuild();
+  }
 }
 
 /** Makes the peer's scripts, dist/peer.mjs, which runs them, and dist/meta.json, which says what they contain. */
-async function buildChunks(version: string): Promise<void> {
-  const { metafile, outputFiles } = await build({
-    ...OPTIONS,
-    entryPoints: { program: join(repositoryRoot, MAIN) },
-    outdir: bundleDirectory,
-    splitting: true,
-    chunkNames: "chunks/[name]-[hash]",
-    // ssh2 uses the first only to choose a cipher, and grpc-js the second only for services that we do not offer.
-    external: ["cpu-features", "@grpc/proto-loader"],
-    plugins: [
-      levelAddonBesideBundle(join(bundleDirectory, "native")),
-      builtinsWhenUsed,
-      fewMediaTypes,
-      locksOfOneProcess,
-      sha256OfNode,
-      schemasWhenUsed,
-      systemOfSystemInformation,
-      tagsSortedWithoutLocale,
-    ],
-    define: {
-      PI_CONTROLLER_VERSION: JSON.stringify(version),
-      // One day earlier, so that a node that is a few minutes behind and installs this build at once does not consider its
-      // clock wrong.
-      PI_CONTROLLER_BUILD_DATE_MS: String(Date.now() - 86_400_000),
-    },
-    metafile: true,
-    write: false,
-  });
+async function buildChunks(): Promise<void> {
+  const { metafile, outputFiles } = await withLittleMemory(() =>
+    build({
+      ...OPTIONS,
+      entryPoints: { program: join(repositoryRoot, MAIN) },
+      outdir: bundleDirectory,
+      splitting: true,
+      chunkNames: "chunks/[name]-[hash]",
+      ...peerOptions(bundleDirectory),
+      metafile: true,
+      write: false,
+    }),
+  );
   refuseNamesOfCommonJs(metafile);
   const modules = new Map(outputFiles.map(({ path, text }) => [relative(repositoryRoot, path), text]));
   const read = (output: string) => modules.get(output) ?? "";
@@ -222,21 +208,6 @@ function withLayers({ inputs, outputs }: Metafile, scripts: readonly ChunkScript
     return [file, { bytes: code.length, imports: [], exports: [], inputs: Object.fromEntries(contents) }];
   });
   return { inputs, outputs: Object.fromEntries(described) };
-}
-
-/** Each is bundled by itself: a worker that shared the peer's chunks would need a second copy of their code. */
-async function buildThreads(): Promise<void> {
-  await build({
-    ...OPTIONS,
-    entryPoints: [
-      "packages/core/hardware/src/gpio/gpiod/switching-thread.ts",
-      "packages/features/clusters/src/templates/manifest-thread.ts",
-    ],
-    outdir: bundleDirectory,
-    entryNames: "[name]",
-    outExtension: { ".js": ".mjs" },
-    plugins: [builtinsWhenUsed],
-  });
 }
 
 /**

@@ -17,7 +17,7 @@ export function serviceWorker(): Plugin {
         const page = bundle["index.html"];
         if (page?.type !== "asset") throw new Error("The build has no index.html");
         const html = Buffer.from(page.source).toString();
-        const assets = Object.keys(bundle).filter((name) => /^assets\/.*(?<!\.br|\.gz)$/.test(name));
+        const assets = Object.keys(bundle).filter((name) => name.startsWith("assets/"));
         const id = createHash("sha256")
           .update([html, ...assets].join())
           .digest("hex")

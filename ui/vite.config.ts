@@ -1,7 +1,6 @@
 import { defineConfig } from "vite";
 import { firstPageChunks } from "./chunks.ts";
 import { checkFirstLoad } from "./first-load.ts";
-import { precompress } from "./precompress.ts";
 import { serviceWorker } from "./service-worker.ts";
 
 /** The peer to which `vite dev` proxies API calls. */
@@ -17,7 +16,6 @@ export default defineConfig({
     firstPageChunks(),
     checkFirstLoad({ firstChunks: ["page"], nextChunks: ["notices"], maxBytes: FIRST_TILE_BYTES }),
     serviceWorker(),
-    precompress(),
   ],
   server: {
     proxy: {

@@ -80,7 +80,7 @@ export function uncorrected(found: readonly string[]): readonly string[] {
   return found.filter((line) => !corrected.some(({ at }) => at.test(line)));
 }
 
-/** Takes the built-in role that no recorded release has out of a list of roles, so that the others are compared exactly. */
+/** Takes the built-in role that 0.3.0 added out of a list of roles, so that the others are compared exactly. */
 export function withoutAddedRole(ask: string, body: unknown): unknown {
   const { items } = (body ?? {}) as { readonly items?: readonly { readonly name: string }[] };
   if (ask !== "GET /api/v1/roles" || items === undefined) return body;

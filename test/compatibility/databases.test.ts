@@ -10,7 +10,7 @@ import { defaultRetention, EventLog } from "@pi-controller/telemetry";
 import { TrustStore } from "@pi-controller/trust";
 import { afterEach, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
-import { latestRelease, recordedPath, releases } from "./releases.ts";
+import { latestRelease, recordedPath, releases, unguardedRelease } from "./releases.ts";
 
 const components = { clock: systemClock(), random: systemRandom(), logger: silentLogger, now: Date.now };
 const node = "node-pi-a";
@@ -65,10 +65,9 @@ describe.each(releases)("the databases of $commit", ({ commit }) => {
   });
 });
 
-it.each(Object.entries(UPGRADES))(
-  "the latest release can still use %s after an upgrade",
-  async (name, upgrade) => {
-    const file = join(extract(latestRelease.commit), name);
+describe.each([unguardedRelease, latestRelease])("a node that goes back to $commit", ({ commit }) => {
+  it.each(Object.entries(UPGRADES))("can still use %s after an upgrade", async (name, upgrade) => {
+    const file = join(extract(commit), name);
     expect(existsSync(file)).toBe(true);
     const before = schemaOf(file);
     await upgrade(file);
@@ -77,5 +76,5 @@ it.each(Object.entries(UPGRADES))(
     const fixed = ({ columns }: typeof before) =>
       columns.filter((each) => FIXED_TABLES.has(each["tableName"]));
     expect(fixed(after)).toEqual(fixed(before));
-  },
-);
+  });
+});

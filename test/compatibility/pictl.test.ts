@@ -6,7 +6,7 @@ import { loggedInPictl } from "./pictl.ts";
 import { recordings } from "./releases.ts";
 import { type SentRequest, startWatchedPeer } from "./watched-peer.ts";
 
-/** The lines that follow a command's recorded output, because a list has gained a built-in entry. */
+/** The lines that follow a command's output up to 0.2.0, because a list has gained a built-in entry. */
 const ADDED_OUTPUT: Readonly<Record<string, string>> = { "get roles --output=name": "automation\n" };
 
 describe.each(recordings("pictl.json"))("a command line written for $commit", ({ recorded }) => {
@@ -22,9 +22,14 @@ describe.each(recordings("pictl.json"))("a command line written for $commit", ({
     const { exitCode, requests, stdout, stderr } = await pictl(command);
     expect(exitCode, stderr).toBe(command.exitCode);
     if (command.sends !== undefined) expect(requests).toContainEqual(corrected(command.sends));
-    if (command.prints !== undefined) expect(stdout).toBe(command.prints + (ADDED_OUTPUT[command.run] ?? ""));
+    if (command.prints !== undefined) expect(stdout).toBe(withAddedOutput(command.run, command.prints));
   });
 });
+
+function withAddedOutput(line: string, recorded: string): string {
+  const added = ADDED_OUTPUT[line] ?? "";
+  return recorded.endsWith(added) ? recorded : recorded + added;
+}
 
 /**
  * e8588053 added the fencing token to `pins get`, which takes none, and left it out of a batch, which needs it. Releases up to

@@ -20,8 +20,11 @@ const TOLERATED_STALL = "PI_CONTROLLER_TOLERATED_STALL_SECONDS";
 /** The last release of version 0.1.0. It lacks many kinds of devices and rules, and announces its documents differently. */
 export const legacyRelease: Release = { commit: "ca314f6b", unknownVariables: [TOLERATED_STALL] };
 
-/** The release that runs beside today's peer in a mixed mesh. */
-export const latestRelease: Release = { commit: "746ced91" };
+/** Version 0.2.0, the last one without the output guard, blocks and trips. */
+export const unguardedRelease: Release = { commit: "746ced91" };
+
+/** Version 0.3.0: the release that runs beside today's peer in a mixed mesh. */
+export const latestRelease: Release = { commit: "a1a2368cb" };
 
 /** Every release that today's code stays compatible with, oldest first. */
 export const releases: readonly Release[] = [
@@ -31,6 +34,7 @@ export const releases: readonly Release[] = [
   },
   { commit: "e8588053", unknownVariables: [TOLERATED_STALL] },
   legacyRelease,
+  unguardedRelease,
   latestRelease,
 ];
 

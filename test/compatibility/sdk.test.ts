@@ -7,16 +7,17 @@ import { recordings } from "./releases.ts";
 import { callSdk, sdkFunctions } from "./sdk.ts";
 import { startWatchedPeer, type WatchedPeer } from "./watched-peer.ts";
 
-const cleanup = new Cleanup();
-let peer: WatchedPeer;
-let functions: ReturnType<typeof sdkFunctions>;
-beforeAll(async () => {
-  peer = await startWatchedPeer(cleanup);
-  functions = sdkFunctions({ main, procedures }, peer);
-});
-afterAll(() => cleanup.run());
-
 describe.each(recordings("sdk.json"))("a program written for the SDK of $commit", ({ recorded }) => {
+  const cleanup = new Cleanup();
+  let peer: WatchedPeer;
+  let functions: ReturnType<typeof sdkFunctions>;
+  // On an idle machine, the calls of all releases together can exceed one peer's rate limit.
+  beforeAll(async () => {
+    peer = await startWatchedPeer(cleanup);
+    functions = sdkFunctions({ main, procedures }, peer);
+  });
+  afterAll(() => cleanup.run());
+
   it("still finds every function", () => {
     expect(recorded.functions.filter((path) => !functions.has(path))).toEqual([]);
   });

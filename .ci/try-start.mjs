@@ -1,19 +1,29 @@
-// `npm start` as a user does it: the mesh comes up, its pages answer, Ctrl-C ends all of it.
+// `npm start` as a user does it: the mesh comes up quietly, its pages answer, Ctrl-C ends all of it.
 import { spawn } from "node:child_process";
 
 const WITHIN_MS = 5 * 60_000;
 /** Enough for a minute or more, so that a busy machine does not fail. */
 const POLLS = 600;
+/** From the first build to the login. */
+const MAX_LINES = 12;
 const PEERS = 3;
 const DEVICES = 14;
 const RULES = 3;
 /** Without it, lists have only what released clients can read. */
 const accept = "application/vnd.pi-controller.v2+json";
 
-const child = spawn("npm", ["start"], { stdio: ["ignore", "pipe", "inherit"], detached: true });
+// If this program is killed, the demo stops because its output has been closed.
+const child = spawn("npm", ["start", "--silent"], { stdio: ["ignore", "pipe", "pipe"], detached: true });
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
+  process.on(signal, () => fail(`interrupted by ${signal}`));
 const deadline = setTimeout(() => fail(`not up within ${WITHIN_MS / 1000} s`), WITHIN_MS);
 let output = "";
+let errorOutput = "";
 let tried = false;
+child.stderr.on("data", (chunk) => {
+  process.stderr.write(chunk);
+  errorOutput += chunk;
+});
 child.stdout.on("data", (chunk) => {
   process.stdout.write(chunk);
   output += chunk;
@@ -21,7 +31,8 @@ child.stdout.on("data", (chunk) => {
   tried = true;
   tryPages().catch((error) => fail(error.message));
 });
-child.on("exit", (code, signal) => {
+// The pipes close only when the last of the demo's processes has ended.
+child.on("close", (code, signal) => {
   clearTimeout(deadline);
   // npm itself may die of the Ctrl-C that it passes on.
   if (!tried || (code !== 0 && signal !== "SIGINT")) fail(`npm start ended with ${code ?? signal}`);
@@ -56,8 +67,31 @@ async function tryPages() {
   }
   console.log(`All ${PEERS} peers see each other alive, and serve the UI.`);
   await tryDemo(urls[0], cookies[0]);
+  checkQuiet();
   // What a terminal does on Ctrl-C: the signal goes to the whole foreground group.
   signalGroup("SIGINT");
+}
+
+/** Whether a line reports a stall in which the peer hardly ran. Other programs on a busy machine cause those. */
+function isStarved(line) {
+  const [, stallMs, cpuMs] = /"stallMs":(\d+),"cpuMs":(\d+)/.exec(line) ?? [];
+  return Number(cpuMs) < Number(stallMs) / 4;
+}
+
+function checkQuiet() {
+  // The installation of dependencies reports its progress on standard error.
+  const complaints = errorOutput.replace(/^.*Dependencies are ready[^\n]*\n/s, "");
+  if (complaints !== "") throw new Error(`it complained: ${complaints}`);
+  const lines = output
+    .trimEnd()
+    .split("\n")
+    .filter((line) => !isStarved(line));
+  const warning = lines.find((line) => /\b(WARN|ERROR|FATAL)\b/.test(line));
+  if (warning !== undefined) throw new Error(`a peer complained: ${warning}`);
+  if (lines.length > MAX_LINES)
+    throw new Error(`it printed ${lines.length} lines; the limit is ${MAX_LINES}`);
+  if (!lines.at(-1).startsWith("Log in as")) throw new Error("the login is not the last line");
+  console.log(`It printed ${lines.length} lines, and caused no warning.`);
 }
 
 async function tryDemo(url, cookie) {

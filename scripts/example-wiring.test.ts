@@ -17,7 +17,7 @@ import {
 } from "../packages/features/devices/src/contract/index.ts";
 import { bootWarningOf } from "../packages/features/devices/src/kinds/boot.ts";
 import { examplesOfManual } from "../test/support/examples.ts";
-import { type DemoDevice, greenhouseDevices, houseDevices } from "./demo-home.ts";
+import { type DemoDevice, greenhouseDevices, houseDevices } from "./demo/home.ts";
 
 const NODE = "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN";
 const names = {

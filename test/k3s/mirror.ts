@@ -25,9 +25,20 @@ const releases = [
  *
  * @param directory for the files
  * @param versions newest first
+ * @param options.onDemand builds each release at its first download, and not before serving
  */
-export async function startK3sMirror(directory: string, versions: readonly string[]): Promise<K3sMirror> {
-  for (const version of versions) await writeRelease(join(directory, version), version);
+export async function startK3sMirror(
+  directory: string,
+  versions: readonly string[],
+  options: { readonly onDemand?: boolean } = {},
+): Promise<K3sMirror> {
+  const written = new Map<string, Promise<void>>();
+  const writeOnce = (version: string): Promise<void> => {
+    const writing = written.get(version) ?? writeRelease(join(directory, version), version);
+    written.set(version, writing);
+    return writing;
+  };
+  if (options.onDemand !== true) for (const version of versions) await writeOnce(version);
   const channels = JSON.stringify({
     data: versions.map((latest, index) => ({ id: index === 0 ? "stable" : `older-${index}`, latest })),
   });
@@ -45,8 +56,10 @@ export async function startK3sMirror(directory: string, versions: readonly strin
       response.writeHead(200, { "content-length": statSync(file).size });
       createReadStream(file).pipe(response);
     };
-    if (name.startsWith("sha256sum")) return give();
-    void held.promise.then(give);
+    const released = name.startsWith("sha256sum") ? Promise.resolve() : held.promise;
+    void Promise.all([writeOnce(version), released]).then(give, (error: unknown) =>
+      response.writeHead(500).end(String(error)),
+    );
     return undefined;
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -4,7 +4,11 @@ import type { ApiAnswer, ApiRequest } from "../../scripts/mesh-setup.ts";
 const TIMEOUT_MS = 15_000;
 
 /** Asks an HTTP API from another of this machine's loopback addresses, as another machine would. */
-export function askFrom(localAddress: string, url: string, init: ApiRequest = {}): Promise<ApiAnswer> {
+export function askFrom(
+  localAddress: string,
+  url: string,
+  init: ApiRequest & { readonly timeoutMs?: number } = {},
+): Promise<ApiAnswer> {
   return new Promise((resolve, reject) => {
     const { hostname, port, pathname, search } = new URL(url);
     const length = init.body === undefined ? {} : { "content-length": Buffer.byteLength(init.body) };
@@ -12,7 +16,7 @@ export function askFrom(localAddress: string, url: string, init: ApiRequest = {}
       {
         ...{ localAddress, hostname, port, path: pathname + search, method: init.method ?? "GET" },
         headers: { ...init.headers, ...length },
-        signal: AbortSignal.timeout(TIMEOUT_MS),
+        signal: AbortSignal.timeout(init.timeoutMs ?? TIMEOUT_MS),
       },
       (response) => {
         const chunks: Buffer[] = [];

@@ -1,13 +1,12 @@
 // What the clusters of `npm start` run on: the stand-in for K3s, with a real control plane where that is possible.
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { startK3sMirror } from "../test/k3s/mirror.ts";
-import { prepareForStandIn } from "../test/k3s/simulated-machine.ts";
+import { startK3sMirror } from "../../test/k3s/mirror.ts";
 import {
   KUBERNETES_VERSION,
   kubernetesMissing,
   REAL_CONTROL_PLANE,
-} from "../test/support/kubernetes-tools.ts";
+} from "../../test/support/kubernetes-tools.ts";
 
 /** Two of each, so that there is an upgrade to try. The newest comes first. */
 const SIMULATED_VERSIONS = ["v1.37.2+k3s1", "v1.37.1+k3s1"];
@@ -18,8 +17,8 @@ export interface DemoClusters {
   readonly flags: readonly string[];
   /** Tells the user which parts of their clusters are real. */
   readonly description: string;
-  /** Prepares the simulated machine of a peer that is about to start. */
-  prepare(peerDirectory: string): void;
+  /** The variables that the stand-in needs on each simulated machine. */
+  readonly environment: Readonly<Record<string, string>>;
 }
 
 /**
@@ -36,12 +35,15 @@ export async function startDemoClusters(directory: string): Promise<DemoClusters
   if (missing === undefined && !existsSync(releases)) writeFileSync(marker, "");
   const isReal = existsSync(marker);
   if (isReal && missing !== undefined) throw new Error(`The mesh in ${directory} ${missing}`);
-  const { flags } = await startK3sMirror(releases, isReal ? REAL_VERSIONS : SIMULATED_VERSIONS);
+  mkdirSync(releases, { recursive: true });
+  const { flags } = await startK3sMirror(releases, isReal ? REAL_VERSIONS : SIMULATED_VERSIONS, {
+    onDemand: true,
+  });
   return {
     flags,
     description: isReal
-      ? "Clusters have a real control plane, so kubectl and GPIOPin work. Their nodes are simulated, and run no pods."
-      : `Clusters are simulated. A real control plane ${missing ?? "needs a new --data-dir"}.`,
-    prepare: (peerDirectory) => prepareForStandIn(peerDirectory, isReal ? REAL_CONTROL_PLANE : {}),
+      ? "simulated nodes with a real control plane, so kubectl and GPIOPin work"
+      : "simulated",
+    environment: isReal ? REAL_CONTROL_PLANE : {},
   };
 }

@@ -1,13 +1,11 @@
 // The devices, rules, view and job that a new mesh of `npm start` comes with. They leave the manual's example pins free.
 import { setTimeout as sleep } from "node:timers/promises";
-import { localTimeZone } from "../packages/core/runtime/src/time-zone.ts";
-import type { DeviceSettings } from "../packages/features/devices/src/contract/index.ts";
-import { type AskApi, bearer, type MeshAccess } from "./mesh-setup.ts";
+import { localTimeZone } from "../../packages/core/runtime/src/time-zone.ts";
+import type { DeviceSettings } from "../../packages/features/devices/src/contract/index.ts";
+import { type AskApi, bearer, type MeshAccess } from "../mesh-setup.ts";
+import { DEMO_PINS } from "./pins.ts";
 
 export type DemoDevice = DeviceSettings & { readonly name: string };
-
-/** The first node's inputs, which are driven through its file `simulated-pins`. */
-export const DEMO_PINS = { door: 27, motion: 5, meter: 6 } as const;
 
 /** The header has too few pins that no example uses. */
 const relayBoard = { expander: "mcp23017", address: 0x27 } as const;

@@ -1,18 +1,19 @@
 // Writes the sample house's past into the data directory of a peer that has never been a member.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type DeviceInfo, shownChannels } from "../packages/core/device-model/src/index.ts";
-import { makeDirectory } from "../packages/core/runtime/src/files.ts";
-import type { NodeId } from "../packages/core/schema/src/index.ts";
-import { infoOf } from "../packages/features/devices/src/device-info.ts";
-import { planDevice } from "../packages/features/devices/src/local/plan.ts";
-import type { SavedState } from "../packages/features/devices/src/local/saved-states.ts";
-import { manifest } from "../packages/features/devices/src/manifest.ts";
-import { type DeviceRecord, deviceRecordSchema } from "../packages/features/devices/src/records.ts";
-import { seedDevices } from "../packages/features/history/src/testing/seed.ts";
-import { resolveSensor } from "../packages/features/sensors/src/chips/describe.ts";
-import { BASE_WATTS, type PastState, pastOfHouse } from "./demo-days.ts";
-import { DEMO_PINS, type DemoDevice, KWH_PER_PULSE, METER_START_KWH } from "./demo-home.ts";
+import { type DeviceInfo, shownChannels } from "../../packages/core/device-model/src/index.ts";
+import { makeDirectory } from "../../packages/core/runtime/src/files.ts";
+import type { NodeId } from "../../packages/core/schema/src/index.ts";
+import { infoOf } from "../../packages/features/devices/src/device-info.ts";
+import { planDevice } from "../../packages/features/devices/src/local/plan.ts";
+import type { SavedState } from "../../packages/features/devices/src/local/saved-states.ts";
+import { manifest } from "../../packages/features/devices/src/manifest.ts";
+import { type DeviceRecord, deviceRecordSchema } from "../../packages/features/devices/src/records.ts";
+import { seedDevices } from "../../packages/features/history/src/testing/seed.ts";
+import { resolveSensor } from "../../packages/features/sensors/src/chips/describe.ts";
+import { BASE_WATTS, type PastState, pastOfHouse } from "./days.ts";
+import { type DemoDevice, KWH_PER_PULSE, METER_START_KWH } from "./home.ts";
+import { DEMO_PINS } from "./pins.ts";
 
 const DAY_MS = 86_400_000;
 /** The peer has no id yet, and a history does not store it. */

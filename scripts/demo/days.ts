@@ -1,6 +1,7 @@
 // The made-up past of the sample house. Times of day are in this machine's zone, which is also the mesh's.
-import type { Actor, DeviceState } from "../packages/core/device-model/src/index.ts";
-import { simulatedValue } from "../packages/features/sensors/src/simulated/simulated-driver.ts";
+import type { Actor, DeviceState } from "../../packages/core/device-model/src/index.ts";
+import { simulatedValue } from "../../packages/features/sensors/src/simulated/simulated-driver.ts";
+import { FIRST_USER } from "../mesh-setup.ts";
 import {
   HALL_LIGHT_SECONDS,
   heatingSchedule,
@@ -8,8 +9,7 @@ import {
   METER_START_KWH,
   SHUTTER_TRAVEL_SECONDS,
   STAIR_LIGHT_DELAY_SECONDS,
-} from "./demo-home.ts";
-import { FIRST_USER } from "./mesh-setup.ts";
+} from "./home.ts";
 
 /** In Unix time in ms. */
 export interface Span {

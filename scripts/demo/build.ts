@@ -1,0 +1,70 @@
+// The demo's bundle of the peer. It is one file: splitting the code, as in the bundle that ships, takes several times as long.
+import { symlinkSync } from "node:fs";
+import { join, relative } from "node:path";
+import { pathToFileURL } from "node:url";
+import { buildIfChanged } from "../build-if-changed.ts";
+import { buildManual, buildUncompressedUi } from "../build-ui.ts";
+import { checkInitializers } from "../check-bundle.ts";
+import { fingerprintOf } from "../fingerprint.ts";
+import { repositoryRoot } from "../processes.ts";
+import type * as Preparation from "./preparation.ts";
+
+const directory = join(repositoryRoot, "node_modules", ".cache", "demo");
+
+/** The program that runs a peer, once `buildDemo` has finished. */
+export const demoPeerProgram: string = join(directory, "peer.mjs");
+
+const SOURCES = [
+  "{peer,packages/*,packages/*/*}/src/**/*",
+  "{peer,packages/*,packages/*/*}/package.json",
+  "scripts/demo/*.ts",
+  "scripts/{bundle-plugins,deferred-schemas,mesh-setup,peer-bundle}.ts",
+  "test/k3s/simulated-machine.ts",
+  "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
+];
+
+/** Builds the peer, the web UI and the manual, each if its sources have changed. @throws Error when a build fails */
+export async function buildDemo(): Promise<void> {
+  await Promise.all([
+    buildUncompressedUi(),
+    buildManual(),
+    buildIfChanged({ what: "the peer", directory, sources: () => fingerprintOf(SOURCES), build: bundle }),
+  ]);
+}
+
+/** Loads the bundle of preparation.ts that `buildDemo` has made. */
+export function loadPreparation(): Promise<typeof Preparation> {
+  return import(pathToFileURL(join(directory, "chunks", "preparation.mjs")).href);
+}
+
+async function bundle(): Promise<void> {
+  // Most starts build nothing, and need not load these.
+  const { build, stop } = await import("esbuild");
+  const { buildCompanions, OPTIONS, peerOptions } = await import("../peer-bundle.ts");
+  const options = { ...OPTIONS, ...peerOptions(directory) };
+  const program = join(directory, "chunks", "program.js");
+  await build({
+    ...options,
+    entryPoints: ["scripts/demo/peer-program.ts"],
+    outfile: program,
+    // V8 can save all compiled code only for a script, which has neither `import()` nor `import.meta`.
+    banner: { js: '(async function (require, __dirname, __url) { "use strict";' },
+    footer: { js: "})" },
+    supported: { "dynamic-import": false },
+    define: { ...options.define, "import.meta.url": "__url" },
+  });
+  checkInitializers(program);
+  await build({
+    ...options,
+    entryPoints: { peer: "scripts/demo/peer-loader.ts", "chunks/preparation": "scripts/demo/preparation.ts" },
+    outdir: directory,
+    outExtension: { ".js": ".mjs" },
+    // For dependencies that are CommonJS inside.
+    banner: { js: 'const require=process.getBuiltinModule("node:module").createRequire(import.meta.url);' },
+  });
+  await buildCompanions(directory);
+  await stop();
+  // A link, so that addons that are compiled later need no new bundle.
+  const addons = join(repositoryRoot, "packages", "core", "hardware", "node_modules");
+  symlinkSync(relative(directory, addons), join(directory, "node_modules"));
+}

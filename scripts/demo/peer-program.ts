@@ -1,0 +1,15 @@
+// The entry point of the demo's peer. It loads a member's code first, so that it does not stall for that while serving,
+// and then waits until the demo has prepared its data directory.
+import { once } from "node:events";
+import "../../peer/src/create-peer.ts";
+import "../../peer/src/member/stage.ts";
+import "../../peer/src/unclaimed/stage.ts";
+
+// A peer that another peer has started, to test a backup, has no channel to the demo.
+if (process.channel !== undefined) {
+  await once(process, "message");
+  process.on("disconnect", () => process.exit(1));
+  // Otherwise a peer with invalid settings would never exit.
+  process.channel.unref();
+}
+await import("../../peer/src/main.ts");

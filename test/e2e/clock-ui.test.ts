@@ -1,10 +1,12 @@
 // Features: nodes
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { timeSourceTexts } from "@pi-controller/nodes/contract";
 import { afterAll, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
-import { launchBrowser, openAsAdmin } from "../support/browser.ts";
+import { goToPage, launchBrowser, openAsAdmin } from "../support/browser.ts";
 import { SettableClock } from "../support/fake-time.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
@@ -52,11 +54,8 @@ it.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.fakeTime
       expect(source).toBe("person");
       expect(Math.abs(Date.parse(time) - Date.now())).toBeLessThan(60_000);
     }
-    await page
-      .getByRole("link", { name: "Mesh", exact: true })
-      .click({ timeout: 5000 })
-      .catch(() => page.goto(first.url + "/#/mesh"));
-    await page.waitForTimeout(4000);
+    await goToPage(page, "Mesh");
+    await page.getByRole("region", { name: "Date and time" }).getByText(timeSourceTexts.person).waitFor();
     expect(complaints).toEqual([]);
   },
 );

@@ -52,6 +52,11 @@ describe("GitHub's workflows", () => {
     ]);
   });
 
+  it("restore no cache during a release", () => {
+    const cached = jobs.filter((job) => job.steps.some(({ uses }) => uses?.startsWith("actions/cache")));
+    expect(cached.map(({ id }) => id)).toEqual(["gate/gate"]);
+  });
+
   it("start a release only by hand", () => {
     expect(release.on).toBe("workflow_dispatch");
   });

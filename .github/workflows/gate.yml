@@ -22,4 +22,15 @@ jobs:
         with:
           fetch-depth: 0 # The tests build earlier releases.
           persist-credentials: false
-      - run: .ci/in-debian --privileged .ci/run
+      - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: .ci-cache/dependencies.tar
+          key: dependencies-${{ runner.arch }}-${{ hashFiles('.ci/cached', 'package.json', 'pnpm-lock.yaml') }}
+      - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: .ci-cache/tools.tar
+          # The scripts check each tool's version themselves, so a change that this key misses only costs time.
+          key: >-
+            tools-${{ runner.arch }}-${{ hashFiles('.ci/Dockerfile', '.ci/cached', '.ci/run', 'scripts/build-kubernetes-tools.ts',
+            'test/support/kubernetes-tools.ts', 'test/support/machines/system.ts') }}
+      - run: .ci/in-debian --privileged .ci/cached .ci/run

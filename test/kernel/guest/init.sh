@@ -2,6 +2,7 @@
 # The guest's first process. Its root is the machine's, read-only; what is written goes to memory, and to the
 # exchange directory. The kernel hands it these as variables, from its command line: repository, exchange, node.
 set -e
+: "${repository:?}" "${exchange:?}" "${node:?}"
 mount -t proc proc /proc
 mount -t sysfs sysfs /sys
 mount -t configfs configfs /sys/kernel/config

@@ -26,7 +26,8 @@ for hierarchy in /sys/fs/cgroup/*/cgroup.procs /sys/fs/cgroup/cgroup.procs; do
     done
   done
   if [ -e "$parent/cgroup.controllers" ]; then
-    for controller in $(cat "$parent/cgroup.controllers"); do echo "+$controller" > "$parent/cgroup.subtree_control"; done
+    controllers=$(cat "$parent/cgroup.controllers")
+    for controller in $controllers; do echo "+$controller" > "$parent/cgroup.subtree_control"; done
   fi
   echo $$ > "$group/cgroup.procs"
 done

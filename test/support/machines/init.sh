@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # The first process of a machine: finishes what systemd-nspawn has set up, then becomes systemd.
 set -eu
 

@@ -5,7 +5,7 @@ import { benchmarkNeeds, describeMissing } from "./bench/needs.ts";
 import { buildPeer } from "./build.ts";
 import { buildUi } from "./build-ui.ts";
 import { nodeCommand, repositoryRoot } from "./processes.ts";
-import { runInOwnSession } from "./testing/own-session.ts";
+import { endChildrenWhenStopped, runInOwnSession } from "./testing/own-session.ts";
 
 const [name = "", ...flags] = process.argv.slice(2);
 const benchmarks = benchmarkNeeds(flags);
@@ -22,6 +22,7 @@ if (missing !== "") {
 const omitted = describeMissing(needs.optional);
 if (omitted !== "") console.error(`The benchmark ${name} will omit some figures:\n${omitted}`);
 
+endChildrenWhenStopped();
 // Some benchmarks measure the bundled peer.
 await buildUi();
 await buildPeer();

@@ -11,22 +11,26 @@ import { affectedTests, changesSince } from "./testing/affected.ts";
 import { formatHistory, readHistory, recordRuns } from "./testing/history.ts";
 import { cpuStaysIdle } from "./testing/idle-cpu.ts";
 import type { Job } from "./testing/jobs.ts";
+import { endChildrenWhenStopped } from "./testing/own-session.ts";
 import { parseRequest, planJobs, SUITES, testsOf } from "./testing/plan.ts";
+import { Progress } from "./testing/progress.ts";
 import { fileRunsOf, retryFailures } from "./testing/retry.ts";
 import { type JobResult, runJob } from "./testing/run-job.ts";
 import { runJobs } from "./testing/schedule.ts";
 import { summarize } from "./testing/summary.ts";
 import { findTestFiles, usesBuild } from "./testing/test-files.ts";
 
-const HELP = `Runs the static checks and the tests.
+const HELP = `Runs the tests.
 
-Usage: npm test                               the checks, then the suite "quick"
+Usage: npm test                               the suite "smoke"
        npm test -- SUITE ... [ARGUMENT ...]   these suites; file filters and flags go to vitest
        npm test -- [SUITE ...] --affected     the tests that uncommitted changes can affect
        npm test -- [SUITE ...] --affected=REV the same for all changes since a git revision
+       npm test -- [SUITE ...] --checks       also the static checks of "npm run check"
        npm test -- [SUITE ...] --times        runs nothing; prints each file's duration and recent results
 
 Suites: ${SUITES.join(", ")}.
+  smoke        a few minutes of "quick": unit tests of every package, a simulation, and a real mesh of three
   quick        unit, simulation, and the integration tests that need neither root nor extra programs
   system       all other tests, including slow scenarios
   gate         the few system tests that cross the whole product; .ci/run runs them after "quick"
@@ -36,6 +40,8 @@ Suites: ${SUITES.join(", ")}.
 `;
 /** How many test files run at once on a busy CPU, and on one that they leave idle. Each starts several processes. */
 const CAPACITY = { slots: 2, maxSlots: Math.max(4, availableParallelism()), staysIdle: cpuStaysIdle };
+const PROGRESS_INTERVAL_MS = 15_000;
+const NEXT_STEPS = `This was the suite "smoke". For a change, also run "npm run check" and "npm test -- quick --affected".\n`;
 
 const commandLine = process.argv.slice(2);
 if (commandLine.includes("--help")) console.log(HELP);
@@ -51,33 +57,50 @@ async function main(args: readonly string[]): Promise<number> {
     console.error(error instanceof Error ? error.message : String(error));
     return 2;
   }
+  endChildrenWhenStopped();
+  const { hasChecks, vitestArgs } = parseRequest(args);
   if (jobs.length === 0) {
     console.log("There are no tests to run.");
-    return 0;
+    return hasChecks && (await check()).length > 0 ? 1 : 0;
   }
   const isDefault = args.length === 0;
   // The build leaves a core idle, and the checks do not need its result.
-  const checking = isDefault ? check({ isBesideTests: true }) : Promise.resolve([]);
-  await buildFor(jobs);
-  const results: JobResult[] = [];
-  await runJobs(jobs, CAPACITY, async (job) => {
-    // The checks take the second slot.
-    if (job !== jobs[0]) await checking;
-    results.push(await runJob(job));
-  });
+  const checking = hasChecks ? check({ isBesideTests: true }) : Promise.resolve([]);
+  const results = await buildAndRun(jobs, { checking, isQuiet: isDefault });
   const failedChecks = await checking;
   const outcomes = await retryFailures(results, (job) => {
     console.log(`${job.name} failed. Running it once more, alone.`);
     return runJob(job);
   });
   // A flag such as `-t` runs only a part of each file.
-  if (!parseRequest(args).vitestArgs.some((each) => each.startsWith("-"))) recordRuns(fileRunsOf(outcomes));
+  if (!vitestArgs.some((each) => each.startsWith("-"))) recordRuns(fileRunsOf(outcomes));
 
   if (results.some(({ files }) => files.some(({ skipped }) => skipped > 0))) printMissingCapabilities();
-  if (isDefault) console.log("`npm test -- system` runs the remaining tests.\n");
+  if (isDefault) console.log(NEXT_STEPS);
   const { text, ok } = summarize(outcomes, failedChecks);
   console.log(text);
   return ok ? 0 : 1;
+}
+
+/** Runs each job once, and prints the progress. `checking` settles when the static checks have ended. */
+async function buildAndRun(
+  jobs: readonly Job[],
+  { checking, isQuiet }: { readonly checking: Promise<unknown>; readonly isQuiet: boolean },
+): Promise<JobResult[]> {
+  console.log("Building what the tests need, if it has changed ...");
+  await buildFor(jobs);
+  const progress = new Progress(jobs);
+  // A job that runs alone shows vitest's own progress.
+  const timer = jobs.some(({ sharing }) => sharing === "alone")
+    ? undefined
+    : setInterval(() => console.log(progress.describe(performance.now())), PROGRESS_INTERVAL_MS);
+  const results: JobResult[] = [];
+  await runJobs(jobs, CAPACITY, async (job) => {
+    // The checks take the second slot.
+    if (job !== jobs[0]) await checking;
+    results.push(await runJob(job, { progress, isQuiet }));
+  }).finally(() => clearInterval(timer));
+  return results;
 }
 
 function printTimes(args: readonly string[]): void {

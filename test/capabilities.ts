@@ -192,6 +192,7 @@ export const capabilities = {
     name: "actionlint",
     missing: findProgram("actionlint") ? undefined : "needs actionlint (conda-forge's actionlint)",
   },
+  shellCheck: { name: "ShellCheck", missing: programMissing("shellcheck", "shellcheck") },
   caddy: { name: "Caddy", missing: programMissing("caddy", "caddy") },
   newestPrograms: { name: "the newest Compose, Caddy and restic", missing: newestProgramsMissing() },
   nginx: { name: "nginx", missing: programMissing("nginx", "nginx-light") },

@@ -1,5 +1,114 @@
 // Tests that `scripts/test.ts` treats specially. Each entry is a file, or a folder with a trailing slash.
 
+/**
+ * Plain `npm test` runs the quick tests among these, which must take five minutes in a fresh clone on two cores. List a whole package
+ * if its tests take a few seconds, and otherwise its cheap folders. Leave out tests that need a compiler, or a program such as git or openssl.
+ */
+export const smokeTests: readonly string[] = [
+  ...within("manual/src/", ["markdown.test.ts"]),
+  ...within("packages/cli/src/", ["commands.test.ts", "input/", "outcome/", "output/", "run.test.ts"]),
+  "packages/client/",
+  ...within("packages/core/access/src/", ["audit/", "authentication/", "sessions/"]),
+  "packages/core/cli-kit/",
+  ...within("packages/core/database/src/", ["database.test.ts", "migrations.test.ts", "page.test.ts"]),
+  "packages/core/device-model/",
+  ...within("packages/core/document/src/", ["documents.test.ts", "generations.test.ts"]),
+  "packages/core/feature/",
+  ...within("packages/core/files/src/", ["file-copies.test.ts", "web-client.test.ts"]),
+  ...within("packages/core/hardware/src/", [
+    "expanders/",
+    "header/",
+    "i2c/",
+    "pigpio/",
+    "pwm/",
+    "simulated/",
+    "spi/",
+  ]),
+  "packages/core/hosts/",
+  "packages/core/kube/",
+  ...within("packages/core/mesh/src/", [
+    "connector/",
+    "membership/forged-claims.test.ts",
+    "peer-method.test.ts",
+  ]),
+  ...within("packages/core/operations/src/", ["cli/"]),
+  "packages/core/procedures/",
+  "packages/core/roster/",
+  "packages/core/runtime/",
+  "packages/core/schema/",
+  ...within("packages/core/telemetry/src/", ["event-filter.test.ts", "event-log.test.ts", "events.test.ts"]),
+  ...within("packages/core/trust/src/", ["limits/", "own-certificates/", "time/"]),
+  ...within("packages/edges/grpc/src/", ["services/", "streams.test.ts"]),
+  ...within("packages/edges/http/src/", [
+    "event-stream.test.ts",
+    "gpio-routes.test.ts",
+    "rest.test.ts",
+    "routes/",
+    "stream/",
+  ]),
+  ...within("packages/edges/mcp/src/", ["answer.test.ts", "client-limits.test.ts"]),
+  "packages/edges/pod-socket/",
+  ...within("packages/features/alerts/src/", ["transports/"]),
+  ...within("packages/features/apps/src/", ["backup/", "cli/", "files/", "names/", "plan/"]),
+  ...within("packages/features/backups/src/", ["kit/", "maintenance-rules.test.ts"]),
+  ...within("packages/features/clusters/src/", ["recovery/", "status/", "steps/", "survey/", "upkeep/"]),
+  ...within("packages/features/deployments/src/", [
+    "operator/",
+    "planning/",
+    "registry/",
+    "rollout/",
+    "store/",
+  ]),
+  "packages/features/devices/",
+  ...within("packages/features/firewall/src/", ["feature.test.ts", "rules.test.ts", "rules-updater.test.ts"]),
+  "packages/features/flags/",
+  ...within("packages/features/history/src/", ["changes/", "period.test.ts", "recording/"]),
+  "packages/features/identity/",
+  ...within("packages/features/images/src/", ["archives.test.ts"]),
+  ...within("packages/features/jobs/src/", ["admission.test.ts", "cli/", "direct-jobs.test.ts", "model/"]),
+  "packages/features/kubernetes/",
+  ...within("packages/features/locks/src/", ["leases.test.ts", "voters.test.ts", "voters/"]),
+  "packages/features/logs/",
+  ...within("packages/features/machine/src/", ["contract/", "doctor/"]),
+  "packages/features/mesh-address/",
+  "packages/features/mqtt/",
+  ...within("packages/features/nodes/src/", ["location.test.ts", "time-zone.test.ts"]),
+  ...within("packages/features/pins/src/", [
+    "owner/granting/",
+    "owner/supervising/",
+    "owner/writing/",
+    "resources/",
+  ]),
+  "packages/features/power/",
+  ...within("packages/features/provisioning/src/", [
+    "leases.test.ts",
+    "machine-finder.test.ts",
+    "provisioning.test.ts",
+  ]),
+  ...within("packages/features/rules/src/", ["check-rule.test.ts", "cycles.test.ts", "engine/", "node/"]),
+  "packages/features/sensors/",
+  "packages/features/signatures/",
+  ...within("packages/features/topology/src/", ["cli/", "feature.test.ts"]),
+  ...within("packages/features/upgrades/src/", ["contract/", "updates/"]),
+  "packages/features/views/",
+  ...within("packages/features/workloads/src/", ["health/", "logs/", "quotas/"]),
+  ...within("peer/src/", ["card/", "config/", "member/", "network/"]),
+  ...within("ui/src/", [
+    "apps/",
+    "devices/",
+    "format/",
+    "forms/",
+    "nodes/",
+    "offline/",
+    "pins/",
+    "rules/",
+    "security/",
+  ]),
+  "scripts/testing/plan.test.ts",
+  "test/integration/mesh.test.ts",
+  ...within("test/simulation/", ["devices/interlocks.test.ts", "devices/mesh.test.ts", "run.test.ts"]),
+];
+
 /** Tests about time. They run a second time with the clock a year ahead, which exposes hard-coded dates. */
 export const datedTests: readonly string[] = [
   "packages/core/trust/src/certificates/",
@@ -9,7 +118,7 @@ export const datedTests: readonly string[] = [
   "test/integration/clock.test.ts",
 ];
 
-/** The generated checks. `npm test` tries a sample of their cases, and `npm test -- system` runs them again with every case. */
+/** The generated checks. The suite `quick` tries a sample of their cases, and `npm test -- system` runs them again with every case. */
 export const sampledTests: readonly string[] = ["test/integration/promises/", "test/simulation/promises/"];
 
 /** Scenarios that are slow by nature. They need nothing special, but belong to `npm test -- system`. */
@@ -72,6 +181,7 @@ export const slowTests: readonly string[] = [
 
 /** The system tests that `.ci/run` runs. Together they cross the whole product; keep them few, and within ten minutes. */
 export const gateTests: readonly string[] = [
+  "scripts/shell-scripts.test.ts",
   "scripts/workflows.test.ts",
   "test/compatibility/",
   "test/e2e/first-mesh.test.ts",
@@ -80,3 +190,7 @@ export const gateTests: readonly string[] = [
   "test/integration/clusters.test.ts",
   "test/kubernetes/first-cluster.test.ts",
 ];
+
+function within(folder: string, entries: readonly string[]): string[] {
+  return entries.map((entry) => folder + entry);
+}

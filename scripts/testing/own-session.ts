@@ -3,17 +3,27 @@ import { constants } from "node:os";
 import { repositoryRoot } from "../processes.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const PARENT_CHECK_MS = 500;
 /** The leaders of the running sessions. */
 const leaders = new Set<number>();
 
+/** Makes a signal, or the death of the parent process, end this process, its process group and its sessions. */
+export function endChildrenWhenStopped(): void {
+  for (const signal of SIGNALS) process.on(signal, endAll);
+  // A parent that is killed cannot pass a signal on.
+  const parent = process.ppid;
+  setInterval(() => {
+    if (process.ppid !== parent) endAll("SIGTERM");
+  }, PARENT_CHECK_MS).unref();
+}
+
 /**
  * Runs a program in a session of its own. Linux shares the CPU among sessions before it looks at their processes, so in one
- * session all test files together would get only as much as one test machine. Signals to this process end the session too.
+ * session all test files together would get only as much as one test machine. Call {@link endChildrenWhenStopped} first.
  *
  * @returns its exit code; 1 when a signal ended it
  */
 export function runInOwnSession(command: readonly string[], options: SpawnOptions): Promise<number> {
-  for (const signal of SIGNALS) process.off(signal, endAll).on(signal, endAll);
   const [program = "", ...args] = command;
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { cwd: repositoryRoot, detached: true, ...options });
@@ -31,7 +41,8 @@ export function runInOwnSession(command: readonly string[], options: SpawnOption
 }
 
 function endAll(signal: (typeof SIGNALS)[number]): void {
-  for (const pid of leaders) signalGroup(pid, signal);
+  // Builds and static checks run in the group that this process leads.
+  for (const pid of [...leaders, process.pid]) signalGroup(pid, signal);
   process.exit(128 + constants.signals[signal]);
 }
 

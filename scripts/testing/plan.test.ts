@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { datedTests, gateTests, slowTests } from "../../test/test-lists.ts";
+import { datedTests, gateTests, sampledTests, slowTests, smokeTests } from "../../test/test-lists.ts";
 import { parseRequest, planJobs } from "./plan.ts";
 import { describeTestFile, findTestFiles, isListed, isQuick } from "./test-files.ts";
 
@@ -28,13 +28,13 @@ const plan = (...args: string[]) => planJobs(parseRequest(args), tests, history)
 const namesOf = (...args: string[]): string[] => plan(...args).map(({ name }) => name);
 
 describe("npm test", () => {
-  it("runs the quick tests by default, the longest first", () => {
-    expect(namesOf()).toEqual(["unit", "long", "seeds", "short"]);
+  it("starts the longest quick tests first", () => {
+    expect(namesOf("quick")).toEqual(["unit", "long", "seeds", "short"]);
   });
 
   it("runs a folder of the simulation as one job, which is as long as its files together", () => {
     const more = [...tests, describeTestFile("simulation", "seeds/second", "")];
-    const jobs = planJobs(parseRequest([]), more, { ...history, "seeds/second": passedIn(2) });
+    const jobs = planJobs(parseRequest(["quick"]), more, { ...history, "seeds/second": passedIn(2) });
     expect(jobs[1]).toMatchObject({ name: "seeds", args: ["seeds/first", "seeds/second"] });
   });
 
@@ -55,18 +55,18 @@ describe("npm test", () => {
 
   it("has no test list with an entry that matches nothing", () => {
     const paths = findTestFiles().map(({ path }) => path);
-    const entries = [...datedTests, ...gateTests, ...slowTests];
+    const entries = [...datedTests, ...gateTests, ...sampledTests, ...slowTests, ...smokeTests];
     expect(entries.filter((entry) => !paths.some((path) => isListed([entry], path)))).toEqual([]);
   });
 
   it("never retries unit tests or the simulation", () => {
-    const retried = plan().filter(({ isRetried }) => isRetried);
+    const retried = plan("quick").filter(({ isRetried }) => isRetried);
     expect(retried.map(({ name }) => name)).toEqual(["long", "short"]);
   });
 
   it("runs each of this repository's test files in either the suite quick or the suite system", () => {
     const all = findTestFiles();
-    const jobs = [[], ["system"]].flatMap((args) => planJobs(parseRequest(args), all, {}));
+    const jobs = [["quick"], ["system"]].flatMap((args) => planJobs(parseRequest(args), all, {}));
     const slow = all.filter((test) => !isQuick(test)).map(({ path }) => path);
     const run = jobs
       .filter(({ yearAhead }) => !yearAhead)
@@ -114,9 +114,15 @@ describe("npm test", () => {
 
   it("looks for affected tests in all suites, unless some are named", () => {
     expect(namesOf("--affected")).toHaveLength(tests.length);
-    expect(namesOf("quick", "--affected")).toEqual(namesOf());
+    expect(namesOf("quick", "--affected")).toEqual(namesOf("quick"));
     expect(parseRequest(["--affected"]).changedSince).toBe("HEAD");
     expect(parseRequest(["--affected=main"]).changedSince).toBe("main");
+  });
+
+  it("adds the static checks with --checks, and runs the same tests", () => {
+    expect(parseRequest(["quick"]).hasChecks).toBe(false);
+    expect(parseRequest(["quick", "--checks"]).hasChecks).toBe(true);
+    expect(plan("quick", "--checks")).toEqual(plan("quick"));
   });
 
   it("refuses a revision that is not attached to --affected", () => {

@@ -2,13 +2,15 @@
 import { datedTests, gateTests, sampledTests } from "../../test/test-lists.ts";
 import type { History } from "./history.ts";
 import { inPhases, type Job, jobsFor, withAllCases, yearAhead } from "./jobs.ts";
-import { isListed, isQuick, PROJECTS, type TestFile } from "./test-files.ts";
+import { isListed, isQuick, isSmoke, PROJECTS, type TestFile } from "./test-files.ts";
 
-export const SUITES = [...PROJECTS, "year-ahead", "promises", "quick", "gate", "system"] as const;
+export const SUITES = [...PROJECTS, "year-ahead", "promises", "smoke", "quick", "gate", "system"] as const;
 type Suite = (typeof SUITES)[number];
 
 export interface Request {
   readonly suites: readonly Suite[];
+  /** Whether the static checks run beside the tests. */
+  readonly hasChecks: boolean;
   /** Set if only the tests affected by the changes since this git revision are wanted. */
   readonly changedSince: string | undefined;
   /** File filters and flags that go to vitest unchanged. */
@@ -19,12 +21,13 @@ export interface Request {
 export function parseRequest(args: readonly string[]): Request {
   const suites = SUITES.filter((suite) => args.includes(suite));
   const affected = args.find((argument) => /^--affected(=|$)/.test(argument));
-  const vitestArgs = args.filter((argument) => argument !== affected && !suites.includes(argument as Suite));
-  if (affected === undefined) return { suites, changedSince: undefined, vitestArgs };
+  const hasChecks = args.includes("--checks");
+  const vitestArgs = args.filter((argument) => ![affected, "--checks", ...suites].includes(argument));
+  if (affected === undefined) return { suites, hasChecks, changedSince: undefined, vitestArgs };
   if (vitestArgs.length > 0) {
     throw new Error(`Expected --affected[=REVISION] with nothing but suites, and got "${vitestArgs[0]}".`);
   }
-  return { suites, changedSince: affected.slice("--affected=".length) || "HEAD", vitestArgs };
+  return { suites, hasChecks, changedSince: affected.slice("--affected=".length) || "HEAD", vitestArgs };
 }
 
 /**
@@ -34,7 +37,7 @@ export function parseRequest(args: readonly string[]): Request {
 export function planJobs(request: Request, tests: readonly TestFile[], history: History): Job[] {
   const { suites, changedSince, vitestArgs } = request;
   const isFiltered = changedSince !== undefined || vitestArgs.length > 0;
-  const chosen = suites.length > 0 || isFiltered ? testsOf(suites, tests) : tests.filter(isQuick);
+  const chosen = suites.length > 0 || isFiltered ? testsOf(suites, tests) : tests.filter(isSmoke);
   const listedIn = (suite: Suite, list: readonly string[]): TestFile[] =>
     suites.includes(suite) || (suites.includes("system") && !isFiltered)
       ? tests.filter(({ path }) => isListed(list, path))
@@ -57,6 +60,7 @@ export function testsOf(suites: readonly Suite[], tests: readonly TestFile[]): T
 
 function belongsTo(suite: Suite, test: TestFile): boolean {
   if (suite === test.project) return true;
+  if (suite === "smoke") return isSmoke(test);
   if (isQuick(test)) return suite === "quick";
   return suite === "system" || (suite === "gate" && isListed(gateTests, test.path));
 }

@@ -1,9 +1,11 @@
 // A vitest reporter that hands the results of one process to `scripts/test.ts`.
-import { writeFileSync } from "node:fs";
+import { appendFileSync, writeFileSync } from "node:fs";
 import type { Reporter, SerializedError, TestModule } from "vitest/node";
 
 /** The environment variable that names the file to write. */
 export const REPORT_VARIABLE = "TEST_REPORT_FILE";
+/** The environment variable that names a file which grows by one byte whenever a test file ends. */
+export const PROGRESS_VARIABLE = "TEST_PROGRESS_FILE";
 
 export interface FileResult {
   /** Relative to the repository. */
@@ -18,11 +20,19 @@ export interface FileResult {
 }
 
 export default class ResultReporter implements Reporter {
-  onTestRunEnd(modules: readonly TestModule[]): void {
-    const file = process.env[REPORT_VARIABLE];
-    if (file === undefined) throw new Error(`${REPORT_VARIABLE} must name the file for the results`);
-    writeFileSync(file, JSON.stringify(modules.map(resultOf)));
+  onTestModuleEnd(): void {
+    appendFileSync(fileNamedBy(PROGRESS_VARIABLE), ".");
   }
+
+  onTestRunEnd(modules: readonly TestModule[]): void {
+    writeFileSync(fileNamedBy(REPORT_VARIABLE), JSON.stringify(modules.map(resultOf)));
+  }
+}
+
+function fileNamedBy(variable: string): string {
+  const file = process.env[variable];
+  if (file === undefined) throw new Error(`${variable} must name a file for the reporter to write`);
+  return file;
 }
 
 function resultOf(module: TestModule): FileResult {

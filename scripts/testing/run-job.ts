@@ -1,4 +1,4 @@
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { testsAhead } from "../../test/support/fake-time.ts";
@@ -6,7 +6,8 @@ import { ALL_CASES_VARIABLE } from "../../test/support/sample.ts";
 import { nodeCommand, repositoryRoot, secondsSince } from "../processes.ts";
 import type { Job } from "./jobs.ts";
 import { runInOwnSession } from "./own-session.ts";
-import { type FileResult, REPORT_VARIABLE } from "./reporter.ts";
+import type { Progress } from "./progress.ts";
+import { type FileResult, PROGRESS_VARIABLE, REPORT_VARIABLE } from "./reporter.ts";
 
 const YEAR_SECONDS = 365 * 86_400;
 /** Spares each vitest process compiling vitest, Playwright and other libraries again. */
@@ -20,12 +21,21 @@ export interface JobResult {
   readonly files: readonly FileResult[];
 }
 
+interface RunOptions {
+  readonly progress?: Progress;
+  /** Whether held-back output is dropped if the job passes. */
+  readonly isQuiet?: boolean;
+}
+
 /** Runs vitest. The output of a job that may have company is held back until it ends, so that lines do not interleave. */
-export async function runJob(job: Job): Promise<JobResult> {
+export async function runJob(job: Job, { progress, isQuiet = false }: RunOptions = {}): Promise<JobResult> {
   const startedMs = performance.now();
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-test-"));
   try {
     const report = join(directory, "report.json");
+    const log = join(directory, "output.log");
+    const tally = join(directory, "progress");
+    progress?.start(job, () => statSync(tally, { throwIfNoEntry: false })?.size ?? 0);
     const clock = job.yearAhead ? testsAhead(YEAR_SECONDS, join(directory, "clock")) : {};
     const cases = job.allCases ? { [ALL_CASES_VARIABLE]: "1" } : {};
     const env = {
@@ -34,15 +44,18 @@ export async function runJob(job: Job): Promise<JobResult> {
       ...cases,
       NODE_COMPILE_CACHE: COMPILE_CACHE,
       [REPORT_VARIABLE]: report,
+      [PROGRESS_VARIABLE]: tally,
     };
     const code =
       job.sharing === "alone"
         ? await runInOwnSession(commandOf(job), { env, stdio: ["ignore", "inherit", "inherit"] })
-        : await runBuffered(commandOf(job), env, join(directory, "output.log"));
+        : await runBuffered(commandOf(job), env, log);
+    if (existsSync(log) && (code !== 0 || !isQuiet)) process.stdout.write(readFileSync(log));
     console.log(`${job.name}: ${code === 0 ? "ok" : "FAILED"} (${secondsSince(startedMs)})\n`);
     const files = existsSync(report) ? (JSON.parse(readFileSync(report, "utf8")) as FileResult[]) : [];
     return { job, ok: code === 0, files };
   } finally {
+    progress?.finish(job);
     rmSync(directory, { recursive: true });
   }
 }
@@ -65,6 +78,5 @@ async function runBuffered(command: readonly string[], env: NodeJS.ProcessEnv, l
     return await runInOwnSession(command, { env, stdio: ["ignore", descriptor, descriptor] });
   } finally {
     closeSync(descriptor);
-    process.stdout.write(readFileSync(log));
   }
 }

@@ -1,7 +1,7 @@
 // The repository's test files, and which command runs each.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { slowTests } from "../../test/test-lists.ts";
+import { slowTests, smokeTests } from "../../test/test-lists.ts";
 import { repositoryRoot } from "../processes.ts";
 
 /** The files of each vitest project. */
@@ -50,7 +50,12 @@ export function describeTestFile(project: Project, path: string, source: string)
   return { path, project, needs: [...needs], features };
 }
 
-/** Whether plain `npm test` runs the file. `npm test -- system` runs all others. */
+/** Whether plain `npm test` runs the file. */
+export function isSmoke(file: TestFile): boolean {
+  return isQuick(file) && isListed(smokeTests, file.path);
+}
+
+/** Whether the file is in the suite `quick`, which the gate runs in full. `npm test -- system` runs all others. */
 export function isQuick({ path, project, needs }: TestFile): boolean {
   const isQuickProject = project === "unit" || project === "simulation" || project === "integration";
   return isQuickProject && needs.length === 0 && !isListed(slowTests, path);

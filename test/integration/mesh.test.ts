@@ -1,5 +1,5 @@
 // One mesh of three real peers. The tests share it and run in order; the last ones take peers away.
-// Features: nodes
+// Features: nodes, pins
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -12,6 +12,7 @@ import { nodeOf } from "../support/acts.ts";
 import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
 import { type Peers, startMesh } from "../support/meshes.ts";
 import { allConnected, allSee, Cleanup, type PeerProcess, withCleanup } from "../support/peer-process.ts";
+import { clientOf, drive, levelOf, reserveInput, reserveOutput, simulate } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 
 const NAMES = ["pi-a", "pi-b", "pi-c"];
@@ -82,6 +83,18 @@ it("shows every node with its board and current metrics on every peer", async ()
     expect(nodes.map((node) => node.name)).toEqual(NAMES);
     expect(nodes.filter((node) => node.self).map((node) => node.name)).toEqual([peer.name]);
   }
+});
+
+it("lets one peer drive a pin of a second, while a third reads the input that is wired to it", async () => {
+  const [writer, owner, reader] = [clientOf(peers[0]), await nodeOf(peers[1]), clientOf(peers[2])];
+  simulate(peers[1], ["wire GPIO17 GPIO27"]);
+  const output = await reserveOutput(writer, owner, "GPIO17", { ttlMs: null });
+  const input = await reserveInput(reader, owner, "GPIO27");
+  for (const level of ["high", "low"] as const) {
+    await drive(writer, output, level);
+    await expect.poll(() => levelOf(reader, input)).toBe(level);
+  }
+  for (const { id } of [output, input]) await writer.gpio.release(id, { force: true });
 });
 
 describe("random bytes on every listener", () => {

@@ -1,4 +1,4 @@
-// Generated checks have too many cases for every run. `npm test` tries a seeded sample, and `npm test -- system` all of them.
+// Generated checks have too many cases for every run. The suite `quick` tries a seeded sample, and `npm test -- system` all of them.
 import { hash } from "node:crypto";
 
 /** Set this environment variable to 1 to try every case. */

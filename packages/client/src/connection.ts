@@ -26,6 +26,8 @@ export interface ClientOptions {
   readonly WebSocket?: typeof WebSocket;
   /** The default timeout of a request; 10 s if left out. */
   readonly timeoutMs?: number;
+  /** The default timeout of a request that carries a password; `timeoutMs` if that is given, or else 90 s. */
+  readonly passwordTimeoutMs?: number;
   /** The longest delay before a stream reconnects; 15 s if left out. */
   readonly retryMaximumMs?: number;
   /** Without it, a change that needs a code of the second factor fails with PERMISSION_DENIED. */
@@ -35,6 +37,8 @@ export interface ClientOptions {
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000;
+/** A hash takes seconds on a busy Pi Zero, and a node computes one at a time. */
+const PASSWORD_TIMEOUT_MS = 90_000;
 const RETRY_INITIAL_MS = 500;
 const RETRY_MAXIMUM_MS = 15_000;
 
@@ -42,6 +46,7 @@ const RETRY_MAXIMUM_MS = 15_000;
 export function connectionTo(options: ClientOptions) {
   const clock = options.clock ?? hostClock;
   const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+  const passwordTimeoutMs = options.passwordTimeoutMs ?? options.timeoutMs ?? PASSWORD_TIMEOUT_MS;
   const http = new HttpConnection(
     // Called as a plain function: a browser's fetch refuses any other `this` than its window.
     {
@@ -49,7 +54,7 @@ export function connectionTo(options: ClientOptions) {
       clock,
       onCodeNeeded: options.onCodeNeeded,
     },
-    { baseUrl: new URL(options.baseUrl), timeoutMs, credentials: options.credentials },
+    { baseUrl: new URL(options.baseUrl), timeoutMs, passwordTimeoutMs, credentials: options.credentials },
   );
   const procedures = procedureCalls(http);
   const sockets = (): SocketComponents => ({

@@ -1,5 +1,6 @@
-import { describe, expect, it, vi } from "vitest";
-import { createClient } from "./create-client.ts";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import type { ClientOptions } from "./connection.ts";
+import { type Client, createClient } from "./create-client.ts";
 
 const invoke = (response: Response) =>
   createClient({ baseUrl: "http://127.0.0.1", fetch: async () => response }).calls.invoke({
@@ -51,5 +52,33 @@ describe("a change that needs a code", () => {
     await expect(refusedChange(1, () => Promise.reject(new Error("Cancelled")))()).rejects.toThrow(
       "Cancelled",
     );
+  });
+});
+
+describe("the timeout", () => {
+  type Send = (client: Client) => Promise<unknown>;
+  const login = { userName: "ada", password: "secret" };
+  const logIn: Send = ({ session }) => session.login(login);
+  const neverAnswer: ClientOptions["fetch"] = (_url, { signal }) =>
+    new Promise((_resolve, reject) => signal?.addEventListener("abort", () => reject(new Error("aborted"))));
+  afterEach(() => vi.useRealTimers());
+
+  it.each<[string, number, Send, Partial<ClientOptions>]>([
+    ["a login", 90_000, logIn, {}],
+    ["a confirmed change", 90_000, ({ apiTokens }) => apiTokens.revoke("token", { password: "secret" }), {}],
+    [
+      "a first password",
+      90_000,
+      ({ session }) => session.acceptInvitation({ token: "t", newPassword: "secret" }),
+      {},
+    ],
+    ["a request without a password", 10_000, ({ session }) => session.findInvitation("t"), {}],
+    ["a login with its own limit", 500, ({ session }) => session.login(login, { timeoutMs: 500 }), {}],
+    ["a login on a client with one limit", 2_000, logIn, { timeoutMs: 2_000 }],
+    ["a login on a client with both limits", 7_000, logIn, { timeoutMs: 2_000, passwordTimeoutMs: 7_000 }],
+  ])("of %s is %i ms", async (_request, timeoutMs, send, options) => {
+    vi.useFakeTimers();
+    const sent = send(createClient({ baseUrl: "http://127.0.0.1", fetch: neverAnswer, ...options }));
+    await Promise.all([expect(sent).rejects.toThrow(`within ${timeoutMs} ms`), vi.runAllTimersAsync()]);
   });
 });

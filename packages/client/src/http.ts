@@ -78,9 +78,14 @@ interface HttpComponents {
   readonly clock: ClientClock;
 }
 
+/** The fields of a request that make the peer hash a password. */
+const HASHED_FIELDS = ["password", "newPassword", "piPassword"] as const;
+
 interface HttpOptions {
   readonly baseUrl: URL;
   readonly timeoutMs: number;
+  /** Replaces `timeoutMs` for a request that carries a password. */
+  readonly passwordTimeoutMs?: number;
   readonly credentials: ClientCredentials | undefined;
 }
 
@@ -220,10 +225,16 @@ export class HttpConnection {
     return url;
   }
 
+  #timeoutOf({ body }: AnyRequest): number {
+    const { timeoutMs, passwordTimeoutMs = timeoutMs } = this.#options;
+    const fields = body as Readonly<Record<string, unknown>> | null | undefined;
+    return HASHED_FIELDS.some((name) => fields?.[name] !== undefined) ? passwordTimeoutMs : timeoutMs;
+  }
+
   /** Sends a request and runs `consume` on its response, both within the timeout. */
   async #exchange<T>(
     request: AnyRequest,
-    { signal, timeoutMs = this.#options.timeoutMs }: CallOptions,
+    { signal, timeoutMs = this.#timeoutOf(request) }: CallOptions,
     consume: (response: ClientResponse, timeout: RequestTimeout) => Promise<T>,
   ): Promise<T> {
     const { clock, fetch } = this.#components;

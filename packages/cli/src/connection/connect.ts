@@ -5,7 +5,7 @@ import type { Connection } from "./contexts.ts";
 import { failoverOf } from "./failover.ts";
 import { socketClassOf, transportOf } from "./transport.ts";
 
-const TIMEOUT_MS = 30_000;
+const TIMEOUTS = { timeoutMs: 30_000, passwordTimeoutMs: 90_000 } as const;
 
 export interface ConnectOptions extends MeshOptions, Pick<ClientOptions, "onCodeNeeded"> {
   /** Whether the command follows a WebSocket. */
@@ -35,5 +35,5 @@ export async function connectTo(
     ...(streams && { WebSocket: failoverSocket(await socketClassOf(trust, socketPath), failover) }),
   };
   const credentials = token === null ? {} : { credentials: { bearer: token } };
-  return createClient({ ...transport, baseUrl, ...credentials, timeoutMs: TIMEOUT_MS, ...clientOptions });
+  return createClient({ ...transport, baseUrl, ...credentials, ...TIMEOUTS, ...clientOptions });
 }

@@ -49,7 +49,7 @@ describe.skipIf(
   beforeAll(async () => {
     directory = cleanup.temporaryDirectory("pi-controller-protected-");
     const system = join(directory, "system");
-    execFileSync("cp", ["--archive", await debianSystem(), system]);
+    execFileSync("cp", ["--archive", await debianSystem(["dosfstools"]), system]);
     ProtectedCard.prepare(system);
     const editor = "usr/lib/pi-controller/boot-levels.sh";
     execFileSync("install", ["-D", join(TOOL, "../boot-levels.sh"), join(system, editor)]);
@@ -195,6 +195,15 @@ describe.skipIf(
         problem: expect.stringContaining(problem),
       });
     }
+  });
+
+  it("has only one drive called bootfs after it has made room for a second system", () => {
+    const made = another("labels");
+    TwoSystems.request(made);
+    const { output } = made.start(`
+      system=$(findmnt --noheadings --output SOURCE /.pi-controller/system)
+      for boot in 1 3; do fatlabel "\${system%p*}p$boot"; done`);
+    expect(output).toMatch(/^bootfs\nSECOND-SYS\n$/i);
   });
 
   describe("with a second system", () => {

@@ -25,8 +25,14 @@ export class TwoSystems {
     const size = `${(cardOffsets.root - cardOffsets.boot) / 1024}K`;
     const options = ["-q", "-F", "-t", "ext2", "-E", `offset=${cardOffsets.boot}`, "-d", folder];
     execFileSync("mke2fs", [...options, card.image, size], { stdio: "pipe" });
-    this.#debug(2, `write /dev/null ${MARK}`, "-w");
-    execFileSync("truncate", ["--size=+3G", card.image]);
+    TwoSystems.request(card);
+  }
+
+  /** Enlarges a card, and has its first start make room for a second system. */
+  static request({ image }: ProtectedCard): void {
+    const system = `${image}?offset=${cardOffsets.root}`;
+    execFileSync("debugfs", ["-w", "-R", `write /dev/null ${MARK}`, system], { stdio: "pipe" });
+    execFileSync("truncate", ["--size=+3G", image]);
   }
 
   /** Starts the machine, after a restart that was asked for or a power cut. */
@@ -57,11 +63,11 @@ export class TwoSystems {
     return Number.parseInt(root?.[1] ?? "", 16);
   }
 
-  #debug(partition: number, command: string, ...options: readonly string[]): string {
+  #debug(partition: number, command: string): string {
     const { image } = this.#card;
     const table = execFileSync("sfdisk", ["--dump", image], { encoding: "utf8" });
     const sector = new RegExp(`${partition} : start= *(\\d+)`).exec(table)?.[1];
     const drive = `${image}?offset=${Number(sector) * 512}`;
-    return execFileSync("debugfs", [...options, "-R", command, drive], { encoding: "utf8", stdio: "pipe" });
+    return execFileSync("debugfs", ["-R", command, drive], { encoding: "utf8", stdio: "pipe" });
   }
 }

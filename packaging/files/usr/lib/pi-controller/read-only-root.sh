@@ -117,6 +117,17 @@ build_writable_root() {
   mount --move /mnt /var/lib/dpkg
 }
 
+label_of() {
+  blkid --probe --match-tag LABEL --output value "$(device_of "$1")"
+}
+
+# The second boot partition begins as a copy of the first. A computer would show two drives called bootfs, although settings and reset
+# codes belong on the first. The Pi itself needs no label, so it starts even if this fails.
+relabel_second_boot() {
+  [ $data_number = 6 ] && label=$(label_of 3) && [ -n "$label" ] && [ "$label" = "$(label_of 1)" ] || return 0
+  fatlabel "$(device_of 3)" SECOND-SYS || say "Two partitions are called $label. Install dosfstools, and restart."
+}
+
 start() {
   if ! mount_data /mnt; then
     umount /mnt 2> /dev/null
@@ -298,6 +309,7 @@ if [ ! -e $problem ]; then
   if ! find_partitions; then
     fail "the system is on no partition of a disk"
   elif [ "$type" = $finished ]; then
+    relabel_second_boot
     start "$@"
   else
     remove_swap_file

@@ -129,7 +129,7 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     expect(enabled).toMatch(/120777.*pi-controller-skip-user-dialog\.service/);
     const boot = new FatPartition(to, cardOffsets.boot);
     expect(String(await boot.read("setup-code.txt"))).toBe("ABCDE\r\n");
-    expect(String(await boot.read("cmdline.txt"))).toContain("rootwait");
+    expect(String(await boot.read("cmdline.txt"))).toBe("console=tty1 rootwait cgroup_enable=memory\n");
     await system.check();
     expect(statSync(to).size).toBe(before.length);
     expect(readFileSync(from).equals(before)).toBe(true);

@@ -3,6 +3,7 @@ import { existsSync, rmSync } from "node:fs";
 import { cp, mkdir, open, rename, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { LOGIN_CLAIM_FILE } from "../../packages/core/hosts/src/actions/machine-login.ts";
+import { kernelParameters, withKernelParameter } from "../../packages/core/hosts/src/kernel-command-line.ts";
 import { type Architecture, elfMachines } from "../package/architecture.ts";
 import { repositoryRoot } from "../processes.ts";
 import { runProgram } from "../programs.ts";
@@ -27,6 +28,7 @@ const SPARE_BYTES = 16 * 1024 * 1024;
 const CLOUD_INIT_MODULES = "/usr/lib/python3/dist-packages/cloudinit/config";
 const LOGIN_CLAIM_TEXT =
   "While this file exists and the Pi belongs to no mesh, its user's password can be used instead of its set-up code.\n";
+const MEMORY_CGROUP = "cgroup_enable=memory";
 const XZ_MAGIC = Buffer.from([0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00]);
 
 export interface ImageOptions {
@@ -46,7 +48,7 @@ export interface ImageOptions {
 
 /**
  * Makes an image that installs the package when it starts for the first time, without a network. What is in the image
- * already stays as it is.
+ * already stays as it is, apart from one more kernel parameter.
  *
  * @returns how Raspberry Pi Imager hands its answers to this system
  * @throws Error when the image is not what was expected, or has no room; then nothing is left at `to`
@@ -89,6 +91,7 @@ export async function makeImage({
     const others = (await system.read(PACKAGE_LIST))?.toString() ?? "";
     await system.write(PACKAGE_LIST, others + entry, 0o644);
     for (const [name, text] of Object.entries(bootFiles)) await boot.write(name, text);
+    await enableMemoryCgroup(boot);
     const initFormat = await initFormatOf(system, boot);
     await system.check();
     await rename(unfinished, target);
@@ -162,6 +165,13 @@ async function initFormatOf(system: Ext4Partition, boot: FatPartition): Promise<
   if ((await boot.read("user-data")) === undefined) return "systemd";
   const modules = await system.list(CLOUD_INIT_MODULES);
   return modules.length > 0 && !modules.includes("cc_raspberry_pi.py") ? "cloudinit" : "cloudinit-rpi";
+}
+
+/** Raspberry Pi OS boots without it, and then ignores the memory settings of the package's units. */
+async function enableMemoryCgroup(boot: FatPartition): Promise<void> {
+  const text = (await boot.read("cmdline.txt"))?.toString();
+  if (text === undefined || kernelParameters(text).includes(MEMORY_CGROUP)) return;
+  await boot.write("cmdline.txt", withKernelParameter(text, MEMORY_CGROUP));
 }
 
 async function allowLoginClaim(files: string): Promise<void> {

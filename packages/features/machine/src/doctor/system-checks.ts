@@ -82,9 +82,9 @@ export async function checkCgroups({ access }: ExaminedMachine): Promise<Finding
   const { memoryCgroup, cgroupVersion } = await memoryCgroupState(access);
   if (memoryCgroup === "on") return ok(`The memory cgroup is on (cgroups v${cgroupVersion}).`);
   return warning(
-    `The memory cgroup is ${memoryCgroup}. Kubernetes and the peer's memory limit need it.`,
+    `The memory cgroup is ${memoryCgroup}, so memory limits are ignored, no memory is reserved for the peer, and Kubernetes cannot run.`,
     memoryCgroup === "off"
-      ? "Add cgroup_enable=memory to the first line of cmdline.txt, and restart. Creating a cluster does this for you."
+      ? "Add cgroup_enable=memory to the first line of /boot/firmware/cmdline.txt, and restart. Creating a cluster does this for you."
       : "Use the kernel of Raspberry Pi OS or Debian.",
   );
 }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { newCardFile, withSetupCode } from "./image/card-file.ts";
+import { imageUrlOf, windowsUrlOf } from "./image/image-url.ts";
 import { writeImagerManifest } from "./image/imager-manifest.ts";
 import { makeImage } from "./image/make-image.ts";
 import { makePackages } from "./package.ts";
@@ -14,7 +15,8 @@ Adds Pi-Controller to a copy of a Raspberry Pi OS Lite (64-bit) image. Does not 
   --from IMAGE     the image that you have downloaded, .img or .img.xz
   --to FILE        the new image; by default next to the original
   --settings FILE  name, Wi-Fi, join token and more for the Pis that boot from it: a pi-controller.yaml, see docs/guides/image.md
-  --url ADDRESS    where others will download the new image: used in the manifest for Raspberry Pi Imager
+  --url ADDRESS    where Raspberry Pi Imager will find the new image: a download URL, or its path or folder on the computer
+                   that runs Imager. Needed in a container, but not in WSL
 `;
 
 async function main(): Promise<void> {
@@ -36,9 +38,7 @@ async function main(): Promise<void> {
   const to =
     values.to ?? join(dirname(from), `${basename(from).replace(/(\.img)?(\.xz)?$/i, "")}-pi-controller.img`);
   // Validate before the slow steps.
-  if (values.url !== undefined && !/^https?:\/\/\S+$/.test(values.url)) {
-    throw new Error("--url: expected a URL such as https://example.org/pi-controller.img");
-  }
+  const givenUrl = values.url === undefined ? undefined : imageUrlOf(values.url, to);
   const missing = [from, ...(values.settings === undefined ? [] : [values.settings])].find(
     (path) => !existsSync(path),
   );
@@ -56,9 +56,11 @@ async function main(): Promise<void> {
     bootFiles: { "pi-controller.yaml": text },
   });
   const manifest = `${to.replace(/\.img$/i, "")}.rpi-imager-manifest`;
-  await writeImagerManifest(manifest, { image: to, initFormat, url: values.url });
+  const url = givenUrl ?? windowsUrlOf(to);
+  await writeImagerManifest(manifest, { image: to, initFormat, url });
   console.log(`Created ${to}. Open ${manifest} with Raspberry Pi Imager 2, write the image to a card, and boot the Pi from it.
 Its web page will be at https://${hostName}.local:8080 after a few minutes.`);
+  if (url !== undefined) console.log(`Imager will look for the image at ${url}`);
   if (setupCode !== undefined) console.log(`Set-up code: ${setupCode}`);
 }
 

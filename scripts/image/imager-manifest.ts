@@ -26,7 +26,7 @@ export interface ImagerManifestOptions {
   /** The image, unpacked. */
   readonly image: string;
   readonly initFormat: InitFormat;
-  /** The image's download URL; by default, Imager uses the local file. */
+  /** Where Imager finds the image; by default at its path on this system. */
   readonly url?: string | undefined;
 }
 

@@ -227,3 +227,46 @@ describe("diagnose", () => {
     expect(text).not.toMatch(/bedroom|abcdef01/);
   });
 });
+
+describe("the watchdog's time", () => {
+  /** @returns the line that sets the time */
+  function settingOf(seconds: number): string {
+    outputs.set(
+      `systemd-analyze timespan ${seconds}s`,
+      `Original: ${seconds}s\n      μs: ${seconds * 1e6}\n`,
+    );
+    return `RuntimeWatchdogSec=${seconds}s\n`;
+  }
+
+  it.each([16, 20, 25, 100, 120, 180, 240])(
+    "is reported as a cause of reboot loops at %i s",
+    async (seconds) => {
+      outputs.set(SYSTEM_CONFIG, settingOf(seconds));
+      expect(await notOk()).toMatchObject([{ detail: expect.stringContaining("reset a healthy Pi") }]);
+    },
+  );
+
+  it.each([5, 10, 30, 60, 90, 300])("is accepted at %i s", async (seconds) => {
+    outputs.set(SYSTEM_CONFIG, settingOf(seconds));
+    expect(await notOk()).toEqual([]);
+  });
+
+  it.each([
+    ["cm4", "warning"],
+    ["generic", "ok"],
+  ])("of 2 minutes on a %s board has the status %s", async (family, status) => {
+    outputs.set(SYSTEM_CONFIG, settingOf(120));
+    change({ board: { ...BOARD, family } });
+    expect((await diagnose(machine)).checks.find(({ name }) => name === "Watchdog")?.status).toBe(status);
+  });
+
+  it("is reported before the restart that would begin the loop", async () => {
+    outputs.set(SYSTEM_CONFIG, settingOf(20)).set(LAST_PING, "0\n");
+    expect(await notOk()).toMatchObject([{ fix: expect.stringContaining("10s, 30s, 1min or 5min") }]);
+  });
+
+  it("is not to be moved into a drop-in, if it would cause a loop there", async () => {
+    files.set("/etc/systemd/system.conf", settingOf(20));
+    expect(await notOk()).toMatchObject([{ fix: expect.stringContaining("Remove that line") }]);
+  });
+});

@@ -1,4 +1,4 @@
-// Features: nodes, pins, upgrades, backups, provisioning
+// Features: nodes, pins, upgrades, backups, provisioning, power, devices
 import { afterAll, beforeAll, describe } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { launchBrowser } from "../support/browser.ts";
@@ -7,6 +7,7 @@ import { allConnected, allSee, Cleanup, type PeerProcess } from "../support/peer
 import { describeDebianUpdates } from "./web-ui/describe-debian-updates.ts";
 import { describeOverview } from "./web-ui/describe-overview.ts";
 import { describeRememberedLogin } from "./web-ui/describe-remembered-login.ts";
+import { describeShutdownPlan } from "./web-ui/describe-shutdown-plan.ts";
 import { describeStopPass } from "./web-ui/describe-stop-pass.ts";
 import { describeUpdatesPanel } from "./web-ui/describe-updates.ts";
 import { describeUpdatesPage } from "./web-ui/describe-upgrades.ts";
@@ -35,6 +36,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of two nodes", ()
   describeOverview(() => ui);
   describeUpdatesPage(() => ui);
   describeUpdatesPanel(() => ui);
+  describeShutdownPlan(() => ui);
   describeDebianUpdates(() => ui);
   describeRememberedLogin(() => ui);
   describeStopPass(() => ui);

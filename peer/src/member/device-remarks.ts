@@ -1,13 +1,33 @@
 import { type Device, listDevices } from "@pi-controller/devices/contract";
+import { timerWarningOf } from "@pi-controller/devices/mqtt";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
-/** An operation's remark can have 500 characters. */
-const MAX_NAMES_LENGTH = 380;
+/** An operation's remark can have 500 characters, which leaves room for "and 12 more". */
+const MAX_REMARK_LENGTH = 480;
 const OUTPUT_KINDS: readonly string[] = ["switch", "dimmer", "servo"];
 
 /** An `upgrade` restarts only the peer, and the output guard holds the outputs meanwhile. */
 type Downtime = "restart" | "shutdown" | "upgrade";
+
+type Outcome =
+  | "endsOff"
+  | "endsOn"
+  | "goesOn"
+  | "halts"
+  | "isLeftOn"
+  | "returns"
+  | "staysOff"
+  | "staysOn"
+  | "unavailable";
+
+/** A Pi halts by resetting its chip. That leaves each pin to its pull resistor, with 5 V on the header and no boot levels. */
+const PULLED_ON = {
+  restart: "Warning: because of the pins that they use, these devices can switch on while their Pi boots",
+  shutdown:
+    "Warning: because of the pins that they use, these devices can switch on when their Pi shuts down, and stay on. " +
+    "No time limit, rule or emergency stop works then, so cut their power first",
+} as const;
 
 /** For a plan: what a restart, shutdown or upgrade of these nodes does to the devices that the caller may see. */
 export async function deviceRemarks(
@@ -26,12 +46,17 @@ export async function deviceRemarks(
     if (!(error instanceof MeshError)) throw error;
     return error.code === "PERMISSION_DENIED"
       ? []
-      : [`Could not list the devices that go off: ${error.message}`];
+      : [`Could not list the devices that are affected: ${error.message}`];
   }
 }
 
-/** One sentence for each group of devices that fares alike. */
+/** One remark for each group of devices that fares alike. The page highlights those that start with "Warning:". */
 export function describeDowntime(devices: readonly Device[], action: Downtime): string[] {
+  const pulledOn = action === "upgrade" ? [] : remarkOn(devices.filter(isPulledOn), PULLED_ON[action]);
+  return [...pulledOn, ...describeOutcomes(devices, action), ...describeConditions(devices, action)];
+}
+
+function describeOutcomes(devices: readonly Device[], action: Downtime): string[] {
   const when = action === "restart" ? "after the restart" : "when their node starts again";
   const groups = Map.groupBy(devices, (device) => outcomeOf(device, action));
   const sentences = [
@@ -42,26 +67,51 @@ export function describeDowntime(devices: readonly Device[], action: Downtime): 
     ["staysOff", "These devices go off, and stay off until a command, rule or thermostat switches them on"],
     ["returns", `These devices go off, and come back on by themselves ${when}`],
     ["goesOn", `These devices are off now, and go on by themselves ${when}`],
+    ["endsOn", `These devices are switched on ${when}`],
+    ["endsOff", `These devices are off ${when}, until a command, rule or thermostat switches them on`],
+    ["isLeftOn", "These devices on MQTT can stay on while their node is down"],
     ["halts", "These devices are moving. They stop where they are, and stay there until the next command"],
     ["unavailable", "These devices are unavailable while their node is down"],
   ] as const;
-  return sentences.flatMap(([outcome, sentence]) => {
-    const group = groups.get(outcome);
-    return group === undefined ? [] : `${sentence}: ${namesOf(group)}.`;
-  });
+  return sentences.flatMap(([outcome, sentence]) => remarkOn(groups.get(outcome) ?? [], sentence));
 }
 
-function outcomeOf(
-  { channels, cover, kind, settings, state }: Device,
-  action: Downtime,
-): "goesOn" | "halts" | "returns" | "staysOff" | "staysOn" | "unavailable" {
+/** Names the devices whose "off" depends on something that the mesh cannot see. */
+function describeConditions(devices: readonly Device[], action: Downtime): string[] {
+  const needBroker = devices.filter(
+    (device) => timerWarningOf(device.settings) !== undefined && mayBeOn(device) && !outlastsNode(device),
+  );
+  const needSupply = devices.filter(
+    (device) => action === "shutdown" && hasActiveLowOutput(device) && !isPulledOn(device),
+  );
+  return [
+    ...remarkOn(
+      needBroker,
+      "These devices have no timer of their own, so they stay on if the MQTT broker goes down first",
+    ),
+    ...remarkOn(
+      needSupply,
+      "These active-low devices can switch on if their relay board keeps its power while the Pi is unplugged or turns its 3.3 V off",
+    ),
+  ];
+}
+
+function outcomeOf(device: Device, action: Downtime): Outcome {
+  const outcome = commandedOutcomeOf(device, action);
+  if (action === "upgrade" || !isPulledOn(device)) return outcome;
+  // Nothing can be promised for the time until its node is back.
+  if (outcome === "returns" || outcome === "goesOn") return "endsOn";
+  return outcome === "staysOff" ? "endsOff" : "unavailable";
+}
+
+/** What the peer does with a device, whatever its wiring does afterwards. */
+function commandedOutcomeOf(device: Device, action: Downtime): Outcome {
+  const { cover, kind, settings, state } = device;
   if (cover?.canStop === true && (state.cover?.motion ?? "stopped") !== "stopped") return "halts";
   // A virtual switch has no pin, and keeps its value.
   if (!OUTPUT_KINDS.includes(kind) || (settings.gpio ?? settings.mqtt) === undefined) return "unavailable";
-  const value = state.values[channels[0]?.name ?? ""];
-  // An output whose state is unknown may be on. A servo at 0° still has a signal.
-  const isOn = state.status === "unknown" || (value !== undefined && (value > 0 || kind === "servo"));
-  if (settings.mqtt !== undefined && settings.unattendedSeconds === "forever") return "unavailable";
+  const isOn = mayBeOn(device);
+  if (outlastsNode(device)) return isOn ? "isLeftOn" : "unavailable";
   // The output guard cannot hold a device on MQTT.
   if (action === "upgrade" && settings.mqtt === undefined) return isOn ? "staysOn" : "unavailable";
   const { afterRestart = "off" } = settings;
@@ -69,9 +119,30 @@ function outcomeOf(
   return afterRestart === "on" && state.status !== "stopped" ? "goesOn" : "unavailable";
 }
 
-function namesOf(devices: readonly Device[]): string {
+/** An output whose state is unknown may be on. A servo at 0° still has a signal. */
+function mayBeOn({ channels, kind, state }: Device): boolean {
+  const value = state.values[channels[0]?.name ?? ""];
+  return state.status === "unknown" || (value !== undefined && (value > 0 || kind === "servo"));
+}
+
+function isPulledOn({ bootWarning }: Device): boolean {
+  return bootWarning !== undefined;
+}
+
+function hasActiveLowOutput({ kind, settings }: Device): boolean {
+  return settings.activeLow === true && (kind === "cover" || OUTPUT_KINDS.includes(kind));
+}
+
+function outlastsNode({ settings }: Device): boolean {
+  return settings.mqtt !== undefined && settings.unattendedSeconds === "forever";
+}
+
+/** @returns the sentence with as many of the devices' names as fit; nothing if there are no devices */
+function remarkOn(devices: readonly Device[], sentence: string): string[] {
+  if (devices.length === 0) return [];
   const names = devices.map(({ displayName }) => displayName);
+  const textOf = (count: number): string => `${sentence}: ${names.slice(0, count).join(", ")}`;
   let shown = names.length;
-  while (names.slice(0, shown).join(", ").length > MAX_NAMES_LENGTH) shown--;
-  return names.slice(0, shown).join(", ") + (shown < names.length ? ` and ${names.length - shown} more` : "");
+  while (textOf(shown).length > MAX_REMARK_LENGTH) shown--;
+  return [`${textOf(shown)}${shown < names.length ? ` and ${names.length - shown} more` : ""}.`];
 }

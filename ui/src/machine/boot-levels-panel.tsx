@@ -34,7 +34,8 @@ export function BootLevelsPanel({ isOffer = false, node: { id, name } }: Propert
       <p>
         {enabled
           ? `The firmware switches the outputs of ${name} off a few seconds after power-on.`
-          : `Nothing drives the outputs of ${name} until it has booted. Its firmware can switch them off a few seconds after power-on.`}
+          : `Nothing drives the outputs of ${name} until it has booted. Its firmware can switch them off a few seconds after power-on.`}{" "}
+        Boot levels do not apply while the Pi is shut down.
       </p>
       {simulated && <p class="muted">Simulated: this does not change the board’s pins.</p>}
       {!isOffer && items.length > 0 && (

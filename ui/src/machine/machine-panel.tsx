@@ -89,7 +89,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
         >
           <p>
             All programs on this machine stop, and <b>its pins become inputs</b>. Connected devices are not
-            controlled until the node is back.
+            controlled until the node is back, and a pin’s pull resistor can switch a relay on meanwhile.
           </p>
           {node.self && <p>This page is served by {node.name}. It reconnects automatically.</p>}
         </PasswordDialog>

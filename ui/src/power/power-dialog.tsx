@@ -10,7 +10,7 @@ import {
 import { useState } from "preact/hooks";
 import { ListTable } from "../components/list-table.tsx";
 import { Problem } from "../components/loaded-content.tsx";
-import { List } from "../components/panel.tsx";
+import { Remarks } from "../components/remarks.tsx";
 import { useClient } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
@@ -95,10 +95,7 @@ function PlanSummary({ plan: { nodes, remarks, skipped } }: { readonly plan: Pow
           },
         ]}
       />
-      <List
-        look="bullets"
-        items={[...skipped.map(({ name, reason }) => `Skipped ${name}: ${reason}.`), ...remarks]}
-      />
+      <Remarks remarks={[...skipped.map(({ name, reason }) => `Skipped ${name}: ${reason}.`), ...remarks]} />
     </div>
   );
 }

@@ -4,7 +4,7 @@ import { planUpgrade, startUpgrade } from "@pi-controller/upgrades/contract";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { List } from "../components/panel.tsx";
+import { Remarks } from "../components/remarks.tsx";
 import { useClient } from "../context.ts";
 import { asChoices, SelectField } from "../forms/fields.tsx";
 import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
@@ -48,7 +48,7 @@ export function PlannedUpgradeDialog(properties: Properties) {
       <LoadedContent loaded={plan}>
         {({ remarks, steps }) => (
           <div class="stack">
-            <List look="bullets" items={remarks} />
+            <Remarks remarks={remarks} />
             <StepList steps={steps} />
           </div>
         )}

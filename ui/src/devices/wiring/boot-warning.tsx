@@ -1,6 +1,6 @@
 import { ManualLink } from "../../components/help-link.tsx";
 
-/** Says that an output can be on while its Pi boots. Renders nothing without a text. */
+/** Says that an output can be on while its Pi boots or is shut down. Renders nothing without a text. */
 export function BootWarning({ text }: { readonly text: string | undefined }) {
   if (text === undefined) return null;
   return (

@@ -168,7 +168,7 @@ function safetyNote({ bootWarning, nodeName, settings }: Device): string | null 
   const noTimer = timerWarningOf(settings);
   if (noTimer !== undefined) return `Warning: ${noTimer}`;
   if (bootWarning === undefined) return null;
-  return `Warning: ${bootWarning} Boot levels shorten that time to a few seconds: pictl nodes set-boot-levels ${nodeName} yes`;
+  return `Warning: ${bootWarning} Boot levels shorten the time during a boot to a few seconds, but do not apply after a shutdown: pictl nodes set-boot-levels ${nodeName} yes`;
 }
 
 function problemOf({ duplicates, state }: Device): string | undefined {

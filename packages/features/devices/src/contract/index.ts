@@ -28,7 +28,7 @@ export const deviceSchema = deviceInfoSchema.extend({
   state: deviceStateSchema,
   /** Whether it trips at its longest time on if it is a heater, pump or valve without `afterMaxOn`. Not so if release 0.2.0 or an earlier one added it. */
   tripsByDefault: z.boolean().optional(),
-  /** Why its wiring can switch it on while its Pi boots, and what to do about that. */
+  /** Why its wiring can switch it on while its Pi boots or is shut down, and what to do about that. */
   bootWarning: z.string().optional(),
   /** The raised alarms of the rules whose conditions read it, oldest first. Left out if there are none. */
   alarms: z.array(deviceAlarmSchema).optional(),

@@ -31,3 +31,7 @@ it("gives a door's relay a boot level, but not its contact", () => {
   const door = { kind: "cover", gpio: 5, contactGpio: 6, activeLow: true } as const;
   expect(bootLevelsOf(door)).toEqual([{ gpio: 5, level: "high" }]);
 });
+
+it("warns that a pull also switches an output on while the Pi is shut down", () => {
+  expect(bootWarningOf({ kind: "switch", gpio: 17, activeLow: true }, places)).toContain("shut down");
+});

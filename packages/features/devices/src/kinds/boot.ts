@@ -1,4 +1,4 @@
-// What a device's outputs do between power-on and the start of the peer.
+// What a device's outputs do while its Pi boots or is shut down.
 import type { BootLevel, HeaderPin } from "@pi-controller/hardware/schemas";
 import { type DeviceSettings, isOutput } from "../contract/index.ts";
 
@@ -26,7 +26,7 @@ export function bootLevelsOf({
 }
 
 /**
- * Explains why a device can be on while its Pi boots, and what to do about it.
+ * Explains why a device can be on while its Pi boots or is shut down, and what to do about it.
  *
  * Expanders get no warning: an MCP's pins have no pull at power-on, and a PCF, whose pins are high, must be active-low.
  *
@@ -43,7 +43,7 @@ export function bootWarningOf(wiring: BootWiring, header: HeaderPulls): string |
   const advice = `Use a pin that is pulled ${offPull}, such as ${examples}`;
   if (pulledOn.length > 0) {
     const [verb, what] = pulledOn.length === 1 ? ["is", "the output"] : ["are", "both relays"];
-    return `${pulledOn.join(" and ")} ${verb} pulled ${onPull} at power-on, which can switch ${what} on while the Pi boots. ${advice}.`;
+    return `${pulledOn.join(" and ")} ${verb} pulled ${onPull} at power-on, which can switch ${what} on while the Pi boots, and for as long as it is shut down. ${advice}.`;
   }
   return pins.some(({ gpio }) => gpio === CONSOLE_TX_GPIO)
     ? `If the serial console is enabled, it drives GPIO${CONSOLE_TX_GPIO}, which can switch the output on while the Pi boots. Use another pin, such as ${examples}.`

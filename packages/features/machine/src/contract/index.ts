@@ -53,7 +53,7 @@ export const restartNode = procedure({
   name: "nodes.restart",
   summary: "Restart a node's machine",
   description:
-    "Everything on the machine shuts down cleanly. Its pins are inputs until their holders set them again.",
+    "Everything on the machine shuts down cleanly. Its pins are inputs until their holders set them again, so a pull resistor can switch a relay on.",
   input: z.strictObject({ id: nodeIdSchema, password: passwordSchema }),
   output: z.null(),
   right,

@@ -90,8 +90,8 @@ export const restartNodes = procedure({
   name: "power.restart",
   summary: "Restart nodes, one at a time",
   description:
-    "Each node is drained if it is in a cluster, and its outputs go to their safe states. The next node follows when it is " +
-    "back and ready. A node that does not come back stops the operation.",
+    "Each node is drained if it is in a cluster, and its outputs go to their safe states. During the boot, a pin's pull " +
+    "resistor can switch a relay on. The next node follows when this one is back and ready. A node that does not come back stops the operation.",
   input: confirmedSelectionSchema,
   output: operationViewSchema,
   right: { verb: "create", resource: "power" },
@@ -106,8 +106,8 @@ export const shutDownNodes = procedure({
   name: "power.shutdown",
   summary: "Shut down nodes",
   description:
-    "Each node is drained if its cluster keeps running, and its outputs go to their safe states. The mesh cannot switch a " +
-    "node on again.",
+    "Each node is drained if its cluster keeps running, and its outputs go to their safe states. Once it has halted, a pin's " +
+    "pull resistor can switch a relay on; the plan names such devices. The mesh cannot switch a node on again.",
   input: confirmedSelectionSchema,
   output: operationViewSchema,
   right: { verb: "create", resource: "power" },

@@ -207,7 +207,8 @@ export const unscheduleDebianUpdates = procedure({
 
 /** Nobody sees the plan of a window's operation, which would name the devices. */
 export const UNATTENDED_RESTART_WARNING =
-  "A restart switches a node's outputs off. They stay off, unless a rule, a thermostat or the device's setting \"After a restart\" switches them on.";
+  "A restart switches a node's outputs off, but a device with a wiring warning can be on during the boot. " +
+  'They stay off afterwards, unless a rule, a thermostat or the device\'s setting "After a restart" switches them on.';
 
 const activities = { check: "Checking", download: "Downloading", install: "Installing" } as const;
 

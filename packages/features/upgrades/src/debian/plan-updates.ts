@@ -133,7 +133,7 @@ function generalRemarks(
       `${nodes[0]?.name} goes first, and the others follow one at a time. A node that fails stops the rest.`,
     "Changed configuration files and held packages are kept. No package is removed, and Pi-Controller itself is not upgraded.",
     restart
-      ? "A node restarts only if it needs to. Its outputs go to their safe states first."
+      ? "A node restarts only if it needs to. Its outputs go to their safe states first, but nothing holds them there during the boot."
       : "No node is restarted. Outputs keep running, but updated services restart.",
     spared.length > 0 && `Protected, and not restarted: ${namesOf(spared)}.`,
   ].filter((remark) => remark !== false);

@@ -1,0 +1,37 @@
+import { createDevice, deleteDevice } from "@pi-controller/devices/contract";
+import { afterEach, describe, expect, it } from "vitest";
+import { expectAccessible } from "../../support/accessibility.ts";
+import { nodeOf } from "../../support/acts.ts";
+import { expectFits, openAsAdmin } from "../../support/browser.ts";
+import { Cleanup } from "../../support/peer-process.ts";
+import { clientOf } from "../../support/pins.ts";
+import type { TwoNodeUi } from "./shared.ts";
+
+const DEVICES = [
+  { name: "awning", kind: "cover", openGpio: 5, closeGpio: 6, travelSeconds: 20 },
+  { name: "boiler", kind: "switch", class: "heater", gpio: 26, activeLow: true },
+  { name: "lantern", kind: "switch", gpio: 16 },
+] as const;
+
+export function describeShutdownPlan(ui: () => TwoNodeUi): void {
+  describe("the plan for a shutdown", () => {
+    const cleanup = new Cleanup();
+    afterEach(() => cleanup.run());
+
+    it("warns of the devices that a halted Pi can switch on", async () => {
+      const { browser, first } = ui();
+      const [client, node] = [clientOf(first), await nodeOf(first)];
+      for (const device of DEVICES) {
+        await client.call(createDevice, { ...device, node });
+        cleanup.add(() => client.call(deleteDevice, { name: device.name }));
+      }
+      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/power" });
+      await page.getByRole("button", { name: "Shut down" }).click();
+      const warning = page.getByRole("dialog").getByRole("status").filter({ hasText: "Warning" });
+      expect(await warning.textContent()).toMatch(/cut their power first: awning, boiler\.$/i);
+      await expectFits(page, "shutdown-plan");
+      await expectAccessible(page, "the plan for a shutdown");
+      expect(complaints).toEqual([]);
+    });
+  });
+}

@@ -1,17 +1,16 @@
 // Features: upgrades, devices, rules, history, jobs, apps, clusters
 // The tests build on each other. test/e2e/upgrade.test.ts has the upgrades that fail.
-import { join } from "node:path";
+import { execFileSync } from "node:child_process";
 import type { UpgradeList } from "@pi-controller/upgrades";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { makePackages } from "../../scripts/package.ts";
-import { repositoryManifest } from "../../scripts/processes.ts";
+import { repositoryManifest, repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { latestRelease } from "../compatibility/releases.ts";
+import { type Release, releases } from "../compatibility/releases.ts";
 import { expectFits, goToPage, launchBrowser, openLoggedIn } from "../support/browser.ts";
 import { PORT } from "../support/machines/installed-peer.ts";
-import { packLater } from "../support/machines/later-package.ts";
 import { releasePackage } from "../support/machines/release-package.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import type { CertifiedKey } from "../support/publisher.ts";
@@ -34,17 +33,23 @@ let page: Page;
 let site: ReleaseServer;
 let key: CertifiedKey;
 let oldVersion: string;
-let newVersion: string;
+const newVersion = repositoryManifest().version;
+
+/** The page offers to reload only when the peer's version changes, and the sources keep a release's version for a while. */
+function lastReleaseOfOtherVersion(): Release {
+  const release = releases.findLast(({ commit }) => {
+    const manifest = execFileSync("git", ["show", `${commit}:package.json`], {
+      cwd: repositoryRoot,
+      encoding: "utf8",
+    });
+    return (JSON.parse(manifest) as { readonly version: string }).version !== newVersion;
+  });
+  if (release === undefined) throw new Error(`Every release has the version ${newVersion}`);
+  return release;
+}
 
 async function publish(): Promise<void> {
-  let [packageFile = ""] = await makePackages([ownArchitecture()]);
-  newVersion = repositoryManifest().version;
-  // The sources keep the last release's version until the next one is made.
-  if (newVersion === oldVersion) {
-    const later = join(cleanup.temporaryDirectory(), "later.deb");
-    packLater(packageFile, later);
-    [packageFile, newVersion] = [later, `${newVersion}+later`];
-  }
+  const [packageFile = ""] = await makePackages([ownArchitecture()]);
   [site, key] = await Promise.all([
     releaseServer(cleanup, home.lan.addHost("releases")),
     releaseKey(cleanup),
@@ -158,7 +163,7 @@ describe.skipIf([kubernetesMachines, browser, history, repositories].some(skipWi
   "a home of the last release",
   () => {
     beforeAll(async () => {
-      home = await startHome(cleanup, await releasePackage(latestRelease));
+      home = await startHome(cleanup, await releasePackage(lastReleaseOfOtherVersion()));
       oldVersion = await home.onFirst("dpkg-query --show pi-controller | cut -f 2");
       await publish();
       const chromium = await launchBrowser(cleanup, home.lan.addHost("desk"));

@@ -78,12 +78,15 @@ async function startFirst(setup: MeshSetup): Promise<MeshAccess | undefined> {
   for (const { dataDirectory } of [first, ...others])
     prepareForStandIn(dataDirectory, setup.clusters.environment);
   first.showsOnlyProblems = true;
+  const starting = first.start().then((state) => {
+    if (state === undefined) throw new Error(`${first.name} did not start.`);
+    // The first peer is the bottleneck, so the others load only now.
+    for (const peer of others) peer.load();
+    return state;
+  });
   // A peer opens its devices and its history only as a member, so these are written while it starts.
   const devices = second ? houseDevices : [...houseDevices, ...greenhouseDevices];
-  const [state] = await Promise.all([first.start(), needsPast && addPast(first, devices, warn)]);
-  if (state === undefined) throw new Error(`${first.name} did not start.`);
-  // Founding a mesh keeps only one core busy.
-  for (const peer of others) peer.load();
+  const [state] = await Promise.all([starting, needsPast && addPast(first, devices, warn)]);
   const [access] = await Promise.all([
     state === "unclaimed" ? foundMesh(setup) : resumeFirstStart(setup),
     needsPast && second && addPast(second, greenhouseDevices, warn),

@@ -76,6 +76,8 @@ export class DemoPeer {
     const [node, ...nodeFlags] = nodeCommand;
     const child = spawn(node, [...nodeFlags, demoPeerProgram, ...this.#flags()], {
       stdio: ["ignore", "pipe", "inherit", "ipc"],
+      // Linux shares out CPU time by session, so on a busy machine, peers in one session would starve each other.
+      detached: true,
     });
     this.#process = child;
     if (child.stdout !== null) createInterface(child.stdout).on("line", (line) => this.#print(line));

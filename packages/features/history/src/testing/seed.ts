@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { DeviceInfo, DeviceState } from "@pi-controller/device-model";
 import { silentLogger } from "@pi-controller/runtime";
 import { HOUR_MS, MINUTE_MS } from "@pi-controller/schema";
-import { type Buckets, type Column } from "../bucket.ts";
+import { type Buckets, type Column, type MinuteRecord } from "../bucket.ts";
 import { ChangeStore } from "../changes/change-store.ts";
 import { type Entry, snapshotOf } from "../changes/entry.ts";
 import { manifest } from "../manifest.ts";
@@ -85,18 +85,24 @@ async function seedMinutes(store: HistoryStore, { device, states }: DeviceSeed, 
   let nowMs = states[0]?.atMs ?? toMs;
   const recorder = new Recorder({ clock: { monotonic: () => nowMs } });
   recorder.define(device.name, device.channels);
-  const save = async () => {
+  const unsaved: MinuteRecord[] = [];
+  // The recorder goes through all its records at each minute, so they are taken from it at once.
+  const closeMinute = (): void => {
+    recorder.closeMinute(nowMs);
     const records = recorder.dated();
-    const refused = await store.stage(records);
-    if (refused !== undefined) throw refused.error;
+    unsaved.push(...records);
     recorder.release(records);
+  };
+  const save = async () => {
+    const refused = await store.stage(unsaved.splice(0));
+    if (refused !== undefined) throw refused.error;
     await store.commit();
   };
   const advanceTo = async (atMs: number) => {
     for (let endMs = (Math.floor(nowMs / MINUTE_MS) + 1) * MINUTE_MS; endMs <= atMs; endMs += MINUTE_MS) {
       nowMs = endMs;
-      recorder.closeMinute(nowMs);
-      // The recorder holds only a day.
+      closeMinute();
+      // A node never saves more than a day at once.
       if (nowMs % (12 * HOUR_MS) === 0) await save();
     }
     nowMs = atMs;
@@ -106,7 +112,7 @@ async function seedMinutes(store: HistoryStore, { device, states }: DeviceSeed, 
     recorder.add(device.name, state.values, Number.POSITIVE_INFINITY);
   }
   await advanceTo(toMs);
-  recorder.closeMinute(toMs);
+  closeMinute();
   await save();
 }
 

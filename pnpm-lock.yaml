@@ -69,6 +69,9 @@ importers:
       '@11ty/eleventy':
         specifier: 3.1.8
         version: 3.1.8(supports-color@10.2.2)
+      esbuild:
+        specifier: 0.28.2
+        version: 0.28.2
       github-slugger:
         specifier: 2.0.0
         version: 2.0.0

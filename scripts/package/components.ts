@@ -26,7 +26,14 @@ interface NpmManifest {
 /** Workspace packages that are bundled apart from the peer, so that its `meta.json` does not cover them. */
 const BUNDLED_APART = ["manual", "packages/cli", "packages/client", "packages/core/cli-kit", "ui"];
 /** Dependencies of those packages that only build them. */
-const BUILD_TOOLS = new Set(["@11ty/eleventy", "github-slugger", "markdown-it", "prismjs", "vite"]);
+const BUILD_TOOLS = new Set([
+  "@11ty/eleventy",
+  "esbuild",
+  "github-slugger",
+  "markdown-it",
+  "prismjs",
+  "vite",
+]);
 /** `deps` is where addons keep the C libraries that they link in, such as LevelDB. */
 const LICENCE_FILES = ["{LICENSE,LICENCE,License,license,NOTICE}*", "deps/**/{LICENSE,COPYING}"];
 

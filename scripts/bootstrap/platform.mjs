@@ -1,5 +1,5 @@
-const CONTAINER = `Open this folder in its dev container, and run the command there. That needs Docker and, for
-    example, VS Code with "Dev Containers: Reopen in Container".`;
+const CONTAINER = `Run the command in this repository's dev container. Install Docker, and VS Code with its Dev Containers
+    extension, and choose "Dev Containers: Clone Repository in Container Volume".`;
 const WSL = `Or use WSL: run "wsl --install -d Debian", and in Debian "sudo apt update && sudo apt install git npm".
     Clone the repository again in there, and run the command in that clone.`;
 const ON_A_PI = `To set up a Pi, you need nothing on this computer: run ./install on the Pi (docs/first-pi.md).`;

@@ -27,16 +27,17 @@ is an apt repository that any web server can serve: see docs/guides/install.md.
 `;
 
 /** The sources of a package. */
-const SOURCES = [
+export const PACKAGE_SOURCES: readonly string[] = [
   ...PEER_SOURCES,
   ...MANUAL_SOURCES,
   "scripts/{files,package,processes,programs}.ts",
+  "scripts/build-addons.mjs",
   "{scripts/package,packaging}/**/*",
 ];
 
 /** Builds packages, keeping any whose sources are unchanged. @returns their paths */
 export async function makePackages(wanted: readonly Architecture[]): Promise<string[]> {
-  const sources = fingerprintOf(SOURCES);
+  const sources = fingerprintOf(PACKAGE_SOURCES);
   const old = wanted.filter((architecture) => readStamp(architecture) !== sources);
   if (old.length > 0) await build(old);
   for (const architecture of old) writeFileSync(stampOf(architecture), sources);

@@ -56,8 +56,14 @@ export function packageName(version: string, architecture: Architecture): string
  * @returns path of the package
  * @throws Error when a native part is missing, or for another processor, or when the package is too large
  */
-export async function packFor(architecture: Architecture, dependencies: string): Promise<string> {
-  const { version } = repositoryManifest();
+export async function packFor(
+  architecture: Architecture,
+  dependencies: string,
+  { file, version }: { readonly file: string; readonly version: string } = {
+    file: packageFile(architecture),
+    version: repositoryManifest().version,
+  },
+): Promise<string> {
   const root = mkdtempSync(join(tmpdir(), "pi-controller-package-"));
   try {
     cpSync(join(packaging, "files"), root, { recursive: true });
@@ -74,7 +80,6 @@ export async function packFor(architecture: Architecture, dependencies: string):
     writeControl(root, architecture, version);
 
     mkdirSync(packagesDirectory, { recursive: true });
-    const file = packageFile(architecture);
     await packDirectory(root, file);
     return file;
   } finally {

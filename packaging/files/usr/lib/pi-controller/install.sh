@@ -28,6 +28,7 @@ Installs Pi-Controller on this Raspberry Pi, or on another machine with a 64-bit
   --node-role ROLE    server or worker: all nodes of a mesh are alike, so this only says what to do next
   --allow-apps        lets the mesh's admins deploy Compose apps here, as root, and installs Docker for them
   --dry-run           changes nothing, and says what would be done
+  --check             only checks the options and this machine
 END
 }
 
@@ -46,7 +47,7 @@ run() {
 }
 
 read_arguments() {
-  from='' first=no server='' server_port=8080 token='' name='' port='' role='' allows_apps=no is_dry=no
+  from='' first=no server='' server_port=8080 token='' name='' port='' role='' allows_apps=no is_dry=no only_checks=no
   while [ $# -gt 0 ]; do
     option=$1
     shift
@@ -54,6 +55,7 @@ read_arguments() {
       --cluster-init) first=yes && continue ;;
       --allow-apps) allows_apps=yes && continue ;;
       --dry-run) is_dry=yes && continue ;;
+      --check) is_dry=yes only_checks=yes && continue ;;
       -h | --help) usage && exit 0 ;;
       --*=*) value=${option#*=} option=${option%%=*} ;;
       *)
@@ -102,13 +104,13 @@ check_arguments() {
     case ${server#https://} in *:*[0-9]) server_port=${server##*:} ;; esac
   fi
   if [ -n "$port" ]; then
-    printf '%s\n' "$port" | grep -Eq '^[0-9]{1,5}$' && [ "$port" -ge 1 ] && [ "$port" -le 65535 ] ||
+    { printf '%s\n' "$port" | grep -Eq '^[0-9]{1,5}$' && [ "$port" -ge 1 ] && [ "$port" -le 65535 ]; } ||
       fail "--web-ui-port: expected a number from 1 to 65535"
   fi
 }
 
 check_machine() {
-  command -v dpkg > /dev/null && command -v apt-get > /dev/null ||
+  { command -v dpkg && command -v apt-get; } > /dev/null ||
     fail "this system has no packages of Debian's kind. It needs Raspberry Pi OS or Debian, 12 or later"
   architecture=$(dpkg --print-architecture)
   case $architecture in
@@ -117,6 +119,7 @@ check_machine() {
       fail "this system is a 32-bit one ($architecture). Write the 64-bit Raspberry Pi OS to the card" ;;
     *) fail "there is no package for this processor ($architecture), only for arm64 and amd64" ;;
   esac
+  # shellcheck source=/dev/null
   release=$(. /etc/os-release && printf '%s %s' "${ID:-}" "${VERSION_ID:-0}")
   case $release in
     'debian '[0-9] | 'debian 1'[01] | 'raspbian '[0-9] | 'raspbian 1'[01])
@@ -180,7 +183,8 @@ install_file() {
   fi
   # apt takes a name without a folder for a package of its lists.
   case $1 in /*) file=$1 ;; *) file=$PWD/$1 ;; esac
-  run_apt install "$file"
+  # Without --reinstall, apt would not repair a half-installed package of the same version.
+  run_apt install --reinstall "$file"
 }
 
 install_from_member() {
@@ -238,6 +242,8 @@ install_from_repository() {
 
 run_apt() {
   export DEBIAN_FRONTEND=noninteractive
+  # apt refuses to run after dpkg was interrupted, as by a power cut. If this does not repair that, apt says so.
+  if [ -n "$(ls /var/lib/dpkg/updates)" ]; then run dpkg --force-confold --configure --pending || true; fi
   # Settings that somebody has changed stay. The system may be installing something itself at this moment.
   run apt-get --yes --quiet --no-install-recommends -o DPkg::Lock::Timeout=300 \
     -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@" || fail "see above"
@@ -310,6 +316,7 @@ main() {
   read_arguments "$@"
   check_arguments
   check_machine
+  [ "$only_checks" = no ] || return 0
   install_package
   configure
   if [ "$allows_apps" = yes ]; then

@@ -1,6 +1,6 @@
 // Adds a compiled `pictl` and SDK to npm's clone of this repository: see prepare-git-install.mjs.
 // Usage: build-git-package.ts [cli] [client]
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildClient, clientExports } from "./build-client.ts";
 import { readManifest } from "./npm-package.ts";
@@ -24,6 +24,9 @@ async function addClient(): Promise<void> {
   writeFileSync(file, `${JSON.stringify({ ...manifest, exports }, null, 2)}\n`);
 }
 
+mkdirSync(prebuilt, { recursive: true });
+// Overrides .gitignore, which npm follows when it packs.
+writeFileSync(join(prebuilt, ".npmignore"), "!dist/\n!node_modules/\n");
 if (process.argv.includes("cli")) {
   await buildCliPackage(join(prebuilt, "cli"), readManifest(join(sourceOf("cli"), "package.json")));
 }

@@ -1,19 +1,10 @@
 // The `prepare` script of the root package. When npm installs this repository from a git address, it builds `pictl` and
-// the SDK in npm's temporary clone. Plain JavaScript, because it runs on the user's Node.
+// the SDK in npm's temporary clone. In a checkout it does nothing. Plain JavaScript, because it runs on the user's Node.
 //
 // package.json lists the peer's Node runtime under `bundleDependencies` for the same case: npm would otherwise install
 // it into the user's project, where it would replace `node` in their scripts.
 import { execFileSync } from "node:child_process";
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  unlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, unlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -58,17 +49,6 @@ function build() {
   removeDependencies();
 }
 
-/** npm never packs a file called pnpm-lock.yaml, and an installed peer must get the versions that were tested. */
-function includeLockFile() {
-  const prebuilt = join(root, "prebuilt");
-  mkdirSync(prebuilt, { recursive: true });
-  copyFileSync(join(root, "pnpm-lock.yaml"), join(prebuilt, "lock.yaml"));
-  // The folder is hidden from git, but not from npm, which prefers .npmignore.
-  writeFileSync(join(prebuilt, ".gitignore"), "*\n");
-  writeFileSync(join(prebuilt, ".npmignore"), "!dist/\n!node_modules/\n");
-}
-
-includeLockFile();
 if (isAboutToBePacked()) {
   removeGlobalLink();
   build();

@@ -19,8 +19,6 @@ export function workingCopy(installation) {
   rmSync(copy, { recursive: true, force: true });
   const isOurs = (path) => relative(installation, path) !== "node_modules";
   cpSync(installation, copy, { recursive: true, filter: isOurs });
-  // See prepare-git-install.mjs.
-  cpSync(join(installation, "prebuilt", "lock.yaml"), join(copy, "pnpm-lock.yaml"));
   writeFileSync(mark, version);
   return copy;
 }

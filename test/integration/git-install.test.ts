@@ -1,8 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { workingCopy } from "../../scripts/bootstrap/working-copy.mjs";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
@@ -65,13 +64,10 @@ it("a global installation from a git address outlives npm's clone", () => {
   expect(run(folder, join(folder, "prefix", "bin", "pictl"))).toBe("built cli\n");
 });
 
-it("a peer that is installed from a git address gets the repository's lock file", () => {
+it("an installation from a git address has the repository's lock file", () => {
   npmInstall(folder, "--global", "--prefix", join(folder, "locked"), address);
-  vi.stubEnv("HOME", folder);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  const copy = workingCopy(join(folder, "locked", "lib", "node_modules", "pi-controller"));
-  const lockIn = (root) => readFileSync(join(root, "pnpm-lock.yaml"), "utf8");
-  expect(lockIn(copy)).toBe(lockIn(repositoryRoot));
+  const lockIn = (root: string) => readFileSync(join(root, "pnpm-lock.yaml"), "utf8");
+  expect(lockIn(join(folder, "locked/lib/node_modules/pi-controller"))).toBe(lockIn(repositoryRoot));
 });
 
 it("an installation into a project builds the SDK too", () => {

@@ -2274,6 +2274,9 @@ importers:
       ws:
         specifier: 8.23.0
         version: 8.23.0
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
       yjs:
         specifier: 13.6.33
         version: 13.6.33
@@ -2302,9 +2305,6 @@ importers:
       axe-core:
         specifier: 4.14.1
         version: 4.14.1
-      yaml:
-        specifier: 2.9.1
-        version: 2.9.1
 
   ui:
     dependencies:

@@ -9,7 +9,7 @@ packages:
   - ui
   - test
 
-# Install scripts run only where a package cannot do without one.
+# For pnpm run by hand; the project's commands run no install scripts.
 allowBuilds:
   # Picks the prebuilt addon for this machine; compiles only where there is none.
   classic-level: true

@@ -2,19 +2,20 @@ import { execFile, execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { repositoryRoot } from "./processes.ts";
 
-let folder;
-let project;
-let registry;
-let tarballs;
+let folder: string;
+let project: string;
+let registry: Server;
+let tarballs: Map<string | undefined, Buffer | undefined>;
 
 /** Packs a package for the test's registry. @returns its entry in a lock file */
-function publish(name, manifest = {}) {
+function publish(name: string, manifest = {}) {
   const directory = join(folder, name);
   mkdirSync(join(directory, "package"), { recursive: true });
   writeFileSync(
@@ -30,13 +31,13 @@ function publish(name, manifest = {}) {
   return { resolution: { integrity }, hasBin: "bin" in manifest };
 }
 
-/** A project with the real bootstrap and pnpm, whose dependencies are a runtime and a linter. */
+/** A project with the real bootstrap and pnpm, whose dependencies are a runtime and Vitest. */
 function writeProject() {
   for (const name of ["bootstrap", "bootstrap.mjs", "build-addons.mjs", "install-dependencies", "pnpm"]) {
     cpSync(join(repositoryRoot, "scripts", name), join(project, "scripts", name), { recursive: true });
   }
-  const needs = (version) => ({
-    devDependencies: { linter: version },
+  const needs = (version: unknown) => ({
+    devDependencies: { vitest: version },
     optionalDependencies: { runtime: version },
   });
   const files = {
@@ -47,10 +48,10 @@ function writeProject() {
       settings: { autoInstallPeers: true, excludeLinksFromLockfile: false },
       importers: { ".": needs({ specifier: "1.0.0", version: "1.0.0" }) },
       packages: {
-        "linter@1.0.0": publish("linter"),
+        "vitest@1.0.0": publish("vitest"),
         "runtime@1.0.0": publish("runtime", { bin: { node: "run" } }),
       },
-      snapshots: { "linter@1.0.0": {}, "runtime@1.0.0": { optional: true } },
+      snapshots: { "vitest@1.0.0": {}, "runtime@1.0.0": { optional: true } },
     },
   };
   for (const [name, content] of Object.entries(files))
@@ -59,26 +60,26 @@ function writeProject() {
     writeFileSync(join(project, `scripts/${name}.ts`), `console.log("ran")`);
 }
 
-function bootstrap(program, { flags = [] } = {}) {
+function bootstrap(program: string, flags: readonly string[] = []) {
   const { HOME, PATH, XDG_CACHE_HOME } = process.env;
-  const address = `http://127.0.0.1:${registry.address().port}`;
+  const address = `http://127.0.0.1:${(registry.address() as AddressInfo).port}`;
   const env = { HOME, PATH, XDG_CACHE_HOME, npm_config_registry: address };
   const args = [...flags, "scripts/bootstrap.mjs", `scripts/${program}.ts`];
-  return new Promise((resolve) => {
+  return new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
     execFile(process.execPath, args, { cwd: project, env }, (error, stdout, stderr) =>
       resolve({ code: error?.code ?? 0, stdout, stderr }),
     );
   });
 }
 
-const hasLinter = () => existsSync(join(project, "node_modules/linter"));
+const hasVitest = () => existsSync(join(project, "node_modules/vitest"));
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "bootstrap-"));
   project = join(folder, "my project");
   tarballs = new Map();
   registry = createServer((request, response) => {
-    const tarball = tarballs.get(request.url.split("/")[1]);
+    const tarball = tarballs.get(request.url?.split("/")[1]);
     if (tarball === undefined) request.socket.destroy();
     else response.end(tarball);
   });
@@ -93,9 +94,9 @@ afterEach(() => {
 
 it("installs the tools for checks only when a program other than the demo runs", async () => {
   expect(await bootstrap("start")).toMatchObject({ code: 0, stdout: "ran\n" });
-  expect(hasLinter()).toBe(false);
+  expect(hasVitest()).toBe(false);
   await bootstrap("check");
-  expect(hasLinter()).toBe(true);
+  expect(hasVitest()).toBe(true);
 });
 
 it("keeps a contributor's tools when the demo runs after a change to the lock file", async () => {
@@ -103,7 +104,7 @@ it("keeps a contributor's tools when the demo runs after a change to the lock fi
   const lock = join(project, "pnpm-lock.yaml");
   writeFileSync(lock, `${readFileSync(lock, "utf8")}\n`);
   expect((await bootstrap("start")).stderr).toContain("Dependencies are ready");
-  expect(hasLinter()).toBe(true);
+  expect(hasVitest()).toBe(true);
 });
 
 it("prints nothing of its own once the dependencies are installed", async () => {
@@ -111,7 +112,7 @@ it("prints nothing of its own once the dependencies are installed", async () => 
   expect(await bootstrap("start")).toEqual({ code: 0, stdout: "ran\n", stderr: "" });
 });
 
-it.each(["linter", "runtime"])("resumes after the download of the %s has failed", async (name) => {
+it.each(["vitest", "runtime"])("resumes after the download of %s has failed", async (name) => {
   const tarball = tarballs.get(name);
   tarballs.delete(name);
   const failed = await bootstrap("check");
@@ -124,7 +125,7 @@ it.each(["linter", "runtime"])("resumes after the download of the %s has failed"
 });
 
 it("refuses a package that differs from the lock file's", async () => {
-  publish("linter", { description: "changed" });
+  publish("vitest", { description: "changed" });
   expect(await bootstrap("check")).toMatchObject({ code: 1, stderr: expect.stringMatching(/integrity/i) });
 });
 
@@ -134,7 +135,7 @@ it.each([
   ["arch", "arm", /64-bit Raspberry Pi OS/],
 ])("gives advice before installing anything when the %s is %s", async (key, value, advice) => {
   const pretend = `data:text/javascript,Object.defineProperty(process, "${key}", { value: "${value}" })`;
-  const result = await bootstrap("start", { flags: ["--import", pretend] });
+  const result = await bootstrap("start", ["--import", pretend]);
   expect(result).toMatchObject({ code: 1, stderr: expect.stringMatching(advice) });
   expect(existsSync(join(project, "node_modules"))).toBe(false);
 });

@@ -19,7 +19,7 @@ export async function installDependencies(root, needed) {
   const stamp = join(root, STAMP);
   const recorded = existsSync(stamp) ? readFileSync(stamp, "utf8") : "";
   // The demo must not uninstall a contributor's tools.
-  const scope = recorded.startsWith("all ") ? "all" : needed;
+  const scope = existsSync(join(root, "node_modules", "vitest")) ? "all" : needed;
   const wanted = `${scope} ${fingerprint(root)}`;
   if (recorded === wanted && existsSync(join(root, RUNTIME))) return 0;
 
@@ -59,6 +59,7 @@ function fingerprint(root) {
   return hash.digest("hex");
 }
 
+/** pnpm and the addons must not see the key that signs releases. */
 function withoutSigningKey(env) {
   return Object.fromEntries(
     Object.entries(env).filter(([name]) => !name.startsWith("PI_CONTROLLER_SIGNING_")),

@@ -22,14 +22,17 @@ import { readPackageFields } from "../package/package-fields.ts";
 const ID_PREFIX = "install-";
 const HEALTHY_WITHIN_MS = 300_000;
 const CHECK_EVERY_MS = 1_000;
-/** Twice as many as a member needs to confirm itself. */
-const REQUIRED_PASSES = 10;
+const REQUIRED_PASSES = 5;
 const LOG_COMMAND = "sudo journalctl --unit pi-controller --unit pi-controller-upgrade";
 
 const access = localAccess();
 
-async function succeeds(program: string, ...args: readonly string[]): Promise<boolean> {
-  return (await access.run(program, args)).exitCode === 0;
+/** Whether the peer responds, but cannot confirm its own version, which takes a mesh and the root helper. */
+async function awaitsConfirmation(): Promise<boolean> {
+  const status = await access.run("pi-controller", ["status"]);
+  if (status.exitCode !== 0) return false;
+  const helper = await access.run("systemctl", ["is-active", "pi-controller-helper.socket"]);
+  return helper.exitCode !== 0 || !status.stdout.includes("is a node of the mesh");
 }
 
 /** Includes a peer that is still starting, as after a boot. */
@@ -38,16 +41,13 @@ async function isPeerRunning(): Promise<boolean> {
   return ["active", "activating"].includes(stdout.trim());
 }
 
-/**
- * Waits until no upgrade is under way. A peer without a mesh or a root helper cannot confirm its new version, so this
- * does it for the upgrades that it has started.
- */
+/** Waits until no upgrade is under way. A member passes its own health check; this confirms any other peer. */
 async function awaitOutcome(): Promise<LastUpgrade | null> {
   for (let passes = 0; ; await sleep(CHECK_EVERY_MS)) {
     const upgrade = await lastUpgrade(access, PEER_UPGRADE);
     if (upgrade === null || !isUnderWay(upgrade)) return upgrade;
     const isOnTrial = upgrade.stage === "trying" && upgrade.id.startsWith(ID_PREFIX);
-    passes = isOnTrial && (await succeeds("pi-controller", "status")) ? passes + 1 : 0;
+    passes = isOnTrial && (await awaitsConfirmation()) ? passes + 1 : 0;
     if (passes >= REQUIRED_PASSES) await keepUpgrade(access, PEER_UPGRADE, upgrade.id);
   }
 }

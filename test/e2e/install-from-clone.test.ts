@@ -4,12 +4,13 @@ import { execFile } from "node:child_process";
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { installCommand } from "@pi-controller/provisioning/contract";
+import { type InstallationPage, installCommand } from "@pi-controller/provisioning/contract";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { claimMesh, createJoinToken } from "../../scripts/mesh-setup.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { askOver, commandOver, shownCode, statusOf } from "../support/machines/installed-peer.ts";
+import type { CommandResult, Machine } from "../support/machines/machine.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
@@ -28,34 +29,36 @@ XDG_CACHE_HOME=$1/home/.cache XDG_DATA_HOME=$1/home/.local/share scripts/install
 
 describe.skipIf(skipWithout(capabilities.machines))("./install", { timeout: BUILT_WITHIN_MS }, () => {
   const cleanup = new Cleanup();
-  let lan;
-  let pi;
-  let prepared;
+  let lan: MachineLan;
+  let pi: Machine;
+  let prepared: string;
 
   const asUser = ["runuser", "--user", "pi", "--", "sh", "-c", 'umask 077 && exec "$@"', "sh"];
-  const install = (...args) => pi.attempt([...asUser, `${CLONE}/install`, ...args]);
-  const versionOn = (machine) => machine.run(["dpkg-query", "--show", "pi-controller"]);
+  const install = (...args: string[]) => pi.attempt([...asUser, `${CLONE}/install`, ...args]);
+  const versionOn = (machine: Machine) => machine.run(["dpkg-query", "--show", "pi-controller"]);
   const peerPid = () => pi.run(["systemctl", "show", "--property=MainPID", "--value", "pi-controller"]);
   const provideDownloads = () => pi.copy(join(prepared, "home"), `${WORK}/home`);
   /** Changes the package, without the wait for a new bundle. */
-  const changeReadme = (text) =>
+  const changeReadme = (text: string) =>
     appendFileSync(pi.path(`${CLONE}/packaging/files/usr/share/doc/pi-controller/README`), text);
   const installedReadme = () => readFileSync(pi.path("/usr/share/doc/pi-controller/README"), "utf8");
 
-  function editDuringTest(file, from, to) {
+  function editDuringTest(file: string, from: string, to: string) {
     const text = readFileSync(pi.path(join(CLONE, file)), "utf8");
     expect(text).toContain(from);
     writeFileSync(pi.path(join(CLONE, file)), text.replace(from, to));
     onTestFinished(() => writeFileSync(pi.path(join(CLONE, file)), text));
   }
 
-  async function mountDuringTest(options, target) {
+  async function mountDuringTest(options: string[], target: string) {
     await pi.run(["mount", ...options, target]);
-    onTestFinished(() => pi.run(["umount", target]));
+    onTestFinished(async () => {
+      await pi.run(["umount", target]);
+    });
   }
 
-  async function cutPowerWhen(what, condition) {
-    let earlyEnd;
+  async function cutPowerWhen(what: string, condition: () => boolean) {
+    let earlyEnd: CommandResult | undefined;
     const running = install().then((result) => (earlyEnd = result));
     await waitFor(what, () => earlyEnd ?? condition(), { withinMs: BUILT_WITHIN_MS, everyMs: 25 });
     expect(earlyEnd).toBeUndefined();
@@ -128,7 +131,7 @@ describe.skipIf(skipWithout(capabilities.machines))("./install", { timeout: BUIL
     const second = await lan.boot("pi-b");
     const ask = askOver(second, pi);
     const access = await claimMesh(ask, { code: await shownCode(pi), meshName: "garden" });
-    const page = await commandOver(ask, access)("GET", "installation");
+    const page = await commandOver(ask, access)<InstallationPage>("GET", "installation");
     const output = await second.run(["sh", "-c", installCommand(page, await createJoinToken(ask, access))]);
     expect(output).toContain("pi-b is a node of the mesh garden");
     expect(await versionOn(second)).toBe(await versionOn(pi));
@@ -158,7 +161,7 @@ describe.skipIf(skipWithout(capabilities.machines))("./install", { timeout: BUIL
     await cutPowerWhen("the build has begun", () => existsSync(pi.path(`${WORK}/unsynced`)));
     const { code, stdout, stderr } = await install();
     expect(stdout).toContain("its files may be damaged");
-    expect(stderr).toContain("Check this machine's network");
+    expect(stderr).toContain("check this machine's network");
     expect(code).toBe(1);
     expect(await statusOf(pi)).toContain("is a node of the mesh garden");
   });

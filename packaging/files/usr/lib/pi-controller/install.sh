@@ -28,7 +28,6 @@ Installs Pi-Controller on this Raspberry Pi, or on another machine with a 64-bit
   --node-role ROLE    server or worker: all nodes of a mesh are alike, so this only says what to do next
   --allow-apps        lets the mesh's admins deploy Compose apps here, as root, and installs Docker for them
   --dry-run           changes nothing, and says what would be done
-  --check             only checks the options and this machine
 END
 }
 
@@ -55,6 +54,7 @@ read_arguments() {
       --cluster-init) first=yes && continue ;;
       --allow-apps) allows_apps=yes && continue ;;
       --dry-run) is_dry=yes && continue ;;
+      # For ./install, before its long build.
       --check) is_dry=yes only_checks=yes && continue ;;
       -h | --help) usage && exit 0 ;;
       --*=*) value=${option#*=} option=${option%%=*} ;;

@@ -124,7 +124,7 @@ label_of() {
 # The second boot partition begins as a copy of the first. A computer would show two drives called bootfs, although settings and reset
 # codes belong on the first. The Pi itself needs no label, so it starts even if this fails.
 relabel_second_boot() {
-  [ $data_number = 6 ] && label=$(label_of 3) && [ -n "$label" ] && [ "$label" = "$(label_of 1)" ] || return 0
+  [ "$data_number" = 6 ] && label=$(label_of 3) && [ -n "$label" ] && [ "$label" = "$(label_of 1)" ] || return 0
   fatlabel "$(device_of 3)" SECOND-SYS || say "Two partitions are called $label. Install dosfstools, and restart."
 }
 
@@ -153,6 +153,13 @@ remove_swap_file() {
   # A swap file in fstab is the user's own, and nothing would create it again.
   if [ ! -f /var/swap ] || grep -qs '^[[:space:]]*/var/swap[[:space:]]' /etc/fstab; then return; fi
   mount -o remount,rw / && rm /var/swap
+  mount -o remount,ro /
+}
+
+# What ./install has downloaded and built would take space on each partition. Its next run starts over.
+remove_build_cache() {
+  if [ ! -d /var/cache/pi-controller-build ]; then return; fi
+  mount -o remount,rw / && rm -rf /var/cache/pi-controller-build
   mount -o remount,ro /
 }
 
@@ -313,6 +320,7 @@ if [ ! -e $problem ]; then
     start "$@"
   else
     remove_swap_file
+    remove_build_cache
     leave_system "$@" || fail "the tools that make the data partition are missing"
   fi
 fi

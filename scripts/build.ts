@@ -82,6 +82,7 @@ const NODE_CHECK = `if (Number(process.versions.node.split(".")[0]) < 24) {
 /** The bundle's sources. */
 export const PEER_SOURCES: readonly string[] = [
   "packages/{*,*/*}/src/**/*",
+  "{peer,packages/*,packages/*/*}/package.json",
   "{peer,ui}/src/**/*",
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
@@ -90,7 +91,7 @@ export const PEER_SOURCES: readonly string[] = [
   "scripts/{build-ui,peer-bundle,precompress}.ts",
   "scripts/root-{actions-plugin,entry,loader}.ts",
   "scripts/cli-package/*.ts",
-  "{package.json,pnpm-lock.yaml}",
+  "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
 ];
 
 /** `npm start` leaves these uncompiled, so they can appear after a build. */
@@ -121,7 +122,8 @@ export async function buildPeer(): Promise<void> {
     what: "dist/peer.mjs",
     directory: bundleDirectory,
     keep: ["packages"],
-    sources: () => fingerprintOf([...PEER_SOURCES, COMPILED_ADDONS]),
+    // The UI is copied as it was built, and its sources may have changed since.
+    sources: () => `${fingerprintOf([...PEER_SOURCES, COMPILED_ADDONS])}-${builtFrom(uiDirectory)}`,
     build: buildPrograms,
   });
   await updateManual();

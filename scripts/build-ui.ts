@@ -12,7 +12,7 @@ export const uiDirectory = join(repositoryRoot, "ui", "dist");
 /** Peers serve the manual as part of the UI's files. */
 export const manualDirectory = join(uiDirectory, "manual");
 
-const UI_SOURCES = [
+export const UI_SOURCES: readonly string[] = [
   "ui/{src,public}/**/*",
   "ui/*.{ts,html,json}",
   "packages/{client,core/*,features/*}/src/**/*",

@@ -2,10 +2,12 @@
 import { symlinkSync } from "node:fs";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
+import { build, stop } from "esbuild";
 import { buildIfChanged } from "../build-if-changed.ts";
 import { buildManual, buildUncompressedUi } from "../build-ui.ts";
 import { checkInitializers } from "../check-bundle.ts";
 import { fingerprintOf } from "../fingerprint.ts";
+import { buildCompanions, OPTIONS, peerOptions } from "../peer-bundle.ts";
 import { repositoryRoot } from "../processes.ts";
 import type * as Preparation from "./preparation.ts";
 
@@ -14,7 +16,7 @@ const directory = join(repositoryRoot, "node_modules", ".cache", "demo");
 /** The program that runs a peer, once `buildDemo` has finished. */
 export const demoPeerProgram: string = join(directory, "peer.mjs");
 
-const SOURCES = [
+export const DEMO_SOURCES: readonly string[] = [
   "{peer,packages/*,packages/*/*}/src/**/*",
   "{peer,packages/*,packages/*/*}/package.json",
   "scripts/demo/*.ts",
@@ -28,7 +30,12 @@ export async function buildDemo(): Promise<void> {
   await Promise.all([
     buildUncompressedUi(),
     buildManual(),
-    buildIfChanged({ what: "the peer", directory, sources: () => fingerprintOf(SOURCES), build: bundle }),
+    buildIfChanged({
+      what: "the peer",
+      directory,
+      sources: () => fingerprintOf(DEMO_SOURCES),
+      build: bundle,
+    }),
   ]);
 }
 
@@ -38,9 +45,6 @@ export function loadPreparation(): Promise<typeof Preparation> {
 }
 
 async function bundle(): Promise<void> {
-  // Most starts build nothing, and need not load these.
-  const { build, stop } = await import("esbuild");
-  const { buildCompanions, OPTIONS, peerOptions } = await import("../peer-bundle.ts");
   const options = { ...OPTIONS, ...peerOptions(directory) };
   const program = join(directory, "chunks", "program.js");
   await build({

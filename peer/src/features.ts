@@ -63,6 +63,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       detectBoard: () => member.hardware.machine.detect(),
       backups: () => backups.clusters,
       virtualAddress: () => address.sharedAddresses?.()[0],
+      deviceRemarks: lazyDeviceRemarks(member),
     },
     { buildDateMs: buildDateMs() },
   );

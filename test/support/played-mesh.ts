@@ -235,6 +235,7 @@ export class PlayedMesh {
       detectBoard: async () => board,
       backups: () => this.backups,
       virtualAddress: () => undefined,
+      deviceRemarks: async () => [],
     };
     const clusters = clustersFeature(components, ports, { buildDateMs: Date.parse("2026-01-01") });
     await startAll(clusters.services, new AbortController().signal);

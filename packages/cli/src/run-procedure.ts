@@ -157,6 +157,10 @@ async function confirmedInput({
     const { confirmOperating } = await import("./operating-devices.ts");
     if (!(await confirmOperating({ client: mesh, terminal }, input))) return undefined;
   }
+  if (procedure.name === "nodes.restart") {
+    const { warnOfRestart } = await import("./restarting-nodes.ts");
+    await warnOfRestart({ client: mesh, terminal }, String(input["id"]));
+  }
   return (await confirmation.confirm(input)) ? input : undefined;
 }
 

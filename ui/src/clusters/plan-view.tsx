@@ -13,7 +13,7 @@ import { Button } from "../components/button.tsx";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { List } from "../components/panel.tsx";
+import { Remarks } from "../components/remarks.tsx";
 import { asChoices, Select } from "../forms/fields.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
 import { type Loaded, useLoaded } from "../session/session-context.ts";
@@ -42,7 +42,7 @@ export function PlanView({ plan, onInterface, onRole }: Properties) {
   };
   const show = ({ canStart, nodes, operation, volumes }: ClusterChange) => (
     <div class="stack">
-      {operation.remarks.length > 0 && <List look="bullets" items={operation.remarks} />}
+      {operation.remarks.length > 0 && <Remarks remarks={operation.remarks} />}
       {nodes.length > 0 && (
         <ListTable
           label="Nodes in the plan"

@@ -1,3 +1,5 @@
+import { restartWarningOf } from "@pi-controller/devices/boot";
+import { listDevices } from "@pi-controller/devices/contract";
 import {
   type NodeProtection,
   protectNode,
@@ -8,6 +10,7 @@ import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { useClient, useMay } from "../context.ts";
+import { BootWarning } from "../devices/wiring/boot-warning.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { useRecordRestart, useRestart } from "./restarts.tsx";
@@ -91,11 +94,18 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
             All programs on this machine stop, and <b>its pins become inputs</b>. Connected devices are not
             controlled until the node is back, and a pin’s pull resistor can switch a relay on meanwhile.
           </p>
+          <PulledOnDevices node={node} />
           {node.self && <p>This page is served by {node.name}. It reconnects automatically.</p>}
         </PasswordDialog>
       )}
     </section>
   );
+}
+
+/** Names the devices that a boot can switch on. A power plan would not do, because it skips a protected node. */
+function PulledOnDevices({ node: { id } }: { readonly node: NodeView }) {
+  const { value } = useLoaded((peer, call) => peer.call(listDevices, { node: id }, call), [id]);
+  return <BootWarning text={restartWarningOf(value?.items ?? [])} />;
 }
 
 function ProtectionStatus({ protection }: { readonly protection: NodeProtection }) {

@@ -134,3 +134,9 @@ describe("background work", () => {
     expect(await reported("operations cancel", ended("done"))).toMatchObject({ code: 1 });
   });
 });
+
+it("prints the warnings of a cluster's plan when its creation starts", async () => {
+  const output = { ...plan, canStart: true, operation: { ...operation, remarks: ["Warning: boiler."] } };
+  const { stderr } = await reported("clusters create", output, ended("done"));
+  expect(stderr).toContain("Warning: boiler.");
+});

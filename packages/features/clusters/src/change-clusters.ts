@@ -35,7 +35,7 @@ import { type ClusterRecord, clusterRecordSchema, clustersCollection } from "./r
 import { signRemovalNotice } from "./removal-notices.ts";
 import { chooseRanges, remarksOnRanges } from "./survey/address-ranges.ts";
 import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
-import { CLOCK_TOLERANCE_MS } from "./survey/find-obstacles.ts";
+import { CLOCK_TOLERANCE_MS, needsRestart } from "./survey/find-obstacles.ts";
 import { findVolumes, isFromOlderPeer } from "./survey/find-volumes.ts";
 import { checkNewClusterVersion } from "./survey/k3s-version.ts";
 import { medianTime, planNodes } from "./survey/plan-nodes.ts";
@@ -345,12 +345,14 @@ function remarksOnFailover(
 
 /** Starts the planned operation, or only previews it in a dry run. */
 async function carryOut(
-  { operations, templates }: ChangeComponents,
+  { deviceRemarks, operations, templates }: ChangeComponents,
   { record, nodes, volumes = [], ...planned }: Planned,
   dryRun: boolean,
   context: CallContext,
 ): Promise<ClusterChange> {
-  const plan = withRemarks(planned.plan, remarksOnVolumes(volumes));
+  const restarting = nodes.filter(({ findings }) => needsRestart(findings)).map(({ node }) => node);
+  const devices = restarting.length === 0 ? [] : await deviceRemarks(restarting, "restart", context);
+  const plan = withRemarks(planned.plan, [...devices, ...remarksOnVolumes(volumes)]);
   const problems = nodes.flatMap(({ name, findings }) =>
     findings
       .filter(({ kind }) => kind === "problem")

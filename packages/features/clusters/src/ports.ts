@@ -17,6 +17,12 @@ export interface ClustersPorts {
   readonly backups: () => ClusterBackups;
   /** The mesh's virtual IP address, if it has one. Not called before the peer starts. */
   readonly virtualAddress: () => string | undefined;
+  /** Sentences that say what a restart does to these nodes' devices, as far as the caller may see them. */
+  readonly deviceRemarks: (
+    nodes: readonly NodeId[],
+    action: "restart",
+    call: CallContext,
+  ) => Promise<readonly string[]>;
 }
 
 export interface ClustersComponents

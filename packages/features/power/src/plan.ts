@@ -60,7 +60,7 @@ function generalRemarks(action: PowerAction, nodes: Survey["ready"], self: NodeI
   const own = nodes.find(({ id }) => id === self);
   if (nodes.some(({ pins }) => pins > 0))
     remarks.push(
-      "Outputs go to their safe states first. While a Pi is down, nothing holds them there: GPIO2 to 8 are pulled high, and the others low.",
+      "Outputs go to their safe states first. While a Pi is down, a relay can switch on: GPIO2 to 8 are pulled high, and the others low.",
     );
   if (own !== undefined)
     remarks.push(`You are connected to ${own.name}, and lose the connection when it goes down.`);

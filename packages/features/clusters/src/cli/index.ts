@@ -124,6 +124,7 @@ export const cli: FeatureCli = {
         problems: startProblems,
       },
     ),
+    command([createCluster, restoreCluster, addClusterNodes], { showsRemarks: true }),
     command(createCluster, { example: "home kitchen porch garden --dry-run" }),
     command([recoverCluster, removeUnknownNode, rotateClusterTokens], {
       problems: startProblems,

@@ -19,6 +19,7 @@ const LEAST_DISK_BYTES = 2 * GIBIBYTE;
 const ENOUGH_DISK_BYTES = 5 * GIBIBYTE;
 /** Certificates are backdated by an hour, and etcd warns from one second. Clocks that were set by hand differ by less than this. */
 export const CLOCK_TOLERANCE_MS = 30_000;
+const RESTART_FOR_CGROUP = "Turns on the memory cgroup and restarts the node";
 /** 80 kB/s, as etcd users measured in a new Kubernetes cluster without workloads. */
 const ETCD_DAILY_BYTES = 7e9;
 
@@ -55,6 +56,11 @@ export function findObstacles(facts: HostFacts, intention: Intention): readonly 
   ];
 }
 
+/** Whether the repairs among a node's findings restart its machine. */
+export function needsRestart(findings: readonly NodeFinding[]): boolean {
+  return findings.some(({ message }) => message === RESTART_FOR_CGROUP);
+}
+
 export function finding(
   kind: NodeFinding["kind"],
   message: string,
@@ -75,7 +81,7 @@ function k3sFindings({ k3s }: HostFacts): NodeFinding[] {
 function kernelFindings(facts: HostFacts, { version }: Intention): NodeFinding[] {
   const found: NodeFinding[] = [];
   if (facts.memoryCgroup === "off") {
-    found.push(finding("repair", "Turns on the memory cgroup and restarts the node"));
+    found.push(finding("repair", RESTART_FOR_CGROUP));
   }
   if (facts.memoryCgroup === "missing") {
     const advice = "Install the kernel of Raspberry Pi OS or Debian.";

@@ -1,6 +1,6 @@
 // What a device's outputs do while its Pi boots or is shut down.
 import type { BootLevel, HeaderPin } from "@pi-controller/hardware/schemas";
-import { type DeviceSettings, isOutput } from "../contract/index.ts";
+import { type Device, type DeviceSettings, isOutput } from "../contract/index.ts";
 
 export type BootWiring = Pick<
   DeviceSettings,
@@ -48,4 +48,14 @@ export function bootWarningOf(wiring: BootWiring, header: HeaderPulls): string |
   return pins.some(({ gpio }) => gpio === CONSOLE_TX_GPIO)
     ? `If the serial console is enabled, it drives GPIO${CONSOLE_TX_GPIO}, which can switch the output on while the Pi boots. Use another pin, such as ${examples}.`
     : undefined;
+}
+
+/** Names those of a node's devices that its restart can switch on. @returns undefined if there are none */
+export function restartWarningOf(devices: readonly Device[]): string | undefined {
+  const names = devices.flatMap(({ bootWarning, displayName }) =>
+    bootWarning === undefined ? [] : displayName,
+  );
+  return names.length === 0
+    ? undefined
+    : `Warning: these devices can switch on while their Pi boots: ${names.join(", ")}.`;
 }

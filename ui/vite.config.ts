@@ -26,6 +26,8 @@ export default defineConfig({
   },
   build: {
     outDir: "dist",
+    // Otherwise every build on a slow machine warns that its plugins are slow.
+    rolldownOptions: { checks: { bundlerTimings: false } },
     emptyOutDir: true,
     // The peer serves the page under `default-src 'self'`: an asset inlined as a data: URL would be blocked.
     assetsInlineLimit: 0,

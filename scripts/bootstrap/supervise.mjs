@@ -16,7 +16,7 @@ const parent = process.ppid;
 export function supervise([program, ...args], options, target = "process") {
   // Its own process group keeps the terminal from signalling the program too.
   const child = spawn(program, args, { ...options, detached: true });
-  const send = (signal) => process.kill(target === "group" ? -child.pid : child.pid, signal);
+  const send = (signal) => process.kill(target === "group" ? -Number(child.pid) : child.pid, signal);
   // On Ctrl-C the terminal signals this process and npm does so again, and a peer that is signalled twice exits at once.
   let signalledMs = Number.NEGATIVE_INFINITY;
   const forward = (signal) => {

@@ -96,7 +96,7 @@ async function upgradeTo(file: string): Promise<void> {
     );
   }
   console.log(
-    "Upgraded. For your other Pis, open Updates in the web UI, and choose Share in this node's row.",
+    "To upgrade your other Pis, open Updates in the web UI.\nChoose Share in this node's row, and then Upgrade.",
   );
 }
 

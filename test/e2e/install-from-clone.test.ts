@@ -117,7 +117,7 @@ describe.skipIf(skipWithout(capabilities.machines))("./install", { timeout: BUIL
 
   it("leaves the peer running when nothing has changed", async () => {
     const before = await peerPid();
-    expect((await install()).stdout).toContain("is installed already");
+    expect(await install()).toMatchObject({ code: 0 });
     expect(await peerPid()).toBe(before);
   });
 

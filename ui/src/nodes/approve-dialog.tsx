@@ -86,7 +86,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
             value={code}
             onInput={setCode}
             autoFocus
-            hint="You can find it on the card’s printed label, on the node’s console, and in its log."
+            hint="To see it, run “sudo pi-controller status” on the node, or look at its console, its log or the card’s printed label."
           />
         </>
       )}

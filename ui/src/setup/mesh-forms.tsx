@@ -79,7 +79,7 @@ export function CreateMeshForm({ knownCode, status }: Properties & { readonly st
           value={code}
           onInput={setCode}
           autoFocus={code === ""}
-          hint="You can find it on the card’s printed label, on the node’s console, and in its log. It proves that this Raspberry Pi is yours."
+          hint="To see it, run “sudo pi-controller status” on the node, or look at its console, its log or the card’s printed label. It proves that this Raspberry Pi is yours."
         />
       ) : (
         <p role="status">This Raspberry Pi is yours. Now name the mesh, and choose a new login for it.</p>

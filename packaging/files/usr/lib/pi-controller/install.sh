@@ -178,7 +178,7 @@ install_file() {
   version=$(dpkg-deb --field "$1" Version) || fail "$1 is no Debian package, or only a part of one"
   installed=$(installed_version)
   if [ -n "$installed" ] && dpkg --compare-versions "$installed" ge "$version"; then
-    echo "Pi-Controller $installed is installed already."
+    echo "Pi-Controller $installed is installed."
     return
   fi
   # apt takes a name without a folder for a package of its lists.
@@ -277,6 +277,7 @@ configure() {
   is_changed=no
   [ -z "$port" ] || set_setting port "$port"
   [ -z "$name" ] || set_setting name "$name"
+  if [ -n "$name" ] && is_member; then echo "--name does not rename a member of a mesh. Rename it on its page, under Nodes."; fi
   if [ -n "$token" ] && [ "$is_dry" = no ] && is_member; then
     echo "This machine belongs to a mesh already: the token is not used."
     token=''

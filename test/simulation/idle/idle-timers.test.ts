@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MINUTE_MS } from "@pi-controller/schema";
+import { HOUR_MS, MINUTE_MS } from "@pi-controller/schema";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { beDeterministic } from "../world/determinism.ts";
 import { World } from "../world/world.ts";
@@ -39,8 +39,10 @@ function expectWithinBudget(fired: ReadonlyMap<string, number>): void {
 it("an idle peer with all features stays within its timer budget", async () => {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-idle-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  // Ahead of the real clock, by which the mesh is founded.
-  const clock = new VirtualClock({ startMs: Date.now() + 10 * MINUTE_MS, settle: filesSettled });
+  // Ahead of the real clock, by which the mesh is founded. At a fixed minute, because the history is written at set
+  // times, and each write wakes the simulated board's watch of the data directory.
+  const startMs = Math.ceil(Date.now() / HOUR_MS) * HOUR_MS + 10 * MINUTE_MS;
+  const clock = new VirtualClock({ startMs, settle: filesSettled });
   const pendingNativeTimers = trackNativeTimers();
   const member = await wholeMember(directory, clock);
   await member.start(new AbortController().signal);

@@ -41,6 +41,7 @@ import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
+import type { ProblemSource } from "./problems.ts";
 import type { Vault } from "./sealed-map.ts";
 import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 
@@ -76,6 +77,8 @@ export interface Feature {
   readonly oldCardPart?: OldCardPart;
   /** The records that users sign for it. */
   readonly signedRecords?: readonly SignedRecordSource[];
+  /** What is wrong with the things that it runs. */
+  readonly problems?: ProblemSource;
 
   // Services start in the order of these four lists, and stop in reverse. Most features need only the last.
   /** Started first, before the documents and the network. */

@@ -12,7 +12,7 @@ import {
   type Procedures,
   type UserEvidence,
 } from "@pi-controller/procedures";
-import { selfRegistration } from "@pi-controller/roster";
+import { capabilityLookup, selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
@@ -279,9 +279,13 @@ function createCardGuard(
   return new CardGuard({ ...component("peer"), ...rest, card, documents, announce, now: () => trust.now() });
 }
 
-function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: MeshState): MeshNodes {
+function meshNodesOf(
+  { network, trust }: Dependencies,
+  { documents, membership, roster }: MeshState,
+): MeshNodes {
   return {
     all: () => [...trust.view.members.keys()],
+    capabilitiesOf: capabilityLookup(documents, network.self),
     nameOf: (id) => roster.nameOf(id) ?? id,
     observe: (listener) => membership.observe(({ id }) => listener(id)),
     stateOf: (id) => (id === network.self ? "alive" : (membership.member(id)?.state ?? "unknown")),

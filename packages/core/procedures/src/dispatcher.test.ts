@@ -73,6 +73,7 @@ async function twoNodes({
       nodes: {
         all: () => [HERE, THERE],
         nameOf: (node) => node,
+        capabilitiesOf: () => undefined,
         stateOf: () => believed,
         observe(listener) {
           listeners.add(listener);

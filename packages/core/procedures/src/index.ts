@@ -5,6 +5,7 @@ export { Follower, type StreamMessage, type StreamReader } from "./following.ts"
 export { Idempotency, KEY_LIFETIME_MS, keyReused, nestedKey, requestKeyOf } from "./idempotency.ts";
 export type { AuditedCall, CallAudit } from "./mesh/call-answerer.ts";
 export type { EarlierMethod } from "./mesh/call-message.ts";
+export { hasCapability, lacksCapability, requireCapability } from "./mesh/capabilities.ts";
 export {
   expectMember,
   forwardedError,

@@ -1,4 +1,5 @@
 import {
+  type Capability,
   type ErrorCode,
   errorCodeSchema,
   type MeshError,
@@ -33,6 +34,15 @@ export interface Right {
  * - `state`: everyday use, such as operating a device, reporting a reading or taking a lock.
  */
 export type ChangeKind = "credentials" | "configuration" | "state";
+
+/** A capability that a node must have to run a call. */
+export interface Need {
+  readonly capability: Capability;
+  /** Completes the error "pi-b runs an older version, which cannot", such as "enforce a block". */
+  readonly to?: string;
+  /** Limits the need to calls that set one of these input fields. A path such as `rule.actions.wait` also looks into lists. */
+  readonly fields?: readonly string[];
+}
 
 /** Facts about a call that a handler reports to the edge, besides the output. */
 export interface CallFacts {
@@ -131,6 +141,8 @@ export interface ProcedureDefinition<
   readonly allUsersRight?: Pick<Right, "verb" | "resource">;
   /** Selects the node that must run the call. Without one, the node that receives the call runs it. */
   at?(input: z.infer<Input>): NodeId | undefined;
+  /** What that node must be capable of. If it is not, the call is not sent, and fails with `upgradeNeeded`. */
+  readonly needs?: readonly Need[];
   /**
    * A step that another procedure runs on some node. It receives the outer call's idempotency key, and its handler implements
    * idempotency. Only the outer call is audited.

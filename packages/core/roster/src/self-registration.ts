@@ -9,7 +9,7 @@ import {
   Subscriptions,
   unlessLate,
 } from "@pi-controller/runtime";
-import type { Announcement, Board, NodeRecord } from "@pi-controller/schema";
+import { type Announcement, type Board, type NodeRecord, ownCapabilities } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 import { handOver, registeredAt, uniqueNodeName } from "./entries.ts";
 import { addressesForOthers, hostOf, isLoopbackHost, MAX_ADDRESSES } from "./host-address.ts";
@@ -216,6 +216,7 @@ class SelfRegistration implements Service {
       id: network.self,
       addresses,
       version: this.#options.version,
+      capabilities: [...ownCapabilities],
       apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
       ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),
     };

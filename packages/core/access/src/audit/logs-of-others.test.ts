@@ -41,6 +41,7 @@ async function startNodes() {
       nodes: {
         all: () => [DOOR, GATE, AWAY],
         nameOf: (id) => id,
+        capabilitiesOf: () => undefined,
         stateOf: () => "alive",
         observe: () => () => {},
       },

@@ -1,13 +1,21 @@
 // The real roster over a test mesh's documents and liveness.
 import type { MeshNodes } from "@pi-controller/procedures";
 import {
+  announcementsCollection,
   boardsCollection,
   createNodes,
   type NodesComponents,
   type NodeUseCases,
   nodesCollection,
 } from "@pi-controller/roster";
-import { type Board, type Labels, type MetricsSample, type NodeId, siteOf } from "@pi-controller/schema";
+import {
+  type Board,
+  type Labels,
+  type MetricsSample,
+  type NodeId,
+  ownCapabilities,
+  siteOf,
+} from "@pi-controller/schema";
 import type { TestNode } from "./test-node.ts";
 
 const BOARD: Board = {
@@ -27,24 +35,40 @@ const BOARD: Board = {
   hostname: "raspberrypi",
   simulated: true,
 };
+const VERSION = "1.0.0";
 const METRICS_STALE_AFTER_MS = 60_000;
 
 export interface NodeDescription {
   readonly labels?: Labels;
   /** How it differs from a Pi 4 with 1 GiB. */
   readonly board?: Partial<Board>;
+  /** The release that it announces to the others, `current` by default. It runs the test's features all the same. */
+  readonly release?: "0.1.0" | "0.2.0" | "0.3.0" | "current" | "unannounced";
 }
 
-/** Writes a node's roster entry and board into its documents. What is not given stays as it was. */
+/** Writes a node's roster entry, board and announcement into its documents. What is not given stays as it was. */
 export async function describeNode(node: TestNode, description: NodeDescription): Promise<void> {
   const { clock, documents, id, name } = node;
   const entries = documents.mesh.collection(nodesCollection);
   const boards = documents.own.collection(boardsCollection);
   const updatedAt = new Date(clock.now()).toISOString();
+  const release = description.release ?? (entries.get(id) === undefined ? "current" : undefined);
   const before = entries.get(id) ?? { id, kind: "peer" as const, name, labels: {}, createdAt: updatedAt };
   await entries.put(id, { ...before, labels: description.labels ?? before.labels, updatedAt });
   const board = { ...BOARD, ...boards.get(id)?.board, ...description.board };
   await boards.put(id, { id, board, detectedAt: updatedAt });
+  if (release !== undefined) await announce(node, release);
+}
+
+async function announce(
+  { documents, id }: TestNode,
+  release: Required<NodeDescription>["release"],
+): Promise<void> {
+  const announcements = documents.mesh.collection(announcementsCollection);
+  const announced =
+    release === "current" ? { version: VERSION, capabilities: [...ownCapabilities] } : { version: release };
+  if (release === "unannounced") await announcements.delete(id);
+  else await announcements.put(id, { id, addresses: [], apiUrls: [], ...announced });
 }
 
 interface RosterComponents
@@ -90,6 +114,6 @@ export function createTestRoster(components: RosterComponents, self: TestNode): 
       isPending: async () => false,
       toMultiaddrs: async () => [],
     },
-    { name: self.name, version: "1.0.0", bootEpoch: self.bootEpoch, startedAtMs: clock.now() },
+    { name: self.name, version: VERSION, bootEpoch: self.bootEpoch, startedAtMs: clock.now() },
   );
 }

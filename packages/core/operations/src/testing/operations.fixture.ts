@@ -112,6 +112,7 @@ export class OperationsWorld {
         nodes: {
           all: () => members,
           nameOf: (node) => node.slice(0, 6),
+          capabilitiesOf: () => undefined,
           stateOf: (node) => (alive.get(node) === true ? "alive" : "dead"),
           observe(listener) {
             listeners.add(listener);

@@ -45,11 +45,6 @@ export interface EarlierMethod {
   outputOf?(answer: unknown, node: NodeId): unknown;
 }
 
+// Releases up to 0.3.0 compare these two texts, so they must not change.
 export const UNKNOWN_PROCEDURE = "This node does not support this request: it may run an older version";
 export const FOR_ANOTHER_NODE = "The request is for another node";
-/** The error messages with which released peers refuse a procedure that they do not know or cannot be forwarded. */
-export const NOT_KNOWN: readonly string[] = [
-  UNKNOWN_PROCEDURE,
-  FOR_ANOTHER_NODE,
-  `This peer does not answer ${CALL_METHOD}`,
-];

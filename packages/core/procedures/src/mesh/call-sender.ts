@@ -16,8 +16,14 @@ import {
   type EarlierMethod,
   MAX_ANSWER_BYTES,
   MAX_TIMEOUT_MS,
-  NOT_KNOWN,
 } from "./call-message.ts";
+import {
+  hasCapability,
+  isUnimplemented,
+  needsOf,
+  requireCapability,
+  unknownProcedureError,
+} from "./capabilities.ts";
 import { expectMember, forwardedError, isGone, type MeshNodes, whileAlive } from "./mesh-nodes.ts";
 
 /** How long another node may take for a read that has no deadline. A change may take up to `MAX_TIMEOUT_MS`. */
@@ -40,7 +46,7 @@ interface CallSenderComponents {
 /**
  * Sends a call to another node once, within the caller's deadline and with evidence of the caller.
  *
- * @throws MeshError NOT_FOUND if the node is not a member; UNAVAILABLE, at once, if it is known to be down
+ * @throws MeshError NOT_FOUND if the node is not a member; UNAVAILABLE, at once, if it is known to be down; `upgradeNeeded`
  */
 export type Forward = <Input extends z.ZodObject, Output extends z.ZodType>(
   definition: ProcedureDefinition<Input, Output>,
@@ -49,21 +55,26 @@ export type Forward = <Input extends z.ZodObject, Output extends z.ZodType>(
 
 /** Sends calls to other nodes, in the format that each one understands. */
 export function callSender({ network, nodes, earlier }: CallSenderComponents): Forward {
-  /** Nodes that have refused the current format. They still accept the earlier methods after an upgrade. */
+  /** Nodes that have refused the current format. */
   const older = new Set<NodeId>();
+
+  /** Only 5d809ce needs these methods, but its version does not tell it from the other releases of 0.1.0, which also accept them. */
+  function earlierMethodFor(node: NodeId, procedure: string): EarlierMethod | undefined {
+    const method = earlier?.find((each) => each.standsFor(procedure));
+    return method === undefined || hasCapability(nodes, node, "features-0.2") ? undefined : method;
+  }
 
   /**
    * @returns the response; undefined if it is not JSON or too long
    * @throws MeshError as `Network.request`; INVALID_ARGUMENT if the call is too long
    */
   async function send(node: NodeId, call: CallMessage, options: RequestOptions): Promise<unknown> {
-    const method = earlier?.find((each) => each.standsFor(call.procedure));
+    const method = earlierMethodFor(node, call.procedure);
     if (method === undefined || !older.has(node)) {
       try {
         return await request(node, CALL_METHOD, call, options);
       } catch (error) {
-        const isTooOld = error instanceof MeshError && NOT_KNOWN.includes(error.message);
-        if (method === undefined || !isTooOld) throw error;
+        if (method === undefined || !isUnimplemented(error)) throw error;
         older.add(node);
       }
     }
@@ -92,6 +103,7 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
         { manual: "concepts/failures" },
       );
     }
+    for (const need of needsOf(definition, input)) requireCapability(nodes, node, need);
     const isTimed = definition.isUntimed !== true;
     const untimedMs =
       definition.effect === "read" && definition.isSlow !== true ? UNTIMED_READ_MS : MAX_TIMEOUT_MS;
@@ -113,7 +125,9 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
           definition.effect === "read" ? "" : ". It may still make the change: check before you retry";
         throw new MeshError("UNAVAILABLE", `The node did not respond in time${outlook}`);
       }
-      throw forwardedError(error, nodes.nameOf(node));
+      throw (
+        unknownProcedureError(error, definition, { nodes, node }) ?? forwardedError(error, nodes.nameOf(node))
+      );
     });
     const parsed = definition.output.safeParse(answer);
     if (!parsed.success || !isAnswer(parsed.data)) throw new InvalidResponseError(node);

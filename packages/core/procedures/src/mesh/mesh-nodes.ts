@@ -9,6 +9,8 @@ export interface MeshNodes {
   nameOf(node: NodeId): string;
   /** Always `alive` for this node. */
   stateOf(node: NodeId): MembershipState;
+  /** What the node last announced, even if it is down. Undefined until it has been heard from. See `hasCapability`. */
+  capabilitiesOf(node: NodeId): readonly string[] | undefined;
   /** Calls back with each node whose membership state changes. */
   observe(listener: (node: NodeId) => void): Unsubscribe;
 }
@@ -33,7 +35,7 @@ export function isGone(nodes: Pick<MeshNodes, "stateOf">, node: NodeId): boolean
  * @throws MeshError UNAVAILABLE if the node went away meanwhile, in which case it may have done the work; what `ask` throws
  */
 export async function whileAlive<T>(
-  nodes: MeshNodes,
+  nodes: Pick<MeshNodes, "nameOf" | "observe" | "stateOf">,
   node: NodeId,
   ask: (signal: AbortSignal) => Promise<T>,
   signal?: AbortSignal,

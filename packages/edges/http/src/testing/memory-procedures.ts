@@ -127,6 +127,7 @@ export function localDispatcher(): Dispatcher {
     nodes: {
       all: () => [nodeId(0)],
       nameOf: (node) => node,
+      capabilitiesOf: () => undefined,
       stateOf: () => "alive",
       observe: () => () => {},
     },

@@ -24,7 +24,13 @@ async function startGateway(deliver: (call: Call, node: string) => Promise<Relay
   const asked: string[] = [];
   const components = {
     clock: new VirtualClock(),
-    membership: { all: () => [], stateOf: () => "alive", nameOf: String, observe: ignore },
+    membership: {
+      all: () => [],
+      capabilitiesOf: () => undefined,
+      stateOf: () => "alive",
+      nameOf: String,
+      observe: ignore,
+    },
     nodes: { self: "laptop", nameOf: String },
     ownNode: { get: () => undefined },
     deployments: { all: () => [stored], get: () => stored, observe: ignore },

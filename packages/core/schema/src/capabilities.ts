@@ -1,0 +1,51 @@
+// What a node's release can do, and the error for a request that it cannot serve.
+import type { ManualPlace } from "./manual.ts";
+import { MeshError } from "./mesh-error.ts";
+
+/** What this release announces. Add a name for each new procedure or field that nodes send to each other. Never remove one. */
+export const ownCapabilities = [
+  /** Everything that 0.2.0 has. */
+  "features-0.2",
+  /** Everything that 0.3.0 has. */
+  "features-0.3",
+  /** Tells other nodes its problems. */
+  "problems",
+] as const;
+
+export type Capability = (typeof ownCapabilities)[number];
+
+/** All features work with a node that has this: the newest capability of the previous release. */
+export const FULL_SUPPORT: Capability = "features-0.3";
+
+/** The releases that announce only their version. The three releases of 0.1.0 cannot be told apart. */
+const PAST_RELEASES: ReadonlyMap<string, readonly Capability[]> = new Map([
+  ["0.1", []],
+  ["0.2", ["features-0.2"]],
+  ["0.3", ["features-0.2", "features-0.3"]],
+]);
+
+/** @returns names that may include those of later releases; undefined for an unknown version that announces none */
+export function announcedCapabilities(announcement: {
+  readonly version: string;
+  readonly capabilities?: readonly string[] | undefined;
+}): readonly string[] | undefined {
+  return announcement.capabilities ?? PAST_RELEASES.get(announcement.version.split(".", 2).join("."));
+}
+
+/** Also identifies the error, because `manual` is a detail that nodes and HTTP clients already pass on. */
+const UPGRADE_FIRST: ManualPlace = "reference/compatibility#upgrade-it-first";
+
+/**
+ * Creates the UNIMPLEMENTED error for a node that is too old for a request.
+ *
+ * @param ability completes "which cannot", such as "enforce a block"
+ */
+export function upgradeNeeded(nodeName: string, ability = "do this"): MeshError {
+  const message = `${nodeName} runs an older version, which cannot ${ability}: upgrade it first`;
+  return new MeshError("UNIMPLEMENTED", message, { manual: UPGRADE_FIRST });
+}
+
+/** Whether an error comes from `upgradeNeeded`, on this node or another. */
+export function isUpgradeNeeded(error: unknown): boolean {
+  return error instanceof MeshError && error.details.manual === UPGRADE_FIRST;
+}

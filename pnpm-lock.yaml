@@ -163,6 +163,9 @@ importers:
       '@pi-controller/power':
         specifier: workspace:*
         version: link:../features/power
+      '@pi-controller/problems':
+        specifier: workspace:*
+        version: link:../features/problems
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../features/provisioning
@@ -1690,6 +1693,33 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/features/problems:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/features/provisioning:
     dependencies:
       '@pi-controller/cli-kit':
@@ -2031,6 +2061,9 @@ importers:
       '@pi-controller/power':
         specifier: workspace:*
         version: link:../packages/features/power
+      '@pi-controller/problems':
+        specifier: workspace:*
+        version: link:../packages/features/problems
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../packages/core/procedures

@@ -88,6 +88,7 @@ export const smokeTests: readonly string[] = [
   ...within("packages/features/rules/src/", ["check-rule.test.ts", "cycles.test.ts", "engine/", "node/"]),
   "packages/features/sensors/",
   "packages/features/signatures/",
+  "packages/features/problems/",
   ...within("packages/features/topology/src/", ["cli/", "feature.test.ts"]),
   ...within("packages/features/upgrades/src/", ["contract/", "updates/"]),
   "packages/features/views/",

@@ -23,6 +23,7 @@ import { operationProcedures } from "@pi-controller/operations";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { type PowerPorts, powerFeature } from "@pi-controller/power";
+import { problemsFeature } from "@pi-controller/problems";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { signaturesFeature } from "@pi-controller/signatures";
 import { linksFeature, topologyFeature } from "@pi-controller/topology";
@@ -94,6 +95,11 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
   });
   const offers = createServiceOffers(member, context, clusters);
   const [security, replacement] = createMembership(member, context, { clusters, features: () => features });
+  const problems = problemsFeature(context(manifests.problems), {
+    sources: () => features.flatMap((feature) => feature.problems ?? []),
+    observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
+    downtimeOf: power.downtimeOf,
+  });
   const features: readonly MemberFeature[] = [
     pins,
     { earlyServices: [files], services: [packages] },
@@ -140,6 +146,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     security,
     replacement,
     createSignatures(member, context, () => features),
+    problems,
   ];
   return features;
 }

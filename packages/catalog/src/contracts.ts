@@ -22,6 +22,7 @@ import * as nodes from "@pi-controller/nodes/contract";
 import * as operations from "@pi-controller/operations/contract";
 import * as pins from "@pi-controller/pins/contract";
 import * as power from "@pi-controller/power/contract";
+import * as problems from "@pi-controller/problems/contract";
 import * as provisioning from "@pi-controller/provisioning/contract";
 import * as rules from "@pi-controller/rules/contract";
 import * as sensors from "@pi-controller/sensors/contract";
@@ -55,6 +56,7 @@ export const contracts = {
   operations,
   pins,
   power,
+  problems,
   provisioning,
   rules,
   sensors,

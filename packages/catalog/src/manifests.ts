@@ -20,6 +20,7 @@ import { manifest as mqtt } from "@pi-controller/mqtt/manifest";
 import { manifest as operations } from "@pi-controller/operations/manifest";
 import { manifest as pins } from "@pi-controller/pins/manifest";
 import { manifest as power } from "@pi-controller/power/manifest";
+import { manifest as problems } from "@pi-controller/problems/manifest";
 import { manifest as provisioning } from "@pi-controller/provisioning/manifest";
 import { manifest as roster } from "@pi-controller/roster/manifest";
 import { manifest as rules } from "@pi-controller/rules/manifest";
@@ -52,6 +53,7 @@ export const manifests = {
   operations,
   pins,
   power,
+  problems,
   provisioning,
   roster,
   rules,

@@ -45,6 +45,8 @@ import { cli as pinsCli } from "@pi-controller/pins/cli";
 import * as pins from "@pi-controller/pins/contract";
 import { cli as powerCli } from "@pi-controller/power/cli";
 import * as power from "@pi-controller/power/contract";
+import { cli as problemsCli } from "@pi-controller/problems/cli";
+import * as problems from "@pi-controller/problems/contract";
 import { cli as provisioningCli } from "@pi-controller/provisioning/cli";
 import * as provisioning from "@pi-controller/provisioning/contract";
 import { cli as rulesCli } from "@pi-controller/rules/cli";
@@ -86,6 +88,7 @@ export const contracts = {
   operations: (): typeof operations => operations,
   pins: (): typeof pins => pins,
   power: (): typeof power => power,
+  problems: (): typeof problems => problems,
   provisioning: (): typeof provisioning => provisioning,
   rules: (): typeof rules => rules,
   sensors: (): typeof sensors => sensors,
@@ -120,6 +123,7 @@ export const cli = {
   operations: (): typeof operationsCli => operationsCli,
   pins: (): typeof pinsCli => pinsCli,
   power: (): typeof powerCli => powerCli,
+  problems: (): typeof problemsCli => problemsCli,
   provisioning: (): typeof provisioningCli => provisioningCli,
   rules: (): typeof rulesCli => rulesCli,
   sensors: (): typeof sensorsCli => sensorsCli,

@@ -37,7 +37,10 @@ export interface Problem {
   readonly family?: FamilyWording | undefined;
   /** When it began, as Unix time in ms, if that is known and stays the same across restarts. */
   readonly sinceMs?: number | undefined;
-  /** The keys of problems, on any node, that would explain this one. It is shown under the first that is listed. */
+  /**
+   * The keys of problems that would explain this one. It is shown under the first that is listed. A key of one word, such as
+   * `disk`, means this node's problem; others match on any node.
+   */
   readonly causes?: readonly string[] | undefined;
   /** Set if every node reaches this verdict from shared state. Then no other node is asked, and only one sends the alert. */
   readonly isMeshWide?: boolean | undefined;

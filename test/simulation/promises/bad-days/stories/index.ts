@@ -20,6 +20,7 @@ export const exceptions: Partial<Record<FeatureName, string>> = {
   identity: "It needs two machines with one identity, and the simulated network has one for each",
   kubernetes: "It has no change of its own, and needs a Kubernetes API server",
   meshAddress: "The address must be in the subnet of a real network interface",
+  problems: "Every trouble checks the list",
   provisioning: "Every change needs another machine with an SSH server",
   workloads: "Every change needs a Kubernetes API server",
 };

@@ -1,0 +1,18 @@
+import { command, type FeatureCli } from "@pi-controller/cli-kit";
+import { dismissProblem, listProblems, restoreProblem } from "../contract/index.ts";
+
+export const cli: FeatureCli = {
+  commands: [
+    command(listProblems, {
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Id", of: ({ id }) => id },
+        { title: "Severity", of: ({ severity }) => severity },
+        { title: "Problem", of: ({ title }) => title },
+        { title: "Dismissed by", of: ({ dismissed }) => dismissed?.by ?? null, isOptional: true },
+        { title: "Remedy", of: ({ remedy }) => remedy },
+      ],
+    }),
+    command([dismissProblem, restoreProblem], { example: "3f9a1c2e" }),
+  ],
+};

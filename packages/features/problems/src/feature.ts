@@ -1,0 +1,63 @@
+import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
+import { implement } from "@pi-controller/procedures";
+import { Subscriptions } from "@pi-controller/runtime";
+import { dismissProblem, listProblems, restoreProblem } from "./contract/index.ts";
+import { DismissalReview } from "./dismissals.ts";
+import { Incidents } from "./incidents.ts";
+import { problemCounts } from "./metrics.ts";
+import { absentNodes } from "./node-problems.ts";
+import { OwnProblems } from "./own-problems.ts";
+import type { ProblemsPorts } from "./ports.ts";
+import { ProblemList } from "./problem-list.ts";
+import { dismissalsCollection, problemId } from "./records.ts";
+import { serveReports } from "./reports.ts";
+
+export interface ProblemsFeature extends Feature {
+  /** What all features of this node find, for alerts. */
+  readonly findings: Required<Pick<ProblemSource, "current" | "observe">>;
+}
+
+/** The one list of what is wrong in the mesh. It is worked out when somebody reads it. */
+export function problemsFeature(context: MeshContext, ports: ProblemsPorts): ProblemsFeature {
+  const components = { ...context, ...ports };
+  const own = new OwnProblems(components);
+  const incidents = new Incidents(components);
+  const review = new DismissalReview(components, own);
+  const problems = new ProblemList({ ...components, checkOwn });
+  serveReports(context.network, checkOwn);
+
+  async function checkOwn(): Promise<readonly Problem[]> {
+    await own.refresh();
+    review.trigger();
+    return own.list();
+  }
+
+  return {
+    procedures: [
+      implement(listProblems, async ({ all }, { requester }) => ({
+        items: (await problems.list(requester)).filter(({ dismissed }) => all || dismissed === null),
+      })),
+      implement(dismissProblem, ({ id }, { requester }) => problems.dismiss(id, requester)),
+      implement(restoreProblem, ({ id }, { requester }) => problems.restore(id, requester)),
+    ],
+    // The output guard reports its trips before the ordinary services start.
+    storageServices: [incidents],
+    services: [review],
+    problems: { current: () => [...absentNodes(components), ...incidents.list()] },
+    metrics() {
+      // A scrape cannot wait, so the costly checks show in the next one.
+      void own.refresh();
+      const dismissals = context.documents.mesh.collection(dismissalsCollection);
+      return [problemCounts(own.list().filter((each) => dismissals.get(problemId(each)) === undefined))];
+    },
+    findings: {
+      current: () => own.findings(),
+      observe(listener) {
+        const subscriptions = new Subscriptions();
+        subscriptions.add(...ports.sources().flatMap((source) => source.observe?.(listener) ?? []));
+        return () => subscriptions.end();
+      },
+    },
+  };
+}

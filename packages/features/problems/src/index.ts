@@ -1,0 +1,1 @@
+export { type ProblemsFeature, problemsFeature } from "./feature.ts";

@@ -1,0 +1,66 @@
+// How the node that a user asks collects the problems of all others.
+import type { Problem } from "@pi-controller/feature/problems";
+import { askPeer, NO_INPUT, peerMethod, serveMethod } from "@pi-controller/mesh";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import * as z from "zod";
+import { byUrgency, type ReportedProblem } from "./grouping.ts";
+import { silentNode } from "./node-problems.ts";
+import { CHECK_TIMEOUT_MS } from "./own-problems.ts";
+import type { ProblemsComponents } from "./ports.ts";
+import { problemSchema, shortened } from "./records.ts";
+
+const MAX_PROBLEMS = 300;
+const REQUESTS_AT_ONCE = 32;
+const TIMEOUT_MS = CHECK_TIMEOUT_MS + 1_000;
+
+type Components = Pick<ProblemsComponents, "membership" | "network">;
+
+const reportMethod = peerMethod({
+  name: "problems.report",
+  input: NO_INPUT,
+  output: z.object({ problems: z.array(problemSchema).max(MAX_PROBLEMS) }),
+});
+
+/** Selects the most urgent of the problems that other nodes cannot find for themselves. */
+export function reportOf(problems: readonly Problem[]): Problem[] {
+  return problems
+    .filter(({ isMeshWide }) => !isMeshWide)
+    .sort(byUrgency)
+    .slice(0, MAX_PROBLEMS)
+    .map(shortened);
+}
+
+export function serveReports(
+  network: Components["network"],
+  checkOwn: () => Promise<readonly Problem[]>,
+): void {
+  serveMethod(network, reportMethod, async () => ({ problems: reportOf(await checkOwn()) }));
+}
+
+/** Asks every other node that is running. Never rejects: a node that does not answer is a problem. */
+export async function collectReports(components: Components): Promise<ReportedProblem[]> {
+  const { membership, network } = components;
+  const isRunning = (node: NodeId): boolean => ["alive", "suspect"].includes(membership.stateOf(node));
+  const waiting = membership
+    .all()
+    .filter((node) => node !== network.self && isRunning(node))
+    .values();
+  const reported: ReportedProblem[] = [];
+  async function askInTurn(): Promise<void> {
+    for (const node of waiting) reported.push(...(await askNode(components, node)));
+  }
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, askInTurn));
+  return reported;
+}
+
+async function askNode({ membership, network }: Components, node: NodeId): Promise<ReportedProblem[]> {
+  const ask = () => askPeer(network, node, reportMethod, undefined, { timeoutMs: TIMEOUT_MS });
+  try {
+    // The first request to a node that has restarted may only find that the old connection is gone.
+    const { problems } = await ask().catch(ask);
+    return problems.map((problem) => ({ ...problem, node }));
+  } catch (error) {
+    if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return [];
+    return [{ ...silentNode(node, membership.nameOf(node), membership.nameOf(network.self)), isGap: true }];
+  }
+}

@@ -16,7 +16,12 @@ import { jobsFeature } from "@pi-controller/jobs";
 import { type KubernetesPorts, kubernetesFeature } from "@pi-controller/kubernetes";
 import { clusterLocksFeature, JournalStorage, locksFeature } from "@pi-controller/locks";
 import { logsFeature } from "@pi-controller/logs";
-import { doctorFeature, interfacesFeature, machineFeature } from "@pi-controller/machine";
+import {
+  doctorFeature,
+  interfacesFeature,
+  machineFeature,
+  machineProblemsFeature,
+} from "@pi-controller/machine";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
 import { clockFeature, locationFeature, nodesFeature, timeZoneFeature } from "@pi-controller/nodes";
 import { operationProcedures } from "@pi-controller/operations";
@@ -110,6 +115,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     { procedures: operationProcedures(member.operations) },
     logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
+    machineProblemsFeature(context(manifests.machine), member),
     interfacesFeature(context(manifests.machine), pins.local),
     createDoctor(member, context, apps, clusters),
     releases,
@@ -134,7 +140,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       pins: pins.local,
       clusterChecks: clusters.conditions,
       downtimeOf: power.downtimeOf,
-      replacements: replacement.unfinished,
+      replacements: () => [],
       appProblems: () => [...apps.oversight.problems(), ...deployments.backupProblems()],
     }),
     address,

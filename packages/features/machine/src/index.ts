@@ -9,6 +9,7 @@ import { machineActions } from "./root/index.ts";
 export { type BootLevelsFeature, bootLevelsFeature } from "./boot-levels.ts";
 export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";
 export { type InterfacesPorts, interfacesFeature } from "./interfaces.ts";
+export { type MachineProblemsPorts, machineProblemsFeature } from "./problems/feature.ts";
 
 export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "rootClient"> {
   readonly host: Pick<Host, "reboot">;

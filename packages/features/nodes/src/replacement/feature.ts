@@ -4,12 +4,12 @@ import { type CallContext, implement } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as contract from "../contract/replacement.ts";
 import type { ReplacementContext, ReplacementPorts } from "./ports.ts";
+import { ReplacementProblems } from "./problems.ts";
 import {
   createFormerNodes,
   DEPOSIT,
-  type FormerNode,
+  formerNodesCollection,
   inspectReplacement,
-  isDone,
   isUnderway,
   standBy,
   WITHDRAW,
@@ -17,16 +17,7 @@ import {
 
 const MAX_DEPOSIT_BYTES = 8_192;
 
-interface UnfinishedReplacement {
-  /** The old node's name. */
-  readonly name: string;
-  /** Undefined while it runs, or if another node reports it. */
-  readonly problem: "failed" | "stalled" | undefined;
-}
-
 export interface ReplacementFeature extends Feature {
-  /** For alerts. */
-  readonly unfinished: () => readonly UnfinishedReplacement[];
   /** Runs a revocation, and keeps what it deletes for a later replacement. A failure to do that never stops the revocation. */
   readonly aroundRevocation: <T>(node: NodeId, call: CallContext, revoke: () => Promise<T>) => Promise<T>;
 }
@@ -39,12 +30,14 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     return new Replacements({ ...context, ...ports, records });
   });
   const load = () => service.load();
-  let unfinished: readonly FormerNode[] = [];
+  const problems = new ReplacementProblems({
+    nodes: context.nodes,
+    hasRecords: () => context.documents.mesh.collection(formerNodesCollection).all().length > 0,
+    isCoordinating: (oldNode) => service.loaded?.isCoordinating(oldNode) === true,
+  });
   records.observe(({ ignored, inEffect }) => {
     // A lapsed signature stops a replacement too, and must not end its alert.
-    unfinished = [...inEffect, ...ignored].filter(
-      ({ progress }) => progress !== undefined && !isDone(progress),
-    );
+    problems.update([...inEffect, ...ignored]);
     if (!inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self)) return;
     load().then(
       ({ standby }) => standby.watch(),
@@ -53,11 +46,7 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
   });
   keepDeposits(context);
   return {
-    unfinished: () =>
-      unfinished.map((former) => ({
-        name: former.name,
-        problem: service.loaded?.isCoordinating(former.node) ? undefined : problemOf(former, context),
-      })),
+    problems: { current: () => problems.findings() },
     procedures: [
       implement(contract.planReplacement, async (input, call) => (await load()).plan(input, call)),
       implement(contract.replaceNode, async (input, call) => (await load()).replace(input, call)),
@@ -95,17 +84,4 @@ function keepDeposits({ network }: ReplacementContext): void {
     return new Uint8Array();
   });
   network.handle(WITHDRAW, async ({ from }) => deposits.get(from) ?? new Uint8Array());
-}
-
-/** Judges a replacement that is not running here. One node reports it: its coordinator, or else the new node, or else the first. */
-function problemOf(
-  { node, progress }: FormerNode,
-  { nodes }: ReplacementContext,
-): UnfinishedReplacement["problem"] {
-  const alive = nodes.all().filter((id) => id !== node && nodes.isAlive(id));
-  const reporter = [progress?.coordinator, progress?.newNode, ...alive.toSorted()].find((id) =>
-    alive.some((each) => each === id),
-  );
-  if (reporter !== nodes.self) return undefined;
-  return progress?.coordinator === null ? "failed" : "stalled";
 }

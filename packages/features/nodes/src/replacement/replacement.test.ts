@@ -1,5 +1,6 @@
 import "./replacements.ts";
 import { hash } from "node:crypto";
+import { type Finding, isProblem } from "@pi-controller/feature/problems";
 import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { manifest } from "@pi-controller/roster/manifest";
 import { sleep } from "@pi-controller/runtime";
@@ -22,6 +23,8 @@ const OLD = "node-id-old";
 const NEW = "node-id-new";
 const TOKEN = "pic_secret";
 const STEP_MS = 1_000;
+const FAILURE = { text: "Some steps have failed.", graceMs: 0 };
+const INTERRUPTION = { text: "It was interrupted, and cannot go on by itself.", graceMs: 5 * 60_000 };
 const ALL_MOVED = { lamp: NEW, pump: NEW, app: NEW };
 
 /** A mesh in which the node `old` has died with two devices and an app. Each step takes a second, and the app half a minute. */
@@ -58,11 +61,13 @@ class Scene {
     return Object.fromEntries(this.places);
   }
 
-  /** The problems that the running nodes pass to their alerts. */
-  get problems(): string[] {
-    return this.mesh.peers.flatMap(({ features }) =>
-      features.replacement.unfinished().flatMap(({ problem }) => problem ?? []),
-    );
+  get findings(): Finding[] {
+    return this.mesh.peers.flatMap(({ features }) => features.replacement.problems?.current?.() ?? []);
+  }
+
+  /** The problems that the running nodes report. */
+  get problems(): object[] {
+    return this.findings.filter(isProblem).map(({ alert, text }) => ({ text, graceMs: alert?.graceMs }));
   }
 
   /** Starts the replacement, and cuts its coordinator's power. */
@@ -328,7 +333,7 @@ it.each([null, "node-id-b"])(
 );
 
 const FINISHED = { state: "done", placed: ALL_MOVED, problems: [] };
-const STALLED = { state: "interrupted", placed: {}, problems: ["stalled"] };
+const STALLED = { state: "interrupted", placed: {}, problems: [INTERRUPTION] };
 
 describe.each([...killTimesMs.slice(1), 20_000, 34_000])("unattended, with a kill after %i ms", (afterMs) => {
   it("finishes if the coordinator stays dead", async () => {
@@ -367,7 +372,7 @@ it("leaves only the steps that need the password to the user", async () => {
   expect(await scene.outcome()).toEqual({
     state: "incomplete",
     placed: { lamp: NEW, app: NEW },
-    problems: ["failed"],
+    problems: [FAILURE],
   });
 });
 
@@ -409,10 +414,15 @@ it("asks for help with a failed step until it is done", async () => {
   const scene = await Scene.start();
   scene.broken.add("lamp");
   await scene.replace();
-  expect(scene.problems).toEqual(["failed"]);
+  expect(scene.problems).toEqual([FAILURE]);
   scene.broken.clear();
   await scene.replace();
-  expect(scene.mesh.peer("new").features.replacement.unfinished()).toEqual([]);
+  const recovery = { key: "replacement old", recovery: "The replacement of old no longer needs your help" };
+  expect(scene.findings).toEqual([recovery, recovery, recovery]);
+});
+
+it("has nothing undecided in a mesh without replacements", async () => {
+  expect((await Scene.start()).findings).toEqual([]);
 });
 
 it("stops at a coordinator that was cut off, once the new node has taken over", async () => {

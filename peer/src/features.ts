@@ -141,7 +141,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
       clusterChecks: clusters.conditions,
       downtimeOf: power.downtimeOf,
       replacements: () => [],
-      appProblems: () => [...apps.oversight.problems(), ...deployments.backupProblems()],
+      appProblems: () => deployments.backupProblems(),
     }),
     address,
     flags,

@@ -20,6 +20,7 @@ import type { Steps } from "./node/steps.ts";
 import * as here from "./node-procedures.ts";
 import type { AppsPorts } from "./ports.ts";
 import { type AppOversight, appOversight } from "./problems/app-oversight.ts";
+import { type AppProblemSource, appProblemSource } from "./problems/problem-source.ts";
 import { copyOn, repositoriesCollection } from "./records.ts";
 import { AppRegistry } from "./registry/app-registry.ts";
 import { appsBackupPart } from "./registry/backup-part.ts";
@@ -68,6 +69,8 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
   });
   const parts = { clusterData, keeper, node, requests };
   const steps = stepActions(parts);
+  const problems = appProblemSource(components, () => node.loaded?.outage());
+  const loader = loadOnDemand(components, parts, problems);
   return {
     clusterData: {
       backupsOf: (name) => storedBackups(context, name),
@@ -83,10 +86,11 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     actions: steps.actions,
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
+    problems,
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
     recertify: (password, call) => recertifyApps(components, password, call),
-    services: [registry, keeper, clusterData, node, requests, loadOnDemand(components, parts), steps.service],
+    services: [registry, keeper, clusterData, node, requests, loader, steps.service],
   };
 }
 
@@ -217,7 +221,11 @@ function stepActions({ node }: Parts): { actions: StepAction[]; service: Service
 }
 
 /** Loads the parts when a record or another node needs them. */
-function loadOnDemand(components: AppsComponents, { clusterData, keeper, node, requests }: Parts): Service {
+function loadOnDemand(
+  components: AppsComponents,
+  { clusterData, keeper, node, requests }: Parts,
+  problems: AppProblemSource,
+): Service {
   const { documents, network, nodes, operations, registry } = components;
   const hasCopies = (): boolean =>
     registry.all().some((record) => copyOn(record, nodes.self) !== undefined) ||
@@ -225,6 +233,7 @@ function loadOnDemand(components: AppsComponents, { clusterData, keeper, node, r
   return backgroundService("app watch", (subscriptions) => {
     const passes = new Reconciler(components, {
       async pass() {
+        await problems.prepare();
         if (hasCopies()) await node.load();
         if (documents.own.collection(repositoriesCollection).all().length > 0) await keeper.load();
       },

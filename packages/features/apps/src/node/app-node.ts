@@ -41,6 +41,8 @@ export interface AppNode extends Service {
   readonly reader: BackupReader;
   readonly steps: Steps;
   readonly states: StateRequests;
+  /** See `Reporter.outage`. */
+  readonly outage: () => string | undefined;
   readonly queries: Queries;
   readonly mounts: NodeMounts;
   readonly removal: Removal;
@@ -118,6 +120,7 @@ export async function createAppNode(
     reader: parts.reader,
     states: new StateRequests(parts),
     mounts: new NodeMounts(parts),
+    outage: () => reporter.outage,
     queries: new Queries({ ...parts, reporter }),
     answers: {
       "apps.bundle": (_, from) => moves.handOverFiles(from),

@@ -22,6 +22,7 @@ export class Reporter {
   readonly #failures = new Map<string, string>();
   /** By app; null after a successful backup. Without an entry, the stored report applies. */
   readonly #backupProblems = new Map<string, string | null>();
+  #outage: string | undefined;
 
   constructor(components: NodeComponents, names: NodeNames) {
     this.#components = components;
@@ -30,6 +31,11 @@ export class Reporter {
 
   get(name: string): InstanceReport | undefined {
     return this.#reports.get(name);
+  }
+
+  /** Why Docker or the helper did not answer the last check. */
+  get outage(): string | undefined {
+    return this.#outage;
   }
 
   isEmpty(): boolean {
@@ -61,6 +67,7 @@ export class Reporter {
 
   async report(copies: readonly CopyStatus[]): Promise<void> {
     const { apps, clock, nodes, registry } = this.#components;
+    this.#outage = undefined;
     this.#crashes.observe(
       copies.flatMap(({ containers }) => containers),
       clock.monotonic(),
@@ -76,10 +83,11 @@ export class Reporter {
 
   /** Marks all running apps as unhealthy when Docker or the helper does not answer. */
   async reportOutage(problem: string): Promise<void> {
+    this.#outage = problem.slice(0, 1_024);
     for (const { name } of this.#components.registry.all()) {
       const last = this.get(name);
       if (last !== undefined && last.state !== "stopped")
-        await this.#put(name, { ...last, state: "unhealthy", problem: problem.slice(0, 1_024) });
+        await this.#put(name, { ...last, state: "unhealthy", problem: this.#outage });
     }
   }
 

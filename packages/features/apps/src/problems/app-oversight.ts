@@ -3,11 +3,8 @@ import { localAccess } from "@pi-controller/hosts";
 import type { AppsComponents } from "../components.ts";
 import { instanceReportsCollection } from "../records.ts";
 import type { AppsFinding } from "./doctor-check.ts";
-import type { AppProblems, OwnProblems } from "./own-problems.ts";
 
 export interface AppOversight {
-  /** For alerts. Empty until the first call has loaded its code. */
-  readonly problems: () => readonly AppProblems[];
   /** For the doctor; undefined on a node that does not allow apps. @throws MeshError if the root helper fails */
   readonly diagnose: () => Promise<AppsFinding | undefined>;
   /** The images that apps run, as their Compose files name them. */
@@ -15,25 +12,9 @@ export interface AppOversight {
 }
 
 export function appOversight(components: AppsComponents): AppOversight {
-  const { documents, logger, nodes, registry, root } = components;
+  const { documents, nodes, registry, root } = components;
   const ownReports = () => documents.own.collection(instanceReportsCollection);
-  let loading: Promise<void> | undefined;
-  let own: OwnProblems | undefined;
-  async function load(): Promise<void> {
-    const { OwnProblems } = await import("./own-problems.ts");
-    const { backupRisksOf } = await import("./backup-risks.ts");
-    own = new OwnProblems({
-      ...components,
-      records: () => registry.all(),
-      risksOf: (record) => backupRisksOf(components, record, nodes.self),
-    });
-  }
   return {
-    problems() {
-      if (ownReports().all().length === 0) return [];
-      loading ??= load().catch((error: unknown) => logger.error({ error }, "Could not load apps' alerts"));
-      return own?.list() ?? [];
-    },
     async diagnose() {
       const { allowsApps } = await import("@pi-controller/hosts/app-permission");
       if (components.isSimulated || !(await allowsApps(localAccess()))) return undefined;

@@ -2,6 +2,8 @@
 import "@pi-controller/trust/x509";
 import "../node/app-node.ts";
 import "../node/keeper-service.ts";
+import "../problems/own-problems.ts";
+import "../problems/placement-problems.ts";
 import "../requests.ts";
 import type { FeatureContext } from "@pi-controller/feature";
 import { type CallOptions, type NodeOptions, type PeerParts, TestMesh } from "@pi-controller/feature/testing";

@@ -1,0 +1,46 @@
+import type { Finding, Problem, ProblemSource } from "@pi-controller/feature/problems";
+import { asSentence } from "@pi-controller/feature/sentence";
+import type { MeshEvent } from "@pi-controller/schema";
+import type { AppsComponents } from "../components.ts";
+import { aboutApp } from "./about-app.ts";
+
+export interface AppProblemSource extends ProblemSource {
+  /** Imports the checks if the mesh has apps. Call it once the records are read, and whenever they change. */
+  readonly prepare: () => Promise<void>;
+}
+
+/** @param outage why this node cannot list its containers; undefined if it can */
+export function appProblemSource(
+  components: AppsComponents,
+  outage: () => string | undefined,
+): AppProblemSource {
+  const { nodes, registry } = components;
+  const hasApps = (): boolean => registry.all().some(({ state }) => state !== "deleted");
+  let current = (): readonly Finding[] => [{ undecided: "app *" }];
+  return {
+    async prepare() {
+      const checks = hasApps() ? await import("./own-problems.ts") : undefined;
+      current = () => checks?.ownFindings(components, outage()) ?? [];
+    },
+    current: () => current(),
+    async onRequest() {
+      if (!hasApps()) return [];
+      const { placementProblems } = await import("./placement-problems.ts");
+      return placementProblems(components);
+    },
+    incidentOf: (event) =>
+      event.type === "apps.app.rolled-back" ? rollback(event, nodes.nameOf(nodes.self)) : undefined,
+  };
+}
+
+function rollback({ data }: MeshEvent, nodeName: string): Problem {
+  const name = String(data["app"]);
+  return {
+    ...aboutApp(name),
+    key: `app rollback ${name}`,
+    title: `The app ${name} on ${nodeName} was rolled back`,
+    text: asSentence(`The change failed: ${String(data["reason"])}`),
+    remedy: "Fix the cause, and try again.",
+    manual: "guides/compose#change-update-and-undo",
+  };
+}

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { Gateway } from "@pi-controller/access";
 import type { Succession } from "@pi-controller/backups";
 import type { FeatureContext } from "@pi-controller/feature";
+import type { StateStore } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
 import { meshFileStore } from "@pi-controller/files";
 import type { WearWatch } from "@pi-controller/hardware";
@@ -35,6 +36,7 @@ export interface Member extends FeatureParts<MemberSecurity> {
   /** Why changes cannot be stored now; null if they can. */
   readonly storageProblem: () => StorageProblem | null;
   readonly spillFiles: SpillFiles;
+  readonly state: StateStore;
   readonly gateway: Gateway;
   readonly host: OwnHost;
   readonly wear: WearWatch;
@@ -75,6 +77,7 @@ export function openShared(member: Member) {
   const context = <Declared extends FeatureManifest>(manifest: Declared): FeatureContext<Declared> => ({
     ...member.meshContext(manifest),
     settings: settingsOf(manifest, config),
+    state: member.state.of(manifest, vaultOf(manifest)),
     paths: statePaths(manifest, config.dataDir),
     vault: vaultOf(manifest) as FeatureContext<Declared>["vault"],
     files,

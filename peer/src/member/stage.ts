@@ -1,5 +1,6 @@
 import { Gateway } from "@pi-controller/access";
 import type { Succession } from "@pi-controller/backups";
+import { StateStore } from "@pi-controller/feature/state";
 import { overloadSampler } from "@pi-controller/hardware";
 import type { Api } from "@pi-controller/http";
 import type { IdentityCheck } from "@pi-controller/identity";
@@ -13,9 +14,10 @@ import { isPendingAt } from "../network/pending-network.ts";
 import { userRateLimits } from "../network/rate-limits.ts";
 import { listensOn } from "../network/reachable-names.ts";
 import type { Ports, Stage, StageEnd, StopOptions } from "../stage.ts";
-import { UNSAVED_STATEMENTS } from "../storage/data-directory.ts";
+import { OWNED_FILES, UNSAVED_STATEMENTS } from "../storage/data-directory.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
 import { SpillFiles } from "../storage/spill-files.ts";
+import { stateDisk } from "../storage/state-disk.ts";
 import { unsavedStatements } from "../storage/unsaved-statements.ts";
 import { createAnnouncers } from "./announcers.ts";
 import { createMemberApi } from "./api.ts";
@@ -44,9 +46,11 @@ export async function createMemberStage(
   disk?: DiskRefusal,
 ): Promise<MemberStage> {
   const spillFiles = new SpillFiles(context.component("peer"), context.memoryDirectory);
+  const files = stateDisk({ spillFiles, refusal: disk?.refusal }, config.dataDir);
+  const state = new StateStore({ ...context.component("peer"), disk: files }, OWNED_FILES);
   const node = await loadLocalNode(config.dataDir, store, context);
   const hardware = await createHardware(config, context, spillFiles);
-  return new MemberStage(config, { context, node, hardware, disk, spillFiles });
+  return new MemberStage(config, { context, node, hardware, disk, spillFiles, state });
 }
 
 interface MemberStageComponents {
@@ -55,6 +59,7 @@ interface MemberStageComponents {
   readonly hardware: Hardware;
   readonly disk: DiskRefusal | undefined;
   readonly spillFiles: SpillFiles;
+  readonly state: StateStore;
 }
 
 /**
@@ -75,13 +80,14 @@ export class MemberStage implements Stage {
   readonly ended: Promise<StageEnd> = this.#end.promise;
   readonly #disk: DiskRefusal | undefined;
   readonly #spillFiles: SpillFiles;
+  readonly #state: StateStore;
   #gateway: Gateway | undefined;
   #successor: Promise<Successor> | undefined;
   #phase: Phase = "starting";
   /** Another machine keeps this node's identity, so this one must not announce that the node leaves. */
   #isDismissed = false;
 
-  constructor(config: Config, { context, disk, hardware, node, spillFiles }: MemberStageComponents) {
+  constructor(config: Config, { context, disk, hardware, node, spillFiles, state }: MemberStageComponents) {
     const { component } = context;
     this.#config = config;
     this.#context = context;
@@ -89,6 +95,7 @@ export class MemberStage implements Stage {
     this.#hardware = hardware;
     this.#disk = disk;
     this.#spillFiles = spillFiles;
+    this.#state = state;
     this.#networking = createNetworking(config, {
       component,
       openNetwork: context.platform?.openNetwork,
@@ -173,6 +180,7 @@ export class MemberStage implements Stage {
     );
     return [
       this.#spillFiles,
+      this.#state,
       unsavedStatements({
         ...this.#context.component("trust"),
         trust: core.trust,
@@ -315,6 +323,7 @@ export class MemberStage implements Stage {
       hardware: this.#hardware,
       diskRefusal: this.#disk?.refusal,
       spillFiles: this.#spillFiles,
+      state: this.#state,
       storageProblem: () =>
         storageProblem({ disk: this.#disk, documents: parts.documents, spillFiles: this.#spillFiles }),
       gateway: this.#gatewayOf(parts),

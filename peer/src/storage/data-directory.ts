@@ -3,7 +3,7 @@ import { lstat, open, readdir, realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { errorCode, errorMessage, makeDirectory, syncFile } from "@pi-controller/runtime";
-import { type Manifest, MeshError, type StateFile } from "@pi-controller/schema";
+import { isManaged, type Manifest, MeshError, type StateFile } from "@pi-controller/schema";
 import { TPM_KEY, wipePaths } from "@pi-controller/trust";
 import { IDENTITY } from "./data-place.ts";
 
@@ -75,7 +75,7 @@ export const OWNED_FILES: readonly StateFile[] = [
   ...CORE_FILES,
   ...Object.values<Manifest>(manifests)
     .flatMap(({ stateFiles = {} }) => Object.values(stateFiles))
-    .filter(({ isWrittenByUser }) => !isWrittenByUser),
+    .filter((file) => isManaged(file) || !file.isWrittenByUser),
 ];
 
 /**

@@ -1,8 +1,10 @@
 // The SQLite databases in a data directory, or in a working copy of one.
+
 import { readdir, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { checkpointFile, describeFailure, isDamage } from "@pi-controller/database";
 import { ifThere } from "@pi-controller/runtime";
+import { isManaged } from "@pi-controller/schema";
 import { OWNED_FILES } from "./data-directory.ts";
 
 /** The suffix of a SQLite database's write-ahead log. */
@@ -12,7 +14,7 @@ export const WAL = "-wal";
 export async function findDatabases(directory: string): Promise<string[]> {
   const databases: string[] = [];
   for (const name of await readdir(directory)) {
-    if (!OWNED_FILES.some((file) => file.name === name && !file.isLarge)) continue;
+    if (!OWNED_FILES.some((file) => file.name === name && !isManaged(file) && !file.isLarge)) continue;
     const path = join(directory, name);
     const stats = await ifThere(stat(path));
     if (stats === undefined) continue;

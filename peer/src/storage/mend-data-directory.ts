@@ -3,9 +3,9 @@ import { lstat, open, readdir, readFile, readlink, rename, rm, stat } from "node
 import { join } from "node:path";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { errorCode, errorMessage, ifThere, type KeyCipher, type Logger } from "@pi-controller/runtime";
-import { MeshError, type StateFile } from "@pi-controller/schema";
+import { isManaged, MeshError, type StateFile } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
-import { AUTHORITY_KEY, DOCUMENTS, OWNED_FILES, ownedFileOf, TRUST } from "./data-directory.ts";
+import { AUTHORITY_KEY, DOCUMENTS, OWNED_FILES, TRUST } from "./data-directory.ts";
 import { IDENTITY } from "./data-place.ts";
 
 /** Checked like the owned files, but not wiped with them: an unclaimed peer writes and removes it itself. */
@@ -128,7 +128,9 @@ async function membershipProblem(directory: string, keys: KeyCipher): Promise<st
  * checked together with its journal files. Undefined if the entry is fine or does not exist.
  */
 async function problemOf(directory: string, name: string, keys: KeyCipher): Promise<string | undefined> {
-  const kind = ownedFileOf(name)?.kind;
+  const file = OWNED_FILES.find((each) => each.name === name);
+  if (file !== undefined && isManaged(file)) return problemOfManaged(join(directory, name));
+  const kind = file?.kind;
   const names = name.endsWith(".db") ? [name, ...COMPANIONS.map((suffix) => name + suffix)] : [name];
   for (const part of names) {
     const problem = await problemOfPath(join(directory, part), kind === "directory" ? "directory" : "file");
@@ -137,6 +139,12 @@ async function problemOf(directory: string, name: string, keys: KeyCipher): Prom
   if (name === AUTHORITY_KEY) return problemOfKey(join(directory, name), keys);
   if (kind === "json") return problemOfJson(join(directory, name));
   return name === DOCUMENTS ? problemOfDocuments(join(directory, name)) : undefined;
+}
+
+/** Only checks that it is a file. The `StateStore` handles read errors and damaged contents. */
+async function problemOfManaged(path: string): Promise<string | undefined> {
+  const kind = await kindOf(path).catch(() => undefined);
+  return kind === undefined || kind === "file" ? undefined : problemOfPath(path, "file");
 }
 
 async function problemOfDocuments(directory: string): Promise<string | undefined> {

@@ -70,6 +70,15 @@ export class SpillFile<Content> implements FileContent<Content> {
     return this.#queue.always(() => this.#writeToDisk(content));
   }
 
+  /** Removes the file with `removeFromDisk`, and then drops what was spilled. @throws the disk's error */
+  remove(removeFromDisk: () => Promise<void>): Promise<void> {
+    return this.#queue.always(async () => {
+      await removeFromDisk();
+      await this.#components.memory.remove();
+      this.#spilled = undefined;
+    });
+  }
+
   /** Ends the retries, and waits for the writes that are under way. */
   async stop(): Promise<void> {
     this.#retry.stop();

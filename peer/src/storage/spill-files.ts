@@ -1,5 +1,7 @@
+import { existsSync } from "node:fs";
 import { appendFile, mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { directoryDisk, type StoredText } from "@pi-controller/feature/state";
 import {
   errorCode,
   ifThere,
@@ -9,7 +11,7 @@ import {
   unsyncedPageFile,
   writePrivateFile,
 } from "@pi-controller/runtime";
-import { MeshError, type StorageProblem } from "@pi-controller/schema";
+import { type ManagedFile, MeshError, type StorageProblem } from "@pi-controller/schema";
 import { diskError, problemOfError } from "./disk-problem.ts";
 import type { MemoryDirectory } from "./memory-directory.ts";
 import { SpillFile, type SpillFileComponents } from "./spill-file.ts";
@@ -66,6 +68,28 @@ export class SpillFiles implements Service {
     };
   }
 
+  /** The text of a state file that spills. */
+  stateText(declared: ManagedFile): StoredText {
+    const { name } = declared;
+    const path = join(this.#memory.dataDir, name);
+    const onDisk = directoryDisk(this.#memory.dataDir).open(declared);
+    const file = this.#open(name, {
+      read: () => ifThere(readFile(path)),
+      write: (bytes) => writePrivateFile(path, bytes),
+    });
+    return {
+      ...onDisk,
+      exists: () => onDisk.exists() || this.#isInMemory(name),
+      async read() {
+        const bytes = await file.read();
+        return bytes && new TextDecoder().decode(bytes);
+      },
+      write: (text) => file.writeDurably(Buffer.from(text)),
+      writeOrSpill: (text) => file.write(Buffer.from(text)),
+      remove: () => file.remove(() => onDisk.remove()),
+    };
+  }
+
   /** A page whose space is reserved, so that a full disk still takes it. Its `sync` fails while it is spilled. */
   page(name: string): UnsyncedPage {
     const path = join(this.#memory.dataDir, name);
@@ -77,6 +101,11 @@ export class SpillFiles implements Service {
       sync: () => (file.isSpilled ? Promise.reject(diskError(this.#lastProblem, path)) : page.sync()),
       close: () => file.stop().then(() => page.close()),
     };
+  }
+
+  #isInMemory(name: string): boolean {
+    const { path } = this.#memory;
+    return path !== undefined && existsSync(join(path, SPILLED, name));
   }
 
   async #readAndReserve(path: string): Promise<Uint8Array | undefined> {

@@ -1,8 +1,10 @@
 // A copy of the data directory in memory, from which a peer runs while its disk cannot be written.
+
 import { cp, lstat, mkdir, readdir, readFile, realpath, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
+import { isManaged } from "@pi-controller/schema";
 import * as z from "zod";
 import { BOOT_EPOCH, DOCUMENTS, ownedFileOf } from "./data-directory.ts";
 import { checkpointDatabases, findDatabases, WAL } from "./databases.ts";
@@ -54,8 +56,8 @@ export async function openWorkingCopy(memory: MemoryDirectory, logger: Logger): 
     if (name === BOOT_EPOCH) continue;
     const [source, target] = [join(memory.dataDir, name), join(path, name)];
     const file = ownedFileOf(name);
-    const isCopied =
-      file !== undefined && !(file.isLarge && file.name === name) && !name.includes(".damaged-");
+    const isLarge = file?.name === name && !isManaged(file) && file.isLarge;
+    const isCopied = file !== undefined && !isLarge && !name.includes(".damaged-");
     if (isCopied) await copyEntry(source, target);
     else await symlink(source, target);
   }

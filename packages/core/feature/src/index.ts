@@ -27,6 +27,7 @@ import type {
   Board,
   EventsOf,
   Health,
+  ManagedKeyOf,
   Manifest,
   MeshLocation,
   MetricsSample,
@@ -42,8 +43,8 @@ import type { BackupPart } from "./backup.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
-import type { Vault } from "./sealed-map.ts";
 import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
+import type { State, Vault } from "./state/index.ts";
 
 export type * from "./signatures.ts";
 
@@ -204,7 +205,9 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
  */
 export interface FeatureContext<Declared extends Manifest = Manifest> extends MeshContext<Declared> {
   readonly settings: SettingsOf<Declared>;
-  /** The paths of the manifest's `stateFiles`. The feature creates each on first use. */
+  /** Opens the managed files among the manifest's `stateFiles`. */
+  readonly state: State<ManagedKeyOf<Declared>>;
+  /** The paths of its other `stateFiles`. The feature creates each on first use. */
   readonly paths: PathsOf<Declared>;
   /** Encrypts with a key that only this feature on this node has. Available if the manifest has a `vaultSubject`. */
   readonly vault: Declared extends { readonly vaultSubject: string } ? Vault : unknown;

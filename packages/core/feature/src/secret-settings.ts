@@ -1,5 +1,5 @@
 import { Emitter, SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
-import type { SealedMap } from "./sealed-map.ts";
+import type { StateMap } from "./state/index.ts";
 import {
   type Versioned,
   VersionedCollection,
@@ -20,7 +20,7 @@ export interface WithSecret extends Versioned {
 
 export interface SecretSettingsOptions<Stored extends WithSecret, Secret>
   extends Omit<VersionedCollectionOptions<Stored>, "copy"> {
-  readonly file: Pick<SealedMap<SecretEntry<Stored, Secret>>, "all" | "load" | "set">;
+  readonly file: Pick<StateMap<SecretEntry<Stored, Secret>>, "all" | "load" | "set">;
   /** Must cover a salt that is part of the secret. Otherwise members could test guesses against the record. */
   readonly digestOfSecret: (secret: Secret) => string;
 }

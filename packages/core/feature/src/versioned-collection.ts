@@ -5,6 +5,7 @@ import { MeshError, type SignatureProblem } from "@pi-controller/schema";
 import type { RequiredRights, SignedRecord, SignedRecordSource } from "./signatures.ts";
 import type { SignedCollectionComponents } from "./signed-collection.ts";
 import { refusalOf, type Signer, signRecord } from "./signing.ts";
+import type { StateMap } from "./state/index.ts";
 
 /** How far a version may be ahead of the Unix time in ms. A century allows for any clock that is merely wrong. */
 export const MAX_VERSION_LEAD = 100 * 365 * 86_400_000;
@@ -22,6 +23,15 @@ export interface OwnCopy<Stored> {
   get(key: string): Stored | undefined;
   /** Called for a newer version, or for the same version with another signature. Calls never overlap. */
   put(key: string, record: Stored): Promise<void>;
+}
+
+/** Keeps the own copy in a state file. */
+export function ownCopyIn<Stored>(file: StateMap<Stored>): OwnCopy<Stored> {
+  return {
+    all: () => file.values(),
+    get: (key) => file.get(key),
+    put: (key, record) => file.set(key, record),
+  };
 }
 
 export interface VersionedCollectionComponents extends Omit<SignedCollectionComponents, "signatures"> {

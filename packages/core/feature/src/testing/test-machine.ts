@@ -2,7 +2,7 @@
 import type { FileStore } from "@pi-controller/files";
 import { type Manifest, MeshError } from "@pi-controller/schema";
 import type { FeatureContext, MeshContext } from "../index.ts";
-import type { Vault } from "../sealed-map.ts";
+import type { StateStore, Vault } from "../state/index.ts";
 import { statePaths } from "../state-paths.ts";
 import type { TestNode } from "./test-node.ts";
 
@@ -13,13 +13,15 @@ export const TEST_PASSWORD = "correct horse battery staple";
 export function machineContext<Declared extends Manifest>(
   manifest: Declared,
   node: TestNode,
-  files: FileStore | undefined,
+  { files, state }: { readonly files: FileStore | undefined; readonly state: StateStore },
 ): Omit<FeatureContext<Declared>, keyof MeshContext> {
   type Context = FeatureContext<Declared>;
+  const vault = testVault(`${node.id} ${manifest.vaultSubject}`);
   return {
     settings: defaultSettings(manifest) as Context["settings"],
     paths: statePaths(manifest, node.directory),
-    vault: testVault(`${node.id} ${manifest.vaultSubject}`),
+    state: state.of(manifest, vault),
+    vault,
     files: files ?? missing("files"),
     signatures: node.signatures,
     async confirm(password) {

@@ -25,6 +25,7 @@ import {
 import { type Manifest, type MembershipState, type NodeId, siteOf } from "@pi-controller/schema";
 import { Events } from "@pi-controller/telemetry";
 import type { Feature, FeatureContext, MeshContext } from "../index.ts";
+import { directoryDisk, StateStore } from "../state/index.ts";
 import { TestEventLog } from "./test-event-log.ts";
 import type { TestLiveness } from "./test-liveness.ts";
 import { machineContext } from "./test-machine.ts";
@@ -71,6 +72,7 @@ export class TestPeer<Each extends Features> {
   readonly network: Network;
   readonly dispatcher: Dispatcher;
   readonly eventLog: TestEventLog;
+  readonly state: StateStore;
   /** Aborts when this run ends, by a crash or a stop. */
   readonly signal: AbortSignal;
   readonly features: Each;
@@ -109,6 +111,8 @@ export class TestPeer<Each extends Features> {
     this.eventLog = new TestEventLog(logger, this.signal);
     const manifests = [...new Set([rosterManifest, operationsManifest, ...components.manifests])];
     this.#events = new Events({ ...base, log: this.eventLog }, { self, manifests });
+    const stateFiles = manifests.flatMap((manifest: Manifest) => Object.values(manifest.stateFiles ?? {}));
+    this.state = new StateStore({ ...base, disk: directoryDisk(node.directory) }, stateFiles);
     this.#core = this.#createCore(base, options);
     this.dispatcher = new Dispatcher({
       ...this.#core,
@@ -125,7 +129,7 @@ export class TestPeer<Each extends Features> {
   /** Creates the context of the feature that has this manifest. */
   readonly contextOf = <Declared extends Manifest>(manifest: Declared): FeatureContext<Declared> => ({
     ...this.#core,
-    ...machineContext(manifest, this.node, this.#files),
+    ...machineContext(manifest, this.node, { files: this.#files, state: this.state }),
     calls: this.dispatcher,
     feeds: this.dispatcher,
     events: this.#events.of(manifest),
@@ -271,6 +275,7 @@ export class TestPeer<Each extends Features> {
     // Operations have timers, which a mesh without steps to run can do without.
     const hasActions = features.some(({ actions }) => actions !== undefined);
     return [
+      this.state,
       ...(this.#files === undefined ? [] : [this.#files]),
       ...features.flatMap(({ earlyServices = [] }) => earlyServices),
       ...features.flatMap(({ storageServices = [] }) => storageServices),

@@ -4,4 +4,4 @@ export * from "./event-types.ts";
 export * from "./events.ts";
 export * from "./manifest.ts";
 export * from "./settings.ts";
-export type * from "./state.ts";
+export * from "./state.ts";

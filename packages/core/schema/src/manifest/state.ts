@@ -1,13 +1,30 @@
 /** A file or directory in the data directory. The peer wipes it when the node leaves its mesh. */
-export interface StateFile {
+export type StateFile = ManagedFile | RawFile;
+
+/** A JSON file that is replaced as a whole. A feature opens it with `context.state`, and never learns its path. */
+export interface ManagedFile {
+  /** Its path in the data directory. A parent directory must be declared too. Once released, it must never change. */
+  readonly name: string;
+  /** What its loss means for users. It completes the warning "A damaged file was set aside: ". */
+  readonly ifLost: string;
+  /** Whether a write to a full or read-only disk fails, or is kept in memory until the disk accepts it. */
+  readonly whenFull: "refuse" | "spill";
+  /** Also refuses writes while the peer runs from a copy of its data in memory, which a power cut would lose. */
+  readonly needsRealDisk?: boolean;
+  /** Encrypted with the key of the manifest's `vaultSubject`. */
+  readonly isSealed?: boolean;
+}
+
+/** Anything else. Its owner gets the path from `context.paths`, and handles damage to the contents. */
+export interface RawFile {
   /** Its name in the data directory. Once released, it must never change. */
   readonly name: string;
-  /** What the peer expects when it checks for damage. The default is a readable file with any contents. */
-  readonly kind?: "directory" | "json";
   /**
-   * What its loss means for users. It completes the warning "A damaged file was set aside: ". Omit it if starting over would
-   * be unsafe, or if the owner handles damage itself; the peer then never sets the file aside on its own.
+   * A `journal` is appended to, and a `page` is overwritten in place. `scratch` is needed only during one task. An `input`
+   * is written by another process. A `key` is a private key or certificate.
    */
+  readonly kind?: "database" | "directory" | "input" | "journal" | "json" | "key" | "page" | "scratch";
+  /** See `ManagedFile.ifLost`. Omit it if starting over would be unsafe; the peer then never sets the file aside. */
   readonly ifLost?: string;
   /** Too large to be copied into memory when the disk is not writable. */
   readonly isLarge?: boolean;
@@ -15,7 +32,16 @@ export interface StateFile {
   readonly isWrittenByUser?: boolean;
 }
 
-/** The paths of a manifest's `stateFiles`, under the same keys. */
+export function isManaged(file: StateFile): file is ManagedFile {
+  return "whenFull" in file;
+}
+
+/** The keys of a manifest's managed files. */
+export type ManagedKeyOf<Declared> = Declared extends { readonly stateFiles: infer Files }
+  ? { [Key in keyof Files]: Files[Key] extends ManagedFile ? Key : never }[keyof Files] & string
+  : never;
+
+/** The paths of a manifest's raw files, under the same keys. */
 export type PathsOf<Declared> = Declared extends { readonly stateFiles: infer Files }
-  ? { readonly [Key in keyof Files]: string }
+  ? { readonly [Key in Exclude<keyof Files, ManagedKeyOf<Declared>>]: string }
   : unknown;

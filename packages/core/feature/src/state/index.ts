@@ -1,0 +1,16 @@
+// State files: small JSON files that a manifest declares, and that a feature opens with `context.state.open(key, format)`.
+// `managed-content.ts` has the rules that all of them follow.
+export { afterLoading } from "./after-loading.ts";
+export { directoryDisk, type StateDisk, type StoredText } from "./disk.ts";
+export {
+  type StateFormat,
+  type StateHandle,
+  type StateList,
+  type StateMap,
+  type StateValue,
+  stateList,
+  stateMap,
+  stateValue,
+} from "./formats.ts";
+export type { Vault, WriteOptions } from "./managed-content.ts";
+export { type State, StateStore, stateIn } from "./state-store.ts";

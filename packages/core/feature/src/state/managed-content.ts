@@ -1,0 +1,256 @@
+import {
+  type Clock,
+  Emitter,
+  errorCode,
+  errorMessage,
+  type Logger,
+  SerialQueue,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
+import { type ManagedFile, MeshError } from "@pi-controller/schema";
+import { type Codec, type Content, decode, EMPTY, encode } from "./codec.ts";
+import { damageSuffix } from "./damaged-copies.ts";
+import type { StoredText } from "./disk.ts";
+import type { Entry } from "./layouts.ts";
+
+/** Port: encrypts with a key that only this node has. */
+export interface Vault {
+  seal(text: string): string;
+  /** @throws MeshError DATA_LOSS if another node encrypted it, or if it has changed */
+  open(sealed: string): string;
+}
+
+export interface WriteOptions {
+  /** Makes a file that spills refuse this write instead, for a change that must not take effect unless it is saved. */
+  readonly mustReachDisk?: boolean;
+}
+
+export interface ManagedContentComponents {
+  readonly clock: Pick<Clock, "now">;
+  readonly logger: Logger;
+  readonly stored: StoredText;
+  /** Undefined unless the file is sealed. */
+  readonly vault: Vault | undefined;
+  /** Called after a read error. */
+  readonly onUnreadable: () => void;
+  /** Called when damage is found, with the suffix of the copy. */
+  readonly onDamage: (suffix: string) => void;
+}
+
+/** What is wrong with an open file. */
+export interface FileCondition {
+  readonly file: ManagedFile;
+  /** Why the last read has failed, such as `EIO`. */
+  readonly readFailure: string | undefined;
+  readonly unknownEntries: number;
+  /** Whether the file on the disk is still the damaged one. */
+  readonly needsRepair: boolean;
+}
+
+/**
+ * The content of one state file. Reads and writes run one at a time. Bytes that were not understood are never replaced
+ * without a copy, and a file that could not be read is never replaced at all.
+ */
+export class ManagedContent<Value> {
+  readonly #components: ManagedContentComponents;
+  readonly #file: ManagedFile;
+  readonly #codec: Codec<Value>;
+  readonly #queue = new SerialQueue();
+  readonly #readable: Emitter<void>;
+  #content: Content<Value> | undefined;
+  #readFailure: string | undefined;
+  #needsRepair = false;
+  /** The suffix of a copy that has yet to be made. */
+  #pendingCopy: string | undefined;
+
+  constructor(components: ManagedContentComponents, file: ManagedFile, codec: Codec<Value>) {
+    this.#components = components;
+    this.#file = file;
+    this.#codec = codec;
+    this.#readable = new Emitter((error) => this.#logListenerError(error));
+  }
+
+  get condition(): FileCondition {
+    return {
+      file: this.#file,
+      readFailure: this.#readFailure,
+      unknownEntries: this.#content?.unknown.length ?? 0,
+      needsRepair: this.#needsRepair,
+    };
+  }
+
+  entries(): readonly Entry<Value>[] {
+    this.#assertReadable();
+    return (this.#content ?? EMPTY).known;
+  }
+
+  async load(): Promise<void> {
+    if (this.#content === undefined) await this.#queue.run(() => this.#loaded());
+  }
+
+  onReadable(listener: () => void | Promise<void>): Unsubscribe {
+    return this.#readable.on(() => {
+      Promise.resolve(listener()).catch((error: unknown) => this.#logListenerError(error));
+    });
+  }
+
+  /** @param change gets the result of all earlier writes. If it returns its argument, nothing is written. */
+  async update(
+    change: (entries: readonly Entry<Value>[]) => readonly Entry<Value>[],
+    options: WriteOptions = {},
+  ): Promise<void> {
+    // Even if the file is readable by now, the caller has not seen its content.
+    this.#assertReadable();
+    await this.#queue.run(async () => {
+      const before = this.#content ?? (await this.#loaded());
+      const known = change(before.known);
+      if (known !== before.known) await this.#write(before, known, options);
+    });
+  }
+
+  async checkWritable(entries: readonly Entry<Value>[]): Promise<void> {
+    this.#assertReadable();
+    const { text = "" } = encode(this.#codec, this.#content ?? EMPTY, entries);
+    await this.#components.stored.checkWritable(this.#seal(text)).catch((error: unknown) => {
+      throw writeError(this.#file, error);
+    });
+  }
+
+  /** Repeats a read or a repair that has failed. @throws as `load` */
+  retry(): Promise<void> {
+    return this.#queue.run(async () => {
+      if (this.#readFailure !== undefined) await this.#loaded();
+      else if (this.#needsRepair) await this.#repair();
+    });
+  }
+
+  settled(): Promise<void> {
+    return this.#queue.drained();
+  }
+
+  async #loaded(): Promise<Content<Value>> {
+    if (this.#content !== undefined) return this.#content;
+    const text = await this.#read();
+    const content = text === undefined ? EMPTY : this.#decode(text);
+    this.#content = content;
+    const wasUnreadable = this.#readFailure !== undefined;
+    this.#readFailure = undefined;
+    if (this.#needsRepair) await this.#repair();
+    if (wasUnreadable) {
+      this.#components.logger.info({ file: this.#file.name }, "A file can be read again");
+      this.#readable.emit();
+    }
+    return content;
+  }
+
+  async #read(): Promise<string | undefined> {
+    const { logger, onUnreadable, stored } = this.#components;
+    try {
+      return await stored.read();
+    } catch (error) {
+      if (this.#readFailure === undefined)
+        logger.error(
+          { error, file: this.#file.name },
+          "Cannot read a file; it is left as it is, and tried again",
+        );
+      this.#readFailure = errorCode(error) ?? errorMessage(error);
+      onUnreadable();
+      throw readError(this.#file, this.#readFailure);
+    }
+  }
+
+  #decode(text: string): Content<Value> {
+    const { content, isDamaged } = decode(this.#codec, this.#unseal(text));
+    if (isDamaged) this.#noteDamage();
+    if (content.unknown.length > 0) {
+      this.#components.logger.warn(
+        { file: this.#file.name, count: content.unknown.length },
+        "Some entries are damaged or need a newer version; they are kept, but not used",
+      );
+    }
+    return content;
+  }
+
+  #noteDamage(): void {
+    const { clock, logger, onDamage } = this.#components;
+    const { ifLost, name } = this.#file;
+    this.#needsRepair = true;
+    this.#pendingCopy = damageSuffix(clock.now());
+    logger.warn({ file: name, copy: name + this.#pendingCopy }, `A damaged file was set aside: ${ifLost}`);
+    onDamage(this.#pendingCopy);
+  }
+
+  /** Leaves only the intact entries in the file. Never rejects: they can be used even if the disk is not writable. */
+  async #repair(): Promise<void> {
+    const content = this.#content ?? EMPTY;
+    const isEmpty = content.known.length + content.unknown.length === 0;
+    const text = isEmpty ? undefined : encode(this.#codec, content, content.known).text;
+    await this.#store(text, { mustReachDisk: true }).catch((error: unknown) =>
+      this.#components.logger.debug({ error, file: this.#file.name }, "Could not repair a file yet"),
+    );
+  }
+
+  async #write(before: Content<Value>, known: readonly Entry<Value>[], options: WriteOptions): Promise<void> {
+    const { content, text } = encode(this.#codec, before, known);
+    const replacesUnknownEntry = content.unknown.length < before.unknown.length;
+    if (replacesUnknownEntry && !this.#needsRepair) this.#noteDamage();
+    await this.#store(text, options).catch((error: unknown) => {
+      throw writeError(this.#file, error);
+    });
+    this.#content = content;
+  }
+
+  async #store(text: string | undefined, { mustReachDisk = false }: WriteOptions): Promise<void> {
+    const { logger, stored } = this.#components;
+    const maySpill = !mustReachDisk && text !== undefined && stored.writeOrSpill !== undefined;
+    if (this.#pendingCopy !== undefined) {
+      await stored.copyAside(this.#pendingCopy).catch((error: unknown) => {
+        // State that is already in effect, such as a tripped guard, matters more than the copy.
+        if (!maySpill) throw error;
+        logger.warn({ error, file: this.#file.name }, "Could not keep a copy of a damaged file");
+      });
+      this.#pendingCopy = undefined;
+    }
+    if (text === undefined) await stored.remove();
+    else if (maySpill) await stored.writeOrSpill?.(this.#seal(text));
+    else await stored.write(this.#seal(text));
+    this.#needsRepair = false;
+  }
+
+  #seal(text: string): string {
+    return this.#components.vault?.seal(text) ?? text;
+  }
+
+  #unseal(text: string): string {
+    try {
+      return this.#components.vault?.open(text) ?? text;
+    } catch {
+      // No part of it can be authenticated, so it counts as damaged throughout.
+      return "";
+    }
+  }
+
+  #assertReadable(): void {
+    if (this.#readFailure !== undefined) throw readError(this.#file, this.#readFailure);
+  }
+
+  #logListenerError(error: unknown): void {
+    this.#components.logger.error({ error, file: this.#file.name }, "Could not resume after a read error");
+  }
+}
+
+function readError({ name }: ManagedFile, reason: string): MeshError {
+  return new MeshError("UNAVAILABLE", `The node cannot read its file ${name} (${reason})`, {
+    manual: "guides/disks#files-that-cannot-be-read",
+  });
+}
+
+function writeError({ name }: ManagedFile, cause: unknown): MeshError {
+  if (cause instanceof MeshError) return cause;
+  const reason = errorCode(cause) ?? errorMessage(cause);
+  const code = reason === "ENOSPC" || reason === "EDQUOT" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
+  return new MeshError(code, `The node could not save ${name} to its disk: ${reason}`, {
+    cause,
+    manual: "guides/disks#full-or-read-only",
+  });
+}

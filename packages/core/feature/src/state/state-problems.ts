@@ -1,0 +1,61 @@
+// What the owner is told about a node's state files.
+import type { NodeId } from "@pi-controller/schema";
+import { type Finding, finding, type Problem } from "../problems.ts";
+import type { Damage } from "./damaged-copies.ts";
+import type { FileCondition } from "./managed-content.ts";
+
+export interface NamedNode {
+  readonly id: NodeId;
+  readonly name: string;
+}
+
+export function conditionFindings(
+  node: NamedNode,
+  { file, readFailure, unknownEntries }: FileCondition,
+): Finding[] {
+  const unreadable: Problem = {
+    ...aboutDiskOf(node),
+    key: `unreadable ${file.name}`,
+    severity: "critical",
+    title: `${node.name} cannot read its file ${file.name}`,
+    text: `Reading it fails with ${readFailure}. Whatever needs the file waits until it can be read.`,
+    remedy: `Check the file's owner and permissions, and the disk. As a last resort, move the file away: ${file.ifLost}.`,
+    manual: "guides/disks#files-that-cannot-be-read",
+  };
+  const readability = finding(
+    readFailure !== undefined,
+    unreadable,
+    `${node.name} can read ${file.name} again`,
+  );
+  if (unknownEntries === 0) return [readability];
+  const subject = unknownEntries === 1 ? "One entry is" : `${unknownEntries} entries are`;
+  const unknown: Problem = {
+    ...aboutDiskOf(node),
+    key: `unknown entries ${file.name}`,
+    severity: "warning",
+    title: `${node.name} cannot use part of its file ${file.name}`,
+    text: `${subject} damaged, or from a newer version. Such entries are kept, but have no effect.`,
+    remedy:
+      "If the node ran a newer version before, upgrade it. Otherwise, set up again whatever is missing.",
+    manual: "guides/disks#entries-that-cannot-be-used",
+  };
+  return [readability, unknown];
+}
+
+export function damageProblem(node: NamedNode, { file, suffix }: Damage): Problem {
+  const copy = file.name + suffix;
+  return {
+    ...aboutDiskOf(node),
+    // With the time, so that new damage is reported although earlier damage was dismissed.
+    key: `damaged ${copy}`,
+    severity: "warning",
+    title: `The file ${file.name} on ${node.name} was damaged`,
+    text: `It was set aside, and any intact entries are still in use. As for the rest, ${file.ifLost}.`,
+    remedy: `Check what is missing. Then dismiss this, or delete ${copy} from the data directory. Replace the card if it happens again.`,
+    manual: "guides/disks#files-that-are-set-aside",
+  };
+}
+
+function aboutDiskOf({ id }: NamedNode): Pick<Problem, "alert" | "page" | "right"> {
+  return { page: `nodes/${id}`, right: { resource: "nodes", verb: "get" }, alert: { topic: "disks" } };
+}

@@ -1,0 +1,19 @@
+import type { ManagedKeyOf } from "@pi-controller/schema";
+import type { StateFormat, StateHandle } from "../state/index.ts";
+
+/** A state file's real format, with entries such as its feature writes. */
+export interface StateSample {
+  readonly format: StateFormat<unknown, StateHandle>;
+  readonly values: readonly unknown[];
+}
+
+/** What a feature exports as `stateSamples` from `src/testing/state-samples.ts`, for the test that damages every state file. */
+export type StateSamples<Declared> = Readonly<Record<ManagedKeyOf<Declared>, StateSample>>;
+
+/** @param values two or more that differ */
+export function stateSample<Value>(
+  format: StateFormat<Value, StateHandle<Value>>,
+  values: readonly NoInfer<Value>[],
+): StateSample {
+  return { format: format as unknown as StateSample["format"], values };
+}

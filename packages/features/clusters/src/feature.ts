@@ -40,7 +40,9 @@ import { templatesFeature } from "./templates/feature.ts";
 import { clusterDeparture, startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
-  extends Required<Pick<Feature, "procedures" | "actions" | "services" | "signedRecords" | "backupParts">> {
+  extends Required<
+    Pick<Feature, "procedures" | "actions" | "services" | "signedRecords" | "backupParts" | "problems">
+  > {
   /** This node's membership in its cluster. */
   readonly ownNode: {
     /** @returns undefined if the node is in no cluster, or has never been ready */
@@ -151,6 +153,7 @@ export function clustersFeature(
       observe: (listener) => own.observe(listener),
     },
     reportProblem: (problem) => reportDrift(OTHER_FEATURES, problem === undefined ? [] : [problem]),
+    problems: { current: health.findings },
     conditions: health.conditions,
     diagnose: async () => own.get() && (await import("./status/doctor-check.ts")).checkForDoctor(components),
     place() {

@@ -1,5 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { Finding } from "@pi-controller/feature/problems";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { BackupProblem } from "./backup/backup-problems.ts";
@@ -90,6 +91,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     actions: backupEntries.actions,
     backupGrantFor: async (dataSet, from) =>
       registry.isEmpty() ? undefined : (await backups.load()).grantFor(dataSet, from),
+    problems: { current: () => backups.loaded?.findings() ?? uncheckedBackups(ports, registry) },
     backupProblems: () => backups.loaded?.problems() ?? [],
     backupParts: [registryBackupPart(registry, () => backups.load())],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
@@ -120,6 +122,12 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     signedRecords,
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   };
+}
+
+/** After a restart, backups are loaded only once this node has caught up. Until then, their verdicts stand. */
+function uncheckedBackups({ ownNode }: DeploymentsPorts, registry: LazyRegistry): Finding[] {
+  const cluster = ownNode.get()?.cluster.id;
+  return cluster === undefined || registry.isEmpty() ? [] : [{ undecided: `app backup ${cluster}/*` }];
 }
 
 async function createStore(context: DeploymentsContext, signed: SignedRegistry): Promise<DeploymentStore> {

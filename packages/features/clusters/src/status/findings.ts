@@ -1,11 +1,16 @@
+import { type Finding, nodeProblemKey } from "@pi-controller/feature/problems";
+import { asSentence } from "@pi-controller/feature/sentence";
 import type { NodeId } from "@pi-controller/schema";
+import { OTHER_FEATURES } from "../records.ts";
 import type { Membership } from "./observe-node.ts";
 
-export interface Problem {
+export interface Fault {
   /** The problem and its fix. Leave out times and counts, because every change of this text is written to the card. */
   readonly text: string;
   /** How long it must last before it is worth an alert, if not the usual time. */
   readonly graceMs?: number;
+  /** Until this time on the monotonic clock, it is part of a normal start. */
+  readonly normalUntilMs?: number;
   /** The offline nodes that explain it. */
   readonly causedBy?: readonly NodeId[];
   /** Set if it follows from a problem that another node reports. */
@@ -13,10 +18,10 @@ export interface Problem {
 }
 
 /** The result of a check: null if all is well, and undefined if that is not known. */
-export type Finding = Problem | null | undefined;
+export type Verdict = Fault | null | undefined;
 
 /** A problem that several servers may have. Only the first of them sends its alert. */
-export function commonProblem({ nodes, record }: Membership, text: string): Problem {
+export function commonFault({ nodes, record }: Membership, text: string): Fault {
   const first = nodes.find(
     (node) => node.record.node === record.node || (node.isAlive && node.health?.drift.includes(text)),
   );
@@ -62,12 +67,55 @@ export const CHECKS = {
   address: { title: "NODE is cut off", recoveryTitle: "NODE is connected again" },
 } as const satisfies Readonly<Record<string, Wording>>;
 
-export type Findings = { readonly [Check in keyof typeof CHECKS]?: Finding };
+export type Findings = { readonly [Check in keyof typeof CHECKS]?: Verdict };
 
 const OTHER: Wording = { title: "NODE needs attention", recoveryTitle: "a problem on NODE is resolved" };
 
 /** Longer than the pause between checks, so that a second check confirms every alert. */
 const GRACE_MS = 3 * 60_000;
+
+const DRIFT_SOURCES = ["ingress ports", "members", "template", "tokens", OTHER_FEATURES];
+const ALL_KEYS = [...Object.keys(CHECKS), ...DRIFT_SOURCES.map((source) => `drift ${source}`)].map(checkKey);
+
+/** Keeps the verdict of each check that has not run since the peer started. */
+export const UNCHECKED: readonly Finding[] = ALL_KEYS.map((key) => ({ undecided: key }));
+
+/** The key does not name the cluster, so that a restored cluster ends the alerts of its predecessor. */
+export function checkKey(check: string): string {
+  return `cluster ${check}`;
+}
+
+/** Ends the alerts that were open when a node left its cluster. */
+export function departureFindings(nodeName: string): Finding[] {
+  const recovery = `${nodeName} has left its cluster`;
+  const text = "Its earlier alert about the cluster no longer applies.";
+  return ALL_KEYS.map((key) => ({ key, recovery, text }));
+}
+
+/** Words the result of one check for the list of problems. */
+export function findingOf(
+  check: string,
+  verdict: Verdict,
+  { cluster, nodeName }: { readonly cluster: string; readonly nodeName: string },
+): Finding {
+  const key = checkKey(check);
+  if (verdict === undefined || verdict?.isSilent) return { undecided: key };
+  const wordings: Readonly<Record<string, Wording>> = CHECKS;
+  const { isCritical, recoveryTitle, title } = wordings[check] ?? OTHER;
+  const fill = (text: string): string => `Cluster ${cluster}: ${text.replace("NODE", nodeName)}`;
+  if (verdict === null) return { key, recovery: fill(recoveryTitle) };
+  return {
+    key,
+    severity: isCritical ? "critical" : "warning",
+    title: fill(title),
+    remedy: asSentence(verdict.text),
+    page: `clusters/${cluster}`,
+    manual: "guides/clusters#check-its-health",
+    right: { verb: "get", resource: "clusters", name: cluster },
+    causes: check === "disk" ? ["disk"] : verdict.causedBy?.map(nodeProblemKey),
+    alert: { topic: "nodes", graceMs: verdict.graceMs ?? GRACE_MS },
+  };
+}
 
 /** The state of one check, as the alerts feature takes it. */
 export interface ClusterCondition extends Required<Wording> {
@@ -81,7 +129,7 @@ export interface ClusterCondition extends Required<Wording> {
 
 export function conditionOf(
   check: string,
-  finding: Finding,
+  finding: Verdict,
   { cluster, nodeName }: { readonly cluster: { readonly id: string }; readonly nodeName: string },
 ): ClusterCondition {
   const wordings: Readonly<Record<string, Wording>> = CHECKS;

@@ -1,3 +1,4 @@
+import { isProblem, isUndecided, nodeProblemKey } from "@pi-controller/feature/problems";
 import type { K3sState } from "@pi-controller/hosts";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -6,6 +7,7 @@ import { type KubeHealthRecord, OTHER_FEATURES } from "../records.ts";
 import { NOW_MS, pi } from "../testing/facts.fixture.ts";
 import { clusterRecord, VERSION } from "../testing/members.fixture.ts";
 import { HealthMonitor } from "./health-monitor.ts";
+import { nodeHealth } from "./node-health.ts";
 import type { HealthComponents, Observation } from "./observe-node.ts";
 
 const GIB = 1024 ** 3;
@@ -72,7 +74,11 @@ function monitorOf(self: string, datastore: "etcd" | "sqlite" = "etcd") {
     operations: { list: () => ({ items: operations }) },
   };
   const monitor = new HealthMonitor(components as unknown as HealthComponents, reported, observe);
-  const alerts = (): string[] => monitor.conditions().flatMap(({ isBad, text }) => (isBad ? [text] : []));
+  const alerts = (): string[] =>
+    monitor
+      .findings()
+      .filter(isProblem)
+      .map(({ remedy }) => remedy);
   /** Runs the next periodic check. @returns the texts of the problems that are worth an alert */
   const check = async (changes: Changes = {}): Promise<string[]> => {
     observe.mockResolvedValue({ ...HEALTHY, ...changes });
@@ -121,7 +127,7 @@ it.each<[string, Changes, RegExp]>([
   expect(await check(changes)).toEqual([expect.stringMatching(text)]);
   expect(put.mock.lastCall?.[1].drift).toEqual([expect.stringMatching(text)]);
   await check();
-  expect(monitor.conditions().filter(({ isBad }) => isBad !== false)).toEqual([]);
+  expect(monitor.findings().filter((each) => !("recovery" in each))).toEqual([]);
 });
 
 it("reports a large SQLite database", async () => {
@@ -148,7 +154,7 @@ it("writes its record once while a crash loop changes the log and the free space
 it("gives no all-clear for a problem that can no longer be checked", async () => {
   const { check, monitor } = monitorOf("a");
   await check(STOPPED);
-  expect(monitor.conditions().find(({ key }) => key.endsWith("alarm"))).toHaveProperty("isBad", undefined);
+  expect(monitor.findings()).toContainEqual({ undecided: "cluster alarm" });
 });
 
 it("holds alerts only for the first hour of an operation", async () => {
@@ -163,6 +169,8 @@ it("keeps an agent quiet while no server works", async () => {
   const { check, nodes, reported } = monitorOf("d");
   const cutOff = { ...unit({ role: "agent", state: "starting" }), api: undefined, etcd: undefined };
   reported.set(OTHER_FEATURES, ["The pins driver is degraded"]);
+  await check(cutOff);
+  await check(cutOff);
   expect(await check(cutOff)).toHaveLength(1);
   for (const { health } of nodes) health.isApiDown = true;
   expect(await check(cutOff)).toEqual([]);
@@ -177,11 +185,10 @@ it("leaves the alert about a missing member to the first working server", async 
 });
 
 it("leaves the alert about a nearly full etcd to the first server that has it", async () => {
-  const { check, nodes } = monitorOf("b");
+  const { check, nodes, put } = monitorOf("b");
   const etcd = { ...ETCD, databaseBytes: 1.7 * GIB };
-  const texts = await check({ etcd });
-  expect(texts).toHaveLength(1);
-  for (const { health } of nodes) health.drift = texts;
+  expect(await check({ etcd })).toHaveLength(1);
+  for (const { health } of nodes) health.drift = put.mock.lastCall?.[1].drift ?? [];
   expect(await check({ etcd })).toEqual([]);
 });
 
@@ -196,4 +203,40 @@ it("reports a machine that cannot be inspected", async () => {
   const { check, observe } = monitorOf("a");
   observe.mockRejectedValueOnce(new Error("df: Input/output error"));
   expect(await check()).toEqual([expect.stringContaining("cannot be checked")]);
+});
+
+it("lists a K3s that is starting only after three minutes", async () => {
+  const { check } = monitorOf("a");
+  expect([await check(STARTING), await check(STARTING)]).toEqual([[], []]);
+  expect(await check(STARTING)).toEqual([expect.stringContaining("not finished starting")]);
+});
+
+it("names the offline servers as the causes of a lost quorum", async () => {
+  const { check, monitor, nodes } = monitorOf("a");
+  for (const node of nodes) node.isAlive = node.name === "a";
+  await check({ etcd: { ...ETCD, hasLeader: false } });
+  expect(monitor.findings().filter(isProblem)).toMatchObject([
+    {
+      key: "cluster quorum",
+      severity: "critical",
+      title: "Cluster home: etcd on a has no quorum",
+      causes: ["b", "c"].map(nodeProblemKey),
+      alert: { topic: "nodes", graceMs: 300_000 },
+    },
+  ]);
+});
+
+function findingsAfterRestart(record: object | undefined) {
+  const components = { own: { get: () => record }, nodes: { nameOf: () => "a" } };
+  return nodeHealth(components as unknown as HealthComponents).findings();
+}
+
+it("keeps its verdicts after a restart until the first check", () => {
+  expect(isUndecided("cluster k3s", findingsAfterRestart({ state: "member" }))).toBe(true);
+});
+
+it("ends the alerts of a node that was removed from its cluster while it was off", () => {
+  expect(findingsAfterRestart(undefined)).toContainEqual(
+    expect.objectContaining({ key: "cluster k3s", recovery: "a has left its cluster" }),
+  );
 });

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Finding } from "@pi-controller/feature/problems";
 import type { HostFacts } from "@pi-controller/hosts";
 import {
   type KubeHealthRecord,
@@ -7,7 +8,15 @@ import {
   OTHER_FEATURES,
 } from "../records.ts";
 import { runningOperation } from "../running-operation.ts";
-import { CHECKS, type ClusterCondition, conditionOf, type Finding, type Findings } from "./findings.ts";
+import {
+  CHECKS,
+  type ClusterCondition,
+  conditionOf,
+  type Fault,
+  type Findings,
+  findingOf,
+  type Verdict,
+} from "./findings.ts";
 import { judgeDatastore } from "./judge-datastore.ts";
 import { judgeNode } from "./judge-node.ts";
 import { type HealthComponents, type Membership, type Observation, observeNode } from "./observe-node.ts";
@@ -64,7 +73,7 @@ export class HealthMonitor {
     const findings = seen === undefined ? { k3s: { text: CANNOT_CHECK } } : this.#judge(membership, seen);
     // Set before the write, so that alerts also work on a full card.
     this.#result = { record, findings, settings: settingsDrift(seen) };
-    const drift = [...this.#findings(this.#result).values()]
+    const drift = [...this.#verdicts(this.#result).values()]
       .flatMap((finding) => finding?.text.split("\n") ?? [])
       .map((text) => text.slice(0, 300))
       .slice(0, 20);
@@ -73,12 +82,25 @@ export class HealthMonitor {
   }
 
   /** The latest findings. While an operation changes the cluster, problems count as unknown. */
+  findings(): readonly Finding[] {
+    const { clock, nodes, own } = this.#components;
+    const result = this.#result;
+    const record = result && own.get(result.record.cluster);
+    if (result === undefined || record?.state !== "member") return [];
+    const place = { cluster: record.cluster.id, nodeName: nodes.nameOf(record.node) };
+    const isExpected = ({ normalUntilMs = 0 }: Fault): boolean =>
+      this.#isChanging(place.cluster) || clock.monotonic() < normalUntilMs;
+    return Array.from(this.#verdicts(result), ([check, verdict]) =>
+      findingOf(check, verdict && isExpected(verdict) ? undefined : verdict, place),
+    );
+  }
+
   conditions(): readonly ClusterCondition[] {
     const { nodes, own } = this.#components;
     const result = this.#result;
     const record = result && own.get(result.record.cluster);
     if (result === undefined || record?.state !== "member") return [];
-    const findings = [...this.#findings(result)];
+    const findings = [...this.#verdicts(result)];
     const isQuiet = findings.some(([, finding]) => finding) && this.#isChanging(record.cluster.id);
     const place = { cluster: record.cluster, nodeName: nodes.nameOf(record.node) };
     return findings.map(([check, finding]) =>
@@ -86,9 +108,9 @@ export class HealthMonitor {
     );
   }
 
-  #findings({ findings, settings }: Result): ReadonlyMap<string, Finding> {
+  #verdicts({ findings, settings }: Result): ReadonlyMap<string, Verdict> {
     const checks = Object.keys(CHECKS) as (keyof Findings)[];
-    const all = new Map<string, Finding>(checks.map((check) => [check, findings[check]]));
+    const all = new Map<string, Verdict>(checks.map((check) => [check, findings[check]]));
     for (const [source, texts] of [...settings, ...this.#reported]) {
       // Other features fail on every node while Kubernetes is down.
       const isSilent = source === OTHER_FEATURES && findings.k3s !== null;

@@ -1,6 +1,6 @@
 import { DATA_FOLDER } from "@pi-controller/hosts/k3s";
 import type { EtcdStatus } from "./etcd-status.ts";
-import { commonProblem, type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
+import { commonFault, type Fault, type Findings, SLOW_START_MS, type Verdict } from "./findings.ts";
 import type { Membership, Observation } from "./observe-node.ts";
 
 /** A USB disk may need a while to spin up. */
@@ -25,7 +25,7 @@ export function judgeDatastore(membership: Membership, seen: Observation): Findi
   return { data, database: seen.data.sqliteBytes > LARGE_SQLITE_BYTES ? { text } : null };
 }
 
-function dataFinding({ cluster, record }: Membership, { api, data, facts }: Observation): Finding {
+function dataFinding({ cluster, record }: Membership, { api, data, facts }: Observation): Verdict {
   const ifLost =
     record.role === "server" && cluster.datastore === "sqlite"
       ? `run pictl clusters restore ${cluster.id}`
@@ -57,7 +57,7 @@ function judgeEtcd(membership: Membership, etcd: EtcdStatus): Findings {
       node.record.node === record.node ||
       (node.isAlive && node.health?.storage !== undefined && !node.health.isApiDown),
   );
-  const shared = (problem: Problem): Problem => ({
+  const shared = (problem: Fault): Fault => ({
     ...problem,
     isSilent: first?.record.node !== record.node,
   });
@@ -79,6 +79,6 @@ function judgeEtcd(membership: Membership, etcd: EtcdStatus): Findings {
     alarm: etcd.alarm === undefined ? null : shared({ text: alarm }),
     members: etcd.reachable < members ? shared({ text: missing, causedBy, graceMs: SLOW_START_MS }) : null,
     // Each member has a file of its own, and only some may have been defragmented.
-    database: isLarge ? commonProblem(membership, LARGE_ETCD) : null,
+    database: isLarge ? commonFault(membership, LARGE_ETCD) : null,
   };
 }

@@ -2,7 +2,7 @@ import type { HostFacts } from "@pi-controller/hosts";
 import { unitOf } from "@pi-controller/hosts/k3s";
 import { isUp, type KubeNode } from "../kube/kube-nodes.ts";
 import { NOT_REGISTERED } from "../views/cluster-view.ts";
-import { commonProblem, type Finding, type Findings, type Problem, SLOW_START_MS } from "./findings.ts";
+import { commonFault, type Fault, type Findings, SLOW_START_MS, type Verdict } from "./findings.ts";
 import type { Membership, Observation } from "./observe-node.ts";
 
 const EXPIRES_SOON_MS = 30 * 24 * 3_600_000;
@@ -29,7 +29,7 @@ const FLANNEL_TRAFFIC: Readonly<Record<string, string>> = {
 };
 
 /** Judges everything about a node except its datastore. @param unit the problem with K3s' unit, if any */
-export function judgeNode(membership: Membership, seen: Observation, unit: Problem | null): Findings {
+export function judgeNode(membership: Membership, seen: Observation, unit: Fault | null): Findings {
   return {
     k3s: k3sFinding(membership, seen, unit),
     node: seen.api && conditionsFinding(membership, seen.api.node),
@@ -45,7 +45,7 @@ function restartAdvice({ record }: Membership): string {
   return `run sudo systemctl restart ${unitOf(record.role)} on this node`;
 }
 
-function k3sFinding(membership: Membership, { api, facts }: Observation, unit: Problem | null): Finding {
+function k3sFinding(membership: Membership, { api, facts }: Observation, unit: Fault | null): Verdict {
   const { nodes, record } = membership;
   const hasServer = nodes.some(
     (node) => node.record.role === "server" && node.isAlive && !node.health?.isApiDown,
@@ -60,7 +60,7 @@ function k3sFinding(membership: Membership, { api, facts }: Observation, unit: P
   };
 }
 
-function conditionsFinding({ cluster, record }: Membership, node: KubeNode | undefined): Finding {
+function conditionsFinding({ cluster, record }: Membership, node: KubeNode | undefined): Verdict {
   if (node === undefined) return { text: NOT_REGISTERED, graceMs: SLOW_START_MS };
   const conditions = node.status?.conditions ?? [];
   const texts = conditions
@@ -75,7 +75,7 @@ function conditionsFinding({ cluster, record }: Membership, node: KubeNode | und
   return texts.length === 0 ? null : { text: texts.join(". ") };
 }
 
-function networkFinding(membership: Membership, { podNetwork }: Observation): Finding {
+function networkFinding(membership: Membership, { podNetwork }: Observation): Verdict {
   if (podNetwork?.isWorking === undefined) return undefined;
   if (podNetwork.isWorking) return null;
   const { flannelBackend, podCidr } = membership.cluster.network;
@@ -85,14 +85,14 @@ function networkFinding(membership: Membership, { podNetwork }: Observation): Fi
   };
 }
 
-function diskFinding({ published }: Membership, { disk }: HostFacts): Finding {
+function diskFinding({ published }: Membership, { disk }: HostFacts): Verdict {
   const leastBytes = Math.max(LEAST_FREE_BYTES, disk.totalBytes * LEAST_FREE_SHARE);
   const factor = published?.drift.includes(DISK_FULL) ? RECOVERY_FACTOR : 1;
   return disk.freeBytes < leastBytes * factor ? { text: DISK_FULL } : null;
 }
 
 /** By now, the automatic restart should have renewed them. */
-function certificatesFinding(membership: Membership, { certificateEndMs, facts }: Observation): Finding {
+function certificatesFinding(membership: Membership, { certificateEndMs, facts }: Observation): Verdict {
   if (certificateEndMs === undefined) return undefined;
   const leftMs = certificateEndMs - facts.nowMs;
   if (leftMs >= EXPIRES_SOON_MS) return null;
@@ -102,11 +102,11 @@ function certificatesFinding(membership: Membership, { certificateEndMs, facts }
 }
 
 /** The authorities last ten years, and no restart renews them. */
-function authorityFinding(membership: Membership, { authorityEndMs, facts }: Observation): Finding {
+function authorityFinding(membership: Membership, { authorityEndMs, facts }: Observation): Verdict {
   if (authorityEndMs === undefined) return undefined;
   if (authorityEndMs - facts.nowMs >= AUTHORITY_EXPIRES_SOON_MS) return null;
   const day = new Date(authorityEndMs).toISOString().slice(0, 10);
-  return commonProblem(
+  return commonFault(
     membership,
     `The cluster's certificate authorities are only valid until ${day}: renew them with k3s certificate rotate-ca, as https://docs.k3s.io/cli/certificate describes`,
   );

@@ -1,6 +1,7 @@
+import type { Finding } from "@pi-controller/feature/problems";
 import { SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeComponents } from "../steps/run-k3s.ts";
-import type { ClusterCondition } from "./findings.ts";
+import { type ClusterCondition, departureFindings, UNCHECKED } from "./findings.ts";
 import type { HealthMonitor } from "./health-monitor.ts";
 import type { HealthComponents } from "./observe-node.ts";
 
@@ -8,12 +9,13 @@ import type { HealthComponents } from "./observe-node.ts";
 const FIRST_CHECK_MS = 20_000;
 
 export interface NodeHealth extends Pick<NodeComponents, "publishHealth" | "reportDrift"> {
+  readonly findings: () => readonly Finding[];
   readonly conditions: () => readonly ClusterCondition[] | undefined;
 }
 
 /** This node's health checks, which are loaded only once it is in a cluster. */
 export function nodeHealth(components: HealthComponents): NodeHealth {
-  const { logger, own } = components;
+  const { logger, nodes, own } = components;
   const reported = new Map<string, readonly string[]>();
   // Checks run in sequence, so that an older result never overwrites a newer one.
   const checks = new SerialQueue();
@@ -43,6 +45,10 @@ export function nodeHealth(components: HealthComponents): NodeHealth {
       const hasChanged = problems.join() !== (reported.get(source) ?? []).join();
       reported.set(source, problems);
       if (hasChanged) void publishHealth();
+    },
+    findings() {
+      if (own.get() === undefined) return departureFindings(nodes.nameOf(nodes.self));
+      return [...(monitor?.findings() ?? []), ...UNCHECKED];
     },
     conditions: () => (own.get() === undefined ? undefined : (monitor?.conditions() ?? [])),
   };

@@ -2,7 +2,7 @@ import type { K3sState } from "@pi-controller/hosts";
 import { unitOf } from "@pi-controller/hosts/k3s";
 import { MINUTE_MS } from "@pi-controller/schema";
 import type { ClusterRole } from "../contract/index.ts";
-import { type Problem, SLOW_START_MS } from "./findings.ts";
+import { type Fault, SLOW_START_MS } from "./findings.ts";
 
 /** A burst of crashes, as while the network comes up, counts as one. */
 const BURST_MS = 90_000;
@@ -12,13 +12,14 @@ const LOOP_WITHIN_MS = 60 * MINUTE_MS;
 const STABLE_MS = 5 * MINUTE_MS;
 /** The log differs after every crash, and each new text is a write to the card. */
 const KEEP_TEXT_MS = 60 * MINUTE_MS;
+const NORMAL_START_MS = 3 * MINUTE_MS;
 const REASON_LENGTH = 190;
 
 /** Judges K3s' unit over time, since one that keeps crashing is often running at the moment of a check. */
 export class UnitHistory {
   #restarts: number | undefined;
   #crashesMs: readonly number[] = [];
-  #shown: { readonly problem: Problem; readonly isCrash: boolean; readonly sinceMs: number } | undefined;
+  #shown: { readonly problem: Fault; readonly isCrash: boolean; readonly sinceMs: number } | undefined;
 
   /** Discards the crashes so far, because something else explains them. */
   forget(): void {
@@ -26,7 +27,7 @@ export class UnitHistory {
   }
 
   /** @param nowMs from a monotonic clock */
-  observe(k3s: K3sState, role: ClusterRole, nowMs: number): Problem | null {
+  observe(k3s: K3sState, role: ClusterRole, nowMs: number): Fault | null {
     const { reason, restarts = 0, state } = k3s;
     const isLooping = this.#isLooping(restarts, nowMs);
     if (state !== "failed" && state !== "starting" && !(state === "running" && isLooping)) {
@@ -38,7 +39,11 @@ export class UnitHistory {
       const rest = `${lastMessage(reason)}: see journalctl -u ${unitOf(role)} on this node`;
       const problem = isCrash
         ? { text: `K3s keeps crashing${rest}` }
-        : { text: `K3s has not finished starting${rest}`, graceMs: SLOW_START_MS };
+        : {
+            text: `K3s has not finished starting${rest}`,
+            normalUntilMs: nowMs + NORMAL_START_MS,
+            graceMs: SLOW_START_MS - NORMAL_START_MS,
+          };
       this.#shown = { problem, isCrash, sinceMs: nowMs };
     }
     return this.#shown.problem;
@@ -57,7 +62,7 @@ export class UnitHistory {
   }
 }
 
-function settledProblem(k3s: K3sState, role: ClusterRole): Problem | null {
+function settledProblem(k3s: K3sState, role: ClusterRole): Fault | null {
   const advice = "remove this node from the cluster and add it again";
   if (k3s.role === null) return { text: `K3s was removed or replaced manually: ${advice}` };
   if (k3s.role !== role) return { text: `K3s is set up as ${k3s.role} instead of ${role}: ${advice}` };

@@ -1,5 +1,6 @@
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { VirtualClock } from "@pi-controller/runtime/testing";
+import { HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { TERM_ID, termsCollection, unitStatusesCollection } from "../rollout/unit-status.ts";
 import { BackupService, type BackupServiceComponents } from "./backup-service.ts";
@@ -17,13 +18,14 @@ const cluster = {
 };
 const revision = {
   number: 1,
+  createdAtMs: 0,
   request: { functions: [{ key: "web", name: "web", volumes: [{ name: "data" }] }] },
   plan: { units: [{ cluster: "home", functions: [], store: { partitions: [0] } }] },
 };
 const stored = { name: "kuma", revisions: [revision] };
 
 /** A cluster with one deployment, which has objects, and a volume on the agent. */
-async function startCluster() {
+async function startCluster(nowMs = 0) {
   const collections = new Map<string, ReturnType<typeof memoryCollection<object>>>();
   const collectionOf = (node: string, { name }: { name: string }) => {
     const collection = collections.get(`${node}/${name}`) ?? memoryCollection<object>();
@@ -36,8 +38,13 @@ async function startCluster() {
   const startNode = async (self: string) => {
     const scheduled: DataSet[] = [];
     const service = new BackupService({
-      ...{ clock: new VirtualClock(), now: () => 0, nodes: { self }, findCluster: () => cluster },
-      ownNode: { get: () => ({ cluster }) },
+      ...{
+        clock: new VirtualClock(),
+        now: () => nowMs,
+        nodes: { self, isAlive: () => true },
+        findCluster: () => cluster,
+      },
+      ownNode: { get: () => ({ cluster, role: self === "agent" ? "agent" : "server" }) },
       membership: { stateOf: () => "alive" },
       deployments: { all: () => [stored], get: () => stored },
       documents: {
@@ -64,14 +71,27 @@ describe("in a cluster", () => {
     ]);
   });
 
+  it("a new deployment's backup is overdue after six hours", async () => {
+    const findingsAt = async (hours: number) =>
+      (await startCluster(hours * HOUR_MS)).nodes[0]?.service.findings();
+    expect(await findingsAt(5)).toEqual([{ undecided: "app backup home/kuma" }]);
+    expect(await findingsAt(6)).toMatchObject([{ text: expect.stringContaining("have no backup yet") }]);
+  });
+
   it("only the leader reports that another node's backup has failed", async () => {
     const { collectionOf, nodes } = await startCluster();
     await collectionOf("agent", backupProblemsCollection).put(nodes[2]?.scheduled[0]?.name ?? "", {
       problem: "No restic",
     });
-    expect(nodes.map(({ service }) => service.problems())).toEqual([
-      [{ name: "kuma", cluster: "home", backup: { hasFailed: true, reason: "No restic" } }],
-      [],
+    expect(nodes.map(({ service }) => service.findings())).toMatchObject([
+      [
+        {
+          key: "app backup home/kuma",
+          title: "The backup of the app kuma in cluster home failed",
+          text: "No restic.",
+        },
+      ],
+      [{ undecided: "app backup home/kuma" }],
       [],
     ]);
   });

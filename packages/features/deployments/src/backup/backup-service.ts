@@ -1,4 +1,6 @@
+import { appBackupFinding } from "@pi-controller/feature/app-backup-finding";
 import type { PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { type Finding, isProblem, nodeProblemKey } from "@pi-controller/feature/problems";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -106,6 +108,22 @@ export class BackupService implements Service {
     return this.#problems.list(isLeader ? this.#all().filter((each) => each.cluster.id === cluster.id) : []);
   }
 
+  /**
+   * Judges the backups in this node's cluster. Only the leader reports problems, also for nodes that are down. The others report
+   * recoveries, which end the alerts that they sent while they led.
+   */
+  findings(): Finding[] {
+    const { findCluster, nodes, ownNode } = this.#components;
+    const own = ownNode.get();
+    const cluster = own && findCluster(own.cluster.id);
+    if (cluster === undefined || own?.role === "agent") return [];
+    const isLeader = this.#statusReader.publisherOf(cluster)?.node === nodes.self;
+    const enabled = this.#all().filter((each) => each.cluster.id === cluster.id && each.policy.enabled);
+    return [...Map.groupBy(enabled, ({ deployment }) => deployment)]
+      .map(([deployment, dataSets]) => this.#findingOf(deployment, cluster.id, dataSets))
+      .map((found) => (isProblem(found) && !isLeader ? { undecided: found.key } : found));
+  }
+
   /** The settings that users have chosen for the existing deployments. */
   savePolicies(): SavedPolicy[] {
     const { nodes } = this.#components;
@@ -120,6 +138,29 @@ export class BackupService implements Service {
 
   comparePolicies(saved: readonly SavedPolicy[], request: PartRestoreRequest): PartComparison {
     return comparePolicies(saved, (deployment) => this.#policyOf(deployment), request);
+  }
+
+  #findingOf(deployment: string, cluster: string, dataSets: readonly DataSet[]): Finding {
+    const { deployments, nodes, now, repositories } = this.#components;
+    const involved = dataSets.flatMap(({ node, policy }) => [node ?? [], policy.keeper ?? []].flat());
+    const app = {
+      id: `${cluster}/${deployment}`,
+      label: `app ${deployment} in cluster ${cluster}`,
+      remedy: "Check its backup settings on its page, and back it up there.",
+      page: `apps/${deployment}`,
+      right: { verb: "get", resource: "deployments" },
+      causes: involved.filter((node) => !nodes.isAlive(node)).map(nodeProblemKey),
+    } as const;
+    // The latest revision may have added the data.
+    const firstDueMs = deployments.get(deployment)?.revisions.at(-1)?.createdAtMs ?? now();
+    const data = dataSets.map((dataSet) => ({
+      title: dataSet.title,
+      everyHours: dataSet.policy.everyHours,
+      firstDueMs,
+      newestAt: repositories.backupsOf(dataSet.name)[0]?.at,
+      failure: this.#failureOf(dataSet),
+    }));
+    return appBackupFinding(app, data, now());
   }
 
   #failureOf({ name, node, policy }: DataSet): string | undefined {

@@ -8,6 +8,12 @@ import { stateWordsOf } from "./words.ts";
 /** Time for a sensor's first reading, or for another node to connect, before an unknown input counts as failed. */
 export const FIRST_VALUE_WITHIN_MS = 30_000;
 
+/** How long a rule or a thermostat may lack an input before an alert is sent. Another node can reboot in that time. */
+export const LOST_INPUT_GRACE_MS = 3 * 60_000;
+
+/** Just over the five minutes after which a rule with an alarm reports by itself that it cannot be checked. */
+export const UNCHECKED_GRACE_MS = 5 * 60_000 + 15_000;
+
 /**
  * How long a contact, button, counter or output may be unreachable. Unlike a sensor's reading, its state has no age to
  * check.

@@ -122,3 +122,16 @@ export function mayMove({ canStop }: NonNullable<DeviceInfo["cover"]>, onset: On
 export function activeBlocks(protection: Protection | undefined): DeviceBlock[] {
   return protection?.blocks.filter(({ lifted }) => lifted === undefined) ?? [];
 }
+
+/** The display name of a device or a rule. Without one, `solar-pump` is shown as `Solar pump`. */
+export function titleOf({
+  name,
+  displayName = name,
+}: {
+  readonly name: string;
+  readonly displayName?: string | undefined;
+}): string {
+  return displayName === name
+    ? name.charAt(0).toUpperCase() + name.slice(1).replaceAll("-", " ")
+    : displayName;
+}

@@ -3,7 +3,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { demand, type Implementation, implement } from "@pi-controller/procedures";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
@@ -27,6 +27,7 @@ import {
   updateAtOwner,
 } from "./owner-procedures.ts";
 import type { DevicesContext, DevicesPorts, ReportUrlPorts } from "./ports.ts";
+import { deviceProblems, type Startup } from "./problems/source.ts";
 import { devicesCollection, valuesCollection } from "./records.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
 import type { ReportUrls } from "./report-urls.ts";
@@ -94,14 +95,16 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
 
   const urls = reportUrlPart({ ...context, catalog, local: () => ownDevices }, ports.reportUrls);
   const discover = discovery({ ...context, ...ports, catalog });
-  const startup = backgroundService("devices startup", async (subscriptions) => {
+  let startup: Startup = { isOver: false };
+  const starter = backgroundService("devices startup", async (subscriptions) => {
     subscriptions.add(
       network.handle(STATES_METHOD, async (request) => (await local.load()).answerStates(request)),
     );
     try {
-      if (!(await isUsed(context, ports))) return;
-      await local.load();
+      if (await isUsed(context, ports)) await local.load();
+      startup = { isOver: true };
     } catch (error) {
+      startup = { isOver: true, failure: errorMessage(error) };
       logger.error({ error }, "Failed to load this node's devices");
     } finally {
       started.resolve();
@@ -126,7 +129,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     acceptKeyedReport: urls.accept,
     procedures: [...publicProcedures(api), ...ownerProcedures(local), ...urls.procedures, discover],
     signedRecords: [deletions],
-    services: [deletions, local, remote, api, startup],
+    services: [deletions, local, remote, api, starter],
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
     oldCardPart: {
       name: "devices",
@@ -135,6 +138,13 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       applyChangedCard: () => distrustCard(),
       dismiss: async () => local.loaded?.forgetMissing(),
     },
+    problems: deviceProblems({
+      ...context,
+      catalog,
+      directory,
+      local: () => local.loaded,
+      startup: () => startup,
+    }),
     metrics: () => local.loaded?.metrics() ?? [],
   };
 }

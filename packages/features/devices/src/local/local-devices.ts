@@ -7,6 +7,7 @@ import type {
 } from "@pi-controller/device-model";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import type { Finding } from "@pi-controller/feature/problems";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
@@ -16,6 +17,7 @@ import { MAX_DEVICES_PER_NODE, protectedOutputsOf, type ReportedValues } from ".
 import type { Deletions } from "../deletions.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
+import { OwnDeviceProblems } from "../problems/own-devices.ts";
 import { type DeviceRecord, type RuntimeValues, toPublished } from "../records.ts";
 import { unitsOf } from "../remote/protocol.ts";
 import type { RuleDefinitions } from "../rule-definitions.ts";
@@ -74,6 +76,7 @@ export class LocalDevices implements Service {
   readonly #publisher: Publisher;
   readonly #values: ValuePublisher;
   readonly #ruleDevices: RuleDevices;
+  readonly #problems: OwnDeviceProblems;
   #areRulesStarted = false;
   #recordsAtStart: readonly DeviceRecord[] = [];
 
@@ -128,6 +131,7 @@ export class LocalDevices implements Service {
       stored: () => this.records(),
       apply: (...change) => this.#applyRuleDevice(...change),
     });
+    this.#problems = new OwnDeviceProblems(components);
     this.editor = this.#createEditor();
   }
 
@@ -189,6 +193,10 @@ export class LocalDevices implements Service {
 
   #waitReasonOf(name: string): string | undefined {
     return this.#running.get(name)?.state === UNKNOWN ? this.#components.pins.waitReason?.() : undefined;
+  }
+
+  findings(): Finding[] {
+    return this.#problems.findings(this.listed());
   }
 
   metrics(): MetricFamily[] {

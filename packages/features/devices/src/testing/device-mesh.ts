@@ -25,6 +25,7 @@ import "../local/local-devices.ts";
 import "../local/sources/formula-source.ts";
 import "../local/thermostat/pid.ts";
 import "../local/thermostat/proportional-law.ts";
+import "../problems/other-nodes.ts";
 import "../remote/remote-states.ts";
 import "../restoring.ts";
 

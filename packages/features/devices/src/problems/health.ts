@@ -1,0 +1,158 @@
+// What a device's status and warning mean for the list of problems.
+import { type DeviceInfo, devicesInFormula, regulatedBy } from "@pi-controller/device-model";
+import { LOST_INPUT_GRACE_MS } from "@pi-controller/device-model/input";
+import { type Finding, finding, type Problem } from "@pi-controller/feature/problems";
+import { asSentence } from "@pi-controller/feature/sentence";
+import { NO_TIMER } from "../mqtt/address.ts";
+import { about, type Subject } from "./subject.ts";
+
+/** @param isProven whether a sensor's lack of a warning shows that it is reliable. A restart also clears the warning */
+export function healthFindings(subject: Subject, isProven: boolean): Finding[] {
+  return [failure(subject), ...warningFindings(subject, isProven), ...oldCardHold(subject)];
+}
+
+/** A device that has no state although its node has long been running, such as a plug that has never answered. */
+export function silence(subject: Subject): Problem[] {
+  const { info, state } = subject;
+  if (state.status !== "unknown" || state.problem === undefined || info.definedByRule !== undefined)
+    return [];
+  return [
+    {
+      ...about(subject, "has no value"),
+      key: `silent ${info.name}`,
+      // A device on batteries may report only once a day.
+      severity: ["sensor", "contact", "button"].includes(info.kind) ? "info" : "warning",
+      text: asSentence(state.problem),
+      remedy: remedyFor(info),
+      causes: [...causesOf(info), "old card"],
+    },
+  ];
+}
+
+function failure(subject: Subject): Finding {
+  const { info, state } = subject;
+  const problem: Problem = {
+    ...about(subject, "has failed", "is not working"),
+    key: `device ${info.name}`,
+    text: asSentence(state.problem ?? ""),
+    remedy: remedyFor(info),
+    causes: causesOf(info),
+    alert: { topic: "sensors" },
+  };
+  const isBad = state.status === "unknown" ? undefined : state.status === "failed";
+  return finding(isBad, problem, `${info.displayName} is working again`);
+}
+
+function warningFindings(subject: Subject, isProven: boolean): Finding[] {
+  const { info, state } = subject;
+  switch (info.kind) {
+    case "sensor":
+      return [unreliability(subject, isProven)];
+    case "cover":
+      return [jam(subject)];
+    case "thermostat":
+      // A thermostat rule reports its own problems.
+      if (info.definedByRule !== undefined) return [];
+      return [lostSensor(subject), ...(lacksSensor(subject) ? [] : otherWarning(subject))];
+    case "sequence":
+      // Without a time, it is disabled or suspended, and its warning only says that.
+      return state.at === undefined ? [] : otherWarning(subject);
+    default:
+      return otherWarning(subject);
+  }
+}
+
+function unreliability(subject: Subject, isProven: boolean): Finding {
+  const { info, state } = subject;
+  const problem: Problem = {
+    ...about(subject, "is unreliable"),
+    key: `unreliable ${info.name}`,
+    text: asSentence(state.warning ?? ""),
+    remedy: remedyFor(info),
+    causes: [`device ${info.name}`],
+    alert: { topic: "sensors" },
+  };
+  if (state.warning !== undefined) return problem;
+  const hasRecovered = state.status === "ok" && isProven;
+  return finding(hasRecovered ? false : undefined, problem, `${info.displayName} is reliable again`);
+}
+
+function jam(subject: Subject): Finding {
+  const { info, state } = subject;
+  const problem: Problem = {
+    ...about(subject, "is stuck"),
+    key: `stuck ${info.name}`,
+    text: asSentence(state.warning ?? ""),
+    remedy: "Check that nothing is in its way, and move it again.",
+    manual: "guides/covers",
+    alert: { topic: "sensors" },
+  };
+  if (state.warning !== undefined) return problem;
+  // A restart or a new attempt clears the warning too, so only a finished movement ends the problem.
+  const hasMoved = state.cover?.motion === "stopped" && state.changedAt !== undefined;
+  return finding(hasMoved ? false : undefined, problem, `${info.displayName} is moving normally again`);
+}
+
+function lacksSensor({ state }: Subject): boolean {
+  return state.warning !== undefined && state.values["temperature"] === undefined;
+}
+
+function lostSensor(subject: Subject): Finding {
+  const { info, state } = subject;
+  const problem: Problem = {
+    ...about(subject, "has lost its sensor"),
+    key: `thermostat ${info.name}`,
+    text: asSentence(state.warning ?? ""),
+    remedy: "It cannot regulate until it gets a reading. Check the sensor, and the connection to its node.",
+    causes: [`device ${info.name}`, ...causesOf(info)],
+    ...(state.thermostat?.mode !== "off" && { alert: { topic: "rules", graceMs: LOST_INPUT_GRACE_MS } }),
+  };
+  if (lacksSensor(subject)) return problem;
+  const hasReading = state.values["temperature"] !== undefined;
+  return finding(hasReading ? false : undefined, problem, `${info.displayName} has its sensor again`);
+}
+
+function otherWarning(subject: Subject): Finding[] {
+  const { info, state } = subject;
+  const key = `warning ${info.name}`;
+  if (state.warning === undefined) return state.status === "unknown" ? [{ undecided: key }] : [];
+  return [
+    {
+      ...about(subject, "needs checking"),
+      key,
+      severity: state.warning === NO_TIMER ? "info" : "warning",
+      text: asSentence(state.warning),
+      remedy: info.kind === "sequence" ? "Start it again, or dismiss this." : remedyFor(info),
+      causes: causesOf(info),
+    },
+  ];
+}
+
+function oldCardHold(subject: Subject): Problem[] {
+  if (subject.state.reason?.source !== "old-card") return [];
+  return [
+    {
+      ...about(subject, "is waiting for someone to operate it"),
+      key: `held ${subject.info.name}`,
+      text: "Its node started from an old copy of its card, so rules leave it alone.",
+      remedy: "Check its settings, and then operate it once.",
+      manual: "guides/cards",
+      causes: ["old card"],
+    },
+  ];
+}
+
+function remedyFor({ formula, mqtt, source, thermostat, virtual }: DeviceInfo): string {
+  if (mqtt) return "Check its power, and its connection to the MQTT broker.";
+  if ((formula ?? thermostat) !== undefined) return "Check its settings, and the devices that it uses.";
+  if (source !== undefined) return "Check the program that supplies its values.";
+  return virtual ? "Check its settings." : "Check its wiring and its settings.";
+}
+
+function causesOf(info: DeviceInfo): string[] {
+  if (info.mqtt) return ["mqtt"];
+  if (info.definedByRule !== undefined) return [`rule ${info.definedByRule}`];
+  const used = [...devicesInFormula(info.formula), info.thermostat?.sensor ?? [], regulatedBy(info)].flat();
+  if (used.length > 0) return used.map((name) => `device ${name}`);
+  return info.source === undefined ? ["pins"] : [];
+}

@@ -1,0 +1,60 @@
+// The problems of devices that their own nodes cannot report.
+import type { DeviceInfo } from "@pi-controller/device-model";
+import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import { lacksCapability } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import type { Namesakes } from "../catalog.ts";
+import { problemsOfOlderNode } from "../compat/older-node-problems.ts";
+import type { DevicesContext } from "../ports.ts";
+import { about } from "./subject.ts";
+
+type Components = Pick<DevicesContext, "clock" | "logger" | "membership" | "network">;
+
+/** @param all the devices of the whole mesh */
+export async function meshWideProblems(
+  components: Components,
+  all: readonly Namesakes[],
+): Promise<Problem[]> {
+  const byNode = Map.groupBy(
+    all.map(([{ info }]) => info),
+    ({ node }) => node,
+  );
+  byNode.delete(components.network.self);
+  const ofNodes = await Promise.all(
+    [...byNode].map(([node, devices]) => problemsOf(components, node, devices)),
+  );
+  const duplicates = all.filter(({ length }) => length > 1).map((each) => duplicateName(components, each));
+  return [...ofNodes.flat(), ...duplicates].map((problem) => ({ ...problem, isMeshWide: true }));
+}
+
+async function problemsOf(
+  components: Components,
+  node: NodeId,
+  devices: readonly DeviceInfo[],
+): Promise<Problem[]> {
+  const { membership } = components;
+  if (["alive", "suspect"].includes(membership.stateOf(node)))
+    return lacksCapability(membership, node, "problems")
+      ? problemsOfOlderNode(components, node, devices)
+      : [];
+  return devices.map((info) => ({
+    // Its thermostat is on the same node, and so has an entry of its own.
+    ...about({ info, neighbours: [], nodeName: membership.nameOf(node) }, "is not responding"),
+    key: `device ${info.name}`,
+    text: "It cannot be read or operated while its node is down.",
+    remedy: "Bring its node back, or move it to another one.",
+    causes: [nodeProblemKey(node)],
+  }));
+}
+
+function duplicateName({ membership }: Components, namesakes: Namesakes): Problem {
+  const [{ info }] = namesakes;
+  const nodeNames = namesakes.map(({ node }) => membership.nameOf(node)).sort();
+  return {
+    ...about({ info, neighbours: [], nodeName: membership.nameOf(info.node) }, "exists more than once"),
+    key: `duplicate ${info.name}`,
+    title: `Several nodes have a device named ${info.name}`,
+    text: `They are ${nodeNames.join(" and ")}.`,
+    remedy: "Delete all but one of these devices.",
+  };
+}

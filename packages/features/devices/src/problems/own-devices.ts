@@ -1,0 +1,77 @@
+import { type DeviceDirectory, reliabilityWindowMs } from "@pi-controller/device-model";
+import type { Finding, Problem } from "@pi-controller/feature/problems";
+import { MINUTE_MS } from "@pi-controller/schema";
+import type { BlockTable } from "../block-table.ts";
+import { infoOf } from "../device-info.ts";
+import type { DevicesContext, DevicesPorts } from "../ports.ts";
+import type { DeviceRecord } from "../records.ts";
+import { MISSING } from "../states.ts";
+import { healthFindings, silence } from "./health.ts";
+import { type BlockingRules, protectionFindings } from "./protection.ts";
+import { about, type Subject } from "./subject.ts";
+
+/** After a start, the time for the pins, the broker and the first readings. */
+const SETTLES_MS = 5 * MINUTE_MS;
+
+interface Components
+  extends Pick<DevicesContext, "clock" | "membership" | "network">,
+    Pick<DevicesPorts, "alarms"> {
+  readonly blocks: Pick<BlockTable, "byRule">;
+  readonly devices: Pick<DeviceDirectory, "stateOf">;
+}
+
+/** Judges the devices of this node. */
+export class OwnDeviceProblems {
+  readonly #components: Components;
+  readonly #rules: BlockingRules;
+  readonly #startedMs: number;
+  /** The devices that have had a warning since the start. */
+  readonly #warned = new Set<string>();
+
+  constructor(components: Components) {
+    const { alarms, blocks, clock, network } = components;
+    this.#components = components;
+    this.#startedMs = clock.monotonic();
+    this.#rules = {
+      isStarting: (rule) => blocks.byRule.get(rule)?.state === "starting",
+      hasReported(rule) {
+        // An alarm names only the devices that its own node blocks.
+        const alarm = alarms().byRule().get(rule);
+        return alarm?.node === network.self && alarm.problem !== undefined;
+      },
+    };
+  }
+
+  findings(records: readonly DeviceRecord[]): Finding[] {
+    const { devices, membership, network } = this.#components;
+    const nodeName = membership.nameOf(network.self);
+    const neighbours = records.map((record) => infoOf(record, network.self));
+    return neighbours.flatMap((info) =>
+      this.#judge({ info, neighbours, nodeName, state: devices.stateOf(info.name) }),
+    );
+  }
+
+  #judge(subject: Subject): Finding[] {
+    if (subject.state === MISSING) return [missingDevice(subject)];
+    const { intervalSeconds = 0, name } = subject.info;
+    const runningMs = this.#components.clock.monotonic() - this.#startedMs;
+    if (subject.state.warning !== undefined) this.#warned.add(name);
+    const isProven = this.#warned.has(name) || runningMs >= reliabilityWindowMs(intervalSeconds * 1_000);
+    return [
+      ...healthFindings(subject, isProven),
+      ...protectionFindings(subject, this.#rules),
+      ...(runningMs < SETTLES_MS ? [{ undecided: `silent ${name}` }] : silence(subject)),
+    ];
+  }
+}
+
+function missingDevice(subject: Subject): Problem {
+  return {
+    ...about(subject, "is missing", "is not working"),
+    key: `device ${subject.info.name}`,
+    text: "Its node started from an old copy of its card, which lacks this device.",
+    remedy: "Restore or delete it.",
+    manual: "guides/cards",
+    causes: ["old card"],
+  };
+}

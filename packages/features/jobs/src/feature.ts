@@ -16,6 +16,7 @@ import { jobMetrics, NO_JOBS } from "./metrics.ts";
 import { grantDigestOf } from "./model/definition.ts";
 import { oldCopyWatch } from "./old-copy.ts";
 import type { LocksPort } from "./ports.ts";
+import { jobProblemSource } from "./problems/problem-source.ts";
 import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
 import type { SensorCommands } from "./sensors/sensor-commands.ts";
@@ -130,6 +131,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
         list: async () => (loader.isInUse ? (await loader.load()).signedRecords(context.signatures) : []),
       },
     ],
+    problems: jobProblemSource(context, loader),
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
   };
 }

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Database } from "@pi-controller/database";
-import { type Service, Subscriptions } from "@pi-controller/runtime";
+import { errorMessage, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { openJobDatabase } from "./history/database.ts";
 import { hasHistory, recoverHistory } from "./history/recovery.ts";
@@ -23,6 +23,7 @@ export class SchedulerLoader implements Service {
   #loading: Promise<Scheduler> | undefined;
   #scheduler: Scheduler | undefined;
   #database: Database | undefined;
+  #failure: string | undefined;
   #isRunning = false;
 
   constructor(context: SchedulerContext, options: SchedulerLoaderOptions) {
@@ -33,6 +34,11 @@ export class SchedulerLoader implements Service {
   /** Undefined until it has been needed. */
   get loaded(): Scheduler | undefined {
     return this.#scheduler;
+  }
+
+  /** Why the scheduler could not start. */
+  get failure(): string | undefined {
+    return this.#failure;
   }
 
   /** Whether this node has ever had a job. */
@@ -69,6 +75,7 @@ export class SchedulerLoader implements Service {
     this.#requireRunning();
     this.#loading ??= this.#create().catch((error: unknown) => {
       this.#loading = undefined;
+      this.#failure = errorMessage(error);
       throw error;
     });
     return this.#loading;
@@ -87,6 +94,7 @@ export class SchedulerLoader implements Service {
       throw error;
     }
     this.#scheduler = scheduler;
+    this.#failure = undefined;
     return scheduler;
   }
 

@@ -1,5 +1,6 @@
 import type { SignedRecord, UserSignatures } from "@pi-controller/feature";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
+import type { Problem } from "@pi-controller/feature/problems";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -29,6 +30,7 @@ import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
 import type { AttachmentsPort, DirectoriesPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
+import { standingProblems } from "./problems/standing-problems.ts";
 import { RevocationWatch } from "./revocation.ts";
 import { JobRoles } from "./roles/job-roles.ts";
 import { ReplacedJobs } from "./roles/replaced-jobs.ts";
@@ -192,6 +194,10 @@ export class Scheduler implements Service {
   /** Whether the one-off job that has this lock has finished. @throws MeshError UNAVAILABLE without a majority of voters */
   async hasFinished(lock: string): Promise<boolean> {
     return isFinal((await this.#context.locks.inspect(lock)).note);
+  }
+
+  problems(): Problem[] {
+    return standingProblems({ ...this.#context, members: new Members(this.#context), store: this.#store });
   }
 
   metrics(): MetricFamily[] {

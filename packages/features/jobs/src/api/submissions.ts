@@ -107,7 +107,7 @@ export class Submissions {
   async trigger(schedule: AcceptedJob, call: CallContext): Promise<AcceptedJob> {
     const { schedule: _schedule, ...spec } = schedule.spec;
     const { id: copyOf, secrets } = schedule;
-    const job = { ...this.#define(spec, call), copyOf, ...(secrets && { secrets }) };
+    const job = { ...this.#define(spec, call, copyOf), copyOf, ...(secrets && { secrets }) };
     if (secrets && runsAnywhere(job)) await this.#attachments().secrets.admit(secrets, lockNameOf(job), call);
     return this.#launch(job, call);
   }
@@ -138,7 +138,7 @@ export class Submissions {
       isLasting: true,
     });
     const copy = {
-      ...this.#define(spec, { correlationId: newId(), requester }),
+      ...this.#define(spec, { correlationId: newId(), requester }, copyOf),
       copyOf,
       ...(secrets && { secrets }),
     };
@@ -193,7 +193,8 @@ export class Submissions {
     requireRoom(others.length, MAX_STANDING_JOBS, "schedules and services");
   }
 
-  #define(given: JobSpec, call: Origin): JobDefinition {
+  /** @param copyOf the schedule that is triggered. The copy shares its custodians, so that they know of all its runs */
+  #define(given: JobSpec, call: Origin, copyOf?: string): JobDefinition {
     const { members, newId, nodes } = this.#components;
     const spec = { ...given, name: nameOf(given) };
     const targets = this.targetsOf(spec);
@@ -218,7 +219,7 @@ export class Submissions {
       );
     }
     const id = newId();
-    const others = isAnywhere ? members.inOrderFor(id).filter((node) => node !== nodes.self) : [];
+    const others = isAnywhere ? members.inOrderFor(copyOf ?? id).filter((node) => node !== nodes.self) : [];
     const custodians = [nodes.self, ...others].slice(0, MAX_CUSTODIANS);
     const stamp = { ...this.#stamp(id, call), revision: 1 };
     const startWithinMs = spec.startWithinMs ?? (isAnywhere ? DEFAULT_START_WITHIN_MS : DELIVER_WITHIN_MS);

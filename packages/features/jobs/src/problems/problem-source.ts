@@ -1,0 +1,67 @@
+// Events already send the alerts about single jobs, so only a failure of the whole scheduler sends one from here.
+import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
+import { asSentence } from "@pi-controller/feature/sentence";
+import { formatDiskBytes, type MeshEvent } from "@pi-controller/schema";
+import type { SchedulerContext } from "../ports.ts";
+import type { SchedulerLoader } from "../scheduler-loader.ts";
+
+/** The defaults for all problems of jobs. */
+export const ABOUT_JOBS = {
+  severity: "warning",
+  page: "jobs",
+  manual: "guides/jobs#manage-jobs",
+  right: { verb: "list", resource: "jobs" },
+} as const satisfies Partial<Problem>;
+
+/** It never loads the scheduler, which is running wherever there are schedules or services. */
+export function jobProblemSource(
+  { nodes }: Pick<SchedulerContext, "nodes">,
+  loader: Pick<SchedulerLoader, "failure" | "loaded">,
+): ProblemSource {
+  const nodeName = (): string => nodes.nameOf(nodes.self);
+  return {
+    current: () => (loader.failure === undefined ? [] : [failedScheduler(nodeName(), loader.failure)]),
+    onRequest: async () => loader.loaded?.problems() ?? [],
+    incidentOf(event) {
+      if (event.type === "jobs.job.expired") return expiredJob(event);
+      return event.type === "jobs.directory.growing" ? growingDirectory(event, nodeName()) : undefined;
+    },
+  };
+}
+
+function failedScheduler(nodeName: string, failure: string): Problem {
+  return {
+    ...ABOUT_JOBS,
+    key: "scheduler",
+    title: `${nodeName} cannot run jobs`,
+    text: asSentence(failure),
+    remedy: "Check its disk, and restart the node.",
+    causes: ["storage"],
+    alert: { topic: "jobs" },
+  };
+}
+
+function expiredJob({ data }: MeshEvent): Problem {
+  const name = String(data["name"]);
+  return {
+    ...ABOUT_JOBS,
+    key: `job expired ${name}`,
+    title: `The job ${name} never ran`,
+    text: asSentence(`It expired while waiting for a node (${String(data["reason"])})`),
+    remedy: "Run it again if you still need it.",
+    page: `jobs/${String(data["job"])}`,
+  };
+}
+
+function growingDirectory({ data }: MeshEvent, nodeName: string): Problem {
+  const name = String(data["name"]);
+  return {
+    ...ABOUT_JOBS,
+    key: `job directory ${name}`,
+    title: `The job ${name} is filling the disk on ${nodeName}`,
+    text: `Its directory has grown to ${formatDiskBytes(Number(data["bytes"]))}.`,
+    remedy: "Delete the files that it no longer needs. Its runs are stopped before the disk is full.",
+    manual: "guides/jobs#keep-files-between-runs",
+    causes: ["disk"],
+  };
+}

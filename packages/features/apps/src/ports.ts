@@ -1,4 +1,5 @@
 // This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
+import type { StatsFs } from "node:fs";
 import type { SourceFile } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
@@ -56,6 +57,8 @@ export interface ImagesPort {
 export interface Storage {
   /** The path on this machine; undefined for a server. */
   readonly folder?: string | undefined;
+  /** Measures a folder's drive; undefined for a server. */
+  readonly space?: (() => Promise<StatsFs>) | undefined;
   /** The files in a folder and below it, relative to it. A folder that does not exist is empty. */
   list(folder: string): Promise<readonly { readonly path: string; readonly bytes: number }[]>;
   /** @returns undefined if the file does not exist */

@@ -37,7 +37,7 @@ it.each([
   [null, /^The node .* less than 500 MB free.* a backup target$/],
   ["usb", /^The drive .* less than \d{1,3} MB free.* a larger drive$/],
 ])("refuses a pack that would fill the disk of the target %s", async (target, message) => {
-  const storage = { ...(await repositoryWith()), folder: tmpdir() };
+  const storage = { ...(await repositoryWith()), folder: tmpdir(), space: () => statfs(tmpdir()) };
   const { blocks, bsize } = await statfs(storage.folder);
   await requireReserve(storage, { ...place, target }, { bytes: 1, isPruning: true });
   await expect(
@@ -46,7 +46,7 @@ it.each([
 });
 
 it("leaves it to the write to report a missing drive", async () => {
-  const storage = { ...(await repositoryWith()), folder: "/no/such/drive" };
+  const storage = { ...(await repositoryWith()), space: () => statfs("/no/such/drive") };
   await expect(
     requireReserve(storage, place, { bytes: Infinity, isPruning: false }),
   ).resolves.toBeUndefined();

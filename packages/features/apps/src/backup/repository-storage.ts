@@ -1,4 +1,3 @@
-import { statfs } from "node:fs/promises";
 import { MeshError } from "@pi-controller/schema";
 import type { BackupsPort, Storage } from "../ports.ts";
 
@@ -28,6 +27,7 @@ export async function openRepository(
   const inside = (path: string): string => `${folderOfApp(app)}/${id}/${path}`;
   return {
     folder: storage.folder,
+    space: storage.space,
     list: (folder) => storage.list(inside(folder).replace(/\/$/, "")),
     sizeOf: (path) => storage.sizeOf(inside(path)),
     read: (path, range) => storage.read(inside(path), range),
@@ -39,12 +39,12 @@ export async function openRepository(
 
 /** @throws MeshError RESOURCE_EXHAUSTED if a pack of this size would use a drive's reserved space */
 export async function requireReserve(
-  { folder }: Storage,
+  { folder, space }: Storage,
   { target }: RepositoryPlace,
   { bytes, isPruning }: { readonly bytes: number; readonly isPruning: boolean },
 ): Promise<void> {
   // The write itself explains a missing drive. Some network file systems report no size.
-  const disk = folder === undefined ? undefined : await statfs(folder).catch(() => undefined);
+  const disk = await space?.().catch(() => undefined);
   if (disk === undefined || disk.blocks === 0) return;
   const reserved =
     target === null ? RESERVED_BYTES : Math.min(RESERVED_BYTES, disk.blocks * disk.bsize * RESERVED_SHARE);

@@ -1,3 +1,4 @@
+import type { StatsFs } from "node:fs";
 import type { ByteRange, ListedFile } from "@pi-controller/hosts/ssh";
 import { MeshError } from "@pi-controller/schema";
 import type { TargetAddition } from "../contract/target.ts";
@@ -23,6 +24,8 @@ export interface CopyTarget {
   readonly folder?: string | undefined;
   /** The mount point of the drive that holds a folder; undefined on the system disk, and for servers. */
   readonly mountPoint?: string | undefined;
+  /** Measures a folder's drive; undefined for a server. */
+  readonly space?: (() => Promise<StatsFs>) | undefined;
   /** Creates or replaces a file atomically. */
   write(name: string, content: Uint8Array): Promise<void>;
   /** @param range at most 4 MiB, within the file. @throws MeshError NOT_FOUND */

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import type { TargetSettings } from "./copy-target.ts";
 import { resolveLinks } from "./folder/drive.ts";
+import { driveQueueOf } from "./folder/drive-queue.ts";
 import { parseS3Address } from "./s3/s3-address.ts";
 import { sshPlace } from "./ssh-target.ts";
 
@@ -8,12 +9,12 @@ const LOGIN_FIELDS = ["userName", "targetPassword", "privateKey", "region", "hos
 
 /**
  * @returns a key that is equal for all spellings of one location
- * @throws MeshError INVALID_ARGUMENT for a malformed address
+ * @throws MeshError INVALID_ARGUMENT for a malformed address; UNAVAILABLE if a folder's drive hangs
  */
 export async function locationOf(settings: TargetSettings): Promise<string> {
   switch (settings.kind) {
     case "folder":
-      return resolveLinks(settings.place);
+      return (await driveQueueOf(settings.place)).run(() => resolveLinks(settings.place));
     case "s3": {
       const { bucket, folders, server } = parseS3Address(settings.place);
       return [server.origin, bucket, ...folders].join("/");

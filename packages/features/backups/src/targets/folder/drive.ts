@@ -7,6 +7,8 @@ import { configuredMountPoints, isWithin, type Mount, mountOf } from "./mounts.t
 
 /** Directories that hold only mount points. The systemd unit lets the peer write below them. */
 export const DRIVE_DIRECTORIES = ["/mnt", "/media"];
+/** The types of file system that depend on a server. */
+const SHARE_TYPES = /^(?:nfs|cifs|smb|fuse|autofs)/;
 
 /** The drives that this node remembers. */
 export interface KnownDrives {
@@ -50,6 +52,12 @@ export async function requireDrive(
 /** The mount that holds a folder, as this process sees it; undefined on systems other than Linux. */
 export async function findMount(folder: string): Promise<Mount | undefined> {
   return mountOf(await resolveLinks(folder), await readTable("/proc/self/mountinfo"));
+}
+
+/** The mount point of the network share that holds a folder. It follows no links, and so never waits for the share. */
+export async function shareOf(folder: string): Promise<string | undefined> {
+  const mount = mountOf(folder, await readTable("/proc/self/mountinfo"));
+  return mount !== undefined && SHARE_TYPES.test(mount.type) ? mount.mountPoint : undefined;
 }
 
 export function notMounted(where: string): MeshError {

@@ -8,33 +8,30 @@ import { errorCode, ifThere, readAt, syncFile, syncPath } from "@pi-controller/r
 import { MeshError } from "@pi-controller/schema";
 import { type CopyTarget, wrongField } from "../copy-target.ts";
 import { findMount, type KnownDrives, requireDrive } from "./drive.ts";
+import { driveQueueOf } from "./drive-queue.ts";
 import { folderError } from "./folder-errors.ts";
 
 const OWNER_ONLY = 0o600;
 
 type Content = Uint8Array | AsyncIterable<Uint8Array>;
+/** Runs work as `DriveQueue.run` does, and explains the errors of the file system. */
+type OnDrive = <T>(work: () => Promise<T>, bytes?: number) => Promise<T>;
 
 /**
  * A folder on this machine, usually on a USB drive or a network share.
  *
- * @throws MeshError INVALID_ARGUMENT naming `place`; UNAVAILABLE if the drive is not mounted
+ * @throws MeshError INVALID_ARGUMENT naming `place`; UNAVAILABLE if the drive is not mounted, or does not respond
  */
 export async function folderTarget(folder: string, drives: KnownDrives = {}): Promise<CopyTarget> {
   if (!isAbsolute(folder)) throw wrongField("place", "must be an absolute path, such as /mnt/usb/backups");
   const closed = new AbortController();
   const { signal } = closed;
-  const explained = async <T>(work: () => Promise<T>): Promise<T> => {
-    try {
-      return await work();
-    } catch (error) {
-      throw error instanceof MeshError ? error : folderError(error, folder, await findMount(folder));
-    }
-  };
-  const mountPoint = await explained(() => requireDrive(folder, drives));
+  const onDrive = await driveAccess(folder);
+  const mountPoint = await onDrive(() => requireDrive(folder, drives));
   // Not `join`, which would resolve `..` without regard to symbolic links.
   const pathOf = (name: string) => `${folder}/${name}`;
   const store = (name: string, bytes: number, content: () => Content) =>
-    explained(async () => {
+    onDrive(async () => {
       // The drive may have been unmounted since the previous file.
       await requireDrive(folder, { ...drives, lastMountPoint: mountPoint });
       await makeFolder(folder, { withParents: mountPoint !== undefined });
@@ -42,29 +39,38 @@ export async function folderTarget(folder: string, drives: KnownDrives = {}): Pr
       await makeFolder(dirname(pathOf(name)), { withParents: true });
       const temporary = pathOf(name.replace(/[^/]+$/, ".$&.new"));
       await writeAtomically(pathOf(name), { temporary, content, signal });
-    });
+    }, bytes);
   return {
     folder,
     mountPoint,
     write: (name, content) => store(name, content.length, () => content),
     writeFile: (name, { bytes, path }) => store(name, bytes, () => createReadStream(path)),
-    read: (name, range) => explained(() => (range ? readRange(pathOf(name), range) : readFile(pathOf(name)))),
-    list: (subfolder) =>
-      explained(async () => {
-        // An unmounted drive must not look like an empty one.
-        await requireDrive(folder, { ...drives, lastMountPoint: mountPoint });
-        return listFiles(pathOf(subfolder));
-      }),
-    sizeOf: (name) => explained(async () => (await ifThere(stat(pathOf(name))))?.size),
-    hashOf: (name) =>
-      explained(async () => {
+    read: (name, range) =>
+      onDrive(() => (range ? readRange(pathOf(name), range) : readFile(pathOf(name))), range?.bytes),
+    async list(subfolder) {
+      // An unmounted drive must not look like an empty one.
+      await onDrive(() => requireDrive(folder, { ...drives, lastMountPoint: mountPoint }));
+      return listFiles(pathOf(subfolder), onDrive);
+    },
+    space: () => onDrive(() => statfs(folder)),
+    sizeOf: (name) => onDrive(async () => (await ifThere(stat(pathOf(name))))?.size),
+    hashOf: (name, bytes) =>
+      onDrive(async () => {
         const hash = createHash("sha256");
         await pipeline(createReadStream(pathOf(name)), hash, { signal });
         return hash.digest("hex");
-      }),
-    remove: (name) => explained(() => rm(pathOf(name), { force: true })),
+      }, bytes),
+    remove: (name) => onDrive(() => rm(pathOf(name), { force: true })),
     close: () => closed.abort(),
   };
+}
+
+async function driveAccess(folder: string): Promise<OnDrive> {
+  const queue = await driveQueueOf(folder);
+  const explain = async (error: unknown): Promise<never> => {
+    throw error instanceof MeshError ? error : folderError(error, folder, await findMount(folder));
+  };
+  return (work, bytes) => queue.run(() => work().catch(explain), bytes);
 }
 
 async function readRange(path: string, { bytes, offset }: ByteRange): Promise<Uint8Array> {
@@ -72,10 +78,11 @@ async function readRange(path: string, { bytes, offset }: ByteRange): Promise<Ui
   return await readAt(file, offset, bytes);
 }
 
-async function listFiles(folder: string): Promise<readonly ListedFile[]> {
+/** Each file has its own deadline, because a repository may have many thousands. */
+async function listFiles(folder: string, onDrive: OnDrive): Promise<readonly ListedFile[]> {
   const files: ListedFile[] = [];
-  for (const path of (await ifThere(readdir(folder, { recursive: true }))) ?? []) {
-    const found = await ifThere(stat(`${folder}/${path}`));
+  for (const path of (await onDrive(() => ifThere(readdir(folder, { recursive: true })))) ?? []) {
+    const found = await onDrive(() => ifThere(stat(`${folder}/${path}`)));
     if (found?.isFile() === true) files.push({ path, bytes: found.size });
   }
   return files;

@@ -7,6 +7,7 @@ import type { Recovery, RecoveryComponents } from "./kit/recovery.ts";
 import type { manifest } from "./manifest.ts";
 import { type BackupsOptions, type BackupsPorts, createModules } from "./modules.ts";
 import { oldCardProcedures } from "./old-cards.ts";
+import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
 
 export interface BackupsFeature extends Feature {
@@ -37,6 +38,7 @@ export function backupsFeature(
       ...clusters.restores.procedures,
       ...oldCardProcedures({ ...ports, ...context }),
     ],
+    problems: backupProblemSource({ ...context, ...modules }),
     downloads: clusters.downloads,
     uploads: clusters.uploads,
     signedRecords: [deleted.deletions, schedule.records],

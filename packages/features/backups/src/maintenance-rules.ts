@@ -169,27 +169,63 @@ export function problemOf(
   },
 ): string | null {
   if (!hasKit) return "This mesh is not backed up: create an emergency kit, and confirm it, to start backups";
-  const done = all.filter(({ trial }) => trial.state !== "running");
-  const [last] = done;
-  if (last?.trial.state === "failed") {
-    return `The last backup failed its trial restore: ${last.trial.problem ?? "see the log"}`;
-  }
-  const dueMs = (everyHours ?? Number.POSITIVE_INFINITY) * 2 * HOUR_MS;
   const [newest] = all;
   if (newest === undefined) return null;
-  const ageMs = nowMs - Date.parse(newest.madeAt);
-  if (ageMs > dueMs)
-    return `The last backup is ${Math.floor(ageMs / HOUR_MS)} hours old, but one is due every ${everyHours} h`;
-  const proved = done.find(({ trial }) => trial.state === "passed");
-  if (proved === undefined && done.length > 0) {
-    const reason = last?.trial.problem ?? "the trial was skipped";
-    return `No backup has passed a trial restore yet: ${reason}. Make a backup on another node`;
-  }
-  const lacking = clusters.find(({ backup, trial }) => backup === newest.id && trial.state === "failed");
+  const failure = failedTrialText(all) ?? overdueText(newest, { everyHours }, nowMs);
+  if (failure !== null) return failure;
+  const untested = untestedText(all);
+  if (untested !== null) return `${untested}. Make a backup on another node`;
+  const [lacking] = failedClusters(all, clusters);
   if (lacking !== undefined) {
     return `Cluster ${lacking.cluster} could not be backed up: ${lacking.trial.problem}`;
   }
   return problemOfTargets(targets);
+}
+
+/** Whether two scheduled backups should have been made since a timestamp. */
+export function isOverdue(
+  since: string,
+  { everyHours }: Pick<BackupSchedule, "everyHours">,
+  nowMs: number,
+): boolean {
+  return everyHours !== null && nowMs - Date.parse(since) > 2 * everyHours * HOUR_MS;
+}
+
+/** @returns null unless the next backup is overdue */
+export function overdueText(
+  { madeAt }: Listed,
+  schedule: Pick<BackupSchedule, "everyHours">,
+  nowMs: number,
+): string | null {
+  if (!isOverdue(madeAt, schedule, nowMs)) return null;
+  const hours = Math.floor((nowMs - Date.parse(madeAt)) / HOUR_MS);
+  return `The last backup is ${hours} hours old, but one is due every ${schedule.everyHours} h`;
+}
+
+/** @param all newest first. @returns null unless the last trial restore failed */
+export function failedTrialText(all: readonly Listed[]): string | null {
+  const trial = lastEndedTrial(all);
+  if (trial?.state !== "failed") return null;
+  return `The last backup failed its trial restore: ${trial.problem ?? "see the log"}`;
+}
+
+/** @param all newest first. @returns null if a trial restore has passed, or none has ended yet */
+export function untestedText(all: readonly Listed[]): string | null {
+  const last = lastEndedTrial(all);
+  if (last === undefined || all.some(({ trial }) => trial.state === "passed")) return null;
+  return `No backup has passed a trial restore yet: ${last.problem ?? "the trial was skipped"}`;
+}
+
+function lastEndedTrial(all: readonly Listed[]): Listed["trial"] | undefined {
+  return all.find(({ trial }) => trial.state !== "running")?.trial;
+}
+
+/** The failed cluster backups that belong to the newest backup of the mesh. */
+export function failedClusters<T extends Pick<ListedCluster, "backup" | "trial">>(
+  [newest]: readonly Listed[],
+  clusters: readonly T[],
+): T[] {
+  return clusters.filter(({ backup, trial }) => backup === newest?.id && trial.state === "failed");
 }
 
 function problemOfTargets(

@@ -58,13 +58,18 @@ export class BackupMaintenance implements Service {
   /** The backups that this node has seen, by hash, so that their files can be removed once they are no longer kept. */
   readonly #seen = new Map<string, BackupFile>();
   #timer: Timer | undefined;
-  #isFailing = false;
+  #failure: string | undefined;
   readonly #queue = new SerialQueue();
   /** Separate, because a check can spend minutes on a new backup, a target or a node that has died. */
   readonly #adoptions = new SerialQueue();
 
   constructor(components: BackupMaintenanceComponents) {
     this.#components = components;
+  }
+
+  /** Why this node could not make the backup that is due. */
+  get failure(): string | undefined {
+    return this.#failure;
   }
 
   async start(): Promise<void> {
@@ -120,6 +125,7 @@ export class BackupMaintenance implements Service {
       isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) });
     try {
       if (isDue) await this.#makeScheduled();
+      this.#failure = undefined;
     } finally {
       // Also after a failure: the existing backups still need their copies, and dropping old ones may free the space that it lacked.
       await attemptAll(
@@ -133,11 +139,10 @@ export class BackupMaintenance implements Service {
     const { maker, onBackupFailed } = this.#components;
     try {
       await maker.make(null);
-      this.#isFailing = false;
     } catch (error) {
-      if (!this.#isFailing && !this.#stopped.signal.aborted)
-        onBackupFailed?.(errorMessage(error).slice(0, 500));
-      this.#isFailing = true;
+      const failure = errorMessage(error).slice(0, 500);
+      if (this.#failure === undefined && !this.#stopped.signal.aborted) onBackupFailed?.(failure);
+      this.#failure = failure;
       throw error;
     }
   }

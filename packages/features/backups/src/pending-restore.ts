@@ -3,6 +3,7 @@ import type { WritableDocument } from "@pi-controller/document";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import {
   type Clock,
+  errorMessage,
   ifThere,
   type Logger,
   type Service,
@@ -35,6 +36,8 @@ import { type RestoreSource, restoreSourceSchema } from "./restore-source.ts";
 import type { Schedule } from "./schedule.ts";
 
 const RETRY_MS = 1_000;
+/** The first attempts fail while the pins start, and while the documents arrive. */
+const EXPECTED_FAILURES = 30;
 
 /** The rest of a restore, which needs a running member. Users and roles are already in the trust store by then. */
 const pendingRestoreSchema = z.object({
@@ -111,6 +114,7 @@ export class RestoreFinisher implements Service {
   readonly #movePath: string;
   readonly #stopped = new AbortController();
   #done: Promise<void> = Promise.resolve();
+  #failure: string | undefined;
 
   constructor(
     components: RestoreFinisherComponents,
@@ -119,6 +123,11 @@ export class RestoreFinisher implements Service {
     this.#components = components;
     this.#path = options.path;
     this.#movePath = options.movePath;
+  }
+
+  /** Why the current step keeps failing. */
+  get failure(): string | undefined {
+    return this.#failure;
   }
 
   async start(): Promise<void> {
@@ -151,11 +160,13 @@ export class RestoreFinisher implements Service {
   async #retryUntilDone(attempt: () => Promise<void>): Promise<void> {
     const { clock, logger } = this.#components;
     const { signal } = this.#stopped;
-    while (!signal.aborted) {
+    for (let failures = 0; !signal.aborted; failures++) {
       try {
-        return await attempt();
+        await attempt();
+        this.#failure = undefined;
+        return;
       } catch (error) {
-        // Expected at first, because the pins take a moment to start.
+        if (failures >= EXPECTED_FAILURES) this.#failure = errorMessage(error);
         if (!signal.aborted) logger.debug({ error }, "Could not finish the restore yet; retrying");
       }
       await sleep(clock, RETRY_MS, signal).catch(() => {});

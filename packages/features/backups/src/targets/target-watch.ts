@@ -7,7 +7,7 @@ import type { TargetRecord } from "../records.ts";
 const DOWN_FOR_MS = 3_600_000;
 /** A standby takes over at its next pass, which may have to wait for a running copy. */
 const TAKE_OVER_WITHIN_MS = 600_000;
-/** The user may not want the target any more, and has no way to dismiss the warning. */
+/** The user may not want the target any more, so the warning on the Backups page expires. */
 const WARN_OF_REMOVAL_FOR_MS = 7 * 24 * 3_600_000;
 
 export interface TargetWatchComponents {

@@ -104,6 +104,11 @@ export class Targets implements Service {
     }));
   }
 
+  /** Whether any target is a server or a drive, rather than a folder on its node's system disk. */
+  hasExternal(): boolean {
+    return this.#records().some(({ kind, mountPoint }) => kind !== "folder" || mountPoint !== undefined);
+  }
+
   /** See `TargetWatch.problem`. */
   removalProblem(): string | null {
     return this.#watch?.problem ?? null;
@@ -230,7 +235,7 @@ export class Targets implements Service {
     for (const record of own.collection(targetsCollection).all()) {
       if (record.kind !== settings.kind) continue;
       const other = this.#settingsOf(record.id) ?? { ...settings, place: record.place };
-      // An earlier release may have stored an address that is no longer valid.
+      // Its drive may hang, or its address may date from before addresses were checked this strictly.
       if ((await locationOf(other).catch(() => undefined)) === location) return record;
     }
     return undefined;

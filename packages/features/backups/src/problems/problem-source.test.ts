@@ -1,0 +1,111 @@
+import { isProblem, type Problem } from "@pi-controller/feature/problems";
+import { TestMesh } from "@pi-controller/feature/testing";
+import { HOUR_MS } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import type { ListedCluster } from "../clusters/cluster-directory.ts";
+import type { LostNode } from "../contract/index.ts";
+import type { Listed } from "../directory.ts";
+import type { KitState } from "../emergency-kit.ts";
+import { manifest } from "../manifest.ts";
+import { MESH, restorationCollection, type TargetRecord, targetsCollection } from "../records.ts";
+import { openTarget } from "../targets/open-target.ts";
+import { Targets } from "../targets/targets.ts";
+import type { ProblemComponents } from "./failures.ts";
+import { backupProblemSource } from "./problem-source.ts";
+
+const ID = "01JAAAAAAAAAAAAAAAAAAAA900";
+const START = new Date(0).toISOString();
+const KIT = { record: { createdAt: START } } as KitState;
+
+function oneBackup(state: Listed["trial"]["state"]): ProblemComponents["directory"] {
+  return { all: () => [{ id: ID, madeAt: START, trial: { state, problem: "no users" } } as Listed] };
+}
+
+/** A mesh with a kit and daily backups, whose last one was made at hour 0. The first node judges it. */
+async function setUp(...others: string[]) {
+  const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
+  await mesh.add("a", ...others);
+  const context = mesh.peer("a").contextOf(manifest);
+  const { documents } = context;
+  const ports = { own: documents.own, openTarget, sign: (bytes: Uint8Array) => bytes };
+  const healthy: ProblemComponents = {
+    ...context,
+    clusters: { clusterDirectory: { all: () => [] } },
+    directory: oneBackup("passed"),
+    finisher: { failure: undefined },
+    kit: { state: () => KIT, status: () => ({ task: null, checkedAt: START }) },
+    lostNodes: { all: () => [] },
+    maintenance: { failure: undefined },
+    now: () => 0,
+    schedule: { current: () => ({ everyHours: 24, keep: 2 }) },
+    targets: new Targets({ ...context, ...ports, documentOf: (node) => documents.node(node) }, context.paths),
+  };
+  async function problems(changes: Partial<ProblemComponents> = {}): Promise<Problem[]> {
+    const source = backupProblemSource({ ...healthy, ...changes });
+    return [...source.current().filter(isProblem), ...(await source.onRequest())];
+  }
+  function putTarget(fields: Partial<TargetRecord>): Promise<void> {
+    const target = { id: ID, place: "/backups", copies: [], copiedAt: null, problem: null };
+    return documents.own.collection(targetsCollection).put(ID, { kind: "folder", ...target, ...fields });
+  }
+  return { documents, problems, putTarget };
+}
+
+it("warns the only node until it has a target beyond its own disk", async () => {
+  const { problems, putTarget } = await setUp();
+  const warning = [{ title: "All backups are on the disk of a" }];
+  expect(await problems()).toMatchObject(warning);
+  await putTarget({});
+  expect(await problems()).toMatchObject(warning);
+  await putTarget({ mountPoint: "/backups" });
+  expect(await problems()).toEqual([]);
+});
+
+it.each([
+  ["the last backup", oneBackup("passed")],
+  ["the kit, if there is no backup,", { all: () => [] }],
+])("sends an alert once %s is two intervals old", async (_, directory) => {
+  const { problems } = await setUp("b");
+  expect(await problems({ directory, now: () => 48 * HOUR_MS })).toEqual([]);
+  expect(await problems({ directory, now: () => 49 * HOUR_MS })).toMatchObject([
+    { title: "The backup of the mesh is overdue", alert: { topic: "backups" }, isMeshWide: true },
+  ]);
+});
+
+it("finds no backup overdue while the schedule is off", async () => {
+  const { problems } = await setUp("b");
+  const schedule = { current: () => ({ everyHours: null, keep: 2 }) };
+  expect(await problems({ schedule, now: () => 500 * HOUR_MS })).toEqual([]);
+});
+
+it("lists a target for as long as it fails", async () => {
+  const { problems, putTarget } = await setUp("b");
+  await putTarget({ problem: "The drive is full" });
+  expect(await problems()).toMatchObject([
+    { title: "a cannot copy backups to /backups", text: "The drive is full." },
+  ]);
+  await putTarget({});
+  expect(await problems()).toEqual([]);
+});
+
+const failedCluster = { backup: ID, cluster: "home", trial: { state: "failed" } } as ListedCluster;
+
+it.each<[string, Partial<ProblemComponents>]>([
+  ["No backups", { kit: { state: () => KIT, status: () => ({ task: "create", checkedAt: null }) } }],
+  ["The last backup may not be restorable", { directory: oneBackup("failed") }],
+  ["The backups are untested", { directory: oneBackup("skipped") }],
+  ["Cluster home could not be backed up", { clusters: { clusterDirectory: { all: () => [failedCluster] } } }],
+  ["a could not make the scheduled backup", { maintenance: { failure: "The disk is full" } }],
+  ["a cannot finish its restore", { finisher: { failure: "The disk is full" } }],
+  ["1 node to replace", { lostNodes: { all: () => [{ name: "shed" } as LostNode] } }],
+])("lists “%s”", async (title, changes) => {
+  const { problems } = await setUp("b");
+  expect(await problems(changes)).toMatchObject([{ title }]);
+});
+
+it("lists what a restore has left to do", async () => {
+  const { documents, problems } = await setUp("b");
+  const restoration = { meshName: "home", madeAt: START, rekeyingNode: "a", skippedParts: ["rules"] };
+  await documents.mesh.collection(restorationCollection).put(MESH, restoration);
+  expect(await problems()).toMatchObject([{ key: "backup rekeying" }, { key: "backup skipped parts" }]);
+});

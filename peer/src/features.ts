@@ -24,7 +24,6 @@ import {
 } from "@pi-controller/machine";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
 import { clockFeature, locationFeature, nodesFeature, timeZoneFeature } from "@pi-controller/nodes";
-import { operationProcedures } from "@pi-controller/operations";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { openDeviceSocket } from "@pi-controller/pod-socket";
 import { type PowerPorts, powerFeature } from "@pi-controller/power";
@@ -48,6 +47,7 @@ import { jobPinsPorts } from "./member/job-pins.ts";
 import type { MemberFeature } from "./member/member-feature.ts";
 import { sealOf } from "./member/own-seal.ts";
 import { signatureWatch } from "./member/signature-watch.ts";
+import { operationsFeature } from "./operations-feature.ts";
 import { createReplacement, savingRevokedNodes } from "./replacement/feature.ts";
 import { buildDateMs, productVersion, releaseOrigin } from "./version.ts";
 
@@ -112,7 +112,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     createTimeZone(member, context),
     clockFeature(context(manifests.roster), member.time),
     locationFeature(context(manifests.roster)),
-    { procedures: operationProcedures(member.operations) },
+    operationsFeature(context(manifests.operations)),
     logsFeature({ ...context(manifests.logs), lines: member.recentLog, run: String(member.node.bootEpoch) }),
     machineFeature(context(manifests.machine), { restart: power.restartNow }),
     machineProblemsFeature(context(manifests.machine), member),

@@ -208,6 +208,38 @@ describe.skipIf(skipWithout(capabilities.repositories))("updates", () => {
     });
   });
 
+  describe("the list of problems", () => {
+    const AVAILABLE = "Pi-Controller 0.3.0 is available";
+
+    it("has a new release until all nodes run it", async () => {
+      const { check, installed, problems } = await startEnabled();
+      await check();
+      expect(await problems()).toEqual([AVAILABLE]);
+      for (const node of ["a", "b", "c"]) installed.set(node, "0.3.0");
+      expect(await problems()).toEqual([]);
+    });
+
+    it("has a refused release until a check succeeds", async () => {
+      const { check, mesh, problems, site } = await startEnabled();
+      site.replaced.set("update.json", descriptionIn(folders.three).replaceAll("0.3.0", "0.9.0"));
+      await check();
+      expect(await problems()).toEqual(["A release of Pi-Controller was refused"]);
+      site.replaced.clear();
+      await mesh.clock.advance(HOUR_MS);
+      await check();
+      expect(await problems()).toEqual([AVAILABLE]);
+    });
+
+    it("has failed checks only after a week", async () => {
+      const { check, mesh, problems, site } = await startEnabled();
+      for (const node of ["a", "b", "c"]) site.offline.add(node);
+      await check();
+      expect(await problems()).toEqual([]);
+      mesh.setTime(START_MS + 8 * DAY_MS);
+      expect(await problems()).toEqual(["You may be missing updates"]);
+    });
+  });
+
   describe("a check on request", () => {
     it("tries another node when the address does not respond to this one", async () => {
       const { check, site } = await startEnabled();

@@ -116,6 +116,9 @@ export async function startUpdateMesh({ architectures = {}, directory, origin }:
     enable: (source: { address?: string; releaseKey?: string } = {}) =>
       mesh.call(enableUpdates, { ...source, password: TEST_PASSWORD }),
     status: (at?: string) => mesh.call(getUpdates, {}, { at }),
+    /** The titles of the problems with updates. */
+    problems: async () =>
+      (await mesh.peer("a").features["updates"]?.problems?.onRequest?.())?.map(({ title }) => title),
     /** The types of the events about updates. */
     events: () => mesh.events.map(({ type }) => type).filter((type) => type.startsWith("upgrades.update.")),
     /** The packages that the mesh lists. */

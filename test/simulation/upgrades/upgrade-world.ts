@@ -6,6 +6,7 @@ import { contextOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { startUpgrade, upgradesFeature } from "@pi-controller/upgrades";
+import { manifest } from "@pi-controller/upgrades/manifest";
 import type { UpgradeClient } from "@pi-controller/upgrades/root";
 import { beDeterministic, type Determinism } from "../world/determinism.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
@@ -44,6 +45,7 @@ export class UpgradeWorld {
       machine.moreFeatures = (parts, clock) => {
         const { documents, membership, operations, procedures } = parts;
         const upgrades = upgradesFeature({
+          membership: parts.meshContext(manifest).membership,
           deviceRemarks: async () => [],
           clock,
           logger: silentLogger,

@@ -110,6 +110,19 @@ describe("an uploaded image", () => {
     });
   });
 
+  it("is a problem of a node for as long as that node cannot import it", async () => {
+    const problems = () => mesh.peer("second").features.images.problems.onRequest?.();
+    second.k3s.isRunning = false;
+    await upload("one");
+    await statesBecome("failed", "ready");
+    expect(await problems()).toMatchObject([
+      { title: "Container images are missing on second", text: `${TAG}: K3s is not running.` },
+    ]);
+    second.k3s.isRunning = true;
+    await statesBecome("ready", "ready");
+    expect(await problems()).toEqual([]);
+  });
+
   it("takes over its tag, while the earlier upload stays available by digest", async () => {
     const earlier = await upload("one");
     const later = await upload("two");

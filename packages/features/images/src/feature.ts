@@ -9,11 +9,12 @@ import { keepsCopy } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
+import { imageProblems } from "./problems.ts";
 import { imagesCollection, statusCollection } from "./records.ts";
 import { createSignedImages } from "./signed-images.ts";
 
 export interface ImagesFeature
-  extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "uploads">> {
+  extends Required<Pick<Feature, "problems" | "procedures" | "services" | "signedRecords" | "uploads">> {
   readonly images: UploadedImages;
   /** For Compose apps, whose nodes download only the images that they run. */
   readonly archives: {
@@ -52,6 +53,7 @@ export function imagesFeature(
       ),
     ],
     services: [signedImages, nodeImagesService(components, fetches)],
+    problems: { onRequest: async () => imageProblems(context) },
     signedRecords: [signedImages],
     images: { find: async (reference) => (await library()).find(reference) },
     archives: {

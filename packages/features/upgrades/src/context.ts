@@ -20,6 +20,7 @@ export interface UpgradesContext
       | "isReady"
       | "isSimulated"
       | "logger"
+      | "membership"
       | "nodes"
       | "operations"
       | "rootClient"

@@ -1,6 +1,7 @@
 import type { DebianUpdateList, NodeUpdatesView } from "./debian.ts";
 
 export interface UpdateReminder {
+  readonly kind: "failed" | "restart" | "security";
   readonly severity: "info" | "warning";
   readonly text: string;
 }
@@ -9,20 +10,21 @@ export interface UpdateReminder {
 const MAX_NAMED_NODES = 3;
 
 /**
- * Messages for the overview page and `pictl status` about failed updates, required restarts and pending security updates.
+ * Messages for the list of problems and `pictl status` about failed updates, required restarts and pending security updates.
  * Skips nodes that are down, because their data may be stale, and those that are still running apt.
  */
 export function updateReminders({ items, window }: DebianUpdateList): readonly UpdateReminder[] {
   const idle = items.filter(({ activity, isAlive }) => isAlive && activity === null);
   const reminder = (
-    severity: UpdateReminder["severity"],
+    kind: UpdateReminder["kind"],
     what: string,
     applies: (node: NodeUpdatesView) => boolean,
   ): UpdateReminder[] => {
     const names = idle.filter(applies).map(({ name }) => name);
     if (names.length === 0) return [];
     const more = names.length > MAX_NAMED_NODES ? ` and ${names.length - MAX_NAMED_NODES} more` : "";
-    return [{ severity, text: `${what} on ${names.slice(0, MAX_NAMED_NODES).join(", ")}${more}` }];
+    const severity = kind === "failed" ? "warning" : "info";
+    return [{ kind, severity, text: `${what} on ${names.slice(0, MAX_NAMED_NODES).join(", ")}${more}` }];
   };
   // A node of 0.2.0 does not say which nodes its window covers.
   const coversAll = window !== null && window.nextAt !== null && window.labels === undefined;
@@ -31,8 +33,12 @@ export function updateReminders({ items, window }: DebianUpdateList): readonly U
   const hasFailed = (node: NodeUpdatesView) =>
     node.unfinished > 0 || node.updateFailure !== undefined || (node.problem !== null && isScheduled(node));
   return [
-    ...reminder("warning", "Updates have failed", hasFailed),
-    ...reminder("info", "Updates need a restart", (node) => node.restartReason !== null),
-    ...reminder("info", "Security updates are pending", (node) => node.security > 0 && !isScheduled(node)),
+    ...reminder("failed", "Updates have failed", hasFailed),
+    ...reminder("restart", "Updates need a restart", (node) => node.restartReason !== null),
+    ...reminder(
+      "security",
+      "Security updates are pending",
+      (node) => node.security > 0 && !isScheduled(node),
+    ),
   ];
 }

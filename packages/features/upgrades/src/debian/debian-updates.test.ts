@@ -7,7 +7,6 @@ import {
   scheduleDebianUpdates,
   startDebianUpdates,
 } from "../contract/debian.ts";
-import { updateReminders } from "../contract/reminders.ts";
 import { nodeUpdatesCollection } from "./records.ts";
 import { startUpdateMesh } from "./testing/update-mesh.ts";
 
@@ -37,14 +36,15 @@ describe("a check", () => {
 describe("update reminders", () => {
   async function start(names: readonly string[]) {
     const started = await startUpdateMesh(names);
-    const { list, mesh } = started;
+    const { mesh } = started;
     const check = async () => {
       await mesh.call(checkDebianUpdates, {});
       await mesh.clock.advance(MINUTE_MS);
     };
     const schedule = (labels?: string) =>
       mesh.call(scheduleDebianUpdates, { days: ["sun"], at: "03:00", labels, password: TEST_PASSWORD });
-    const reminders = async () => updateReminders(await list()).map(({ text }) => text);
+    const source = mesh.peer("a").features["updates"]?.problems;
+    const reminders = async () => (await source?.onRequest?.())?.map(({ title }) => title);
     return { ...started, check, schedule, reminders };
   }
 

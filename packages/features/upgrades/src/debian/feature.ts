@@ -20,6 +20,7 @@ import {
   updateWindowSchema,
 } from "../contract/debian.ts";
 import type { manifest } from "../manifest.ts";
+import { debianProblems } from "../problems.ts";
 import { upgradeActions } from "../root/index.ts";
 import { settingBackupPart } from "../setting-backup-part.ts";
 import type { DebianComponents, DebianUpdatesPorts } from "./components.ts";
@@ -51,6 +52,7 @@ export function debianUpdatesFeature(
     return new DebianUpdates(components);
   });
   const load = () => updates.load();
+  const list = async () => (await import("./list-updates.ts")).listUpdates(components);
   const scheduleCheck = backgroundService("check of scheduled updates", (subscriptions) => {
     subscriptions.add(
       context.operations.checkScheduled(UPDATE_KIND, async (operation) =>
@@ -60,7 +62,7 @@ export function debianUpdatesFeature(
   });
   return {
     procedures: [
-      implement(listDebianUpdates, async () => (await import("./list-updates.ts")).listUpdates(components)),
+      implement(listDebianUpdates, list),
       implement(getDebianUpdates, () => components.root.packageReport()),
       implement(checkDebianUpdates, async (selection, call) => (await load()).check(selection, call)),
       implement(beginDebianCheck, async () => (await load()).local.beginCheck()),
@@ -79,6 +81,7 @@ export function debianUpdatesFeature(
     // After a restart, other nodes ask for the next step as soon as the network runs.
     storageServices: [scheduleCheck, updates],
     services: [starter(components, load), windows],
+    problems: { onRequest: async () => debianProblems(await list()) },
     signedRecords: [windows],
     backupParts: [backupPart(windows)],
   };

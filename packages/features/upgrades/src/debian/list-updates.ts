@@ -6,7 +6,7 @@ import { nextOpeningMs } from "./window/window-times.ts";
 
 /**
  * Returns each node's last published update status, and the weekly window.
- * The overview page polls this, so it must not start the update service.
+ * The list of problems reads this, so it must not start the update service.
  */
 export async function listUpdates(components: DebianComponents): Promise<DebianUpdateList> {
   const { ignored, inEffect } = await components.windows.read();

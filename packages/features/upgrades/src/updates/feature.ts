@@ -67,6 +67,9 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
         run: async (input, step) => (await updates.load()).download(input, step),
       }),
     ],
+    problems: {
+      onRequest: async () => (setting.enabled === undefined ? [] : (await updates.load()).problems()),
+    },
     signedRecords: [setting.records],
     backupParts: [backupPart(setting)],
     services: [updates, setting, backgroundService("checks for updates", followSetting)],

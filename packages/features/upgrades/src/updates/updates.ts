@@ -1,3 +1,4 @@
+import type { Problem } from "@pi-controller/feature/problems";
 import type { OperationPlan, OperationView, StepContext } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Service, sleep, unlessLate } from "@pi-controller/runtime";
@@ -6,6 +7,7 @@ import { checkFromNode, type UpdateStatus } from "../contract/updates.ts";
 import { withDeviceRemarks } from "../device-remarks.ts";
 import type { SignedPackage } from "../packages/package-records.ts";
 import { fail } from "../plan-upgrade.ts";
+import { releaseProblems } from "../problems.ts";
 import { ageWarning, overdueWarning } from "./check-history.ts";
 import { deleteOwnRecords } from "./check-records.ts";
 import type { ReleaseOrigin } from "./components.ts";
@@ -102,6 +104,13 @@ export class Updates implements Service {
       problem: checker === undefined ? NO_ORIGIN : problem,
       warning: overdue ?? expired ?? (release && ageWarning(release.publishedAt, now())) ?? null,
     };
+  }
+
+  /** The problems while checks are on. */
+  problems(): Problem[] {
+    const failures = this.#current()?.records.history().failures ?? [];
+    const isRefused = failures.some(({ isRefusal }) => isRefusal);
+    return releaseProblems(this.status(), isRefused);
   }
 
   /** Checks now. A failure is part of the status. @throws MeshError FAILED_PRECONDITION if checks are off */

@@ -1,0 +1,104 @@
+import type { Problem } from "@pi-controller/feature/problems";
+import { asSentence } from "@pi-controller/feature/sentence";
+import { lacksCapability, type MeshNodes } from "@pi-controller/procedures";
+import { FULL_SUPPORT, type NodeId } from "@pi-controller/schema";
+import type { DebianUpdateList, UpdateStatus } from "./contract/index.ts";
+import { type UpdateReminder, updateReminders } from "./contract/reminders.ts";
+import { namesOf } from "./plan-upgrade.ts";
+
+/** The key of the problem that Debian's updates have failed, for use in `causes`. */
+export const DEBIAN_FAILURE_KEY = "debian-updates failed";
+
+const COMMON = { page: "updates", right: { verb: "list", resource: "upgrades" }, isMeshWide: true } as const;
+const HOW_TO_UPGRADE = "Upgrade on the Updates page, or see pictl updates status.";
+
+/** The nodes whose release is too old for all features, or for the list of problems. */
+export function olderNodeProblems(nodes: Pick<MeshNodes, "all" | "capabilitiesOf" | "nameOf">): Problem[] {
+  const older = nodes.all().filter((node) => lacksCapability(nodes, node, "problems"));
+  const limited = older.filter((node) => lacksCapability(nodes, node, FULL_SUPPORT));
+  const unlisted = older.filter((node) => !limited.includes(node));
+  const names = (ids: readonly NodeId[]): string => {
+    const sorted = ids.map((id) => nodes.nameOf(id)).toSorted();
+    return namesOf(sorted.map((name) => ({ name })));
+  };
+  const common = { ...COMMON, remedy: HOW_TO_UPGRADE, manual: "reference/mixed-versions" };
+  const problems: Problem[] = [];
+  if (limited.length > 0) {
+    problems.push({
+      ...common,
+      key: "versions limited",
+      severity: "warning",
+      title: `Pi-Controller on ${names(limited)} is too old for some features`,
+      text: "What runs there keeps running, but changes may be refused, and problems there may be missing from this list.",
+    });
+  }
+  if (unlisted.length > 0) {
+    problems.push({
+      ...common,
+      key: "versions unlisted",
+      severity: "info",
+      title: `Problems on ${names(unlisted)} may be missing from this list`,
+      text: "Pi-Controller 0.3.0 does not report its problems to other nodes.",
+    });
+  }
+  return problems;
+}
+
+/**
+ * A new release, and checks that cannot be relied on. One failed check is no problem, because the next may succeed.
+ *
+ * @param isRefused whether the address has offered a release that was not accepted
+ */
+export function releaseProblems({ problem, release, warning }: UpdateStatus, isRefused: boolean): Problem[] {
+  const problems: Problem[] = [];
+  if (release !== null && release.outdatedNodes.length > 0) {
+    problems.push({
+      ...COMMON,
+      key: "updates available",
+      severity: "info",
+      title: `Pi-Controller ${release.version} is available`,
+      remedy: HOW_TO_UPGRADE,
+    });
+  }
+  if (warning !== null || isRefused) {
+    const reasons = [warning, problem].filter((reason) => reason !== null);
+    problems.push({
+      ...COMMON,
+      key: "updates unreliable",
+      severity: "warning",
+      title: isRefused ? "A release of Pi-Controller was refused" : "You may be missing updates",
+      text: reasons.map(asSentence).join(" "),
+      remedy: "Check the release address and key on the Updates page, and that a node can reach the address.",
+      manual: "guides/updates#failed-checks",
+    });
+  }
+  return problems;
+}
+
+const DEBIAN: Readonly<Record<UpdateReminder["kind"], Pick<Problem, "key" | "manual" | "remedy">>> = {
+  failed: {
+    key: DEBIAN_FAILURE_KEY,
+    remedy: "See the reason on the Updates page, and install Debian's updates again.",
+    manual: "guides/updates#if-a-node-fails",
+  },
+  restart: {
+    key: "debian-updates restart",
+    remedy: "Restart on the Power page when it suits you.",
+    manual: "guides/updates#when-a-node-needs-a-restart",
+  },
+  security: {
+    key: "debian-updates security",
+    remedy: "Install Debian's updates on the Updates page, or set a weekly window there.",
+    manual: "guides/updates#install-them-every-week",
+  },
+};
+
+/** Updates of Debian that have failed, need a restart, or fix security holes. */
+export function debianProblems(list: DebianUpdateList): Problem[] {
+  return updateReminders(list).map(({ kind, severity, text }) => ({
+    ...COMMON,
+    ...DEBIAN[kind],
+    severity,
+    title: text,
+  }));
+}

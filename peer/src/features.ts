@@ -138,10 +138,8 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     ...createHomeFeatures(member, context, {
       jobs,
       pins: pins.local,
-      clusterChecks: clusters.conditions,
+      findings: problems.findings,
       downtimeOf: power.downtimeOf,
-      replacements: () => [],
-      appProblems: () => deployments.backupProblems(),
     }),
     address,
     flags,

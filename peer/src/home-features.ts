@@ -32,17 +32,15 @@ export interface HomePorts {
     readonly triggers: RulesPorts["jobs"] & RuleSignaturesPorts["jobs"];
   };
   readonly pins: PinsFeature["local"];
-  readonly appProblems: AlertsPorts["appProblems"];
-  readonly clusterChecks: AlertsPorts["clusterChecks"];
+  readonly findings: AlertsPorts["findings"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
-  readonly replacements: AlertsPorts["replacements"];
 }
 
 /** In the order in which their services start. */
 export function createHomeFeatures(
   member: Member,
   context: Context,
-  { appProblems, clusterChecks, downtimeOf, pins, jobs, replacements }: HomePorts,
+  { downtimeOf, findings, pins, jobs }: HomePorts,
 ): readonly MemberFeature[] {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
@@ -87,17 +85,11 @@ export function createHomeFeatures(
     correctMeter: devices.correctMeter,
     wording: { describeActor, formatValue },
   });
-  const queueFile = member.spillFiles.text(manifests.alerts.stateFiles.queue.name);
-  const alertsContext = { ...context(manifests.alerts), queueFile };
-  const alerts = alertsFeature(alertsContext, {
+  const alerts = alertsFeature(context(manifests.alerts), {
     devices: devices.directory,
-    appProblems,
-    clusterChecks,
-    replacements,
+    findings,
     downtimeOf,
     pageAddress: () => pageAddressOf(member),
-    storageProblem: member.storageProblem,
-    ownCertificates: member.ownCertificates,
     observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
   });
   const rulesContext = context(manifests.rules);

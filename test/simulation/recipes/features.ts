@@ -4,7 +4,6 @@ import { createHmac } from "node:crypto";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { devicesFeature, textFile } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
-import { SealedMap } from "@pi-controller/feature/sealed-map";
 import type { PeerParts } from "@pi-controller/feature/testing";
 import { historyFeature } from "@pi-controller/history";
 import { pinsFeature } from "@pi-controller/pins";
@@ -12,8 +11,6 @@ import { type RulesFeature, type RulesPorts, ruleFile, rulesFeature } from "@pi-
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Alerting } from "../../../packages/features/alerts/src/alerting.ts";
-import { channelEntrySchema } from "../../../packages/features/alerts/src/channels/channel-file.ts";
-import { savedStateSchema } from "../../../packages/features/alerts/src/queue/alert-state.ts";
 import type { Transport } from "../../../packages/features/alerts/src/queue/transport.ts";
 import { METHODS } from "../../../packages/features/alerts/src/records.ts";
 import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
@@ -56,18 +53,14 @@ export function createFeatures(
   const alerting = new Alerting({
     ...context,
     clock: withSlowTimers(context.clock),
-    alarms: { isHot: false, isVoltageLow: false, voltageDipsMs: [] },
-    channelsFile: new SealedMap(context, { path: context.paths.channels, schema: channelEntrySchema }),
-    stateFile: new SealedMap(context, { path: context.paths.queue, schema: savedStateSchema }),
     delivery: () => transport,
     devices: devices.directory,
     downtimeOf: () => undefined,
     pageAddress: () => undefined,
-    clusterChecks: () => [],
-    replacements: () => [],
-    appProblems: () => [],
-    storageProblem: () => null,
-    ownCertificates: () => [],
+    findings: {
+      current: () => [devices, rules].flatMap(({ problems }) => problems?.current?.() ?? []),
+      observe: (listener) => devices.problems?.observe?.(listener) ?? (() => {}),
+    },
     observeEvents: (listener) => eventLog.observe(({ event }) => listener(event)),
   });
   for (const method of METHODS) context.network.handle(method, (request) => alerting.answer(method, request));

@@ -1,31 +1,31 @@
+import type { FeatureContext } from "@pi-controller/feature";
 import { Reconciler, repeat, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import { ChannelEditor } from "./channels/channel-editor.ts";
-import { type ChannelEntry, channelFile } from "./channels/channel-file.ts";
 import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
 import { holderProof } from "./channels/destination.ts";
 import { channelHolders } from "./channels/holders.ts";
 import type { Alert, CustomAlert, LastingAlarm, TestResult } from "./contract/index.ts";
-import type { Alarms, AlertsContext, AlertsPorts, SealedFile } from "./ports.ts";
+import type { manifest } from "./manifest.ts";
+import type { AlertsContext, AlertsPorts } from "./ports.ts";
 import { AlertSender } from "./queue/alert-sender.ts";
-import { AlertState, type SavedState } from "./queue/alert-state.ts";
+import { AlertState } from "./queue/alert-state.ts";
 import { emptyJournal, enqueue, merge } from "./queue/journal.ts";
 import { publishAddress, withLinks } from "./queue/links.ts";
 import type { Transport } from "./queue/transport.ts";
 import { channelsCollection, type Method } from "./records.ts";
 import { answer, asker, type Handlers } from "./requests.ts";
 import { ConditionWatch } from "./sources/condition-watch.ts";
-import { ownConditions } from "./sources/conditions.ts";
+import { ProblemConditions } from "./sources/conditions.ts";
 import { DepartureTracker } from "./sources/departures.ts";
 import { alertOfEvent } from "./sources/event-alerts.ts";
 import { LastingAlarms } from "./sources/lasting-alarms.ts";
 import { alertId, newAlert } from "./sources/new-alert.ts";
-import { OccurrenceTracker } from "./sources/occurrences.ts";
 import { Outages } from "./sources/outages.ts";
-import { Protections } from "./sources/protections.ts";
 import { Reminders } from "./sources/reminders.ts";
+import { mentionsTrouble, Removals } from "./sources/removals.ts";
 import { KIT_USED } from "./sources/security-alerts.ts";
-import { SensorWarnings } from "./sources/sensor-warnings.ts";
+import { channelsFormat, queueFormat } from "./state-files.ts";
 import { AlertViews } from "./views.ts";
 
 const TICK_MS = 2_000;
@@ -33,9 +33,7 @@ const TICK_MS = 2_000;
 const UPKEEP_MS = 10_000;
 
 export interface AlertingComponents extends AlertsContext, AlertsPorts {
-  readonly alarms: Readonly<Alarms>;
-  readonly channelsFile: SealedFile<ChannelEntry>;
-  readonly stateFile: SealedFile<SavedState>;
+  readonly state: FeatureContext<typeof manifest>["state"];
   /** @param stopped aborts when the service stops */
   readonly delivery: (stopped: AbortSignal) => Transport;
 }
@@ -55,13 +53,13 @@ export class Alerting implements Service {
   readonly store: ChannelStore;
   readonly views: AlertViews;
   readonly #parts;
-  readonly #occurrences: OccurrenceTracker;
+  readonly #problems: ProblemConditions;
+  readonly #removals: Removals;
   readonly #lasting: LastingAlarms;
   readonly #reminders: Reminders;
-  readonly #protections: Protections;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
-  readonly #tripCheck: SingleTimer;
+  readonly #urgentCheck: SingleTimer;
   readonly #upkeep: Reconciler;
   /** By channel id. */
   readonly #workers = new Map<string, Worker>();
@@ -74,8 +72,8 @@ export class Alerting implements Service {
       ask: asker(components, signal),
       transport: withLinks(components, components.delivery(signal)),
     };
-    const store = new ChannelStore({ ...base, file: channelFile(components.channelsFile) });
-    const state = new AlertState({ ...base, file: components.stateFile });
+    const store = new ChannelStore({ ...base, file: components.state.open("channels", channelsFormat) });
+    const state = new AlertState({ ...base, file: components.state.open("queue", queueFormat) });
     const holders = channelHolders({ ...base, store });
     const departures = new DepartureTracker({ ...base, state });
     this.#parts = {
@@ -84,13 +82,12 @@ export class Alerting implements Service {
       state,
       holders,
       departures,
-      sensorWarnings: new SensorWarnings(base.clock),
     };
-    this.#occurrences = new OccurrenceTracker(components.newId);
+    this.#problems = new ProblemConditions(this.#parts);
+    this.#removals = new Removals(components);
     this.#lasting = new LastingAlarms(this.#parts);
     this.#reminders = new Reminders(this.#parts);
-    this.#protections = new Protections({ ...components, lasting: this.#lasting });
-    this.#tripCheck = new SingleTimer(components.clock, () => this.#watchConditions());
+    this.#urgentCheck = new SingleTimer(components.clock, () => this.#watchConditions());
     this.#upkeep = new Reconciler(components, {
       pass: () => this.#keepUp(),
       failureMessage: "Could not update the alert channels",
@@ -103,14 +100,15 @@ export class Alerting implements Service {
   }
 
   async start(): Promise<void> {
-    const { caughtUp, clock, documents, logger, observeEvents, state, store } = this.#parts;
+    const { caughtUp, clock, documents, findings, logger, observeEvents, state, store } = this.#parts;
     const onError = (error: unknown) => logger.warn({ error }, "Could not check for alerts");
-    await Promise.all([store.settings.load(), state.load()]);
+    await store.settings.load();
+    await state.load();
     this.#subscriptions.add(
       observeEvents((event) => this.#onEvent(event)),
       // Deferred, so that an alert never delays an output.
-      this.#protections.observeTrips(() => this.#tripCheck.ensure(0)),
-      this.#tripCheck,
+      findings.observe(() => this.#urgentCheck.ensure(0)),
+      this.#urgentCheck,
       documents.mesh.collection(channelsCollection).observe(() => this.#upkeep.trigger()),
       repeat(clock, TICK_MS, () => this.#tick(), onError),
       repeat(clock, UPKEEP_MS, () => this.#upkeep.trigger(), onError),
@@ -238,7 +236,7 @@ export class Alerting implements Service {
     return channel;
   }
 
-  /** Gossip may lose an event, so its source queues the alert as well. Holders cover for sources of earlier releases. */
+  /** Gossip may lose an event, so its source queues the alert as well. Holders cover for a source that fails first. */
   #onEvent(event: MeshEvent): void {
     const { departures, devices, nodes, store } = this.#parts;
     if (this.#workers.size > 0) departures.onEvent(event);
@@ -273,6 +271,7 @@ export class Alerting implements Service {
     const channels = store.all();
     if (channels.length === 0) return;
     departures.tick();
+    for (const alert of this.#removals.take()) this.#endAlertsOfNode(alert);
     this.#watchConditions();
     this.#reminders.tick(channels.map(({ record }) => record));
     for (const channel of channels) {
@@ -285,16 +284,23 @@ export class Alerting implements Service {
     }
   }
 
+  /** Sends the closing alert to the channels that have reported trouble with that node. */
+  #endAlertsOfNode(closing: Alert): void {
+    const { state, store } = this.#parts;
+    const told = store.all().filter(({ record }) => mentionsTrouble(state.journal(record.id), closing.node));
+    this.#raise(closing, told, { ignoresTopics: true });
+  }
+
   #watchConditions(): void {
-    const conditions = [
-      ...this.#occurrences.identify([...ownConditions(this.#parts), ...this.#protections.conditions()]),
-      ...this.#lasting.occurrences(),
-    ];
-    for (const channel of this.store.all())
+    const { findings, holders, store } = this.#parts;
+    const conditions = [...this.#problems.of(findings.current()), ...this.#lasting.conditions()];
+    for (const channel of store.all()) {
+      const own = conditions.filter(({ isMeshWide }) => !isMeshWide || holders.isFirst(channel));
       this.#workerOf(channel).conditions.tick(
-        { ...channel.record, topics: this.store.topicsOf(channel.record) },
-        conditions,
+        { ...channel.record, topics: store.topicsOf(channel.record) },
+        own,
       );
+    }
     this.#lasting.prune();
     this.#expedite();
   }

@@ -59,9 +59,9 @@ describe("while the receiver is down", () => {
     mesh.receiver.isUp = false;
     await send(mesh.pi("a"), "Frost");
     await mesh.minutes(5);
-    const writes = mesh.running().map(({ stateFile }) => stateFile.writes);
+    const writes = mesh.running().map((pi) => pi.writes);
     await mesh.minutes(30);
-    expect(mesh.running().map(({ stateFile }) => stateFile.writes)).toEqual(writes);
+    expect(mesh.running().map((pi) => pi.writes)).toEqual(writes);
     expect(new Set(mesh.receiver.attempts.map(({ sender }) => sender)).size).toBe(3);
     expect(new Set(mesh.receiver.attempts.map(({ id }) => id)).size).toBe(1);
   });

@@ -1,28 +1,28 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, Reconciler } from "@pi-controller/runtime";
+import type { AlertingComponents } from "./alerting.ts";
 import { alertsBackupPart } from "./backup-part.ts";
-import type { AlertStorage } from "./open-alerting.ts";
-import type { Alarms, AlertSender, AlertsContext, AlertsPorts } from "./ports.ts";
+import { channelProblems } from "./channel-problems.ts";
+import type { AlertSender, AlertsContext, AlertsPorts } from "./ports.ts";
 import { alertProcedures, type LazyAlerting } from "./procedures.ts";
 import { CHANNEL_KIND, channelsCollection, holdingsCollection, METHODS } from "./records.ts";
 import { EarlyEvents } from "./sources/early-events.ts";
 
-const REMEMBERED_DIPS = 8;
-
 export type AlertsFeature = Feature & AlertSender;
 
 /** Tells users by ntfy, webhook or email when something fails. Nothing is loaded until the mesh has a channel. */
-export function alertsFeature(context: AlertsContext & AlertStorage, ports: AlertsPorts): AlertsFeature {
-  const { clock, documents, logger, network } = context;
-  const alarms: Alarms = { isHot: false, isVoltageLow: false, voltageDipsMs: [] };
+export function alertsFeature(
+  context: AlertsContext & Pick<AlertingComponents, "state">,
+  ports: AlertsPorts,
+): AlertsFeature {
+  const { documents, network } = context;
   const earlyEvents = new EarlyEvents(ports, context.nodes.self);
   const service = new LazyService("alerts", async () => {
     const { openAlerting } = await import("./open-alerting.ts");
     return openAlerting({
       ...context,
       ...ports,
-      alarms,
       observeEvents: (listener) => earlyEvents.observe(listener),
     });
   });
@@ -43,12 +43,18 @@ export function alertsFeature(context: AlertsContext & AlertStorage, ports: Aler
     loadIfUsed: async () => (isUsed() ? alerting.load() : undefined),
   };
   const loader = backgroundService("alert channels", async (subscriptions) => {
-    const loadIfUsed = async () => {
-      if (!isUsed()) return;
-      await service.load().catch((error: unknown) => logger.warn({ error }, "Could not start alerts"));
-    };
-    subscriptions.add(channels().observe(() => void loadIfUsed()));
-    await loadIfUsed();
+    const starter = new Reconciler(context, {
+      async pass() {
+        if (isUsed()) await service.load();
+      },
+      failureMessage: "Could not start alerts",
+    });
+    subscriptions.add(
+      channels().observe(() => starter.trigger()),
+      () => starter.stop(),
+    );
+    starter.trigger();
+    await starter.caughtUp();
     await earlyEvents.stop();
   });
   for (const method of METHODS) {
@@ -66,13 +72,7 @@ export function alertsFeature(context: AlertsContext & AlertStorage, ports: Aler
       },
     ],
     backupParts: [alertsBackupPart(alerting)],
-    onHardwareEvent(type) {
-      if (type.startsWith("hardware.temperature.")) alarms.isHot = type === "hardware.temperature.high";
-      if (type.startsWith("hardware.voltage.")) alarms.isVoltageLow = type === "hardware.voltage.low";
-      if (type === "hardware.voltage.low") {
-        alarms.voltageDipsMs = [...alarms.voltageDipsMs, clock.monotonic()].slice(-REMEMBERED_DIPS);
-      }
-    },
+    problems: { onRequest: async () => channelProblems((await alerting.loadIfUsed())?.views.health() ?? []) },
     async send(alert) {
       await (await alerting.loadIfUsed())?.send(alert);
     },

@@ -12,9 +12,16 @@ export const manifest = defineManifest({
     channels: {
       name: "alert-channels",
       ifLost: "alert channels are fetched from other nodes again, or need their destinations entered again",
+      whenFull: "refuse",
+      isSealed: true,
     },
     /** The alerts that wait for delivery, and those that were delivered recently, encrypted. */
-    queue: { name: "alert-queue", ifLost: "pending alerts that only this node had will not be sent" },
+    queue: {
+      name: "alert-queue",
+      ifLost: "pending alerts that only this node had will not be sent",
+      whenFull: "spill",
+      isSealed: true,
+    },
   },
   vaultSubject: "alert channels",
 });

@@ -1,4 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
+import type { ChannelHealth } from "./channel-problems.ts";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
 import { formatOf } from "./channels/destination.ts";
 import type { ChannelHolders } from "./channels/holders.ts";
@@ -10,7 +11,7 @@ import type { Ask } from "./requests.ts";
 
 export interface AlertViewsComponents extends Pick<AlertsContext, "nodes"> {
   readonly store: Pick<ChannelStore, "all" | "displayNameOf" | "get" | "topicsOf">;
-  readonly holders: Pick<ChannelHolders, "of">;
+  readonly holders: Pick<ChannelHolders, "isFirst" | "of">;
   readonly state: Pick<AlertState, "journal">;
   readonly ask: Ask;
 }
@@ -50,6 +51,20 @@ export class AlertViews {
       for (const { problem, ...alert } of refused) viewOf(alert).refused.push({ channel: name, problem });
     }
     return [...views.values()].sort(byTime).slice(-MAX_RECENT).toReversed();
+  }
+
+  health(): ChannelHealth[] {
+    const { holders, nodes, store } = this.#components;
+    return store.all().map((channel) => {
+      const { name, paused } = channel.record;
+      const common = { name, paused, displayName: store.displayNameOf(channel.record) };
+      const senders = holders.of(channel);
+      if (!senders.some((node) => nodes.isAlive(node))) {
+        return { ...common, problem: this.whyUnreachable(name), downHolders: senders };
+      }
+      const problem = holders.isFirst(channel) ? this.ownReport(channel, false).problem : null;
+      return { ...common, problem, downHolders: [] };
+    });
   }
 
   /** Explains why no node can send for a channel. @throws MeshError NOT_FOUND */

@@ -1,11 +1,12 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
+import type { StateMap } from "@pi-controller/feature/state";
 import { shuffle } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { deleteChannel, type Topic } from "../contract/index.ts";
-import type { AlertsContext, SealedFile } from "../ports.ts";
+import type { AlertsContext } from "../ports.ts";
 import {
   CHANNEL_KIND,
   type ChannelRecord,
@@ -27,7 +28,7 @@ const WITNESSES_NEEDED = 2;
 const WITNESSES_ASKED = 8;
 
 export interface ChannelStoreComponents extends AlertsContext {
-  readonly file: SealedFile<StoredChannel>;
+  readonly file: StateMap<StoredChannel>;
   readonly ask: Ask;
 }
 

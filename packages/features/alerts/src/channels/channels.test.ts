@@ -141,9 +141,14 @@ describe("a webhook for a service", () => {
     for (const name of "abcd") expect(await mesh.view(name)).toMatchObject({ format: "slack" });
   });
 
-  it("is stored where release ca314f6b does not look for a secret", async () => {
+  it("is read from where release 0.3.0 stored its secret", async () => {
     const mesh = await meshWithChannel("a", slack);
-    expect(Object.keys(mesh.pi("a").channelsFile.get("phone") ?? {})).toEqual(["record", "webhookSecret"]);
+    const { record, secret } = mesh.pi("a").channelsFile.get("phone") ?? {};
+    mesh
+      .pi("a")
+      .disk.texts.set("alert-channels", JSON.stringify({ phone: { record, webhookSecret: secret } }));
+    await mesh.restart("a");
+    expect(await mesh.view("a")).toMatchObject({ format: "slack", problem: null });
   });
 
   it("gets the JSON format from an update that has a signing secret and no format", async () => {

@@ -77,6 +77,4 @@ export interface LastingAlarm extends Omit<CustomAlert, "id"> {
   /** Identifies it on this node, such as `rule garage-open`. */
   readonly key: string;
   readonly remindEverySeconds?: number | undefined;
-  /** Set if it says that this rule cannot be checked, and what the rule blocks on this node meanwhile. */
-  readonly uncheckedRule?: string | undefined;
 }

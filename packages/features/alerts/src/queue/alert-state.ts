@@ -1,10 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
+import type { StateMap } from "@pi-controller/feature/state";
 import { Reconciler } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { severitySchema } from "../contract/index.ts";
-import type { AlertsContext, SealedFile } from "../ports.ts";
-import { emptyJournal, type Journal, journalSchema } from "./journal.ts";
+import { describeKey } from "../compat/open-problems.ts";
+import { severitySchema, topicSchema } from "../contract/index.ts";
+import type { AlertsContext } from "../ports.ts";
+import { emptyJournal, type Journal, journalSchema, merge } from "./journal.ts";
 
 const savedAlarmSchema = z.object({
   key: z.string(),
@@ -15,7 +17,6 @@ const savedAlarmSchema = z.object({
   text: z.string(),
   raisedMs: z.number(),
   page: z.string().optional(),
-  uncheckedRule: z.string().optional(),
   remindEverySeconds: z.number().optional(),
   remindedMs: z.number().optional(),
   cleared: z
@@ -24,11 +25,16 @@ const savedAlarmSchema = z.object({
 });
 export type SavedAlarm = z.infer<typeof savedAlarmSchema>;
 
+const descriptionSchema = z.object({ title: z.string(), topic: topicSchema, page: z.string().optional() });
+type OpenProblem = z.infer<typeof descriptionSchema> & { readonly key: string };
+
 export const savedStateSchema = z.object({
   /** By channel id. A node that is not a holder has only its own alerts here. */
   journals: z.record(ulidSchema, journalSchema),
   /** By channel id: this node's own problems that it has reported, and that have not ended. */
   reported: z.record(ulidSchema, z.array(z.string())),
+  /** By key: what a closing message needs to know about a reported problem that has vanished. */
+  descriptions: z.record(z.string(), descriptionSchema).optional(),
   /** Nodes whose peer announced its shutdown, and whether it meant to come back. */
   departures: z.record(nodeIdSchema, z.enum(["restart", "shutdown"])),
   /** Lasting alarms that are raised, or whose all-clear a channel still needs. Release ca314f6b leaves this out. */
@@ -38,9 +44,10 @@ export type SavedState = z.infer<typeof savedStateSchema>;
 export type Departure = SavedState["departures"][NodeId];
 
 const KEY = "state";
+const EMPTY: SavedState = { journals: {}, reported: {}, departures: {} };
 
-export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "logger" | "random"> {
-  readonly file: SealedFile<SavedState>;
+export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "logger" | "nodes" | "random"> {
+  readonly file: StateMap<SavedState>;
 }
 
 /**
@@ -50,7 +57,7 @@ export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "log
 export class AlertState {
   readonly #components: AlertStateComponents;
   readonly #writer: Reconciler;
-  #state: SavedState = { journals: {}, reported: {}, departures: {} };
+  #state: SavedState = EMPTY;
   #isUnsaved = false;
 
   constructor(components: AlertStateComponents) {
@@ -61,10 +68,15 @@ export class AlertState {
     });
   }
 
+  /** Never rejects. Alerts are sent even while the file is unreadable, because that is one of the things to report. */
   async load(): Promise<void> {
-    const { file } = this.#components;
-    await file.load();
-    this.#state = file.get(KEY) ?? this.#state;
+    const { file, nodes } = this.#components;
+    try {
+      await file.load();
+      this.#state = file.get(KEY) ?? this.#state;
+    } catch {
+      file.onReadable(() => this.#change(combine(file.get(KEY) ?? EMPTY, this.#state, nodes.all())));
+    }
   }
 
   async close(): Promise<void> {
@@ -93,8 +105,30 @@ export class AlertState {
     return this.#state.reported[channel] ?? [];
   }
 
-  setReported(channel: string, problems: string[]): void {
-    this.#change({ reported: { ...this.#state.reported, [channel]: problems } });
+  /** Records that a channel has been told of these beginnings and ends. */
+  setReported(channel: string, changes: readonly (OpenProblem & { readonly isBad: boolean })[]): void {
+    const keys = new Set(this.reported(channel));
+    const descriptions = new Map(Object.entries(this.#state.descriptions ?? {}));
+    for (const { isBad, key, page, title, topic } of changes) {
+      if (isBad) {
+        keys.add(key);
+        descriptions.set(key, { page, title, topic });
+      } else keys.delete(key);
+    }
+    const reported = { ...this.#state.reported, [channel]: [...keys] };
+    const open = new Set(Object.values(reported).flat());
+    this.#change({
+      reported,
+      descriptions: Object.fromEntries([...descriptions].filter(([key]) => open.has(key))),
+    });
+  }
+
+  /** The problems that any channel has been told of, and that have not ended. Rules' alarms are not among them. */
+  openProblems(): OpenProblem[] {
+    const { descriptions, reported } = this.#state;
+    return [...new Set(Object.values(reported).flat())]
+      .filter((key) => !this.alarms.some(({ id }) => id === key))
+      .map((key) => ({ key, ...(descriptions?.[key] ?? describeKey(key)) }));
   }
 
   get alarms(): readonly SavedAlarm[] {
@@ -139,4 +173,23 @@ export class AlertState {
       throw error;
     }
   }
+}
+
+/** Adds what was saved before the start to what has happened since. */
+function combine(saved: SavedState, current: SavedState, members: readonly NodeId[]): SavedState {
+  const journals = { ...saved.journals };
+  for (const [channel, journal] of Object.entries(current.journals)) {
+    journals[channel] = merge(journal, journals[channel] ?? emptyJournal, members);
+  }
+  const reported = { ...saved.reported };
+  for (const [channel, keys] of Object.entries(current.reported)) {
+    reported[channel] = [...new Set([...keys, ...(reported[channel] ?? [])])];
+  }
+  return {
+    journals,
+    reported,
+    descriptions: { ...saved.descriptions, ...current.descriptions },
+    departures: { ...saved.departures, ...current.departures },
+    alarms: [...(saved.alarms ?? []), ...(current.alarms ?? [])],
+  };
 }

@@ -3,10 +3,9 @@ import type { AlertsContext } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue } from "../queue/journal.ts";
 import type { ChannelRecord } from "../records.ts";
-import { CLUSTER_KEY_PREFIX } from "./conditions.ts";
+import type { Condition } from "./conditions.ts";
 import { Debouncer } from "./debouncer.ts";
 import { newAlert } from "./new-alert.ts";
-import type { Occurrence } from "./occurrences.ts";
 
 /** A recovery has to last this many times the channel's delay, so that a problem that comes and goes is reported once. */
 const RECOVERY_DELAYS = 5;
@@ -15,7 +14,7 @@ export interface ConditionWatchComponents extends Pick<AlertsContext, "clock" | 
   readonly state: Pick<AlertState, "reported" | "setReported" | "updateJournal">;
 }
 
-/** Reports to one channel when this node's own problems begin and end. */
+/** Reports to one channel when problems begin and end. */
 export class ConditionWatch {
   readonly #components: ConditionWatchComponents;
   readonly #debouncer: Debouncer;
@@ -27,37 +26,35 @@ export class ConditionWatch {
 
   tick(
     { delaySeconds, id, paused, topics }: ChannelOptions & Pick<ChannelRecord, "id">,
-    conditions: readonly Occurrence[],
+    conditions: readonly Condition[],
   ): void {
     const { nodes, now, state } = this.#components;
     const reported = new Set(state.reported(id));
-    const changed = conditions.filter(
-      ({ isBad, key, topic }) => !paused && topics.includes(topic) && isBad === !reported.has(key),
-    );
-    const keyOf = ({ isBad, key }: Occurrence) => `${key} ${isBad}`;
-    const ages = this.#debouncer.observe(changed.map(keyOf));
-    const delayOf = ({ graceMs = 0, isBad }: Occurrence): number =>
-      isBad ? Math.max(graceMs, delaySeconds * 1_000) : delaySeconds * 1_000 * RECOVERY_DELAYS;
-    const due = changed.filter(
-      (each) => each.confirmedMs !== undefined || (ages.get(keyOf(each)) ?? 0) >= delayOf(each),
-    );
+    const wanted = paused ? [] : conditions.filter(({ topic }) => topics.includes(topic));
+    const changed = onePerCause(wanted, reported).filter(({ isBad, key }) => isBad !== reported.has(key));
+    const ages = this.#debouncer.observe(changed.map((each) => each.id));
+    const due = changed.filter((each) => (ages.get(each.id) ?? 0) >= waitMs(each, delaySeconds * 1_000));
     if (due.length === 0) return;
-    const alerts = due.map((condition) => {
-      const recovery = {
-        severity: "info",
-        title: condition.recoveryTitle,
-        text: condition.recoveryText ?? "",
-      } as const;
-      const fields = { ...condition, ...(condition.isBad ? {} : recovery) };
-      return newAlert({ ...fields, node: nodes.self }, condition.confirmedMs ?? now());
-    });
+    const alerts = due.map((each) => newAlert({ ...each, node: nodes.self }, each.confirmedMs ?? now()));
     state.updateJournal(id, (journal) => enqueue(journal, alerts));
-    // Devices that were deleted drop out here.
-    const stillBad = conditions.filter((each) => reported.has(each.key) !== due.includes(each));
-    // After a restart, a cluster's checks are absent until they have run.
-    const unchecked = [...reported].filter(
-      (key) => key.startsWith(CLUSTER_KEY_PREFIX) && !conditions.some((each) => each.key === key),
-    );
-    state.setReported(id, [...stillBad.map(({ key }) => key), ...unchecked]);
+    state.setReported(id, due);
   }
+}
+
+function waitMs({ confirmedMs, graceMs = 0, isBad }: Condition, delayMs: number): number {
+  if (confirmedMs !== undefined) return 0;
+  return isBad ? Math.max(graceMs, delayMs) : delayMs * RECOVERY_DELAYS;
+}
+
+/** Of the warnings with one cause and topic, one is reported, and names the others. */
+function onePerCause(conditions: readonly Condition[], reported: ReadonlySet<string>): Condition[] {
+  const groups = Map.groupBy(conditions, (each) =>
+    each.cause === undefined || each.severity === "critical" ? each : `${each.topic} ${each.cause}`,
+  );
+  return [...groups.values()].flatMap((group) => {
+    const first = group.find(({ key }) => reported.has(key)) ?? group[0];
+    if (first === undefined) return [];
+    const others = group.filter((each) => each !== first).map(({ title }) => `Also: ${title}`);
+    return { ...first, text: [first.text, ...others].join("\n") };
+  });
 }

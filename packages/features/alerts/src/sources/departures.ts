@@ -22,10 +22,14 @@ export class DepartureTracker {
     this.#returns = new Debouncer(components.clock);
   }
 
-  /** @returns undefined if nobody planned for the node to be away */
-  of(node: NodeId): Departure | undefined {
+  /**
+   * @returns `stop` if the peer was stopped from outside, which looks the same for `sudo reboot` and `sudo poweroff`; undefined if
+   *   nobody planned for the node to be away
+   */
+  of(node: NodeId): Departure | "stop" | undefined {
     const { downtimeOf, state } = this.#components;
-    return downtimeOf(node) ?? state.departures[node];
+    const departure = state.departures[node];
+    return downtimeOf(node) ?? (departure === "shutdown" ? "stop" : departure);
   }
 
   onEvent({ data, source, type }: MeshEvent): void {

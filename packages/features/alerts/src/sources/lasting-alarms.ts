@@ -2,8 +2,8 @@ import { lastedText } from "@pi-controller/schema";
 import { type LastingAlarm, MAX_TEXT_CHARACTERS, MAX_TITLE_CHARACTERS } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { AlertState, SavedAlarm } from "../queue/alert-state.ts";
+import type { Condition } from "./conditions.ts";
 import { alertId, allClearId, oneLine } from "./new-alert.ts";
-import type { Occurrence } from "./occurrences.ts";
 
 export interface LastingAlarmsComponents extends Pick<AlertsContext, "newId" | "now"> {
   readonly state: Pick<AlertState, "alarms" | "channels" | "reported" | "setAlarms">;
@@ -20,13 +20,6 @@ export class LastingAlarms {
 
   raisedKeys(): string[] {
     return this.#components.state.alarms.filter(({ cleared }) => cleared === undefined).map(({ key }) => key);
-  }
-
-  /** Whether a raised alarm says that this rule cannot be checked. */
-  isReportedUnchecked(rule: string): boolean {
-    return this.#components.state.alarms.some(
-      ({ cleared, uncheckedRule }) => !cleared && uncheckedRule === rule,
-    );
   }
 
   /** An alarm that is already raised takes the new fields, for its reminders and its all-clear. */
@@ -64,8 +57,8 @@ export class LastingAlarms {
     );
   }
 
-  occurrences(): Occurrence[] {
-    return this.#components.state.alarms.map(occurrenceOf);
+  conditions(): Condition[] {
+    return this.#components.state.alarms.map(conditionOf);
   }
 
   /** Forgets cleared alarms, except those that a paused channel has reported and not ended. */
@@ -83,17 +76,17 @@ export class LastingAlarms {
   }
 }
 
-function occurrenceOf({ cleared, id, key, page, raisedMs, severity, text, title }: SavedAlarm): Occurrence {
-  const alarm = { key: id, topic: "rules", severity, title, text, page, thread: alertId(key) } as const;
-  const recoveryTitle = `${cleared?.reason === undefined ? "All clear" : "Alarm ended"}: ${title}`;
-  if (cleared === undefined) return { ...alarm, recoveryTitle, id, isBad: true, confirmedMs: raisedMs };
-  const recoveryText = `It lasted ${lastedText((cleared.atMs - raisedMs) / 1_000)}. ${cleared.reason ?? cleared.detail ?? ""}`;
+function conditionOf({ cleared, id, key, page, raisedMs, severity, text, title }: SavedAlarm): Condition {
+  const alarm = { key: id, topic: "rules", page, thread: alertId(key) } as const;
+  if (cleared === undefined)
+    return { ...alarm, id, isBad: true, severity, title, text, confirmedMs: raisedMs };
   return {
     ...alarm,
-    recoveryTitle,
-    recoveryText,
     id: allClearId(id),
     isBad: false,
+    severity: "info",
+    title: `${cleared.reason === undefined ? "All clear" : "Alarm ended"}: ${title}`,
+    text: `It lasted ${lastedText((cleared.atMs - raisedMs) / 1_000)}. ${cleared.reason ?? cleared.detail ?? ""}`,
     confirmedMs: cleared.atMs,
   };
 }

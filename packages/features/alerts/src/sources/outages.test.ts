@@ -119,6 +119,7 @@ describe("planned downtime", () => {
   it("does not alert for a node that was shut down, even after the other nodes restart", async () => {
     const mesh = await meshWithChannel("abc");
     const node = mesh.pi("c");
+    node.downtime = "shutdown";
     await mesh.stop(node.name);
     await mesh.minutes(5);
     mesh.setSeenAs(node.name, "unknown");
@@ -133,6 +134,15 @@ describe("planned downtime", () => {
     mesh.crash(node.name);
     await mesh.minutes(2);
     expect(mesh.receiver.titles).toEqual([["c is down"]]);
+  });
+
+  it("alerts after ten minutes if a node does not return from sudo reboot", async () => {
+    const mesh = await meshWithChannel("ab");
+    await mesh.stop("b");
+    await mesh.minutes(9);
+    expect(mesh.receiver.titles).toEqual([]);
+    await mesh.minutes(1.5);
+    expect(mesh.receiver.titles).toEqual([["b did not come back after it was stopped"]]);
   });
 
   it.each(["machine", "peer"])("alerts only if a restarting %s does not return", async (what) => {

@@ -16,6 +16,11 @@ const BACK_AFTER_MS = 30_000;
 /** Nodes that fail together are marked down up to this far apart. */
 const TOGETHER_MS = 20_000;
 
+const DOWN_TITLES: Readonly<Record<string, string>> = {
+  restart: "did not come back after a restart",
+  stop: "did not come back after it was stopped",
+};
+
 export interface OutagesComponents
   extends Pick<AlertsContext, "clock" | "membership" | "nodes" | "now" | "roster"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
@@ -29,7 +34,7 @@ export function outageId(node: NodeId, outage: number): string {
 }
 
 /** @returns undefined for a member that is not in the roster */
-export function factsOf(roster: AlertsContext["roster"], node: NodeId): NodeFacts | undefined {
+function factsOf(roster: AlertsContext["roster"], node: NodeId): NodeFacts | undefined {
   try {
     return roster.get(node).value;
   } catch (error) {
@@ -94,7 +99,7 @@ export class Outages {
   #waitMs(node: NodeId, outage: number, delayMs: number): number {
     const { clock, departures, membership, roster } = this.#components;
     if (!isDown(outage)) return Math.min(delayMs, BACK_AFTER_MS);
-    if (departures.of(node) === "restart") return Math.max(delayMs, RESTART_WITHIN_MS);
+    if (departures.of(node) !== undefined) return Math.max(delayMs, RESTART_WITHIN_MS);
     const mayBeBooting =
       clock.monotonic() - this.#startedMs < BOOT_WITHIN_MS && bootEpochOf(roster, node) === 0;
     return mayBeBooting || membership.stateOf(node) === "unknown"
@@ -105,10 +110,10 @@ export class Outages {
   #downAlert(node: NodeId, outage: number): QueuedAlert {
     const { departures, nodes, now, roster } = this.#components;
     const [name, self] = [nodes.nameOf(node), nodes.nameOf(nodes.self)];
-    const expected = nodes.all().filter((each) => nodes.isAlive(each) || departures.of(each) !== "shutdown");
+    const isOff = (each: NodeId): boolean => ["shutdown", "stop"].includes(departures.of(each) ?? "");
+    const expected = nodes.all().filter((each) => nodes.isAlive(each) || !isOff(each));
     const hasMajority = expected.filter((each) => nodes.isAlive(each)).length * 2 > expected.length;
-    const title =
-      departures.of(node) === "restart" ? `${name} did not come back after a restart` : `${name} is down`;
+    const title = `${name} ${DOWN_TITLES[departures.of(node) ?? ""] ?? "is down"}`;
     const text = hasMajority
       ? "Check its power supply and network connection."
       : `${self} cannot reach it. Check the power supply and network connection of both nodes.`;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { meshWithChannel } from "../testing/alerts.fixture.ts";
+import { meshWithChannel, problem } from "../testing/alerts.fixture.ts";
 
 const newToken = { by: "ada", change: "created an API token", target: "backup", address: "10.0.0.7" };
 const NEW_TOKEN = "ada created an API token: backup";
@@ -40,7 +40,7 @@ it("leaves the topic off after another change of the channel", async () => {
 
 it("reports nothing else to a channel that has only this topic", async () => {
   const mesh = await meshWithChannel("ab", { topics: ["security"] });
-  mesh.pi("a").alarms.isVoltageLow = true;
+  mesh.pi("a").findings = [problem("a has under-voltage", { alert: { topic: "voltage" } })];
   expect(await titlesAfterNewToken(mesh)).toEqual([NEW_TOKEN]);
 });
 

@@ -1,71 +1,36 @@
-// Runs alerting on the test mesh, with a receiver, sensors and files that tests control.
-import type { DeviceInfo, DeviceState, StateListener } from "@pi-controller/device-model";
+// Runs alerting on the test mesh, with a receiver, problems and files that tests control.
+import type { DeviceInfo } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
-import { TestMesh } from "@pi-controller/feature/testing";
+import type { Finding, Problem } from "@pi-controller/feature/problems";
+import { MemoryDisk, memoryState, TestMesh } from "@pi-controller/feature/testing";
 import { ulidFactory } from "@pi-controller/runtime";
-import type { MeshEvent, MetricsSample, NodeId, OwnCertificateView } from "@pi-controller/schema";
-import type * as z from "zod";
+import type { MeshEvent, NodeId } from "@pi-controller/schema";
 import { Alerting } from "../alerting.ts";
-import { type ChannelEntry, channelEntrySchema } from "../channels/channel-file.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import type {
-  Alarms,
-  AppProblems,
-  ClusterCheck,
-  PageAddress,
-  SealedFile,
-  UnfinishedReplacement,
-} from "../ports.ts";
-import { type SavedState, savedStateSchema } from "../queue/alert-state.ts";
+import type { PageAddress } from "../ports.ts";
 import type { Message } from "../queue/message.ts";
 import { DeliveryError, type Receipt } from "../queue/transport.ts";
 import { METHODS } from "../records.ts";
+import { channelsFormat, queueFormat } from "../state-files.ts";
 
 export const SECRET_URL = "https://ntfy.example.org/a-secret-topic";
-
-/** Checks what is written against the schema, as reading it after a restart would. */
-class MemoryFile<T> implements SealedFile<T> {
-  readonly #schema: z.ZodType<T>;
-  readonly #values = new Map<string, T>();
-  isFull = false;
-  writes = 0;
-
-  constructor(schema: z.ZodType<T>) {
-    this.#schema = schema;
-  }
-
-  load = async () => {};
-  all = () => [...this.#values];
-  get = (id: string) => this.#values.get(id);
-  set = async (id: string, value: T | undefined) => {
-    if (this.isFull) throw new Error("ENOSPC");
-    this.writes++;
-    this.#schema.parse(value);
-    this.#values.set(id, value as T);
-  };
-}
 
 /** One machine's state as alerting sees it. It survives a restart. */
 export class Pi {
   readonly name: string;
   readonly id: NodeId;
-  readonly channelsFile = new MemoryFile<ChannelEntry>(channelEntrySchema);
-  readonly stateFile = new MemoryFile<SavedState>(savedStateSchema);
-  readonly alarms: Alarms = { isHot: false, isVoltageLow: false, voltageDipsMs: [] };
-  readonly devices = new Map<string, DeviceState>();
-  /** Overrides by device name. A device without any is a sensor. */
-  readonly infos = new Map<string, Partial<DeviceInfo>>();
-  readonly watchers = new Set<StateListener>();
+  readonly disk = new MemoryDisk();
+  /** The files of the latest run. */
+  state = memoryState(manifest, this.disk);
+  writes = 0;
+  findings: readonly Finding[] = [];
+  devices: readonly DeviceInfo[] = [];
   address: PageAddress | undefined;
   readonly listeners = new Set<(event: MeshEvent) => void>();
   /** The latest that was started. */
   alerting!: Alerting;
-  apps: readonly AppProblems[] = [];
-  replacements: readonly UnfinishedReplacement[] = [];
-  clusterChecks: readonly ClusterCheck[] | undefined = [];
-  certificates: readonly OwnCertificateView[] = [];
   downtime: "restart" | "shutdown" | undefined;
   hasInternet = true;
   /** Replaces its answers to other nodes. */
@@ -74,11 +39,15 @@ export class Pi {
   constructor({ id, name }: Pick<Pi, "id" | "name">) {
     this.id = id;
     this.name = name;
+    this.disk.beforeWrite = () => void this.writes++;
   }
 
-  report(name: string, state: DeviceState): void {
-    this.devices.set(name, state);
-    for (const watcher of this.watchers) watcher(name, state);
+  get channelsFile() {
+    return this.state.open("channels", channelsFormat);
+  }
+
+  get stateFile() {
+    return this.state.open("queue", queueFormat);
   }
 
   get hasSecret(): boolean {
@@ -110,29 +79,13 @@ function alertsOn(
   };
   pi.downtime = undefined;
   pi.listeners.clear();
-  pi.watchers.clear();
-  const list = () =>
-    [...pi.devices].map(([name, state]) => ({ ...deviceOf(name, pi.id, state), ...pi.infos.get(name) }));
+  pi.state = memoryState(manifest, pi.disk, context);
   pi.alerting = new Alerting({
     ...context,
-    alarms: pi.alarms,
-    channelsFile: pi.channelsFile,
-    stateFile: pi.stateFile,
-    devices: {
-      list,
-      get: (name) => list().find((each) => each.name === name),
-      watchLocal(listener) {
-        pi.watchers.add(listener);
-        return () => void pi.watchers.delete(listener);
-      },
-      stateOf: (name) => pi.devices.get(name) ?? { status: "unknown", values: {} },
-    },
+    state: pi.state,
+    devices: { get: (name) => pi.devices.find((each) => each.name === name) },
+    findings: { current: () => pi.findings, observe: () => () => {} },
     pageAddress: () => pi.address ?? { url: `https://${pi.name}.invalid`, isConfigured: false },
-    appProblems: () => pi.apps,
-    replacements: () => pi.replacements,
-    clusterChecks: () => pi.clusterChecks,
-    storageProblem: () => null,
-    ownCertificates: () => pi.certificates,
     downtimeOf: (id) => pis.get(id)?.downtime,
     observeEvents(listener) {
       pi.listeners.add(listener);
@@ -188,9 +141,6 @@ export async function meshWithChannel(names: string, options: Partial<ChannelCre
       mesh.partition(...cut.map((name) => [name]));
       for (const each of pis.values()) each.hasInternet = !cut.includes(each.name);
     },
-    setDiskUsed(name: string, fraction: number): void {
-      mesh.node(name).metrics = { diskUsedBytes: fraction * 100, diskTotalBytes: 100 } as MetricsSample;
-    },
     /** @param audience the nodes that the event reaches */
     emit(source: Pi, type: string, data: MeshEvent["data"], audience = running()): void {
       const id = newId();
@@ -201,6 +151,12 @@ export async function meshWithChannel(names: string, options: Partial<ChannelCre
   });
 }
 
-function deviceOf(name: string, node: NodeId, { cover }: DeviceState): DeviceInfo {
-  return { name, displayName: name, node, kind: cover === undefined ? "sensor" : "cover", channels: [] };
+export function problem(key: string, fields: Partial<Problem> = {}): Problem {
+  const common = {
+    severity: "warning",
+    remedy: "Fix it.",
+    page: "nodes",
+    alert: { topic: "nodes" },
+  } as const;
+  return { ...common, key, title: key, right: { verb: "list", resource: "nodes" }, ...fields };
 }

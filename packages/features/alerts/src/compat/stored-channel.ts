@@ -1,0 +1,10 @@
+import * as z from "zod";
+import { type StoredChannel, storedChannelSchema } from "../channels/channel-store.ts";
+import { secretSchema } from "../channels/destination.ts";
+
+/** Releases 0.2.0 and 0.3.0 stored the secrets of most webhooks in a field of their own. */
+export const anyStoredChannelSchema = storedChannelSchema
+  .extend({ webhookSecret: z.optional(secretSchema) })
+  .transform(
+    ({ record, secret, webhookSecret }): StoredChannel => ({ record, secret: secret ?? webhookSecret }),
+  );

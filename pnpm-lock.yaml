@@ -548,6 +548,9 @@ importers:
 
   packages/core/kube:
     dependencies:
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../document
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../runtime

@@ -120,7 +120,7 @@ export function createFeatures(member: Member): readonly MemberFeature[] {
     createDoctor(member, context, apps, clusters),
     releases,
     clusters,
-    workloadsFeature(context(manifests.workloads), clusters.access),
+    workloadsFeature(context(manifests.workloads), clusters),
     offers,
     createKubernetes(member, context, { clusters, meshPins: pins.remote, ownPins: pins.local }),
     backups,

@@ -55,6 +55,20 @@ export function describeWorkloads(cluster: () => MachineCluster): void {
       expect(await cluster().kubectl("get", "quota,limits", IN_NAMESPACE, "--output=name")).toBe("");
     });
 
+    it("lists a crashing Deployment as a problem until it is repaired", { timeout: 400_000 }, async () => {
+      const findProblem = async () => {
+        const { items } = await cluster().command<{ items: { title: string; text: string }[] }>(
+          "GET",
+          "problems",
+        );
+        return items.find(({ title }) => title.includes(`Deployment ${NAMESPACE}/crasher`));
+      };
+      const options = { ...PATIENTLY, withinMs: 180_000 };
+      expect((await waitFor("the problem", findProblem, options)).text).toContain("exited with code 3");
+      await cluster().apply([crasher("exec sleep 3600")], IN_NAMESPACE);
+      await waitFor("the end of the problem", async () => (await findProblem()) === undefined, options);
+    });
+
     it("drains a node, which stays cordoned until it is uncordoned", async () => {
       const isCordoned = () =>
         cluster().kubectl("get", "node", DRAINED, "--output=jsonpath={.spec.unschedulable}");
@@ -91,10 +105,10 @@ function talker(): object {
   return workload("Deployment", "talker", podSpec({ node: DRAINED, container: { command } }));
 }
 
-function crasher(): object {
+function crasher(script = "exit 3"): object {
   return workload(
     "Deployment",
     "crasher",
-    podSpec({ node: "pi-a", container: { command: ["sh", "-c", "exit 3"] } }),
+    podSpec({ node: "pi-a", container: { command: ["sh", "-c", script] } }),
   );
 }

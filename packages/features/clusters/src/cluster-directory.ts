@@ -1,4 +1,4 @@
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { CREATE, createdBy } from "./plans/create-cluster.ts";
 import type { ClusterMember } from "./plans/members.ts";
 import type { ClustersComponents } from "./ports.ts";
@@ -87,6 +87,13 @@ export class ClusterDirectory {
     return this.nodesOf(cluster).filter(
       ({ record }) => record.role === "server" && record.state === "member",
     );
+  }
+
+  /** The live servers whose API responded at their last check. */
+  workingServersOf(cluster: Pick<ClusterRecord, "uid">): readonly NodeId[] {
+    return this.serversOf(cluster)
+      .filter(({ health, isAlive }) => isAlive && !health?.isApiDown)
+      .map(({ record }) => record.node);
   }
 
   membersOf(cluster: Pick<ClusterRecord, "uid">): readonly ClusterMember[] {

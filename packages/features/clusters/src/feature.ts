@@ -1,5 +1,7 @@
 import type { Feature, FeatureContext, OpenTunnel } from "@pi-controller/feature";
+import type { Problem } from "@pi-controller/feature/problems";
 import type { ClusterAccess } from "@pi-controller/kube";
+import { lacksCapability } from "@pi-controller/procedures";
 import {
   abortable,
   backgroundService,
@@ -67,6 +69,8 @@ export interface Clusters
   readonly reserved: () => { readonly tcpPorts: readonly number[]; readonly networks: readonly string[] };
   /** The nodes that have been ready at least once, including offline ones. */
   nodesOf(cluster: ClusterKey): readonly Pick<KubeNodeRecord, "node" | "kubeName">[];
+  /** The live servers whose API responded at their last check, by name. */
+  workingServers(cluster: ClusterKey): readonly NodeId[];
   /** A cluster with the nodes that `nodesOf` returns; undefined if there is no such cluster. */
   readonly find: (id: string) =>
     | (ClusterKey & {
@@ -94,7 +98,7 @@ export interface Clusters
 /** Creates and manages K3s clusters on the mesh's nodes. */
 export function clustersFeature(
   context: Omit<ClustersComponents, keyof ClustersPorts | "host"> &
-    Pick<FeatureContext, "host" | "rootClient">,
+    Pick<FeatureContext, "host" | "membership" | "rootClient">,
   ports: ClustersPorts,
   options: ClustersOptions,
 ): Clusters {
@@ -153,7 +157,10 @@ export function clustersFeature(
       observe: (listener) => own.observe(listener),
     },
     reportProblem: (problem) => reportDrift(OTHER_FEATURES, problem === undefined ? [] : [problem]),
-    problems: { current: health.findings },
+    problems: {
+      current: health.findings,
+      onRequest: async () => [...(await problemsInRecords(parts)), ...(await templates.findProblems())],
+    },
     conditions: health.conditions,
     diagnose: async () => own.get() && (await import("./status/doctor-check.ts")).checkForDoctor(components),
     place() {
@@ -167,6 +174,7 @@ export function clustersFeature(
       return { tcpPorts: ingressPortsOf(disabledIn(cluster)), networks: [podCidr, serviceCidr] };
     },
     nodesOf,
+    workingServers: (cluster) => directory.workingServersOf(cluster),
     recordOf: (node) => directory.clusterOf(node) && directory.recordOf(node),
     find(id) {
       const record = directory.find(id);
@@ -179,6 +187,22 @@ export function clustersFeature(
     openTunnel: async (request) => (await import("./access/api-tunnel.ts")).openApiTunnel(parts, request),
     maintenance: new ClusterMaintenance({ ...peer, directory }),
   };
+}
+
+async function problemsInRecords({
+  directory,
+  membership,
+  operations,
+}: Pick<FeatureContext, "membership" | "operations"> & { readonly directory: ClusterDirectory }): Promise<
+  Problem[]
+> {
+  const settled = directory.all().filter(({ id }) => runningOperation(operations, id) === undefined);
+  if (settled.length === 0) return [];
+  const { clusterProblems } = await import("./status/cluster-problems.ts");
+  const listsOwnProblems = (node: NodeId): boolean => !lacksCapability(membership, node, "problems");
+  return settled.flatMap((record) =>
+    clusterProblems({ record, nodes: directory.nodesOf(record), listsOwnProblems }),
+  );
 }
 
 /** Keeps K3s' addresses current. Loads nothing, and has no timer, while this node is in no cluster. */

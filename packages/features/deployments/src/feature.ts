@@ -1,6 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import type { Finding } from "@pi-controller/feature/problems";
+import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { BackupProblem } from "./backup/backup-problems.ts";
@@ -91,7 +91,10 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     actions: backupEntries.actions,
     backupGrantFor: async (dataSet, from) =>
       registry.isEmpty() ? undefined : (await backups.load()).grantFor(dataSet, from),
-    problems: { current: () => backups.loaded?.findings() ?? uncheckedBackups(ports, registry) },
+    problems: {
+      current: () => backups.loaded?.findings() ?? uncheckedBackups(ports, registry),
+      onRequest: () => listProblems({ ...context, ...ports }, registry),
+    },
     backupProblems: () => backups.loaded?.problems() ?? [],
     backupParts: [registryBackupPart(registry, () => backups.load())],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
@@ -122,6 +125,16 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     signedRecords,
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   };
+}
+
+async function listProblems(
+  components: DeploymentsContext & DeploymentsPorts,
+  registry: LazyRegistry,
+): Promise<Problem[]> {
+  if (registry.isEmpty()) return [];
+  const { deploymentProblem } = await import("./rollout/deployment-problems.ts");
+  const { deployments } = await registry.load();
+  return deployments.list().flatMap((summary) => deploymentProblem(components, summary) ?? []);
 }
 
 /** After a restart, backups are loaded only once this node has caught up. Until then, their verdicts stand. */

@@ -1,4 +1,6 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Problem } from "@pi-controller/feature/problems";
+import type { FailureReport } from "@pi-controller/kube/failures";
 import type { NodeId } from "@pi-controller/schema";
 import { electedController } from "./controller/elected-controller.ts";
 import { FormerClusterPinReleaser } from "./controller/former-cluster-pin-releaser.ts";
@@ -9,6 +11,7 @@ import { GuestNode, ownPod } from "./guest/guest-node.ts";
 import type { OverviewComponents } from "./overview/overview.ts";
 import { overviewProcedures } from "./overview/procedures.ts";
 import type { MeshPinsPort, OwnKubeNode } from "./ports.ts";
+import { failingPinObjectsCollection, guestControllerProblem, pinObjectProblems } from "./problems.ts";
 
 /** This feature's dependencies on clusters, pins and the HTTP edge. */
 export interface KubernetesPorts extends Pick<PinDriverComponents, "openSocket"> {
@@ -67,12 +70,25 @@ export function kubernetesFeature(
     controllerProblem = problem;
     clusters.reportProblem(problem);
   };
+  const problemsIn = (report: FailureReport): Problem[] => {
+    const { cluster } = report;
+    if (clusters.nodesOf(cluster).length > 0) return pinObjectProblems(report, `clusters/${cluster.id}`);
+    // The report of a deleted cluster stays behind.
+    return guest.nodesOf(cluster).length > 0 ? pinObjectProblems(report, "nodes") : [];
+  };
+  const reports = () => context.documents.mesh.collection(failingPinObjectsCollection);
   return {
+    problems: {
+      current: () => [
+        ...reports().all().flatMap(problemsIn),
+        ...(pod && controllerProblem ? [guestControllerProblem(controllerProblem)] : []),
+      ],
+    },
     procedures: overviewProcedures(components),
     services: [
       guest,
       new FormerClusterPinReleaser(components, options),
-      electedController({ ...components, onProblem }, options),
+      electedController({ ...components, onProblem, reports }, options),
       new PinDriver({ ...components, host: nodeHost, openSocket, pins: ownPins }),
     ],
     verify: (text) => evidence.verify(text),

@@ -1,8 +1,8 @@
-import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import type { ClusterAccess, KubeApi } from "@pi-controller/kube";
+import type { KubeApi } from "@pi-controller/kube";
 import { implement } from "@pi-controller/procedures";
-import { backgroundService, Reconciler } from "@pi-controller/runtime";
+import { backgroundService, Reconciler, type Service, type Timer } from "@pi-controller/runtime";
 import { askClusters } from "./ask-clusters.ts";
 import {
   deleteQuota,
@@ -15,7 +15,9 @@ import {
   setServiceOffer,
 } from "./contract/index.ts";
 import { OfferStore, offersBackupPart } from "./offers/offer-store.ts";
-import type { OfferedPort, OffersContext, OffersPorts } from "./offers/ports.ts";
+import type { ClusterKey, OfferedPort, OffersContext, OffersPorts } from "./offers/ports.ts";
+import type { ClustersPort, WorkloadsContext } from "./ports.ts";
+import { failingWorkloadsCollection, workloadProblems } from "./problems/workload-problems.ts";
 import type * as Server from "./server.ts";
 import {
   deleteQuotaOnServer,
@@ -26,11 +28,10 @@ import {
   setQuotaOnServer,
 } from "./server-procedures.ts";
 
-/** The workloads, pod logs and quotas of clusters. Everything is read from Kubernetes on demand, so nothing runs in the background. */
-export function workloadsFeature(
-  { calls, clock }: Pick<FeatureContext, "calls" | "clock">,
-  clusters: ClusterAccess,
-): Feature {
+/** The workloads, pod logs and quotas of clusters. They are read on demand; only the check for failures runs in the background. */
+export function workloadsFeature(context: WorkloadsContext, port: ClustersPort): Feature {
+  const { calls, clock, documents } = context;
+  const clusters = port.access;
   const onServer = <T>(cluster: string, work: (server: typeof Server, kube: KubeApi) => Promise<T>) =>
     clusters.withApi(cluster, async (kube) => work(await import("./server.ts"), kube));
   return {
@@ -79,7 +80,39 @@ export function workloadsFeature(
         onServer(input.cluster, (server, kube) => server.removeQuota(kube, input)),
       ),
     ],
+    services: [workloadWatch(context, port)],
+    problems: {
+      current: () =>
+        documents.mesh
+          .collection(failingWorkloadsCollection)
+          .all()
+          .filter(({ cluster }) => port.find(cluster.id)?.uid === cluster.uid)
+          .flatMap(workloadProblems),
+    },
   };
+}
+
+/** Loads nothing, and has no timer, unless this node is a server of a cluster. */
+function workloadWatch(context: WorkloadsContext, clusters: ClustersPort): Service {
+  return backgroundService("watch of workloads", (subscriptions) => {
+    let watched: { readonly uid: string; timer?: Timer } | undefined;
+    const watch = async (cluster: ClusterKey | undefined): Promise<void> => {
+      if (cluster?.uid === watched?.uid) return;
+      watched?.timer?.cancel();
+      watched = cluster && { uid: cluster.uid };
+      if (cluster === undefined) return;
+      const { watchWorkloads } = await import("./problems/workload-watch.ts");
+      if (watched?.uid === cluster.uid) watched.timer ??= watchWorkloads(context, clusters, cluster);
+    };
+    const update = (): void => {
+      const own = clusters.ownNode.get();
+      watch(own?.role === "server" ? own.cluster : undefined).catch((error: unknown) =>
+        context.logger.error({ error }, "Could not watch the cluster's workloads"),
+      );
+    };
+    subscriptions.add(clusters.ownNode.observe(update), () => void watch(undefined));
+    update();
+  });
 }
 
 export interface ServiceOffers extends Feature {
@@ -123,6 +156,13 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
       implement(deleteServiceOffer, async (identity, call) => (await api()).delete(identity, call)),
       implement(reportKeyOnServer, async ({ cluster }) => (await api()).ownKey(cluster)),
     ],
+    problems: {
+      async onRequest() {
+        if (store.active().length === 0) return [];
+        const { offerProblems } = await import("./offers/offer-problems.ts");
+        return offerProblems((await api()).describe(store.active()));
+      },
+    },
     offeredPorts: () => offers.loaded?.offeredPorts() ?? [],
     signedRecords: [store.records],
     backupParts: [offersBackupPart(store)],

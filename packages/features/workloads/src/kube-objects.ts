@@ -48,6 +48,9 @@ export interface KubeController {
   };
   readonly status: {
     readonly observedGeneration?: number;
+    readonly replicas?: number;
+    readonly currentNumberScheduled?: number;
+    readonly active?: number;
     readonly readyReplicas?: number;
     readonly desiredNumberScheduled?: number;
     readonly numberReady?: number;

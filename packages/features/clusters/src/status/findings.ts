@@ -1,5 +1,6 @@
 import { type Finding, nodeProblemKey } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
+import { clusterOutageKey } from "@pi-controller/kube/failures";
 import type { NodeId } from "@pi-controller/schema";
 import { OTHER_FEATURES } from "../records.ts";
 import type { Membership } from "./observe-node.ts";
@@ -112,7 +113,7 @@ export function findingOf(
     page: `clusters/${cluster}`,
     manual: "guides/clusters#check-its-health",
     right: { verb: "get", resource: "clusters", name: cluster },
-    causes: check === "disk" ? ["disk"] : verdict.causedBy?.map(nodeProblemKey),
+    causes: verdict.causedBy?.map(nodeProblemKey) ?? [check === "disk" ? "disk" : clusterOutageKey(cluster)],
     alert: { topic: "nodes", graceMs: verdict.graceMs ?? GRACE_MS },
   };
 }

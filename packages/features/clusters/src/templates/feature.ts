@@ -1,7 +1,9 @@
 // The only part of templates that every peer loads. The rest follows once the mesh has a template, or a user asks for one.
+
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { Problem } from "@pi-controller/feature/problems";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
@@ -32,6 +34,7 @@ interface TemplatesComponents
 
 export interface Templates
   extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "backupParts">> {
+  readonly findProblems: () => Promise<Problem[]>;
   readonly store: () => Promise<TemplateStore>;
 }
 
@@ -100,6 +103,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
     services: [store, loader],
     signedRecords: [{ kind: TEMPLATE_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
     backupParts: [backupPart],
+    findProblems: async () => (await ifUsed())?.problems() ?? [],
     store: () => store.load(),
   };
 }

@@ -97,6 +97,17 @@ describe("a template's contents", () => {
     expect(holders()).toHaveLength(3);
   });
 
+  it("are listed as a problem while all their holders are down", async () => {
+    const { holders, mesh, outsider } = await startMesh();
+    const { findProblems } = mesh.peer(outsider).features.templates;
+    await Promise.all(holders().map((name) => mesh.stop(name)));
+    await mesh.clock.advance(60_000);
+    expect(await findProblems()).toMatchObject([{ key: "template mine", causes: { length: 3 } }]);
+    await mesh.start("a");
+    await mesh.clock.advance(60_000);
+    expect(await findProblems()).toEqual([]);
+  });
+
   it("stay on a cluster node that uses them, although three other nodes hold them", async () => {
     const { cardOf, contextOf, holders, mesh, template } = await startMesh();
     for (const name of NAMES) {

@@ -1,6 +1,7 @@
 import { hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
+import type { Problem } from "@pi-controller/feature/problems";
 import { SealedMap } from "@pi-controller/feature/sealed-map";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
 import { askPeer } from "@pi-controller/mesh";
@@ -26,6 +27,7 @@ import type { Template } from "./template.ts";
 import type { NamedTemplate } from "./template-file.ts";
 import { TemplateLoans } from "./template-loans.ts";
 import { TemplatePlacement, TRANSFER } from "./template-placement.ts";
+import { unavailableTemplate } from "./template-problems.ts";
 
 /** A holder has all templates in memory, compressed. Manifests shrink to about a tenth. */
 const MAX_STORED_BYTES = 4 * 1024 ** 2;
@@ -142,6 +144,14 @@ export class TemplateStore implements Service {
     return (
       isUnverified || this.#holdersOf(name).length > 0 || nodes.all().some((node) => !nodes.isAlive(node))
     );
+  }
+
+  problems(): Problem[] {
+    return this.#settings
+      .all()
+      .filter(({ record, secret }) => !isDeletion(record) && secret === undefined)
+      .filter(({ record }) => this.placement.sourcesOf(record).length === 0)
+      .map(({ record }) => unavailableTemplate(record.name, this.placement.holdersOf(record)));
   }
 
   /** Whether the mesh has this revision, even if this node has not fetched it or cannot verify it. */

@@ -65,15 +65,7 @@ function nodeView(
   const seen = seenNodes?.find(({ kubeName }) => kubeName === record.kubeName);
   const version = seen?.version ?? health?.version ?? null;
   const drift = [...(health?.drift ?? [])];
-  if (version !== null && version !== cluster.version && operation === undefined) {
-    drift.push(`It runs K3s ${version} instead of ${cluster.version}: run the upgrade again`);
-  }
-  if (record.template?.revision !== cluster.template?.revision && operation === undefined) {
-    const template = cluster.template?.name ?? "none";
-    drift.push(
-      `Its template differs from the cluster's: run pictl clusters set-template ${cluster.id} ${template}`,
-    );
-  }
+  if (operation === undefined) drift.push(...unfinishedChanges(cluster, record, version));
   if (seenNodes !== undefined && seen === undefined && record.state === "member" && operation === undefined) {
     drift.push(NOT_REGISTERED);
   }
@@ -89,6 +81,25 @@ function nodeView(
     drift: [...new Set(drift)],
     simulated: record.simulated,
   };
+}
+
+/** What an upgrade or a template's rollout has left undone on a node. @param version the K3s that it runs, if known */
+export function unfinishedChanges(
+  cluster: ClusterRecord,
+  node: KubeNodeRecord,
+  version: string | null,
+): string[] {
+  const drift: string[] = [];
+  if (version !== null && version !== cluster.version) {
+    drift.push(`It runs K3s ${version} instead of ${cluster.version}: run the upgrade again`);
+  }
+  if (node.template?.revision !== cluster.template?.revision) {
+    const template = cluster.template?.name ?? "none";
+    drift.push(
+      `Its template differs from the cluster's: run pictl clusters set-template ${cluster.id} ${template}`,
+    );
+  }
+  return drift;
 }
 
 function nodeState(

@@ -39,7 +39,7 @@ export class PinClaims {
 
   constructor(components: PinClaimsComponents) {
     this.#components = components;
-    this.#placement = new PinPlacement({ ...components, tracked: () => [...this.#entries.values()] });
+    this.#placement = new PinPlacement({ ...components, tracked: () => this.all() });
     this.#queue = new KeyedReconciler({ ...components, work: (uid) => this.#reconcile(uid) });
   }
 
@@ -50,6 +50,10 @@ export class PinClaims {
 
   stop(): Promise<void> {
     return this.#queue.stop();
+  }
+
+  all(): TrackedClaim[] {
+    return [...this.#entries.values()];
   }
 
   /** Whether the object with that uid is assigned to that node. */

@@ -147,11 +147,28 @@ export class PinPlacement {
       return { kind: "granted", node, held };
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      // An earlier request was granted, with a value that has changed since.
-      const isGranted = error.message.includes("Idempotency-Key");
-      if (isGranted) nodePins.ask(0);
-      return isGranted || !isRefusal(error) ? unreachable(node.kubeName, error.message) : error.message;
+      if (!isRefusal(error)) return unreachable(node.kubeName, error.message);
+      if (!(await this.#mayBeGranted(entry, node, error))) return error.message;
+      nodePins.ask(0);
+      return unreachable(node.kubeName, error.message);
     }
+  }
+
+  /** Whether a node may have refused only because it granted an earlier request, whose response was lost. */
+  async #mayBeGranted(
+    { claim }: TrackedClaim,
+    { node }: ClusterNode,
+    { code, details }: MeshError,
+  ): Promise<boolean> {
+    const { context, pins } = this.#components;
+    // The spec has changed since that request.
+    if (details.fields?.some(({ field }) => field === "Idempotency-Key")) return true;
+    if (code !== "ALREADY_EXISTS") return false;
+    // This code stands both for a pin that is taken, and for a grant whose result the node has dropped.
+    return pins.list(node, context()).then(
+      (held) => held.some(({ record }) => record.name === reservationName(claim)),
+      () => true,
+    );
   }
 }
 

@@ -1,6 +1,9 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { nodeProblemKey } from "@pi-controller/feature/problems";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { QuotaObject } from "../contract/index.ts";
 import { reservationName } from "../driver/names.ts";
+import { pinObjectProblems } from "../problems.ts";
 import {
   FakeCluster,
   GPIO_PINS,
@@ -314,5 +317,60 @@ describe("a quota", () => {
     cluster.objects.patch(QUOTAS, "few", { spec: { hard: { gpiopins: null, spidevices: 2 } } });
     await run();
     expect(status()).toEqual({ hard: { spidevices: "2" }, used: { spidevices: "0" }, claims: [] });
+  });
+});
+
+it.each([
+  ["its key was used", fieldError("Refused", "Idempotency-Key", "used")],
+  ["its result was dropped", new MeshError("ALREADY_EXISTS", "Refused")],
+])("asks no second node for a pin that was granted, if the first says that %s", async (_, error) => {
+  await start();
+  const owner = cluster.owners["pi-a"];
+  vi.spyOn(owner, "reserve").mockImplementationOnce((request) => {
+    owner.reserve(request);
+    throw error;
+  });
+  create("lamp");
+  await run(60_000);
+  expect([cluster.driven, cluster.owners["pi-b"].requests]).toEqual([["pi-a 17 high"], 0]);
+});
+
+describe("the list of problems", () => {
+  const problemsAfter = async (durationMs: number) => {
+    await run(durationMs);
+    return cluster.reports.all().flatMap((report) => pinObjectProblems(report, "clusters/home"));
+  };
+
+  beforeEach(async () => {
+    await start();
+    create("lamp");
+    await run();
+  });
+
+  it("has an object that gets no pin, for users of its namespace, until it gets one", async () => {
+    create("fan", { nodeSelector: { host: "pi-a" } });
+    expect(await problemsAfter(60_000)).toMatchObject([
+      {
+        title: "The GPIOPin default/fan in cluster home is not working",
+        right: { resource: "gpio", namespace: "default" },
+      },
+    ]);
+    remove("lamp");
+    expect(await problemsAfter(60_000)).toEqual([]);
+  });
+
+  it("keeps the object of an offline node through a change of leader", async () => {
+    cluster.owners["pi-a"].isOnline = false;
+    await cluster.lead();
+    await run(60_000);
+    await cluster.lead();
+    for (let step = 0; step < 12; step++)
+      expect(await problemsAfter(5_000)).toMatchObject([{ causes: [nodeProblemKey("pi-a")] }]);
+  });
+
+  it("has an object whose node has left the cluster", async () => {
+    cluster.members = ["pi-b"];
+    await cluster.lead();
+    expect(await problemsAfter(60_000)).toMatchObject([{ text: expect.stringContaining("create it again") }]);
   });
 });

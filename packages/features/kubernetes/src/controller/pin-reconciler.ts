@@ -1,4 +1,7 @@
+import type { Collection } from "@pi-controller/document";
 import { type KubeClient, type KubeObject, KubeWatch } from "@pi-controller/kube";
+import { FailureReporter } from "@pi-controller/kube/failure-reporter";
+import type { FailureReport } from "@pi-controller/kube/failures";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Random, repeat, type Service, type Timer } from "@pi-controller/runtime";
 import { holderOf } from "../contract/holder.ts";
@@ -10,6 +13,7 @@ import { ClaimsApi } from "./claims-api.ts";
 import { ClusterPins } from "./cluster-pins.ts";
 import { ClusterReservations, type ClusterReservationsComponents } from "./cluster-reservations.ts";
 import type { ControllerHealth } from "./controller-health.ts";
+import { failingObjects } from "./failing-objects.ts";
 import { FormerNodes, type FormerNodesComponents } from "./former-nodes.ts";
 import { OrphanedPinReleaser } from "./orphaned-pin-releaser.ts";
 import { PinClaims } from "./pin-claims.ts";
@@ -18,10 +22,13 @@ import type { Claim, ClaimObject } from "./wanted.ts";
 const ORPHAN_INTERVAL_MS = 15_000;
 const RESOURCE_CLAIMS = "/apis/resource.k8s.io/v1/resourceclaims";
 
+const FAILURE_CHECK_MS = 20_000;
+
 export interface PinReconcilerComponents extends ClusterReservationsComponents, FormerNodesComponents {
   readonly kube: Pick<KubeClient, "create" | "get" | "merge" | "watch">;
   readonly pins: MeshPinsPort;
   readonly health: Pick<ControllerHealth, "set" | "setIfLasting">;
+  readonly reports: () => Collection<FailureReport>;
   readonly random: Random;
   readonly context: (idempotencyKey?: string) => CallContext;
   /** @throws if this peer is no longer the leader */
@@ -36,14 +43,17 @@ export class PinReconciler implements Service {
   readonly #claims: PinClaims;
   readonly #quotas: QuotaController;
   readonly #orphans: OrphanedPinReleaser;
+  readonly #reporter: FailureReporter;
   readonly #watches: readonly Service[];
   /** The paths that have not been listed yet. */
   readonly #unlisted = new Set<string>();
   #sweeps: Timer | undefined;
+  #failureChecks: Timer | undefined;
   #isStopped = false;
 
   constructor(components: PinReconcilerComponents, { cluster }: Pick<OwnKubeNode, "cluster">) {
     this.#components = components;
+    this.#reporter = new FailureReporter({ ...components, reports: components.reports() }, cluster);
     const parts = {
       ...components,
       reservations: new ClusterReservations(components, { holder: holderOf(cluster.id) }),
@@ -87,6 +97,7 @@ export class PinReconciler implements Service {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#sweeps?.cancel();
+    this.#failureChecks?.cancel();
     this.#nodes.stop();
     await Promise.all([this.#claims, this.#quotas, ...this.#watches].map((part) => part.stop()));
     // Work that was still running may have begun to follow another node.
@@ -124,6 +135,12 @@ export class PinReconciler implements Service {
       ORPHAN_INTERVAL_MS,
       () => this.#sweep(),
       (error) => logger.info({ error }, "Failed to release orphaned pins"),
+    );
+    this.#failureChecks = repeat(
+      clock,
+      FAILURE_CHECK_MS,
+      () => this.#reporter.update(failingObjects(this.#claims.all(), this.#components.nodes())),
+      (error) => logger.info({ error }, "Failed to report the pin objects that do not work"),
     );
   }
 

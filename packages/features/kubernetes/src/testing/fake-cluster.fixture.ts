@@ -1,6 +1,8 @@
 import { randomUUID } from "node:crypto";
+import { memoryCollection } from "@pi-controller/document/simulated";
 import type { GpioValue, ReservationRecord } from "@pi-controller/hardware/schemas";
 import { KubeError, type KubeEvent, type KubeObject } from "@pi-controller/kube";
+import type { FailureReport } from "@pi-controller/kube/failures";
 import { type Random, seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
@@ -215,6 +217,7 @@ export class FakeCluster {
   readonly objects = new FakeObjects();
   readonly owners = { "pi-a": new FakePinOwner(), "pi-b": new FakePinOwner() };
   readonly documents = playedDocuments();
+  readonly reports = memoryCollection<FailureReport>();
   /** The nodes that the mesh counts as members of the cluster, and those that Kubernetes lists. */
   members = ["pi-a", "pi-b"];
   listed = ["pi-a", "pi-b"];
@@ -245,6 +248,7 @@ export class FakeCluster {
         random: this.#random,
         logger: silentLogger,
         documents: this.documents,
+        reports: () => this.reports,
         kube: this.#kube(signal),
         pins: this.#pins(signal),
         health: { set: () => undefined, setIfLasting: () => undefined },

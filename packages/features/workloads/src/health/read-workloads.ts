@@ -10,7 +10,7 @@ import {
 } from "../kube-objects.ts";
 import { describeWorkloads } from "./workload-health.ts";
 
-const CONTROLLERS = [
+export const CONTROLLERS = [
   { kind: "Deployment", api: "/apis/apps/v1", plural: "deployments" },
   { kind: "StatefulSet", api: "/apis/apps/v1", plural: "statefulsets" },
   { kind: "DaemonSet", api: "/apis/apps/v1", plural: "daemonsets" },

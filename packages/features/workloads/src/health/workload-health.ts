@@ -28,13 +28,9 @@ export function describeWorkloads({
   pods,
   warnings,
 }: ClusterObjects): Workload[] {
-  const latestWarnings = new Map(
-    warnings
-      .toSorted((a, b) => (a.lastTimestamp ?? "").localeCompare(b.lastTimestamp ?? ""))
-      .map((warning) => [warning.involvedObject.uid, warning]),
-  );
+  const latest = latestWarnings(warnings);
   const describe = (owned: readonly KubePod[]) =>
-    owned.map((pod) => describePod(pod, nowMs, latestWarnings.get(pod.metadata.uid)));
+    owned.map((pod) => describePod(pod, nowMs, latest.get(pod.metadata.uid)));
   const groups = Map.groupBy(pods, (pod) => keyOf(ownerOf(pod)));
 
   const controlled = controllers.map((controller): Workload => {
@@ -45,7 +41,7 @@ export function describeWorkloads({
     const verdict =
       kind === "Job"
         ? judgeJob(controller, own)
-        : judgeReplicas(controller, describe(withoutReplaced(owned)), latestWarnings.get(metadata.uid));
+        : judgeReplicas(controller, describe(withoutReplaced(owned)), latest.get(metadata.uid));
     return {
       cluster,
       ...identity,
@@ -71,6 +67,15 @@ export function describeWorkloads({
     ];
   });
   return [...controlled, ...others].sort((a, b) => rankOf(a) - rankOf(b) || keyOf(a).localeCompare(keyOf(b)));
+}
+
+/** The latest warning about each object, by its uid. */
+export function latestWarnings(warnings: readonly KubeWarning[]): Map<string | undefined, KubeWarning> {
+  return new Map(
+    warnings
+      .toSorted((a, b) => (a.lastTimestamp ?? "").localeCompare(b.lastTimestamp ?? ""))
+      .map((warning) => [warning.involvedObject.uid, warning]),
+  );
 }
 
 function keyOf({ kind, name, namespace }: Identity): string {
@@ -135,7 +140,8 @@ function judgePods(pods: readonly Pod[]): Verdict {
   return { desired: pods.length, ready, health, reason: shortReason(podReason(pods)) };
 }
 
-function podReason(pods: readonly Pod[]): string | undefined {
+/** Why the first of these pods that has a problem is not healthy. */
+export function podReason(pods: readonly Pod[]): string | undefined {
   const pod = pods.find(({ health, reason }) => reason !== null || health === "failed");
   return pod && (pod.reason === null ? pod.status : `${pod.status}: ${pod.reason}`);
 }

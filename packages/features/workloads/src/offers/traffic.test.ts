@@ -81,6 +81,19 @@ describe("an offered Service", () => {
     ]);
   });
 
+  it("is listed as a problem outside its clusters too, while it cannot be called", async () => {
+    const problems = () => world.mesh.peer("x").features.offers.problems?.onRequest?.();
+    await world.offer();
+    world.home.remove("services", "default/db");
+    await world.settle();
+    expect(await problems()).toMatchObject([
+      { title: "Cluster edge cannot call default/db of cluster home" },
+    ]);
+    world.putDb();
+    await world.settle();
+    expect(await problems()).toEqual([]);
+  });
+
   it("keeps its name but loses its node ports while it is deleted, and works when it is back", async () => {
     await world.offer();
     const uid = imported()?.metadata.uid;

@@ -1,0 +1,65 @@
+// The problems of a cluster that no node's own checks can report. Every node derives them from the records.
+import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import { asSentence } from "@pi-controller/feature/sentence";
+import { clusterOutageKey } from "@pi-controller/kube/failures";
+import type { NodeId } from "@pi-controller/schema";
+import type { ClusterRecord } from "../records.ts";
+import { unfinishedChanges, type ViewedNode } from "../views/cluster-view.ts";
+
+type Wording = Pick<Problem, "causes" | "key" | "remedy" | "severity" | "text" | "title">;
+
+export interface JudgedCluster {
+  readonly record: ClusterRecord;
+  readonly nodes: readonly ViewedNode[];
+  /** False for a node of release 0.3.0 or earlier, which only publishes the results of its checks as drift. */
+  readonly listsOwnProblems: (node: NodeId) => boolean;
+}
+
+/** @param cluster one that no operation is changing */
+export function clusterProblems(cluster: JudgedCluster): Problem[] {
+  const { id } = cluster.record;
+  const outage = outageOf(cluster);
+  const wordings = outage ? [outage] : cluster.nodes.flatMap((node) => nodeProblem(cluster, node) ?? []);
+  return wordings.map((wording) => ({
+    ...wording,
+    page: `clusters/${id}`,
+    manual: "guides/clusters#check-its-health",
+    right: { verb: "get", resource: "clusters", name: id },
+    isMeshWide: true,
+  }));
+}
+
+function outageOf({ nodes, record: { id } }: JudgedCluster): Wording | undefined {
+  const servers = nodes.filter(({ record }) => record.role === "server");
+  if (servers.some(({ isAlive }) => isAlive)) return undefined;
+  const common = { key: clusterOutageKey(id), severity: "critical" } as const;
+  if (servers.length === 0) {
+    const remedy = `Restore it with pictl clusters restore ${id}, or delete it.`;
+    return { ...common, title: `Cluster ${id} has no server left`, remedy };
+  }
+  return {
+    ...common,
+    title: `Cluster ${id} has no server running`,
+    remedy: `Start its servers. If they are lost for good, replace or revoke them, and run pictl clusters restore ${id}.`,
+    causes: servers.map(({ record }) => nodeProblemKey(record.node)),
+  };
+}
+
+function nodeProblem(
+  { listsOwnProblems, record: cluster }: JudgedCluster,
+  { health, isAlive, name, record }: ViewedNode,
+): Wording | undefined {
+  const problem = (claim: string, remedy: string): Wording => ({
+    key: `member of cluster ${cluster.id} ${record.node}`,
+    severity: "warning",
+    title: `Cluster ${cluster.id} is degraded: ${name} ${claim}`,
+    remedy,
+    causes: [nodeProblemKey(record.node)],
+  });
+  if (!isAlive) return problem("is offline", "Start it, replace it, or remove it from the cluster.");
+  if (record.state === "joining")
+    return problem("has not finished joining", "Remove it from the cluster, and add it again.");
+  const published = listsOwnProblems(record.node) ? [] : (health?.drift ?? []);
+  const drift = [...published, ...unfinishedChanges(cluster, record, health?.version ?? null)];
+  return drift.length === 0 ? undefined : problem("needs attention", drift.map(asSentence).join(" "));
+}

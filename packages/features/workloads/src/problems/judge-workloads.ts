@@ -1,0 +1,139 @@
+// Decides which workloads are failing. Unlike the list of workloads, it does not trust a pod that has only just become ready.
+import { objectLabel } from "@pi-controller/kube/failures";
+import type { ContainerStatus } from "@pi-controller/kube/pod-status";
+import { MINUTE_MS } from "@pi-controller/schema";
+import { describePod } from "../health/describe-pod.ts";
+import { type ClusterObjects, latestWarnings, podReason } from "../health/workload-health.ts";
+import { findCondition, type Identity, type KubePod, type KubeWarning, ownerOf } from "../kube-objects.ts";
+
+/** A container without a readiness probe is ready from its start, even if it is about to crash. */
+const MIN_STABLE_MS = 30_000;
+/** After a run of this length, the kubelet resets its own back-off. */
+const MAX_STABLE_MS = 10 * MINUTE_MS;
+const STUCK_DELETION_MS = MINUTE_MS;
+
+export type Controller = ClusterObjects["controllers"][number];
+
+export interface FailingWorkload extends Identity {
+  readonly reason: string;
+  readonly labels: Readonly<Record<string, string>> | undefined;
+  /** The Kubernetes node that has stopped reporting on its pod. */
+  readonly lostNode?: string | undefined;
+  readonly isUnschedulable?: boolean;
+}
+
+export interface Judgement {
+  /** One for each workload. */
+  readonly failing: readonly FailingWorkload[];
+  /** The `objectLabel` of each workload that has yet to show that it works. */
+  readonly unsettled: ReadonlySet<string>;
+}
+
+/** Whether a pod is failing, or may be. @param nowMs Unix time */
+export function isSuspectPod(pod: KubePod, nowMs: number): boolean {
+  const { conditions, containerStatuses = [], initContainerStatuses = [], phase } = pod.status;
+  if (phase === "Succeeded") return false;
+  // A controller replaces a pod that was evicted or has failed, but the old one stays listed.
+  if (phase === "Failed") return ownerOf(pod).kind === "Pod";
+  // Only a StatefulSet waits for the old pod to go.
+  if (pod.metadata.deletionTimestamp !== undefined) return ownerOf(pod).kind === "StatefulSet";
+  const containers = [...initContainerStatuses, ...containerStatuses];
+  return !findCondition(conditions, "Ready", "True") || containers.some((each) => isUnproven(each, nowMs));
+}
+
+/** Whether a controller matters for a verdict. A CronJob's successful run does, because it supersedes earlier failures. */
+export function isSuspectController(controller: Controller): boolean {
+  const { conditions } = controller.status;
+  if (controller.kind !== "Job") return lacksPods(controller) || controllerFailure(controller) !== undefined;
+  return workloadOf(controller).kind === "CronJob" || !findCondition(conditions, "Complete", "True");
+}
+
+/** @param objects the pods and controllers that are suspect */
+export function judgeWorkloads(objects: Omit<ClusterObjects, "cluster">): Judgement {
+  const { controllers, nowMs, pods } = objects;
+  const warnings = latestWarnings(objects.warnings);
+  const owners = new Map(
+    controllers.map((each) => [objectLabel({ ...each.metadata, kind: each.kind }), workloadOf(each)]),
+  );
+  const workloadOfPod = (pod: KubePod): Identity => owners.get(objectLabel(ownerOf(pod))) ?? ownerOf(pod);
+  const ofPods = pods.flatMap((pod): FailingWorkload[] => {
+    const failure = podFailure(pod, nowMs, warnings.get(pod.metadata.uid));
+    return failure ? [{ ...workloadOfPod(pod), ...failure, labels: pod.metadata.labels }] : [];
+  });
+  const ofControllers = withoutSuperseded(controllers).flatMap((each): FailingWorkload[] => {
+    const reason = controllerFailure(each, warnings.get(each.metadata.uid));
+    return reason === undefined ? [] : [{ ...workloadOf(each), reason, labels: each.metadata.labels }];
+  });
+  // The last one wins, and a pod has the more precise reason.
+  const failing = new Map([...ofControllers, ...ofPods].map((each) => [objectLabel(each), each]));
+  const unsettled = [...pods.map(workloadOfPod), ...controllers.filter(lacksPods).map(workloadOf)];
+  return { failing: [...failing.values()], unsettled: new Set(unsettled.map(objectLabel)) };
+}
+
+/** A container has recovered once it has run for twice as long as before its last exit. */
+function isUnproven({ lastState, state }: ContainerStatus, nowMs: number): boolean {
+  if (state?.running?.startedAt === undefined) return false;
+  const { finishedAt, startedAt } = lastState?.terminated ?? {};
+  const lastRunMs = finishedAt && startedAt ? Date.parse(finishedAt) - Date.parse(startedAt) : 0;
+  // Something like a reboot has ended a longer run.
+  const neededMs = lastRunMs < MAX_STABLE_MS ? Math.min(2 * lastRunMs, MAX_STABLE_MS) : 0;
+  return nowMs - Date.parse(state.running.startedAt) < Math.max(neededMs, MIN_STABLE_MS);
+}
+
+function podFailure(
+  pod: KubePod,
+  nowMs: number,
+  warning: KubeWarning | undefined,
+): Pick<FailingWorkload, "isUnschedulable" | "lostNode" | "reason"> | undefined {
+  const { deletionTimestamp, name } = pod.metadata;
+  const { nodeName } = pod.spec;
+  if (deletionTimestamp !== undefined && nowMs - Date.parse(deletionTimestamp) >= STUCK_DELETION_MS)
+    return { reason: `Its pod ${name} is stuck terminating, and cannot be replaced`, lostNode: nodeName };
+  const described = describePod(pod, nowMs, warning);
+  if (described.health !== "failed") return undefined;
+  const reason = podReason([described]) ?? described.status;
+  if (described.status !== "NodeNotReady")
+    return { reason, isUnschedulable: described.status === "Unschedulable" };
+  // A DaemonSet's pod serves only its own node.
+  return ownerOf(pod).kind === "DaemonSet" ? undefined : { reason, lostNode: nodeName };
+}
+
+function controllerFailure(controller: Controller, warning?: KubeWarning): string | undefined {
+  const { conditions } = controller.status;
+  const failure =
+    findCondition(conditions, "Failed", "True") ??
+    findCondition(conditions, "ReplicaFailure", "True") ??
+    findCondition(conditions, "Progressing", "False");
+  if (failure !== undefined) return failure.message ?? failure.type;
+  // Other kinds than Deployments report a refused pod only in an event.
+  return lacksPods(controller) && warning?.reason === "FailedCreate" ? warning.message : undefined;
+}
+
+/** Whether some of its pods have not even been created. */
+function lacksPods(controller: Controller): boolean {
+  const { kind, spec, status } = controller;
+  if (kind === "Job") return !isFinished(controller) && !spec.suspend && !status.active;
+  const existing = status.replicas ?? status.currentNumberScheduled ?? 0;
+  return existing < (spec.replicas ?? status.desiredNumberScheduled ?? 0);
+}
+
+function isFinished({ status }: Controller): boolean {
+  return ["Complete", "Failed"].some((type) => findCondition(status.conditions, type, "True"));
+}
+
+/** Of a CronJob's finished runs, only the latest counts. */
+function withoutSuperseded(controllers: readonly Controller[]): Controller[] {
+  const finished = controllers
+    .filter(isFinished)
+    .sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
+  const latest = new Map(finished.map((job) => [objectLabel(workloadOf(job)), job]));
+  return [...latest.values(), ...controllers.filter((each) => !isFinished(each))];
+}
+
+/** All runs of a CronJob are one workload. */
+function workloadOf({ kind, metadata: { name, namespace, ownerReferences } }: Controller): Identity {
+  const cronJob = ownerReferences?.find((owner) => owner.kind === "CronJob");
+  return cronJob === undefined
+    ? { kind, name, namespace }
+    : { kind: "CronJob", name: cronJob.name, namespace };
+}

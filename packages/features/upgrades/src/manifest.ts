@@ -27,6 +27,8 @@ export const manifest = defineManifest({
     updateSetting: {
       name: "update-setting",
       ifLost: "the setting for updates is fetched from the mesh again",
+      whenFull: "refuse",
+      isSealed: true,
     },
   },
   vaultSubject: "update setting",

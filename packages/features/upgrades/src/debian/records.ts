@@ -43,7 +43,7 @@ export const NEVER_CHECKED: UpdateSummary = {
   problem: null,
 };
 
-/** Each node's updates, in its own document. Nodes of earlier releases have no record. */
+/** Each node's updates, in its own document. Nodes of 0.1.0 have no record. */
 export const nodeUpdatesCollection = defineCollection({
   name: "debian-updates",
   schema: z.object({

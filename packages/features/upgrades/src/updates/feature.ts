@@ -1,6 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { afterLoading } from "@pi-controller/feature/state";
 import { oneOf, stepAction } from "@pi-controller/operations";
 import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
@@ -68,11 +69,16 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       }),
     ],
     problems: {
-      onRequest: async () => (setting.enabled === undefined ? [] : (await updates.load()).problems()),
+      onRequest: async () =>
+        setting.file.isUnreadable || setting.enabled === undefined ? [] : (await updates.load()).problems(),
     },
     signedRecords: [setting.records],
     backupParts: [backupPart(setting)],
-    services: [updates, setting, backgroundService("checks for updates", followSetting)],
+    services: [
+      updates,
+      afterLoading([setting.file], setting.records),
+      afterLoading([setting.file], backgroundService("checks for updates", followSetting)),
+    ],
   };
 }
 

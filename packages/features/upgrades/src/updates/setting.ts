@@ -1,9 +1,8 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import { SealedMap } from "@pi-controller/feature/sealed-map";
 import type { Signer } from "@pi-controller/feature/signing";
-import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import type { Service } from "@pi-controller/runtime";
+import { type StateMap, stateMap } from "@pi-controller/feature/state";
+import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { disableUpdates, releaseAddressSchema, releaseKeySchema } from "../contract/updates.ts";
@@ -27,26 +26,26 @@ export type StoredSetting = z.infer<typeof settingSchema>;
 export type EnabledSetting = StoredSetting & { readonly source: ChosenSource };
 
 export const settingCollection = defineCollection({ name: "update-setting", schema: settingSchema });
+export const settingFormat = stateMap(settingSchema);
 const KEY = "mesh";
 
 /** Whether and where the mesh checks for updates. It has versions, so that no member can bring back a key that was replaced. */
-export class UpdateSetting implements Service {
-  readonly name = "update setting";
+export class UpdateSetting {
+  /** Must be loaded before `records` starts. */
+  readonly file: StateMap<StoredSetting>;
   readonly records: VersionedCollection<StoredSetting>;
   readonly #components: UpdatesComponents;
-  readonly #file: SealedMap<StoredSetting>;
 
   /** @param onChange called after this node has accepted a new setting */
   constructor(components: UpdatesComponents, onChange: () => void) {
-    const file = new SealedMap(components, { path: components.paths.updateSetting, schema: settingSchema });
+    const file = components.state.open("updateSetting", settingFormat);
     this.#components = components;
-    this.#file = file;
+    this.file = file;
     this.records = new VersionedCollection(components, {
       kind: "update-setting",
       collection: settingCollection,
       copy: {
-        all: () => file.all().map(([, setting]) => setting),
-        get: (key) => file.get(key),
+        ...ownCopyIn(file),
         put: (key, setting) => file.set(key, setting).then(onChange),
       },
       digestOf: ({ changedAt, source, version }) =>
@@ -59,18 +58,9 @@ export class UpdateSetting implements Service {
     });
   }
 
-  async start(): Promise<void> {
-    await this.#file.load();
-    await this.records.start();
-  }
-
-  stop(): Promise<void> {
-    return this.records.stop();
-  }
-
-  /** Undefined if checks are off. */
+  /** Undefined if checks are off. @throws MeshError UNAVAILABLE while the file is unreadable */
   get enabled(): EnabledSetting | undefined {
-    const setting = this.#file.get(KEY);
+    const setting = this.file.get(KEY);
     return setting?.source ? { ...setting, source: setting.source } : undefined;
   }
 

@@ -5,6 +5,7 @@ export { needsLogin, principalView, sessionStatus } from "./authentication/princ
 export { authorize, effectiveRules } from "./authorize.ts";
 export type * from "./caller.ts";
 export { CertificateUseCases } from "./certificates/certificate-use-cases.ts";
+export { earlierAuditMethod } from "./compat/audit-method.ts";
 export type { AuditedRequest } from "./gateway/audit-trail.ts";
 export { ChangeGate, type GateFacts, gateFactsOf } from "./gateway/change-gate.ts";
 export type { CredentialChange } from "./gateway/credential-changes.ts";
@@ -21,7 +22,6 @@ export { createOidcLogins } from "./oidc/oidc.ts";
 export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
 export { TrustedProviders } from "./oidc/trusted-providers.ts";
 export {
-  earlierAuditMethod,
   LocalRequester,
   type SecurityProceduresComponents,
   securityProcedures,

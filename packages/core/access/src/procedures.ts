@@ -2,7 +2,6 @@ import {
   type Answer,
   type CallContext,
   demand,
-  type EarlierMethod,
   type Implementation,
   implement,
   type ProcedureDefinition,
@@ -246,23 +245,6 @@ export class LocalRequester implements Requester {
     return this.#authorize(this.acting.principal, access);
   }
 }
-
-/** The request method with which early releases read another node's audit log. */
-export const earlierAuditMethod: EarlierMethod = {
-  name: "audit.query",
-  standsFor: (procedure) => procedure === contract.listAuditRecords.name,
-  callOf: ({ jwt, query }, node) => ({
-    procedure: contract.listAuditRecords.name,
-    input: { ...(query as object), node },
-    evidence: jwt,
-    correlationId: "",
-    idempotencyKey: null,
-  }),
-  payloadOf({ input, evidence }) {
-    const { node: _, ...query } = input as { readonly node: string };
-    return { jwt: evidence, query };
-  },
-};
 
 function requireNoFailures(failures: readonly string[] = []): void {
   if (failures.length > 0) throw new MeshError("FAILED_PRECONDITION", failures.join("; "));

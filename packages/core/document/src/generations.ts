@@ -10,10 +10,10 @@ const MAX_FOLLOWED = 1e14;
 /** The version of a copy of a node's document. */
 export const versionSchema = z.object({
   guid: guidSchema,
-  /** The generation's Yjs client id. Only older releases read it. */
+  /** The generation's Yjs client id. Only 0.1.0 reads it. */
   client: z.int().nonnegative(),
   clock: z.int().nonnegative(),
-  /** The number of records, because deletions advance no clock. Older releases do not store it. */
+  /** The number of records, because deletions advance no clock. Release 0.1.0 did not store it. */
   records: z.int().nonnegative().optional(),
 });
 export type Version = z.infer<typeof versionSchema>;

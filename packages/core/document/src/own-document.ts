@@ -73,7 +73,7 @@ export class OwnDocument {
   readonly #set: DocumentSet;
   readonly #author: Author;
   readonly #options: ReplacementOptions;
-  /** Peers whose last answer came from an older release, whatever their entries say: it may not have rewritten them. */
+  /** Peers whose last answer came from release 0.1.0, whatever their entries say: it may not have rewritten them. */
   readonly #olderPeers = new Set<NodeId>();
   #storage: StorageState = { epoch: "", ordinal: 0 };
   /** Set for the whole run if the store began empty. */

@@ -20,7 +20,7 @@ export const hostFactsSchema = z.object({
     z.object({
       interface: z.string(),
       address: z.string(),
-      /** Length of the subnet's prefix in bits. Absent from older peers. */
+      /** Length of the subnet's prefix in bits. Absent before ca314f6b. */
       prefixLength: z.int().optional(),
       /** Absent from older peers. */
       isWireless: z.boolean().optional(),
@@ -36,7 +36,7 @@ export const hostFactsSchema = z.object({
     freeBytes: z.int(),
     /** How long a small synced write takes; etcd wants less than 10 ms. Null when it was not measured. */
     syncMs: z.number().nullable(),
-    /** Such as `ext4`. Absent from older peers. */
+    /** Such as `ext4`. Absent before 0.3.0. */
     fileSystem: z.string().optional(),
     /** Its mount point, if nothing will mount it there at the next boot. Checked only along with the speed. */
     temporaryMount: z.string().optional(),

@@ -12,7 +12,6 @@ import {
   planPartsCollection,
   runsCollection,
   type StepOutcome,
-  sees,
 } from "./records.ts";
 import type { PlannedStep } from "./use-cases.ts";
 
@@ -34,10 +33,10 @@ export class OperationStore {
     this.#documents = documents;
   }
 
-  /** Whether a node's peer can coordinate an operation and run its steps. */
-  takesPart(node: NodeId, operation: StoredOperation): boolean {
+  /** Whether a node's peer can coordinate operations and run their steps. */
+  takesPart(node: NodeId): boolean {
     const participant = this.#documents.node(node).collection(participantsCollection).get(node);
-    return participant !== undefined && sees(participant, operation);
+    return participant !== undefined;
   }
 
   /** Announces that this node takes part in operations. */

@@ -398,18 +398,6 @@ describe("an operation among old or hostile peers", () => {
     }
   });
 
-  it("is not assigned to a coordinator whose version cannot read it", async () => {
-    const world = new OperationsWorld(4);
-    const [a, b, c, d] = world.machines.map(({ id }) => id) as [string, string, string, string];
-    for (const id of [b, c, d]) world.earlier.add(id);
-    await world.start();
-    const plan = planOf([{ id: a }], { access: { verb: "create", resource: "upgrades" } });
-    for (let count = 0; count < 4; count++) {
-      const { id } = await world.finish(world.of(0).start(plan, contextOf()));
-      await world.until("it is done", () => world.of(0).get(id).state === "done");
-    }
-  });
-
   it("is coordinated even if it requires a right from a later version", async () => {
     const access = { verb: "create", resource: "things-of-tomorrow" } as unknown as OperationPlan["access"];
     const world = await new OperationsWorld(1).start();

@@ -18,9 +18,6 @@ const plannedStepSchema = z.object({
  */
 const anyResourceSchema = z.string().max(64);
 
-/** Earlier versions cannot see operations on these resources. */
-const laterResources: ReadonlySet<string> = new Set(["logs", "upgrades", "backups"]);
-
 /** A plan without its steps, which can exceed the record size limit when there are many nodes. */
 const planHeadSchema = z.object({
   kind: z.string().min(1).max(80),
@@ -53,7 +50,7 @@ const operationRecordSchema = z.object({
   requestKey: z.string().nullable(),
   /** The user's signature of `planDigest`. No node acts without either this or `schedule`. */
   signature: z.string(),
-  /** See `ScheduledOperation`. The signature is then empty, so earlier versions refuse the steps. */
+  /** See `ScheduledOperation`. The signature is then empty, so nodes of 0.1.0 refuse the steps. */
   schedule: z.string().exactOptional(),
 });
 export type OperationRecord = z.infer<typeof operationRecordSchema>;
@@ -110,25 +107,17 @@ export const runsCollection = defineCollection({ name: "operation-runs", schema:
 export const outcomesCollection = defineCollection({ name: "operation-steps", schema: outcomeSchema });
 
 /**
- * Each node that takes part in operations says so in its own document. First-release peers do not take part, and
+ * Each node that takes part in operations says so in its own document. Peers of 5d809ce do not take part, and
  * electing one would leave the operation without a coordinator.
  */
 export const participantsCollection = defineCollection({
   name: "operation-participants",
   schema: z.object({
     node: nodeIdSchema,
-    /** Whether it sees operations on all resources. */
+    /** Always set. Without it, releases up to 0.3.0 would not elect the node for some operations. */
     seesAll: z.boolean().exactOptional(),
   }),
 });
-
-/** Whether a peer with this participant record can coordinate the operation. */
-export function sees(
-  participant: { readonly seesAll?: boolean },
-  { plan }: { readonly plan: Pick<OperationRecord["plan"], "access"> },
-): boolean {
-  return participant.seesAll === true || !laterResources.has(plan.access.resource);
-}
 
 /** The record key of a step outcome or a plan part. */
 export function partKey(operation: string, part: string | number): string {

@@ -6,10 +6,11 @@ import { type Access, type MembershipState, MeshError, type NodeId } from "@pi-c
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { type CallContext, implement, type Requester } from "./call-context.ts";
+import type { EarlierMethod } from "./compat/earlier-method.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { StreamMessage } from "./following.ts";
 import type { AuditedCall } from "./mesh/call-answerer.ts";
-import { CALL_METHOD, type EarlierMethod, UNKNOWN_PROCEDURE } from "./mesh/call-message.ts";
+import { CALL_METHOD, UNKNOWN_PROCEDURE } from "./mesh/call-message.ts";
 import { type CallFacts, pollSchema, procedure } from "./procedure.ts";
 
 const HERE = "node-here-00001";

@@ -5,6 +5,7 @@ export * from "./audit-api.ts";
 export * from "./board.ts";
 export * from "./capabilities.ts";
 export * from "./certificate-api.ts";
+export * from "./compat/released-rules.ts";
 export {
   newPasswordSchema,
   type PiLogin,
@@ -33,7 +34,6 @@ export * from "./node-name.ts";
 export * from "./node-texts.ts";
 export * from "./primitives.ts";
 export * from "./problem.ts";
-export * from "./released-rules.ts";
 export * from "./remote-value.ts";
 export * from "./rights.ts";
 export * from "./session-api.ts";

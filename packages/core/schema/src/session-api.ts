@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { ruleSchema, userNameSchema } from "./access.ts";
+import { releasedRuleSchema, splitRulesShape } from "./compat/released-rules.ts";
 import { newPasswordSchema, oneTimeCodeSchema, passwordSchema, setupCodeSchema } from "./credentials.ts";
 import { membershipStateSchema } from "./membership.ts";
 import {
@@ -10,7 +11,6 @@ import {
   timestampSchema,
   timeZoneSchema,
 } from "./primitives.ts";
-import { releasedRuleSchema, splitRulesShape } from "./released-rules.ts";
 
 // Set-up, session status and login.
 

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { roleNameSchema, ruleSchema, userNameSchema } from "./access.ts";
+import { splitRulesShape } from "./compat/released-rules.ts";
 import {
   newPasswordSchema,
   oneTimeCodeSchema,
@@ -7,7 +8,6 @@ import {
   secondFactorRequirementSchema,
 } from "./credentials.ts";
 import { displayNameSchema, timestampSchema } from "./primitives.ts";
-import { splitRulesShape } from "./released-rules.ts";
 
 export const userViewSchema = z.object({
   id: z.string(),

@@ -8,8 +8,9 @@ import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type AuditQuery, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { earlierAuditMethod } from "../compat/audit-method.ts";
 import { listAuditRecords } from "../contract/index.ts";
-import { earlierAuditMethod, type SecurityProceduresComponents, securityProcedures } from "../procedures.ts";
+import { type SecurityProceduresComponents, securityProcedures } from "../procedures.ts";
 import { AuditLog } from "./audit-log.ts";
 
 const [DOOR, GATE, AWAY] = ["node-of-the-door", "node-of-the-gate", "node-that-is-away"];

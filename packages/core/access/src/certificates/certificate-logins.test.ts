@@ -177,9 +177,9 @@ describe("a client certificate", () => {
     const claims = { ...decodeJwt(await sign(credentials)), via: "a-later-kind" };
     const evidence = signCompact({ typ: EVIDENCE_TYPE, kid }, claims, here.nodeKey);
     const error = await there.evidence.verify(evidence, kid).catch((refusal: unknown) => refusal);
-    expect(forwardedError(error, there.nodeKey.node)).toMatchObject({
+    expect(forwardedError(error, there.nodeKey.node, { hasFewLogins: true })).toMatchObject({
       code: "PERMISSION_DENIED",
-      message: expect.stringContaining("is too old to accept this kind of login"),
+      message: expect.stringContaining("too old for this kind of login"),
     });
   });
 });

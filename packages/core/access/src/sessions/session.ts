@@ -23,7 +23,7 @@ export const sessionSchema = z.object({
   secretHash: z.string(),
   /**
    * SHA-256 of the key that has to accompany the cookie, base64url. Browsers send cookies to every port of a host, but only the
-   * page's own origin can read the key. Null for a program that logged in without one; missing if an earlier release stored it.
+   * page's own origin can read the key. Null for a program that logged in without one; missing if it was stored before 0.3.0.
    */
   pageKeyHash: z.string().nullish(),
   node: nodeIdSchema,
@@ -48,7 +48,7 @@ export const sessionSchema = z.object({
   hasProviderFactor: z.boolean().optional(),
   /** `Session.oidcGrant`, sealed like the delegation. */
   sealedOidcGrant: z.string().optional(),
-  /** The user chose "Keep me logged in". Earlier releases ignore this, and apply the ordinary limits. */
+  /** The user chose "Keep me logged in". */
   remembered: z.boolean().optional(),
 });
 export type Session = z.infer<typeof sessionSchema> & {

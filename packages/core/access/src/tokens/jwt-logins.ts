@@ -106,7 +106,7 @@ function untilLogout(
   const { cred: id, iat, sub: userId } = claims;
   const hasEnded = (view: TrustView): boolean => {
     const logout = view.logouts.get(userId);
-    // Earlier releases name no version. Refusing all their tokens would also shut out later logins on such a node.
+    // Releases before 0.3.0 name no version. Refusing all their tokens would also shut out later logins on such a node.
     const byTime = logout !== undefined && iat * 1_000 > Date.parse(logout.issuedAt) ? logout.version : 0;
     return isLoggedOut({ id, userId, logoutVersion: claims.logoutVersion ?? byTime }, view);
   };

@@ -17,7 +17,7 @@ export const k3sStateSchema = z.object({
   sha256: sha256Schema.nullable(),
   /** The last lines of its log while it is `starting` or `failed`, without secrets. systemd keeps restarting it. */
   reason: z.string().nullable(),
-  /** How often systemd has restarted it since `startK3s` or the last boot. Absent until it is configured, and from older peers. */
+  /** How often systemd has restarted it since `startK3s` or the last boot. Absent until it is configured, and before ca314f6b. */
   restarts: z.int().optional(),
 });
 export type K3sState = z.infer<typeof k3sStateSchema>;

@@ -121,7 +121,7 @@ export class Coordinators implements Service {
   #isElected(operation: StoredOperation, alive: readonly NodeId[]): boolean {
     const { store } = this.#components;
     const { self } = this.#options;
-    const candidates = alive.filter((id) => id === self || store.takesPart(id, operation));
+    const candidates = alive.filter((id) => id === self || store.takesPart(id));
     return electCoordinator(operation.id, candidates) === self;
   }
 

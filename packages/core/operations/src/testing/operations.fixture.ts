@@ -17,7 +17,6 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { createOperations } from "../create-operations.ts";
-import { participantsCollection } from "../records.ts";
 import { StepFailure, stepAction } from "../step-action.ts";
 import type { OperationPlan, Operations, PlannedStep } from "../use-cases.ts";
 
@@ -51,8 +50,6 @@ export class OperationsWorld {
   /** Invariant violations seen so far. */
   readonly violations: string[] = [];
   readonly random: Random;
-  /** Machines on the previous version: they take part, but cannot see operations on newer resources. */
-  readonly earlier = new Set<NodeId>();
   /** Things whose creation fails. */
   readonly broken = new Set<string>();
   /** Machines on the first release, which has no operations. */
@@ -97,7 +94,7 @@ export class OperationsWorld {
     const members = this.machines.map(({ id }) => id);
     const alive = new Map(members.map((id) => [id, id === self] as const));
     const listeners = new Set<(node: NodeId) => void>();
-    const isOld = this.old.has(self) || this.earlier.has(self);
+    const isOld = this.old.has(self);
     const deaf: Pick<Network, "self" | "request" | "handle"> = {
       self,
       request: (...asked) => network.request(...asked),
@@ -157,9 +154,6 @@ export class OperationsWorld {
     const services = [documents, network, looking, ...(isOld ? [] : made.services)];
     machine.process = { network, documents, operations: made.useCases, services };
     await startAll(services, new AbortController().signal);
-    if (this.earlier.has(self)) {
-      await documents.own.collection(participantsCollection).put(self, { node: self });
-    }
   }
 
   /** Like SIGKILL: interrupts whatever the peer is doing. */

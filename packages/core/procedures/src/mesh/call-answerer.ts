@@ -9,6 +9,7 @@ import { type Clock, RateLimiter, Subscriptions, type Unsubscribe } from "@pi-co
 import { type ErrorCode, MeshError, type NodeId, parseInput, requireNoWait } from "@pi-controller/schema";
 import * as z from "zod";
 import type { CallContext, Requester, UserEvidence } from "../call-context.ts";
+import type { EarlierMethod } from "../compat/earlier-method.ts";
 import type { ProcedureDefinition } from "../procedure.ts";
 import { demandRight, targetOfCall } from "../right.ts";
 import {
@@ -16,7 +17,6 @@ import {
   type CallMessage,
   callMessageSchema,
   checkCallSize,
-  type EarlierMethod,
   FOR_ANOTHER_NODE,
   UNKNOWN_PROCEDURE,
 } from "./call-message.ts";
@@ -44,7 +44,7 @@ export interface CallAnswererComponents {
   readonly evidence: Pick<UserEvidence, "verify">;
   readonly audit: CallAudit;
   readonly clock: Pick<Clock, "monotonic">;
-  /** For peers of earlier releases. */
+  /** For peers of release 5d809ce. */
   readonly earlier?: readonly EarlierMethod[];
   readonly find: (procedure: string) => ProcedureDefinition | undefined;
   readonly run: (definition: ProcedureDefinition, input: unknown, context: CallContext) => Promise<unknown>;

@@ -1,4 +1,4 @@
-import { correlationIdSchema, idempotencyKeySchema, MeshError, type NodeId } from "@pi-controller/schema";
+import { correlationIdSchema, idempotencyKeySchema, MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { LARGE_BODY_BYTES } from "../procedure.ts";
 
@@ -18,7 +18,7 @@ export const callMessageSchema = z.strictObject({
   /** Empty for calls that are not traced in logs. */
   correlationId: correlationIdSchema.or(z.literal("")),
   idempotencyKey: idempotencyKeySchema.nullable(),
-  /** The caller's remaining time. Earlier releases do not send it. */
+  /** The caller's remaining time. Release 5d809ce does not send it. */
   timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS).default(MAX_TIMEOUT_MS),
 });
 export type CallMessage = z.infer<typeof callMessageSchema>;
@@ -27,22 +27,6 @@ export type CallMessage = z.infer<typeof callMessageSchema>;
 export function checkCallSize({ byteLength }: Uint8Array): void {
   if (byteLength <= MAX_CALL_BYTES) return;
   throw new MeshError("INVALID_ARGUMENT", `The request is larger than ${MAX_CALL_BYTES} bytes`);
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-/** Translates between a procedure and the request method that earlier releases use for it. */
-export interface EarlierMethod {
-  /** The request method, such as `audit.query`. */
-  readonly name: string;
-  /** Whether this method replaces the procedure for an earlier release. */
-  standsFor(procedure: string): boolean;
-  /** Converts an earlier release's request. The result is validated like any other call. */
-  callOf(payload: Fields, self: NodeId): Fields;
-  /** Converts a call into the payload for an earlier release. */
-  payloadOf(call: CallMessage): Fields;
-  /** Converts an earlier release's response, if the format differs. */
-  outputOf?(answer: unknown, node: NodeId): unknown;
 }
 
 // Releases up to 0.3.0 compare these two texts, so they must not change.

@@ -8,18 +8,19 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallContext } from "../call-context.ts";
+import type { EarlierMethod } from "../compat/earlier-method.ts";
 import type { ProcedureDefinition } from "../procedure.ts";
 import {
   CALL_METHOD,
   type CallMessage,
   checkCallSize,
-  type EarlierMethod,
   MAX_ANSWER_BYTES,
   MAX_TIMEOUT_MS,
 } from "./call-message.ts";
 import {
   hasCapability,
   isUnimplemented,
+  lacksCapability,
   needsOf,
   requireCapability,
   unknownProcedureError,
@@ -125,9 +126,9 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
           definition.effect === "read" ? "" : ". It may still make the change: check before you retry";
         throw new MeshError("UNAVAILABLE", `The node did not respond in time${outlook}`);
       }
-      throw (
-        unknownProcedureError(error, definition, { nodes, node }) ?? forwardedError(error, nodes.nameOf(node))
-      );
+      const tooOld = unknownProcedureError(error, definition, { nodes, node });
+      const hasFewLogins = lacksCapability(nodes, node, "features-0.2");
+      throw tooOld ?? forwardedError(error, nodes.nameOf(node), { hasFewLogins });
     });
     const parsed = definition.output.safeParse(answer);
     if (!parsed.success || !isAnswer(parsed.data)) throw new InvalidResponseError(node);

@@ -58,37 +58,23 @@ export async function whileAlive<T>(
   }
 }
 
-/** How released peers refuse evidence from a kind of login that they do not know, such as a client certificate. */
-const UNKNOWN_LOGIN = "The token is not valid: it cannot be read";
-/** A node forwards only logins that are valid by its own clock. */
-const EXPIRED_LOGIN = /^The token is not valid: .* has expired$/;
-
 /**
  * Translates the error of a forwarded call for the caller. If the other node rejects the evidence, that says nothing about
  * the login here, and a cancelled request means that the connection broke.
  *
  * @param node its name, for the message
+ * @param options.hasFewLogins for a node of 0.1.0, which may not know certificate and OpenID logins
  */
-export function forwardedError(error: unknown, node: string): unknown {
+export function forwardedError(error: unknown, node: string, { hasFewLogins = false } = {}): unknown {
   if (!(error instanceof MeshError)) return error;
   const { code, message } = error;
-  if (code === "UNAUTHENTICATED" && message === UNKNOWN_LOGIN) {
-    const advice = "upgrade it, log in with your password, or use an API token";
-    return new MeshError(
-      "PERMISSION_DENIED",
-      `${node} is too old to accept this kind of login from another node: ${advice}`,
-      { manual: "reference/mixed-versions" },
-    );
-  }
-  if (code === "UNAUTHENTICATED" && EXPIRED_LOGIN.test(message)) {
-    return new MeshError(
-      "PERMISSION_DENIED",
-      `Your login has expired by the clock of ${node}, but not by this node's: correct the clock that is wrong`,
-      { manual: "concepts/clocks" },
-    );
-  }
   if (code === "UNAUTHENTICATED") {
-    return new MeshError("PERMISSION_DENIED", `${node} rejected the forwarded credential: ${message}`);
+    const advice = hasFewLogins
+      ? "It may be too old for this kind of login: upgrade it, log in with your password, or use an API token"
+      : `If this lasts, compare the clock of ${node} with this node's`;
+    const manual = hasFewLogins ? "reference/mixed-versions" : "concepts/clocks";
+    const text = `${node} rejected the forwarded credential: ${message}. ${advice}`;
+    return new MeshError("PERMISSION_DENIED", text, { manual });
   }
   if (code === "CANCELLED") return new MeshError("UNAVAILABLE", `Lost the connection to ${node}: ${message}`);
   return error;

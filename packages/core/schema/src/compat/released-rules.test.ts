@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { Rule } from "./access.ts";
-import { accessModelOf } from "./manifest/access-model.ts";
+import type { Rule } from "../access.ts";
+import { accessModelOf } from "../manifest/access-model.ts";
+import { joinRules } from "../rights.ts";
 import { releasedRuleSchema, splitRules } from "./released-rules.ts";
-import { joinRules } from "./rights.ts";
 
 describe("splitRules", () => {
   it("separates the resources that the first release does not know", () => {

@@ -2,7 +2,7 @@
 // names any other. They ignore unknown fields, so rules for newer resources travel in separate fields.
 // Both lists are frozen: a new resource needs no entry here.
 import * as z from "zod";
-import { type Resource, type Rule, ruleSchema, ruleSchemaWith } from "./access.ts";
+import { type Resource, type Rule, ruleSchema, ruleSchemaWith } from "../access.ts";
 
 /** The resources of the first release. */
 const firstResources = [

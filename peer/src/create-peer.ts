@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Move } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { statePaths } from "@pi-controller/feature/state-paths";
+import { stateIn } from "@pi-controller/feature/state";
 import { processGuard } from "@pi-controller/hardware";
 import { type KeyCipher, systemClock, systemRandom } from "@pi-controller/runtime";
 import { MeshError, type StorageProblem } from "@pi-controller/schema";
@@ -139,9 +139,13 @@ async function nextStage(config: Config, peerContext: PeerContext): Promise<Stag
     nowMs: context.clock.now(),
     openKeys: () => keysOf(config, context),
   });
-  const move = await moveOf(dataDir);
-  const named = { ...config, name: move?.name ?? config.name };
   const store = TrustStore.open(dataDir);
+  const move = await moveOf(dataDir, context).catch((error: unknown) => {
+    // A member finishes its move once the file is readable. Any other node needs it now, to find its new mesh.
+    if (store === undefined) throw error;
+    return undefined;
+  });
+  const named = { ...config, name: move?.name ?? config.name };
   if (store !== undefined) return createMember(named, store, { ...context, keys });
   await discardGuardedOutputs(context.connectGuard());
   const { createUnclaimedStage } = await import("./unclaimed/stage.ts");
@@ -190,9 +194,11 @@ async function leaveForNextMesh(config: Config, { log }: PeerContext): Promise<v
 }
 
 /** The move to a mesh with new keys that this node has not completed yet, if any. */
-async function moveOf(dataDir: string): Promise<Move | undefined> {
-  const path = statePaths(manifests.backups, dataDir).move;
-  return existsSync(path) ? (await import("@pi-controller/backups")).readMove(path) : undefined;
+async function moveOf(dataDir: string, { log }: PeerContext): Promise<Move | undefined> {
+  const state = stateIn(dataDir, manifests.backups, { logger: log.component("peer") });
+  if (!state.exists("move")) return undefined;
+  const { moveFormat } = await import("@pi-controller/backups");
+  return state.open("move", moveFormat).read();
 }
 
 function keysOf({ dataDir, tpm }: Config, { env, log }: PeerContext): Promise<KeyCipher> {

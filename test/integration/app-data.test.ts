@@ -15,6 +15,8 @@ import {
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { memoryCollection } from "@pi-controller/document/simulated";
+import { stateIn } from "@pi-controller/feature/state";
+import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
@@ -25,6 +27,7 @@ import {
 } from "../../packages/features/apps/src/backup/app-backups.ts";
 import { Keeper } from "../../packages/features/apps/src/backup/keeper.ts";
 import { type Bundle, bundleDigest } from "../../packages/features/apps/src/bundle.ts";
+import { manifest } from "../../packages/features/apps/src/manifest.ts";
 import type { BackupsPort } from "../../packages/features/apps/src/ports.ts";
 import type { AppRecord, RepositoryReport } from "../../packages/features/apps/src/records.ts";
 import { activate } from "../../packages/features/apps/src/root/activation.ts";
@@ -107,8 +110,8 @@ async function startKeeper(folder = temporaryFolder()) {
   onTestFinished(() => transfers.stop());
   const reports = memoryCollection<RepositoryReport>();
   const keeper = new Keeper(
-    { self: KEEPER, vault, backups, transfers, reports, recordOf: () => record },
-    { folder, passwordsPath: join(temporaryFolder(), "passwords") },
+    { self: KEEPER, state: memoryState(manifest), backups, transfers, reports, recordOf: () => record },
+    { folder },
   );
   return {
     folder,
@@ -141,15 +144,13 @@ function startNode(keeper: Keeper, data: FolderData, stateFolder = temporaryFold
         return restore(data, restic, task.snapshot, labelOf(task.kept));
       },
     );
-  return new AppBackups(
-    {
-      ...{ self: NODE, vault, now: Date.now, newId, transfers: { reach }, onOutcome: () => {} },
-      keepers: { open: (_, input) => keeper.open(input, NODE), close: (_, input) => keeper.close(input) },
-      runTask: runTask as AppBackupsComponents["runTask"],
-      bundleOf: async () => bundle,
-    },
-    { path: join(stateFolder, "repositories") },
-  );
+  return new AppBackups({
+    state: stateIn(stateFolder, manifest, { logger: silentLogger, vault }),
+    ...{ self: NODE, now: Date.now, newId, transfers: { reach }, onOutcome: () => {} },
+    keepers: { open: (_, input) => keeper.open(input, NODE), close: (_, input) => keeper.close(input) },
+    runTask: runTask as AppBackupsComponents["runTask"],
+    bundleOf: async () => bundle,
+  });
 }
 
 describe.skipIf(skipWithout(capabilities.restic))("an app's backup", { timeout: 300_000 }, () => {

@@ -5,6 +5,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSyn
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { memoryCollection } from "@pi-controller/document/simulated";
+import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
@@ -15,6 +16,7 @@ import {
   type ClusterBackupsComponents,
 } from "../../packages/features/apps/src/cluster-data/cluster-backups.ts";
 import type { DataDestination } from "../../packages/features/apps/src/cluster-data/port.ts";
+import { manifest } from "../../packages/features/apps/src/manifest.ts";
 import type { RepositoryReport } from "../../packages/features/apps/src/records.ts";
 import { type ClusterPlaces, clusterTasks } from "../../packages/features/apps/src/root/cluster-data.ts";
 import { taskInput } from "../../packages/features/apps/src/root/inputs.ts";
@@ -88,10 +90,10 @@ async function start() {
   const keeper = new Keeper(
     {
       ...{ self: KEEPER, transfers, reports, recordOf: () => undefined },
-      vault: { seal: (text: string) => text, open: (text: string) => text },
+      state: memoryState(manifest),
       backups: { ...backupStorage({} as BackupModules), kitRecipient: async () => kit.recipient },
     },
-    { folder, passwordsPath: join(temporaryFolder(), "passwords") },
+    { folder },
   );
   const listed = () =>
     reports

@@ -1,7 +1,7 @@
 // Takes a member to a mesh with new keys, which it either founds or follows to. Loaded on first use.
-import { type NextMesh, type Succession, writeMove } from "@pi-controller/backups";
+import { moveFormat, type NextMesh, type Succession } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { statePaths } from "@pi-controller/feature/state-paths";
+import { stateIn } from "@pi-controller/feature/state";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { preparePinRestore } from "@pi-controller/pins";
 import { MeshError, type MoveTicket } from "@pi-controller/schema";
@@ -67,7 +67,9 @@ export function createSuccessor(config: Config, components: SuccessorComponents)
       // Join requests always use TLS, which the API also serves on the loopback.
       const joining = { joinToken, origin: origin.replace(/^http:/, "https:") };
       const plan = { mesh: meshId, formerNode: node.self, name, joining, stop: activeStop() };
-      await move((directory) => writeMove(statePaths(manifests.backups, directory).move, plan));
+      await move((directory) =>
+        stateIn(directory, manifests.backups, context.component("peer")).open("move", moveFormat).set(plan),
+      );
     },
   };
 
@@ -109,8 +111,10 @@ async function withNewKeys<Result>(
         firstCertificate({ ...certifier, certificates, nodeKey, nodeName: names.nodeName() }, mesh),
       store: async (meshId, envelopes) => TrustStore.create(directory, meshId, envelopes),
       preparePins: preparePinRestore,
-      paths: statePaths(manifests.backups, directory),
-      vault: ownVault(privateKey, manifests.backups.vaultSubject),
+      state: stateIn(directory, manifests.backups, {
+        logger: log.component("peer"),
+        vault: ownVault(privateKey, manifests.backups.vaultSubject),
+      }),
     });
   } finally {
     await certificates.stop();

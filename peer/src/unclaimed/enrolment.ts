@@ -95,7 +95,8 @@ export function createUnclaimedEnrolment(
   );
   const restore = async (request: RestoreRequest) => {
     const { restoreFromBackup } = await import("./restore-mesh.ts");
-    const components = { ...founding, signer: selfReportSigner(privateKey), now: plausibleNow };
+    const { logger } = component("enrolment");
+    const components = { ...founding, logger, signer: selfReportSigner(privateKey), now: plausibleNow };
     return restoreFromBackup(components, request, config.dataDir);
   };
   const setup: SetupUseCases = {

@@ -1,9 +1,9 @@
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { afterLoading } from "@pi-controller/feature/state";
 import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
@@ -27,7 +27,6 @@ import { appsBackupPart } from "./registry/backup-part.ts";
 import type { Requests } from "./requests.ts";
 import { appActions } from "./root/index.ts";
 import { BACKUPS_FOLDER } from "./root/places.ts";
-import { stateFile } from "./state-files.ts";
 import { QUESTIONS, rightToRun, type StepName, stepInputs } from "./step-inputs.ts";
 
 export interface AppsFeature extends Feature {
@@ -90,7 +89,15 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
     recertify: (password, call) => recertifyApps(components, password, call),
-    services: [registry, keeper, clusterData, node, requests, loader, steps.service],
+    services: [
+      afterLoading([registry.file], registry),
+      keeper,
+      clusterData,
+      node,
+      requests,
+      loader,
+      steps.service,
+    ],
   };
 }
 
@@ -229,10 +236,11 @@ function loadOnDemand(
   const { documents, network, nodes, operations, registry } = components;
   const hasCopies = (): boolean =>
     registry.all().some((record) => copyOn(record, nodes.self) !== undefined) ||
-    existsSync(stateFile(components, "copies"));
+    components.state.exists("copies");
   return backgroundService("app watch", (subscriptions) => {
     const passes = new Reconciler(components, {
       async pass() {
+        if (registry.file.isUnreadable) return;
         await problems.prepare();
         if (hasCopies()) await node.load();
         if (documents.own.collection(repositoriesCollection).all().length > 0) await keeper.load();

@@ -12,6 +12,7 @@ const { bad, good, info, warning } = eventText;
 
 const app = { app: z.string() };
 const failure = { ...app, reason: z.string() };
+const sealed = { whenFull: "refuse", isSealed: true } as const;
 
 export const manifest = defineManifest({
   name: "apps",
@@ -50,8 +51,32 @@ export const manifest = defineManifest({
     },
   ],
   stateFiles: {
-    /** The records that this node has verified, and its sealed bundles and repository passwords. */
-    directory: { name: "apps" },
+    directory: { name: "apps", kind: "directory" },
+    /** The newest record of each app that this node has verified. */
+    records: { ...sealed, name: "apps/records", ifLost: "the list of apps is fetched from the mesh again" },
+    /** The files of this node's apps, and their unfinished changes. */
+    copies: {
+      ...sealed,
+      name: "apps/copies",
+      ifLost: "this node's apps keep their data, but have to be deployed again",
+    },
+    /** Where this node's apps are backed up, with the passwords. */
+    repositories: {
+      ...sealed,
+      name: "apps/repositories",
+      ifLost: "this node's apps start new backups, and their earlier ones can still be restored",
+    },
+    /** The passwords of the repositories that this node keeps. */
+    passwords: {
+      ...sealed,
+      name: "apps/passwords",
+      ifLost: "the passwords of apps' backups are taken from their spare copy",
+    },
+    sparePasswords: {
+      ...sealed,
+      name: "apps/spare-passwords",
+      ifLost: "the spare copy of the passwords of apps' backups is made again",
+    },
   },
   vaultSubject: "app secrets",
 });

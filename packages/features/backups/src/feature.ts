@@ -1,5 +1,6 @@
 import { basename, join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { afterLoading } from "@pi-controller/feature/state";
 import { type BackupStorage, backupStorage } from "./backup-storage.ts";
 import { backupWatch } from "./backup-watch.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
@@ -44,8 +45,8 @@ export function backupsFeature(
     signedRecords: [deleted.deletions, schedule.records],
     services: [
       deleted.deletions,
-      schedule,
-      finisher,
+      afterLoading([schedule.file], schedule),
+      afterLoading(finisher.files, finisher),
       targets,
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       maintenance,

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { canonicalJson, Documents, levelStore } from "@pi-controller/document";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import {
   anySize,
   chunksOf,
@@ -17,9 +17,10 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { DeletedBackups, deletionsCollection } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { BackupMaintenance } from "./maintenance.ts";
+import { manifest } from "./manifest.ts";
 import { type BackupRecord, backupsCollection, targetsCollection } from "./records.ts";
 import { openTarget } from "./targets/open-target.ts";
-import { Targets } from "./targets/targets.ts";
+import { Targets, targetsFormat } from "./targets/targets.ts";
 // Preloaded: a lazy import takes real time, during which the virtual clock would run ahead.
 import "./targets/ssh-target.ts";
 import "./targets/target-identity.ts";
@@ -79,20 +80,16 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
     nodeClock: { isKnown: () => isTimeKnown, isSteady: () => isTimeKnown, retentionNow: now },
     now,
   };
-  const vault = { seal: (text: string) => text, open: (sealed: string) => sealed };
-  const paths = { targets: join(folder, `${self}-targets`), sharedTargets: join(folder, `${self}-shared`) };
+  const state = memoryState(manifest);
   let nextId = 900;
-  const targets = new Targets(
-    {
-      openTarget,
-      ...parts,
-      documents,
-      vault,
-      sign: (bytes) => bytes,
-      newId: () => idOf(nextId++),
-    },
-    paths,
-  );
+  const targets = new Targets({
+    openTarget,
+    ...parts,
+    documents,
+    state,
+    sign: (bytes) => bytes,
+    newId: () => idOf(nextId++),
+  });
   const deleted = new DeletedBackups({
     ...parts,
     documents,
@@ -118,7 +115,7 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
     directory,
     documents,
     files,
-    paths,
+    state,
     targets,
     startMaintenance,
     maintenance: startMaintenance(),
@@ -357,13 +354,12 @@ it("rejects a duplicate folder target, however its path is written", async () =>
 });
 
 it("keeps a target and its copies when it is added again after its settings were lost", async () => {
-  const [{ paths, targets, maintenance }] = nodes as [Started];
+  const [{ state, targets, maintenance }] = nodes as [Started];
   const settings = { kind: "folder", place: join(folder, "usb") } as const;
   const added = await targets.add(settings);
   await make(0, 1);
   await maintenance.check();
-  rmSync(paths.targets);
-  await targets.start();
+  await state.open("targets", targetsFormat).replace([]);
   await maintenance.check();
   expect(await targets.add(settings)).toEqual(added);
   expect(targets.all()).toMatchObject([{ copies: 1, problem: null }]);

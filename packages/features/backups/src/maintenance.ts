@@ -40,6 +40,8 @@ export interface BackupMaintenanceComponents {
   readonly nodes: BackupNodes;
   readonly siteOf: (node: NodeId) => string;
   readonly schedule: Pick<Schedule, "current">;
+  /** While this is true, nothing is made or dropped: the default schedule may keep fewer backups than the user's. */
+  readonly isScheduleUnreadable?: () => boolean;
   readonly targets: Pick<Targets, "copy">;
   readonly now: () => number;
   readonly nodeClock: Pick<NodeClock, "isKnown" | "isSteady">;
@@ -109,6 +111,7 @@ export class BackupMaintenance implements Service {
 
   async #check(): Promise<void> {
     const { deleted, directory, kit, nodeClock, nodes, now, schedule } = this.#components;
+    if (this.#components.isScheduleUnreadable?.() === true) return;
     await deleted?.look();
     const all = directory.all();
     const alive = nodes.all().filter((node) => nodes.isAlive(node));

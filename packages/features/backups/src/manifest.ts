@@ -3,6 +3,8 @@ import * as z from "zod";
 
 const { good, info, bad } = eventText;
 
+const sealed = { whenFull: "refuse", isSealed: true } as const;
+
 export const manifest = defineManifest({
   name: "backups",
   resources: { backups: adminOnly },
@@ -42,40 +44,51 @@ export const manifest = defineManifest({
     /** The data that remains to be applied from the backup that this node was restored from. */
     restored: {
       name: "restored.json",
-      kind: "json",
+      whenFull: "refuse",
       ifLost: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
     },
     /** Which node this machine was before the mesh's keys were replaced, until it has taken that node's place. */
     move: {
       name: "move.json",
-      kind: "json",
+      whenFull: "refuse",
       ifLost: "this machine has to be added to the new mesh by hand, and chosen to replace its former node",
     },
-    /** What is left to do after this node has replaced the mesh's keys, encrypted. */
+    /** What is left to do after this node has replaced the mesh's keys. */
     rekeying: {
+      ...sealed,
       name: "key-replacement",
       ifLost: "rules, jobs and settings have to be restored from the backup",
     },
-    /** The credentials of this node's backup targets, encrypted. */
-    targets: { name: "backup-targets", ifLost: "this node's backup targets have to be added again" },
-    /** The credentials of the SSH and S3 targets for which this node is one of the holders, encrypted. */
+    /** The credentials of this node's backup targets. */
+    targets: {
+      ...sealed,
+      name: "backup-targets",
+      ifLost: "this node's backup targets have to be added again",
+    },
+    /** The credentials of the SSH and S3 targets for which this node is one of the holders. */
     sharedTargets: {
+      ...sealed,
       name: "shared-backup-targets",
       ifLost: "other nodes hand over the credentials of backup targets again",
     },
-    /** The schedule that this node has accepted, encrypted. */
-    schedule: { name: "backup-schedule", ifLost: "the backup schedule is fetched from the mesh again" },
-    /** The keys of the cluster backups that this node is restoring, encrypted. */
+    /** The schedule that this node has accepted. */
+    schedule: {
+      ...sealed,
+      name: "backup-schedule",
+      ifLost: "the backup schedule is fetched from the mesh again",
+    },
+    /** The keys of the cluster backups that this node is restoring. */
     clusterKeys: {
+      ...sealed,
       name: "cluster-keys",
       ifLost: "a cluster that was being restored has to be restored again",
     },
     /** The hash of the code that proves access to this machine. */
-    resetCode: { name: "reset-code", ifLost: "resetting a password needs a new reset code" },
+    resetCode: { name: "reset-code", kind: "input", ifLost: "resetting a password needs a new reset code" },
     /** The contents of a cluster backup, while it is inspected or handed to K3s. */
-    clusterData: { name: "cluster-data" },
+    clusterData: { name: "cluster-data", kind: "scratch" },
     /** The data directory of the temporary peer that test-restores a backup. */
-    trial: { name: "backup-trial" },
+    trial: { name: "backup-trial", kind: "scratch" },
   },
   vaultSubject: "backup targets",
 });

@@ -96,33 +96,27 @@ export function createModules(
   const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
   const kit = new EmergencyKit(shared);
-  const schedule = new Schedule({ ...shared, trust: context.trust }, { path: paths.schedule });
+  const schedule = new Schedule({ ...shared, trust: context.trust });
   const lostNodes = new LostNodes(shared);
-  const finisher = new RestoreFinisher(
-    {
-      ...shared,
-      lostNodes,
-      schedule,
-      adopt: (source, signal) => adoptRestoreSource(shared, source, signal),
-      onKeysReplaced: (by) => context.events.emit("backup.keys.replaced", { node: nodes.self, data: { by } }),
-    },
-    { path: paths.restored, movePath: paths.move },
-  );
+  const finisher = new RestoreFinisher({
+    ...shared,
+    lostNodes,
+    schedule,
+    adopt: (source, signal) => adoptRestoreSource(shared, source, signal),
+    onKeysReplaced: (by) => context.events.emit("backup.keys.replaced", { node: nodes.self, data: { by } }),
+  });
   const maker = new BackupMaker(
     { ...shared, kit, schedule, onTrialEnded: () => maintenance.checkSoon() },
     options,
   );
-  const targets = new Targets(
-    {
-      ...shared,
-      openTarget,
-      onInherited: (message) =>
-        context.events.emit("backup.target.inherited", { node: nodes.self, data: { message } }),
-      onCopyFailed: (target, problem, node) =>
-        context.events.emit("backup.copy.failed", { node, data: { target, problem } }),
-    },
-    paths,
-  );
+  const targets = new Targets({
+    ...shared,
+    openTarget,
+    onInherited: (message) =>
+      context.events.emit("backup.target.inherited", { node: nodes.self, data: { message } }),
+    onCopyFailed: (target, problem, node) =>
+      context.events.emit("backup.copy.failed", { node, data: { target, problem } }),
+  });
   const clusters = createClusterBackups(
     {
       ...shared,
@@ -132,13 +126,14 @@ export function createModules(
       clusters: clusterSource(ports.clusterToBackUp, ports.k3s),
       isGenuine: (node, bytes, signature) => wasMember(node) && verify(node, bytes, signature),
     },
-    { ...options, clusterDataPath: paths.clusterData, clusterKeysPath: paths.clusterKeys },
+    { ...options, clusterDataPath: paths.clusterData },
   );
   const modules = { deleted, directory, kit, maker, schedule, targets };
   const maintenance: BackupMaintenance = new BackupMaintenance({
     ...shared,
     ...modules,
     clusters: clusters.clusterDirectory,
+    isScheduleUnreadable: () => schedule.file.isUnreadable,
     remindOfKit: () =>
       remindOfKit({
         ...shared,

@@ -1,24 +1,21 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { WritableDocument } from "@pi-controller/document";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
-import { type PendingRestore, RestoreFinisher, writeMove, writePendingRestore } from "./pending-restore.ts";
+import { manifest } from "./manifest.ts";
+import { moveFormat, type PendingRestore, pendingRestoreFormat, RestoreFinisher } from "./pending-restore.ts";
 import type { SavedStop } from "./ports.ts";
 
 const MESH_ID = "this mesh";
 
 /** Runs a finisher on a pending restore, for a peer that has the given parts. */
 async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPart[]) {
-  const directory = mkdtempSync(join(tmpdir(), "restored-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const path = join(directory, "restored.json");
+  const state = memoryState(manifest);
   const at = new Date().toISOString();
-  await writePendingRestore(path, {
+  await state.open("restored", pendingRestoreFormat).set({
     mesh: MESH_ID,
     from: { meshName: "home", madeAt: at },
     replaces: null,
@@ -34,25 +31,23 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
   const restoreSettings = vi.fn(async () => {});
   const onKeysReplaced = vi.fn();
   const mesh = { transact: async () => {}, collection: () => ({ put: putRestoration }) };
-  const finisher = new RestoreFinisher(
-    {
-      mesh: mesh as unknown as WritableDocument,
-      source: { describe: () => ({ id: MESH_ID, name: "home" }) },
-      parts: () => [part("clusters", z.array(z.unknown())), ...parts],
-      pins: { restoreSettings, activeStop: () => undefined, restoreStop: async () => {} },
-      onKeysReplaced,
-      lostNodes: { replaceWithSelf: () => Promise.reject(new Error("No node is replaced")) },
-      schedule: { restore: async () => {} },
-      adopt: async () => {},
-      clock: systemClock(),
-      logger: silentLogger,
-    },
-    { path, movePath: `${path}.move` },
-  );
+  const finisher = new RestoreFinisher({
+    mesh: mesh as unknown as WritableDocument,
+    source: { describe: () => ({ id: MESH_ID, name: "home" }) },
+    parts: () => [part("clusters", z.array(z.unknown())), ...parts],
+    pins: { restoreSettings, activeStop: () => undefined, restoreStop: async () => {} },
+    onKeysReplaced,
+    lostNodes: { replaceWithSelf: () => Promise.reject(new Error("No node is replaced")) },
+    schedule: { restore: async () => {} },
+    adopt: async () => {},
+    clock: systemClock(),
+    logger: silentLogger,
+    state,
+  });
   await finisher.start();
   await finisher.stop();
   return {
-    isPending: existsSync(path),
+    isPending: state.exists("restored"),
     restoration: putRestoration.mock.lastCall?.[1],
     restoreSettings,
     onKeysReplaced,
@@ -97,12 +92,10 @@ it("reports a replacement of the keys, but not an ordinary restore", async () =>
 });
 
 it("restores a moved node's devices only after its emergency stop is cleared", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "moved-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const movePath = join(directory, "move.json");
+  const state = memoryState(manifest);
   const formerNode = nodeIdSchema.parse("12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA");
   const saved = { by: "ada", reason: "smoke" };
-  await writeMove(movePath, { mesh: MESH_ID, formerNode, name: "shed", stop: saved });
+  await state.open("move", moveFormat).set({ mesh: MESH_ID, formerNode, name: "shed", stop: saved });
   let stop: SavedStop | undefined;
   const activeStop = vi.fn(() => stop);
   const restoreStop = async (restored: SavedStop) => {
@@ -110,27 +103,25 @@ it("restores a moved node's devices only after its emergency stop is cleared", a
   };
   const replaceWithSelf = vi.fn(async () => ({ reservations: 0, problems: [] }));
   const mesh = { collection: () => ({ get: () => ({ id: formerNode }) }) };
-  const finisher = new RestoreFinisher(
-    {
-      mesh: mesh as unknown as WritableDocument,
-      source: { describe: () => ({ id: MESH_ID, name: "home" }) },
-      parts: () => [],
-      pins: { restoreSettings: async () => {}, activeStop, restoreStop },
-      lostNodes: { replaceWithSelf },
-      schedule: { restore: async () => {} },
-      adopt: async () => {},
-      onKeysReplaced: () => {},
-      clock: systemClock(),
-      logger: silentLogger,
-    },
-    { path: join(directory, "restored.json"), movePath },
-  );
+  const finisher = new RestoreFinisher({
+    mesh: mesh as unknown as WritableDocument,
+    source: { describe: () => ({ id: MESH_ID, name: "home" }) },
+    parts: () => [],
+    pins: { restoreSettings: async () => {}, activeStop, restoreStop },
+    lostNodes: { replaceWithSelf },
+    schedule: { restore: async () => {} },
+    adopt: async () => {},
+    onKeysReplaced: () => {},
+    clock: systemClock(),
+    logger: silentLogger,
+    state,
+  });
   await finisher.start();
   onTestFinished(() => finisher.stop());
   await expect.poll(() => activeStop).toHaveLastReturnedWith(saved);
   expect(replaceWithSelf).not.toHaveBeenCalled();
 
   stop = undefined;
-  await expect.poll(() => existsSync(movePath), { timeout: 10_000 }).toBe(false);
+  await expect.poll(() => state.exists("move"), { timeout: 10_000 }).toBe(false);
   expect(replaceWithSelf).toHaveBeenCalledOnce();
 });

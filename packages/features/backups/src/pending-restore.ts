@@ -1,15 +1,12 @@
-import { readFile, rm } from "node:fs/promises";
 import type { WritableDocument } from "@pi-controller/document";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import {
-  type Clock,
-  errorMessage,
-  ifThere,
-  type Logger,
-  type Service,
-  sleep,
-  writePrivateFile,
-} from "@pi-controller/runtime";
+  type StateFormat,
+  type StateHandle,
+  type StateValue,
+  stateValue,
+} from "@pi-controller/feature/state";
+import { type Clock, errorMessage, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema } from "./contract/index.ts";
@@ -34,6 +31,7 @@ import {
 } from "./records.ts";
 import { type RestoreSource, restoreSourceSchema } from "./restore-source.ts";
 import type { Schedule } from "./schedule.ts";
+import type { BackupsState } from "./state.ts";
 
 const RETRY_MS = 1_000;
 /** The first attempts fail while the pins start, and while the documents arrive. */
@@ -59,10 +57,10 @@ const pendingRestoreSchema = z.object({
 });
 export type PendingRestore = z.infer<typeof pendingRestoreSchema>;
 
-/** Call this before the node joins the new mesh. The file takes effect only once it has. */
-export async function writePendingRestore(path: string, pending: PendingRestore): Promise<void> {
-  await writePrivateFile(path, JSON.stringify(pending));
-}
+/** Write it before the node joins the new mesh. It takes effect only once the node has joined. */
+export const pendingRestoreFormat: StateFormat<PendingRestore, StateValue<PendingRestore>> = stateValue(
+  pendingRestoreSchema,
+);
 
 /** What a machine remembers of its former mesh while it moves to one with new keys. */
 const moveSchema = z.object({
@@ -77,19 +75,7 @@ const moveSchema = z.object({
 });
 export type Move = z.infer<typeof moveSchema>;
 
-export async function writeMove(path: string, move: Move): Promise<void> {
-  await writePrivateFile(path, JSON.stringify(move));
-}
-
-/** @returns undefined if this machine is not moving */
-export function readMove(path: string): Promise<Move | undefined> {
-  return readJson(path, moveSchema);
-}
-
-async function readJson<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  const text = await ifThere(readFile(path, "utf8"));
-  return text === undefined ? undefined : schema.parse(JSON.parse(text));
-}
+export const moveFormat: StateFormat<Move, StateValue<Move>> = stateValue(moveSchema);
 
 export interface RestoreFinisherComponents {
   readonly mesh: WritableDocument;
@@ -102,6 +88,7 @@ export interface RestoreFinisherComponents {
   readonly adopt: (source: RestoreSource, signal: AbortSignal) => Promise<void>;
   /** Called once a mesh that was founded to replace the keys has its content. @param by the admin's name */
   readonly onKeysReplaced: (by: string) => void;
+  readonly state: BackupsState;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -109,20 +96,20 @@ export interface RestoreFinisherComponents {
 /** Finishes a pending restore or move. Every step is idempotent, so after an error or a crash it simply starts over. */
 export class RestoreFinisher implements Service {
   readonly name = "restored mesh";
+  /** For `afterLoading`. */
+  readonly files: readonly Pick<StateHandle, "isUnreadable" | "load" | "onReadable">[];
   readonly #components: RestoreFinisherComponents;
-  readonly #path: string;
-  readonly #movePath: string;
+  readonly #pending: StateValue<PendingRestore>;
+  readonly #move: StateValue<Move>;
   readonly #stopped = new AbortController();
   #done: Promise<void> = Promise.resolve();
   #failure: string | undefined;
 
-  constructor(
-    components: RestoreFinisherComponents,
-    options: { readonly path: string; readonly movePath: string },
-  ) {
+  constructor(components: RestoreFinisherComponents) {
     this.#components = components;
-    this.#path = options.path;
-    this.#movePath = options.movePath;
+    this.#pending = components.state.open("restored", pendingRestoreFormat);
+    this.#move = components.state.open("move", moveFormat);
+    this.files = [this.#pending, this.#move];
   }
 
   /** Why the current step keeps failing. */
@@ -131,8 +118,8 @@ export class RestoreFinisher implements Service {
   }
 
   async start(): Promise<void> {
-    const pending = await this.#ofThisMesh(this.#path, await readJson(this.#path, pendingRestoreSchema));
-    const move = await this.#ofThisMesh(this.#movePath, await readMove(this.#movePath));
+    const pending = await this.#ofThisMesh(this.#pending);
+    const move = await this.#ofThisMesh(this.#move);
     this.#done = (async () => {
       if (pending !== undefined) await this.#retryUntilDone(() => this.#restore(pending));
       if (move === undefined) return;
@@ -148,12 +135,10 @@ export class RestoreFinisher implements Service {
   }
 
   /** After an interruption, the node may have joined another mesh, which must not get the file's data. */
-  async #ofThisMesh<T extends { readonly mesh: string }>(
-    path: string,
-    content: T | undefined,
-  ): Promise<T | undefined> {
+  async #ofThisMesh<T extends { readonly mesh: string }>(file: StateValue<T>): Promise<T | undefined> {
+    const content = await file.read();
     if (content === undefined || content.mesh === this.#components.source.describe().id) return content;
-    await rm(path, { force: true });
+    await file.set(undefined);
     return undefined;
   }
 
@@ -199,7 +184,7 @@ export class RestoreFinisher implements Service {
       throw new MeshError("UNAVAILABLE", "The former mesh's nodes have not arrived yet");
     const lost = mesh.collection(lostNodesCollection).get(formerNode);
     if (lost !== undefined) await lostNodes.replaceWithSelf(lost.id, "move");
-    await rm(this.#movePath, { force: true });
+    await this.#move.set(undefined);
   }
 
   /** @returns the names of the parts that were skipped */
@@ -222,7 +207,7 @@ export class RestoreFinisher implements Service {
     if (pending.source !== undefined) await adopt(pending.source, this.#stopped.signal);
     const restoration = { ...pending.from, ...(skippedParts.length === 0 ? {} : { skippedParts }) };
     await mesh.collection(restorationCollection).put(MESH, restoration);
-    await rm(this.#path, { force: true });
+    await this.#pending.set(undefined);
     return skippedParts;
   }
 

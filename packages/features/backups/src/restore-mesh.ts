@@ -15,9 +15,10 @@ import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from ".
 import type { MeshContent } from "./format/mesh-content.ts";
 import { confirmedKit, endingHashOf } from "./kit/changes.ts";
 import { signed } from "./kit/records.ts";
-import { type PendingRestore, writePendingRestore } from "./pending-restore.ts";
+import { type PendingRestore, pendingRestoreFormat } from "./pending-restore.ts";
 import { MAX_FORMER_NODES } from "./records.ts";
 import { rootLabel } from "./root-label.ts";
+import type { BackupsState } from "./state.ts";
 
 export interface RestoreMeshComponents {
   readonly nodeKey: NodeKey;
@@ -33,6 +34,8 @@ export interface RestoreMeshComponents {
     content: MeshContent,
     sign: (digest: string) => string,
   ) => Pick<PendingRestore, "reservations" | "settings"> | undefined;
+  /** The state files in the data directory of the new member. */
+  readonly state: BackupsState;
   readonly now: () => number;
 }
 
@@ -46,9 +49,8 @@ export interface RestoreMeshComponents {
 export async function restoreMesh(
   components: RestoreMeshComponents,
   request: Omit<RestoreRequest, "code">,
-  { restoredPath }: { readonly restoredPath: string },
 ): Promise<string> {
-  const { createRoot, hasher, nodeKey, now, preparePins, signFirst, store } = components;
+  const { createRoot, hasher, nodeKey, now, preparePins, signFirst, state, store } = components;
   const key = await readAgeKey(request.key);
   const opened = await openBackup(request.backup, key);
   const saved = verifyStatements(opened, components.signer);
@@ -76,7 +78,7 @@ export async function restoreMesh(
     try {
       const pins = preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
       if (pins === undefined) throw badBackup("is damaged");
-      await writePendingRestore(restoredPath, {
+      await state.open("restored", pendingRestoreFormat).set({
         mesh: mesh.meshId,
         from: {
           meshName: displayName ?? name,

@@ -1,15 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryDisk, memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import { FilesMesh } from "@pi-controller/files/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { BackupSchedule } from "./contract/index.ts";
+import { manifest } from "./manifest.ts";
 import { MESH, scheduleCollection, signedScheduleCollection } from "./records.ts";
 import { Schedule } from "./schedule.ts";
 
@@ -38,30 +36,28 @@ async function startMesh(members: readonly string[] = ["a", "b"]) {
     reachablePeers: () => [],
   });
   await documents.start(new AbortController().signal);
-  const folder = mkdtempSync(join(tmpdir(), "schedule-"));
+  const disks = new Map<string, MemoryDisk>();
   const users = new TestSignatures();
   const running: Schedule[] = [];
   onTestFinished(async () => {
     for (const schedule of running) await schedule.stop();
     await documents.stop();
     await mesh.close();
-    rmSync(folder, { recursive: true });
   });
   const start = async (name: string, synced = new Promise<void>(() => {})) => {
-    const schedule = new Schedule(
-      {
-        ...common,
-        documents,
-        meshSync: { wasLost: true, synced },
-        nodes: { all: () => members },
-        signatures: users.forNode(),
-        trust: users,
-        calls: { call: () => Promise.reject(new Error("There are no procedures")) },
-        vault: { seal: (text) => text, open: (text) => text },
-        now: () => clock.now(),
-      },
-      { path: join(folder, name) },
-    );
+    if (!disks.has(name)) disks.set(name, new MemoryDisk());
+    const schedule = new Schedule({
+      ...common,
+      documents,
+      meshSync: { wasLost: true, synced },
+      nodes: { all: () => members },
+      signatures: users.forNode(),
+      trust: users,
+      calls: { call: () => Promise.reject(new Error("There are no procedures")) },
+      state: memoryState(manifest, disks.get(name)),
+      now: () => clock.now(),
+    });
+    await schedule.file.load();
     await schedule.start();
     running.push(schedule);
     return schedule;

@@ -2,13 +2,13 @@ import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, type Documents } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import type { Signer } from "@pi-controller/feature/signing";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import {
   VersionedCollection,
   type VersionedCollectionComponents,
 } from "@pi-controller/feature/versioned-collection";
-import { SerialQueue, type Service } from "@pi-controller/runtime";
+import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type BackupSchedule, scheduleBackups } from "./contract/index.ts";
 import type { BackupNodes } from "./ports.ts";
@@ -20,14 +20,19 @@ import {
   signedScheduleCollection,
   type VersionedSchedule,
 } from "./records.ts";
+import type { BackupsState } from "./state.ts";
 
 const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
+
+export const scheduleFormat: StateFormat<SignedSchedule, StateMap<SignedSchedule>> = stateMap(
+  keptScheduleSchema,
+);
 
 export interface ScheduleComponents extends VersionedCollectionComponents, Pick<MeshContext, "calls"> {
   readonly documents: Pick<Documents, "mesh">;
   readonly meshSync: Pick<Documents, "synced" | "wasLost">;
   readonly nodes: Pick<BackupNodes, "all">;
-  readonly vault: Vault;
+  readonly state: BackupsState;
 }
 
 /**
@@ -37,15 +42,15 @@ export interface ScheduleComponents extends VersionedCollectionComponents, Pick<
 export class Schedule implements Service {
   readonly name = "backup schedule";
   readonly records: VersionedCollection<SignedSchedule>;
+  /** Start this service with `afterLoading`. */
+  readonly file: StateMap<SignedSchedule>;
   readonly #components: ScheduleComponents;
-  readonly #file: SealedMap<SignedSchedule>;
-  readonly #queue = new SerialQueue();
   /** Version 0 is unsigned: it is the schedule that this node found at its first start. */
   #accepted: SignedSchedule = { schedule: defaultSchedule, version: 0, signature: "" };
 
-  constructor(components: ScheduleComponents, { path }: { readonly path: string }) {
+  constructor(components: ScheduleComponents) {
     this.#components = components;
-    this.#file = new SealedMap(components, { path, schema: keptScheduleSchema });
+    this.file = components.state.open("schedule", scheduleFormat);
     this.records = new VersionedCollection(components, {
       kind: "backup-schedule",
       collection: signedScheduleCollection,
@@ -66,8 +71,7 @@ export class Schedule implements Service {
 
   async start(): Promise<void> {
     const { meshSync } = this.#components;
-    await this.#file.load();
-    const stored = this.#file.get(MESH);
+    const stored = this.file.get(MESH);
     if (stored === undefined) {
       await this.#adoptUnsigned();
       // A node that has just joined has an empty document until its first sync.
@@ -79,7 +83,7 @@ export class Schedule implements Service {
 
   async stop(): Promise<void> {
     await this.records.stop();
-    await this.#queue.drained();
+    await this.file.settled();
   }
 
   current(): BackupSchedule {
@@ -90,6 +94,7 @@ export class Schedule implements Service {
   /** @throws MeshError PERMISSION_DENIED if a login that cannot sign asks for fewer backups, and there are other members */
   async set(schedule: BackupSchedule, author: Signer): Promise<BackupSchedule> {
     const { documents, nodes, now } = this.#components;
+    await this.file.load();
     const next = { schedule, version: Math.max(this.records.nextVersion(MESH), Math.floor(now())) };
     const isAlone = nodes.all().length === 1;
     const onlyAdds = canonicalJson(safestOf(this.#accepted.schedule, schedule)) === canonicalJson(schedule);
@@ -107,6 +112,7 @@ export class Schedule implements Service {
 
   /** Adopts the schedule from a backup, unless a user has set one since. */
   async restore(schedule: BackupSchedule): Promise<void> {
+    await this.file.load();
     if (this.#accepted.version > 0) return;
     await this.#components.documents.mesh.collection(scheduleCollection).put(MESH, schedule);
     await this.#adoptUnsigned();
@@ -124,9 +130,8 @@ export class Schedule implements Service {
   async #accept(next: SignedSchedule): Promise<void> {
     if (next.version < this.#accepted.version) return;
     this.#accepted = next;
-    if (canonicalJson(this.#file.get(MESH) ?? null) === canonicalJson(next)) return;
     try {
-      await this.#queue.run(() => this.#file.set(MESH, this.#accepted));
+      await this.file.update(MESH, (stored) => (isDeepStrictEqual(stored, next) ? stored : next));
     } catch (error) {
       this.#components.logger.warn({ error }, "Could not save the backup schedule");
     }

@@ -1,7 +1,7 @@
 import { readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import type { Vault } from "@pi-controller/feature/sealed-map";
+import type { Vault } from "@pi-controller/feature/state";
 import { TestMesh } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
 import { contentOf } from "@pi-controller/files/testing";

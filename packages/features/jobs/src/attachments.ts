@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import type { Vault } from "@pi-controller/feature/sealed-map";
+import type { Vault } from "@pi-controller/feature/state";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService, Reconciler, type Service, Subscriptions } from "@pi-controller/runtime";

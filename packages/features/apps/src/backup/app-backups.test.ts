@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { refusal, TestMesh } from "@pi-controller/feature/testing";
 import { DAY_MS } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
@@ -38,9 +37,7 @@ async function start(result: object = {}) {
     transfers: { reach: async () => ({}) },
     bundleOf: async () => ({ files: [] }),
   };
-  const backups = new AppBackups(components as unknown as AppBackupsComponents, {
-    path: join(mesh.node("a").directory, "repositories"),
-  });
+  const backups = new AppBackups(components as unknown as AppBackupsComponents);
   await backups.start();
   const testedAt = new Date(context.now()).toISOString();
   const trials = { [idOf(1)]: testedAt, [idOf(0)]: new Date(0).toISOString() };

@@ -1,17 +1,18 @@
 import { createHmac, randomBytes } from "node:crypto";
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
-import { errorMessage, SerialQueue } from "@pi-controller/runtime";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Bundle, bundleDigest, bundleSchema, type Pins, pinsSchema } from "../bundle.ts";
+import type { AppsContext } from "../context.ts";
 import { type AppRecord, appRecordSchema, MAX_LISTED_BACKUPS, repositoryReportSchema } from "../records.ts";
 import type { AppTask } from "../root/inputs.ts";
 import type { SavedApp } from "../root/snapshot-contents.ts";
 import type { BackupResult } from "../root/snapshots.ts";
 import type { TaskResult } from "../root/task-runner.ts";
-import { isUnwritable } from "../state-files.ts";
 import { type Transfers, tokenSchema } from "../transfer/transfers.ts";
+import { isUnwritable } from "../unwritable.ts";
 import { isTrialDue } from "./due.ts";
 import { type closeMethod, type Loan, type openMethod, standbyRepositoryId } from "./methods.ts";
 import { usingRepository } from "./using-repository.ts";
@@ -29,9 +30,12 @@ export const ownRepositorySchema = z.object({
 });
 export type OwnRepository = z.infer<typeof ownRepositorySchema>;
 
-export interface AppBackupsComponents {
+export const repositoriesFormat: StateFormat<OwnRepository, StateMap<OwnRepository>> = stateMap(
+  ownRepositorySchema,
+);
+
+export interface AppBackupsComponents extends Pick<AppsContext, "state"> {
   readonly self: NodeId;
-  readonly vault: Vault;
   readonly now: () => number;
   readonly newId: () => string;
   readonly transfers: Pick<Transfers, "reach">;
@@ -87,16 +91,14 @@ export interface SavedRevision {
 export class AppBackups {
   readonly #components: AppBackupsComponents;
   /** By app. */
-  readonly #repositories: SealedMap<OwnRepository>;
+  readonly #repositories: StateMap<OwnRepository>;
   /** By app: the times of backups and trials that a full disk could not store. */
   readonly #unsaved = new Map<string, OwnRepository>();
-  readonly #writes = new SerialQueue();
   readonly #running = new Set<string>();
 
-  /** @param options.path the file for the sealed passwords. Its directory must exist */
-  constructor(components: AppBackupsComponents, { path }: { readonly path: string }) {
+  constructor(components: AppBackupsComponents) {
     this.#components = components;
-    this.#repositories = new SealedMap(components, { path, schema: ownRepositorySchema });
+    this.#repositories = components.state.open("repositories", repositoriesFormat);
   }
 
   start(): Promise<void> {
@@ -114,11 +116,9 @@ export class AppBackups {
   }
 
   /** @param repository undefined once the app's data is deleted, so that a new app of that name cannot push out its backups */
-  setRepository(app: string, repository: OwnRepository | undefined): Promise<void> {
-    return this.#writes.run(async () => {
-      await this.#repositories.set(app, repository);
-      this.#unsaved.delete(app);
-    });
+  async setRepository(app: string, repository: OwnRepository | undefined): Promise<void> {
+    await this.#repositories.set(app, repository);
+    this.#unsaved.delete(app);
   }
 
   /**

@@ -1,5 +1,4 @@
-import { join } from "node:path";
-import { refusal, TestMesh } from "@pi-controller/feature/testing";
+import { MemoryDisk, memoryState, refusal, TestMesh } from "@pi-controller/feature/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { manifest } from "../manifest.ts";
@@ -31,7 +30,7 @@ const folder = `apps/wiki/${id}`;
 async function start() {
   const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
   await mesh.add("keeper");
-  const { documents, vault } = mesh.peer("keeper").contextOf(manifest);
+  const { documents } = mesh.peer("keeper").contextOf(manifest);
   const [ports, world, { signal }] = [new TestPorts(), new AppWorld(mesh.clock), new AbortController()];
   const port = ports.forNode("keeper", signal).backups;
   const reports = documents.own.collection(repositoriesCollection);
@@ -45,17 +44,15 @@ async function start() {
   };
   const components = {
     self: "keeper",
-    vault,
     backups: port,
     reports,
     transfers: world.transfersOf("keeper", signal),
     recordOf: () => record,
   };
-  async function keeperWith(passwordsFile: string): Promise<Keeper> {
-    const created = new Keeper(components, {
-      folder: "",
-      passwordsPath: join(mesh.node("keeper").directory, passwordsFile),
-    });
+  const disk = new MemoryDisk();
+  async function keeperWith(passwords: "lost" | "passwords"): Promise<Keeper> {
+    const state = memoryState(manifest, passwords === "lost" ? new MemoryDisk() : disk);
+    const created = new Keeper({ ...components, state }, { folder: "" });
     await created.start();
     return created;
   }

@@ -1,13 +1,13 @@
 import { hash, randomBytes } from "node:crypto";
 import type { Collection } from "@pi-controller/document";
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
 import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId, ulidSchema } from "@pi-controller/schema";
+import type { AppsContext } from "../context.ts";
 import type { BackupsPort, Storage } from "../ports.ts";
 import { type AppRecord, type RepositoryReport, repositoryReportSchema } from "../records.ts";
-import { isUnwritable } from "../state-files.ts";
 import { type Transfer, type Transfers, tokenSchema } from "../transfer/transfers.ts";
+import { isUnwritable } from "../unwritable.ts";
 import {
   type closeMethod,
   type Loan,
@@ -15,6 +15,7 @@ import {
   type openSharedMethod,
   standbyRepositoryId,
 } from "./methods.ts";
+import { RepositoryPasswords } from "./repository-passwords.ts";
 import {
   folderOfApp,
   openRepository,
@@ -35,9 +36,8 @@ const MAX_REPOSITORIES = 1_000;
 /** Leaves transfers for backups, even if readers never close theirs. */
 const MAX_READERS = 8;
 
-export interface KeeperComponents {
+export interface KeeperComponents extends Pick<AppsContext, "state"> {
   readonly self: NodeId;
-  readonly vault: Vault;
   readonly backups: Omit<BackupsPort, "kitRecipient"> & {
     kitRecipient(): Promise<string | undefined> | string | undefined;
   };
@@ -49,8 +49,6 @@ export interface KeeperComponents {
 }
 
 export interface KeeperOptions {
-  /** The file for the sealed passwords. Its directory must exist. */
-  readonly passwordsPath: string;
   /** `BACKUPS_FOLDER`, except in tests. */
   readonly folder: string;
 }
@@ -66,15 +64,15 @@ interface Session {
 export class Keeper {
   readonly #components: KeeperComponents;
   readonly #folder: string;
-  readonly #passwords: SealedMap<string>;
+  readonly #passwords: RepositoryPasswords;
   /** By the repository's id. Those for browsing exclude no other, and are by the SHA-256 of their tokens. */
   readonly #sessions = new Map<string, Session>();
   readonly #queue = new SerialQueue();
 
-  constructor(components: KeeperComponents, { folder, passwordsPath }: KeeperOptions) {
+  constructor(components: KeeperComponents, { folder }: KeeperOptions) {
     this.#components = components;
     this.#folder = folder;
-    this.#passwords = new SealedMap(components, { path: passwordsPath, schema: tokenSchema });
+    this.#passwords = new RepositoryPasswords(components);
   }
 
   start(): Promise<void> {
@@ -285,7 +283,7 @@ export class Keeper {
       throw new MeshError("PERMISSION_DENIED", `Repository ${id} belongs to another app or instance`);
     if (known.target !== target)
       throw new MeshError("ABORTED", `The backup target of app ${app} has just changed`);
-    if (stored === undefined && this.#passwords.all().length >= MAX_REPOSITORIES)
+    if (stored === undefined && this.#passwords.size >= MAX_REPOSITORIES)
       throw new MeshError("RESOURCE_EXHAUSTED", `This node already keeps ${MAX_REPOSITORIES} repositories`);
   }
 

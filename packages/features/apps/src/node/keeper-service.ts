@@ -12,7 +12,6 @@ import type { BackupDisk } from "../problems/mount-risks.ts";
 import { appRecordSchema, repositoriesCollection } from "../records.ts";
 import { diskOf, listDisks } from "../root/disks.ts";
 import { BACKUPS_FOLDER } from "../root/places.ts";
-import { makeStateDirectory, stateFile } from "../state-files.ts";
 import { askingStep } from "../step-inputs.ts";
 import { TransferListener } from "../transfer/listener.ts";
 import type { Transfers } from "../transfer/transfers.ts";
@@ -33,20 +32,20 @@ export class KeeperService implements Service {
   #retryKitAtMs = 0;
 
   constructor(components: AppsComponents, { runtimeDirectory, transferPort, transfers }: AppsOptions) {
-    const { documents, nodes, ports, registry, vault } = components;
+    const { documents, nodes, ports, registry, state } = components;
     this.#components = components;
     this.#listener = new TransferListener(components, { port: transferPort, socketFolder: runtimeDirectory });
     this.transfers = transfers ?? this.#listener;
     this.#keeper = new Keeper(
       {
         self: nodes.self,
-        vault,
+        state,
         backups: ports.backups,
         transfers: this.transfers,
         reports: documents.own.collection(repositoriesCollection),
         recordOf: (app) => registry.get(app),
       },
-      { passwordsPath: stateFile(components, "passwords"), folder: BACKUPS_FOLDER },
+      { folder: BACKUPS_FOLDER },
     );
   }
 
@@ -64,7 +63,6 @@ export class KeeperService implements Service {
   /** Returns the keeper for work that may store a repository. From then on, its passwords are encrypted again for each new emergency kit. */
   use(): Keeper {
     const { clock, logger } = this.#components;
-    makeStateDirectory(this.#components);
     this.#timer ??= repeat(
       clock,
       CHECK_KIT_MS,

@@ -1,6 +1,5 @@
 // What this node remembers about its copies of apps. It is sealed, because it contains their bundles.
-import { SealedMap } from "@pi-controller/feature/sealed-map";
-import { SerialQueue } from "@pi-controller/runtime";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { MeshError, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { ownRepositorySchema } from "../backup/app-backups.ts";
@@ -11,7 +10,6 @@ import { secretFilesOf } from "../files/index.ts";
 import { createMask, type Mask } from "../plan/index.ts";
 import { appRecordSchema } from "../records.ts";
 import { adoptionSchema, layoutSchema } from "../root/inputs.ts";
-import { makeStateDirectory, stateFile } from "../state-files.ts";
 
 const imageSchema = z.object({
   /** As the Compose file names it. */
@@ -98,6 +96,8 @@ const localAppSchema = z.object({
 });
 export type LocalApp = z.infer<typeof localAppSchema>;
 
+export const copiesFormat: StateFormat<LocalApp, StateMap<LocalApp>> = stateMap(localAppSchema);
+
 /** Whether an operation, and not the app's record, decides whether it runs. */
 export function isHeld({ change, departure }: LocalApp): boolean {
   return change?.hasBegun === true || departure !== undefined;
@@ -113,16 +113,13 @@ export function pinsOf({ images }: Pick<Deployment, "images">): Pins {
 }
 
 export class LocalApps {
-  readonly #components: Pick<AppsComponents, "paths">;
-  readonly #file: SealedMap<LocalApp>;
-  readonly #writes = new SerialQueue();
+  readonly #file: StateMap<LocalApp>;
   /** By app: the end of the last work that was queued. */
   readonly #queues = new Map<string, Promise<unknown>>();
   readonly #masks = new WeakMap<LocalApp, Mask>();
 
-  constructor(components: Pick<AppsComponents, "paths" | "vault">) {
-    this.#components = components;
-    this.#file = new SealedMap(components, { path: stateFile(components, "copies"), schema: localAppSchema });
+  constructor({ state }: Pick<AppsComponents, "state">) {
+    this.#file = state.open("copies", copiesFormat);
   }
 
   load(): Promise<void> {
@@ -146,10 +143,7 @@ export class LocalApps {
 
   /** Durable when it resolves. @param fields undefined clears one; null forgets the app */
   update(name: string, fields: LocalApp | null): Promise<void> {
-    return this.#writes.run(() => {
-      makeStateDirectory(this.#components);
-      return this.#file.set(name, fields === null ? undefined : { ...this.get(name), ...fields });
-    });
+    return this.#file.update(name, (app) => (fields === null ? undefined : { ...app, ...fields }));
   }
 
   /** Runs work that starts, stops or alters an app, after any other such work on it. */
@@ -168,7 +162,7 @@ export class LocalApps {
 
   async settled(): Promise<void> {
     await Promise.all(this.#queues.values());
-    await this.#writes.drained();
+    await this.#file.settled();
   }
 
   /** Hides the secrets of all revisions of an app that this node has. */

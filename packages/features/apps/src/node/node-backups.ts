@@ -5,7 +5,6 @@ import { BackupSchedule } from "../backup/schedule.ts";
 import type { AppsComponents } from "../components.ts";
 import type { RiskReporter } from "../problems/risk-reporter.ts";
 import { type AppRecord, copyOn } from "../records.ts";
-import { stateFile } from "../state-files.ts";
 import type { NodeComponents } from "./components.ts";
 import type { KeeperService } from "./keeper-service.ts";
 import { isHeld, pinsOf } from "./local-apps.ts";
@@ -32,40 +31,37 @@ export function createBackups(
   onOutcome: (app: string, problem: string | null) => void,
 ): AppBackups {
   const { apps, events, keeper, network, newId, nodes, tasks } = components;
-  return new AppBackups(
-    {
-      ...components,
-      self: nodes.self,
-      transfers: keeper.transfers,
-      standbyFor: (target, node) => components.ports.backups.standbyFor(target, node),
-      keepers: keeperClient(network, async () => keeper.use()),
-      async runTask(task, signal) {
-        const id = newId();
-        // A full disk must not prevent a backup.
-        if (task.kind === "backup" || task.kind === "trial")
-          await apps.update(task.app, { backupTask: id }).catch(() => undefined);
-        return tasks.run(task, { id, signal });
-      },
-      async bundleOf({ name }) {
-        const current = apps.current(name);
-        return { ...current.bundle, pins: pinsOf(current) };
-      },
-      signedRecordOf: (record) => {
-        const installed = apps.current(record.name).record;
-        return installed.revision.digest === record.revision.digest ? record : installed;
-      },
-      onSaved: (record, result) => components.risks.report(record, result),
-      onOutcome(app, problem) {
-        const wasCancelled = tasks.cancelledBackups.delete(app) || apps.isBusy(app);
-        if (problem !== null && wasCancelled) return;
-        const reason = problem && apps.maskOf(app)(problem).slice(0, 1_024);
-        if (reason === null) events.emit("apps.backup.succeeded", { node: nodes.self, data: { app } });
-        else events.emit("apps.backup.failed", { node: nodes.self, data: { app, reason } });
-        onOutcome(app, reason);
-      },
+  return new AppBackups({
+    ...components,
+    self: nodes.self,
+    transfers: keeper.transfers,
+    standbyFor: (target, node) => components.ports.backups.standbyFor(target, node),
+    keepers: keeperClient(network, async () => keeper.use()),
+    async runTask(task, signal) {
+      const id = newId();
+      // A full disk must not prevent a backup.
+      if (task.kind === "backup" || task.kind === "trial")
+        await apps.update(task.app, { backupTask: id }).catch(() => undefined);
+      return tasks.run(task, { id, signal });
     },
-    { path: stateFile(components, "repositories") },
-  );
+    async bundleOf({ name }) {
+      const current = apps.current(name);
+      return { ...current.bundle, pins: pinsOf(current) };
+    },
+    signedRecordOf: (record) => {
+      const installed = apps.current(record.name).record;
+      return installed.revision.digest === record.revision.digest ? record : installed;
+    },
+    onSaved: (record, result) => components.risks.report(record, result),
+    onOutcome(app, problem) {
+      const wasCancelled = tasks.cancelledBackups.delete(app) || apps.isBusy(app);
+      if (problem !== null && wasCancelled) return;
+      const reason = problem && apps.maskOf(app)(problem).slice(0, 1_024);
+      if (reason === null) events.emit("apps.backup.succeeded", { node: nodes.self, data: { app } });
+      else events.emit("apps.backup.failed", { node: nodes.self, data: { app, reason } });
+      onOutcome(app, reason);
+    },
+  });
 }
 
 export function createSchedule(components: NodeComponents): BackupSchedule {

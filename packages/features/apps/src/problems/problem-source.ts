@@ -24,7 +24,7 @@ export function appProblemSource(
     },
     current: () => current(),
     async onRequest() {
-      if (!hasApps()) return [];
+      if (registry.file.isUnreadable || !hasApps()) return [];
       const { placementProblems } = await import("./placement-problems.ts");
       return placementProblems(components);
     },

@@ -1,5 +1,5 @@
-import { SealedMap } from "@pi-controller/feature/sealed-map";
 import type { Signer } from "@pi-controller/feature/signing";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -7,16 +7,17 @@ import type { AppsContext } from "../context.ts";
 import { deleteApp } from "../contract/index.ts";
 import { hostsOf } from "../names/hosts.ts";
 import { type AppRecord, appDigest, appRecordSchema, appsCollection } from "../records.ts";
-import { makeStateDirectory, stateFile } from "../state-files.ts";
 
 export type AppDraft = Omit<AppRecord, "signature" | "version">;
 
-/** The newest record of each app that this node has verified. */
+export const recordsFormat: StateFormat<AppRecord, StateMap<AppRecord>> = stateMap(appRecordSchema);
+
+/** The newest record of each app that this node has verified. Start it with `afterLoading`. */
 export class AppRegistry implements Service {
   readonly name = "app records";
   readonly records: VersionedCollection<AppRecord>;
+  readonly file: StateMap<AppRecord>;
   readonly #context: AppsContext;
-  readonly #file: SealedMap<AppRecord>;
   readonly #changes: Emitter<void>;
   #hosts: readonly string[] = [];
   /** The highest version signed here. An operation's records are signed long before they are published. */
@@ -25,7 +26,7 @@ export class AppRegistry implements Service {
   constructor(context: AppsContext) {
     this.#context = context;
     this.#changes = new Emitter((error) => context.logger.error({ error }, "A listener for apps failed"));
-    this.#file = new SealedMap(context, { path: stateFile(context, "records"), schema: appRecordSchema });
+    this.file = context.state.open("records", recordsFormat);
     this.records = new VersionedCollection(context, {
       kind: "app",
       collection: appsCollection,
@@ -48,9 +49,10 @@ export class AppRegistry implements Service {
   }
 
   async start(): Promise<void> {
-    await this.#file.load();
     this.#hosts = this.all().flatMap(hostsOf);
     await this.records.start();
+    // After a read error, the listeners have started first.
+    this.#changes.emit();
   }
 
   stop(): Promise<void> {
@@ -59,11 +61,11 @@ export class AppRegistry implements Service {
 
   /** Includes deleted apps. */
   all(): readonly AppRecord[] {
-    return this.#file.all().map(([, record]) => record);
+    return this.file.values();
   }
 
   get(name: string): AppRecord | undefined {
-    return this.#file.get(name);
+    return this.file.get(name);
   }
 
   /** @throws MeshError NOT_FOUND, also for a deleted app */
@@ -74,9 +76,10 @@ export class AppRegistry implements Service {
     return record;
   }
 
-  /** The host names of all apps. */
+  /** The host names of all apps. While the file is unreadable, unverified records reserve their names too. */
   hosts(): readonly string[] {
-    return this.#hosts;
+    if (!this.file.isUnreadable) return this.#hosts;
+    return this.#context.documents.mesh.collection(appsCollection).all().flatMap(hostsOf);
   }
 
   observe(listener: () => void): Unsubscribe {
@@ -118,8 +121,7 @@ export class AppRegistry implements Service {
   }
 
   async #store(record: AppRecord): Promise<void> {
-    makeStateDirectory(this.#context);
-    await this.#file.set(record.name, record);
+    await this.file.set(record.name, record);
     this.#hosts = this.all().flatMap(hostsOf);
     this.#changes.emit();
   }

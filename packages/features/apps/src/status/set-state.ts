@@ -8,7 +8,7 @@ import type { AppView } from "../contract/index.ts";
 import { requireIdle } from "../deploy/app-operations.ts";
 import { reachState } from "../node-procedures.ts";
 import type { AppRecord } from "../records.ts";
-import { isUnwritable } from "../state-files.ts";
+import { isUnwritable } from "../unwritable.ts";
 import type { AppStatus } from "./app-status.ts";
 
 /** How long to wait for a node's report. A node with a full disk confirms its state, but cannot report it. */

@@ -4,12 +4,14 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { buffer } from "node:stream/consumers";
 import { Documents, levelStore } from "@pi-controller/document";
+import { MemoryDisk, memoryState } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { newAgeKey } from "../format/age.ts";
+import { manifest } from "../manifest.ts";
 import type { ClusterSource } from "../ports.ts";
 import { ClusterBackupMaker } from "./cluster-backup-maker.ts";
 import { ClusterDirectory, type ListedCluster } from "./cluster-directory.ts";
@@ -77,6 +79,7 @@ async function startServer() {
     },
     { version: "0.1.0", directory: join(folder, "trial") },
   );
+  const disk = new MemoryDisk();
   const startRestores = () => {
     const restores: ClusterRestores = new ClusterRestores(
       {
@@ -87,13 +90,13 @@ async function startServer() {
               .find((each) => each.definition === (definition as object))
               ?.run(input, context),
         } as Pick<Procedures, "call">,
-        vault: { seal: (text) => text, open: (sealed) => sealed },
+        state: memoryState(manifest, disk),
       },
-      { keysPath: join(folder, "keys"), directory: join(folder, "restore") },
+      { directory: join(folder, "restore") },
     );
     return restores;
   };
-  return { self, clusterDirectory, failed, files, maker, startRestores };
+  return { self, clusterDirectory, disk, failed, files, maker, startRestores };
 }
 
 const context = {} as CallContext;
@@ -101,7 +104,7 @@ const context = {} as CallContext;
 it("backs up a cluster once per mesh backup, and decrypts it with the kit's key", async () => {
   const kit = await newAgeKey();
   const view = { recipient: kit.recipient, createdAt: MESH_BACKUP.madeAt, createdBy: "ada" };
-  const { clusterDirectory, failed, maker, self, startRestores } = await startServer();
+  const { clusterDirectory, failed, maker, self, disk, startRestores } = await startServer();
   for (let time = 0; time < 2; time++) await maker.makeIfDue(MESH_BACKUP, view, signal);
   const [saved, ...others] = clusterDirectory.all();
   expect(saved).toMatchObject({ backup: MESH_BACKUP.id, objects: 2, trial: { state: "passed" } });
@@ -123,7 +126,7 @@ it("backs up a cluster once per mesh backup, and decrypts it with the kit's key"
   await opened.release();
   await again.forget(id);
   expect(readdirSync(join(folder, "restore"))).toEqual([]);
-  expect(readFileSync(join(folder, "keys"), "utf8")).toBe("{}");
+  expect(disk.texts.get("cluster-keys")).toBe("{}");
 });
 
 it("downloads a cluster backup through any node, or names the node that has it", async () => {

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { FileStore } from "@pi-controller/files";
 import type { K3sRestore } from "@pi-controller/hosts";
 import { type CallContext, type Implementation, implement, type Procedures } from "@pi-controller/procedures";
@@ -11,9 +11,12 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { MeshError, type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type FileKey, fileKeyOf, readAgeKey } from "../format/age.ts";
+import type { BackupsState } from "../state.ts";
 import { checkDatastore } from "./check-datastore.ts";
 import type { ClusterDirectory, ListedCluster } from "./cluster-directory.ts";
 import { openClusterFile } from "./cluster-file.ts";
+
+export const clusterKeysFormat: StateFormat<string, StateMap<string>> = stateMap(z.string());
 
 export interface ClusterRestoresComponents {
   readonly clusterDirectory: Pick<ClusterDirectory, "all" | "get">;
@@ -21,12 +24,10 @@ export interface ClusterRestoresComponents {
   readonly calls: Pick<Procedures, "call">;
   /** Whether a current or former member of this mesh, or of the one that it was restored from, made the signature. */
   readonly isGenuine: (node: string, signed: Uint8Array, signature: Uint8Array) => boolean;
-  readonly vault: Vault;
+  readonly state: BackupsState;
 }
 
 export interface ClusterRestoresOptions {
-  /** The encrypted file in which a node keeps the keys to individual backups. */
-  readonly keysPath: string;
   /** The directory into which data is unpacked for K3s. */
   readonly directory: string;
 }
@@ -49,31 +50,27 @@ export interface OpenedCluster extends K3sRestore {
 export class ClusterRestores {
   readonly #components: ClusterRestoresComponents;
   readonly #options: ClusterRestoresOptions;
-  readonly #keys: SealedMap<string>;
+  readonly #keys: StateMap<string>;
   #prepared: Promise<void> | undefined;
   readonly procedures: readonly Implementation[];
 
   constructor(components: ClusterRestoresComponents, options: ClusterRestoresOptions) {
     this.#components = components;
     this.#options = options;
-    this.#keys = new SealedMap(components, { path: options.keysPath, schema: z.string() });
+    this.#keys = components.state.open("clusterKeys", clusterKeysFormat);
     this.procedures = [
       implement(keepClusterKey, async ({ backup, fileKey }) => {
-        await this.prepare();
         await this.#keys.set(backup, fileKey);
       }),
     ];
   }
 
   /**
-   * Loads the keys, and deletes plaintext left by an interrupted restore, whose step will unpack it again. That step may resume
-   * before this feature has started, so every user of the keys calls this first.
+   * Deletes plaintext left by an interrupted restore, whose step will unpack it again. That step may resume
+   * before this feature has started, so `open` calls this too.
    */
   prepare(): Promise<void> {
-    this.#prepared ??= (async () => {
-      await this.#keys.load();
-      await rm(this.#options.directory, { recursive: true, force: true });
-    })();
+    this.#prepared ??= rm(this.#options.directory, { recursive: true, force: true });
     return this.#prepared;
   }
 
@@ -115,6 +112,7 @@ export class ClusterRestores {
   async open(id: string, signal: AbortSignal): Promise<OpenedCluster> {
     const { clusterDirectory, files, isGenuine } = this.#components;
     await this.prepare();
+    await this.#keys.load();
     const key = this.#keys.get(id);
     if (key === undefined) {
       throw new MeshError("FAILED_PRECONDITION", "This node no longer has the key for this backup");
@@ -146,8 +144,7 @@ export class ClusterRestores {
 
   /** Forgets the key of a backup that is not needed any more. */
   async forget(id: string): Promise<void> {
-    await this.prepare();
-    if (this.#keys.get(id) !== undefined) await this.#keys.set(id, undefined);
+    await this.#keys.update(id, () => undefined);
   }
 }
 

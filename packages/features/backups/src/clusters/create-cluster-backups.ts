@@ -43,8 +43,6 @@ export interface ClusterBackupsComponents
 export interface ClusterBackupsOptions {
   /** The version of this program. */
   readonly version: string;
-  /** The file with the keys to backups that this node is restoring. */
-  readonly clusterKeysPath: string;
   /** The directory into which backups are unpacked. */
   readonly clusterDataPath: string;
 }
@@ -62,7 +60,7 @@ export interface ClusterBackups {
 /** Backs up the data of clusters along with the mesh, each cluster in a file of its own. */
 export function createClusterBackups(
   components: ClusterBackupsComponents,
-  { clusterDataPath, clusterKeysPath, version }: ClusterBackupsOptions,
+  { clusterDataPath, version }: ClusterBackupsOptions,
 ): ClusterBackups {
   const { clock, directory, kit, logger } = components;
   const clusterDirectory = new ClusterDirectory(components);
@@ -73,7 +71,7 @@ export function createClusterBackups(
   );
   const restores = new ClusterRestores(
     { ...components, clusterDirectory },
-    { keysPath: clusterKeysPath, directory: join(clusterDataPath, "restore") },
+    { directory: join(clusterDataPath, "restore") },
   );
   const stopped = new AbortController();
   const onError = (error: unknown) =>

@@ -38,7 +38,7 @@ async function setUp(...others: string[]) {
     maintenance: { failure: undefined },
     now: () => 0,
     schedule: { current: () => ({ everyHours: 24, keep: 2 }) },
-    targets: new Targets({ ...context, ...ports, documentOf: (node) => documents.node(node) }, context.paths),
+    targets: new Targets({ ...context, ...ports, documentOf: (node) => documents.node(node) }),
   };
   async function problems(changes: Partial<ProblemComponents> = {}): Promise<Problem[]> {
     const source = backupProblemSource({ ...healthy, ...changes });

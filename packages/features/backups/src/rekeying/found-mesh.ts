@@ -9,11 +9,11 @@ import { type MeshContent, partsOf } from "../format/mesh-content.ts";
 import { newKitKey, pendingKit } from "../kit/changes.ts";
 import { kitText } from "../kit/kit-text.ts";
 import { signed } from "../kit/records.ts";
-import { writeMove, writePendingRestore } from "../pending-restore.ts";
+import { moveFormat, pendingRestoreFormat } from "../pending-restore.ts";
 import { MAX_FORMER_NODES } from "../records.ts";
 import { rootLabel } from "../root-label.ts";
 import { itemId, reservationName, type Snapshot } from "./plan.ts";
-import { progressFile } from "./progress.ts";
+import { progressFormat } from "./progress.ts";
 import type { NextMesh } from "./succession.ts";
 
 /** The admin's decisions about a plan. */
@@ -69,7 +69,7 @@ export async function foundMesh(next: NextMesh, choice: Choice): Promise<RekeyRe
       const kit = await writeContent(next, choice, mesh);
       await writeProgress(next, choice, mesh.meshId);
       const move = { mesh: mesh.meshId, formerNode: self.id, name: self.name, stop: next.activeStop() };
-      await writeMove(next.paths.move, move);
+      await next.state.open("move", moveFormat).set(move);
       await next.store(mesh.meshId, [...mesh.envelopes, ...(await next.signFirst(mesh))]);
       const rootFingerprint = new X509Certificate(root.certificatePem).fingerprint256;
       const passwords = [...mesh.passwords];
@@ -119,7 +119,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
   // A part can only restore itself as a whole. If something is left out, the rest waits for the admin's login.
   const isWhole = (part: string) => !leaveOut.some((id) => id.startsWith(itemId(part, "")));
-  await writePendingRestore(next.paths.restored, {
+  await next.state.open("restored", pendingRestoreFormat).set({
     mesh: mesh.meshId,
     from: {
       meshName: about.mesh.displayName ?? about.mesh.name,
@@ -148,7 +148,7 @@ async function writeProgress(next: NextMesh, choice: Choice, meshId: string): Pr
     .filter(({ id, kind }) => !leaveOut.includes(id) && !FOUNDING_KINDS.includes(kind))
     .map((item) => ({ ...item, problem: null }));
   const parts = Object.entries(partsOf(snapshot.content));
-  await progressFile(next.vault, next.paths.rekeying).set(meshId, {
+  await next.state.open("rekeying", progressFormat).set(meshId, {
     startedAt: new Date(nowMs).toISOString(),
     nodes: snapshot.plan.nodes.map(({ id, name }) => ({
       id,

@@ -1,4 +1,4 @@
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { rekeyStatusSchema } from "../contract/index.ts";
@@ -14,6 +14,4 @@ const progressSchema = z.object({
 export type Progress = z.infer<typeof progressSchema>;
 
 /** Stores the progress under the id of the new mesh. */
-export function progressFile(vault: Vault, path: string): SealedMap<Progress> {
-  return new SealedMap({ vault }, { path, schema: progressSchema });
-}
+export const progressFormat: StateFormat<Progress, StateMap<Progress>> = stateMap(progressSchema);

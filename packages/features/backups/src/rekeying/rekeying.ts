@@ -14,11 +14,11 @@ import { restorableParts, restoreDifference } from "../restore-part.ts";
 import { effectsOf, tasksOf } from "./advice.ts";
 import { type Choice, checkChoice, foundMesh } from "./found-mesh.ts";
 import { accountItems, contentItems, endingCredentials, plannedNodes, type Snapshot } from "./plan.ts";
-import { type Progress, progressFile } from "./progress.ts";
+import { type Progress, progressFormat } from "./progress.ts";
 
 export type RekeyingComponents = Pick<
   FeatureContext<typeof manifest>,
-  "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "paths" | "timeZone" | "vault"
+  "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "state" | "timeZone"
 > &
   Pick<BackupsPorts, "auditedCalls" | "parts" | "succession" | "trust"> &
   Pick<BackupModules, "lostNodes" | "schedule" | "targets">;
@@ -180,9 +180,9 @@ export class Rekeying {
   }
 
   async #load() {
-    const { paths, trust, vault } = this.#components;
+    const { state, trust } = this.#components;
     const { meshId } = trust.view;
-    const file = progressFile(vault, paths.rekeying);
+    const file = state.open("rekeying", progressFormat);
     await file.load();
     const progress = file.get(meshId);
     if (progress !== undefined) return { progress, save: (next?: Progress) => file.set(meshId, next) };

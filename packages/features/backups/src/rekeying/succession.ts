@@ -1,8 +1,5 @@
-import type { Vault } from "@pi-controller/feature/sealed-map";
 import type { CallContext } from "@pi-controller/procedures";
-import type { PathsOf } from "@pi-controller/schema";
 import type { SigningKey } from "@pi-controller/trust";
-import type { manifest } from "../manifest.ts";
 import type { PinRestores } from "../ports.ts";
 import type { RestoreMeshComponents } from "../restore-mesh.ts";
 
@@ -11,8 +8,6 @@ export interface NextMesh
   extends Omit<RestoreMeshComponents, "now" | "signer">,
     Pick<PinRestores, "activeStop"> {
   readonly formerAuthority: Pick<SigningKey, "sign">;
-  readonly paths: PathsOf<typeof manifest>;
-  readonly vault: Vault;
 }
 
 /** Port: takes this node to a mesh with new keys. Both methods need an admin's password. */

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh } from "@pi-controller/feature/testing";
@@ -9,7 +10,7 @@ import type { Listed } from "../directory.ts";
 import { manifest } from "../manifest.ts";
 import { HAND_OVER_TARGET, retirementsCollection, targetsCollection } from "../records.ts";
 import type { CopyTarget, TargetSettings } from "./copy-target.ts";
-import { TargetSecrets, Targets } from "./targets.ts";
+import { Targets, targetsFormat } from "./targets.ts";
 // Preloaded, because the virtual clock does not wait for imports.
 import "./shared-targets.ts";
 import "./ssh-target.ts";
@@ -26,6 +27,7 @@ const BUCKET = {
   targetPassword: "first-key",
 } as const;
 const ID = "01JAAAAAAAAAAAAAAAAAAAA900";
+const FILES = ["backup-targets", "shared-backup-targets"];
 const holdings = defineCollection({
   name: "held-backup-targets",
   schema: z.object({ secretDigest: z.string(), proof: z.string() }),
@@ -71,20 +73,17 @@ async function startMesh(...names: string[]) {
     manifests: [manifest],
     features(context, { node }) {
       contexts.set(node.name, context);
-      const targets = new Targets(
-        {
-          ...context,
-          own: context.documents.own,
-          documentOf: (id) => context.documents.node(id),
-          files: { fetch: async () => "" },
-          openTarget: async () => bucket.target,
-          onInherited: (message) => void inherited.push(message),
-          newId: () => ID,
-          sign: (bytes) => Buffer.concat([Buffer.from(node.id), bytes]),
-          onCopyFailed: (_, problem) => void alerts.push(problem),
-        },
-        context.paths,
-      );
+      const targets = new Targets({
+        ...context,
+        own: context.documents.own,
+        documentOf: (id) => context.documents.node(id),
+        files: { fetch: async () => "" },
+        openTarget: async () => bucket.target,
+        onInherited: (message) => void inherited.push(message),
+        newId: () => ID,
+        sign: (bytes) => Buffer.concat([Buffer.from(node.id), bytes]),
+        onCopyFailed: (_, problem) => void alerts.push(problem),
+      });
       return { backups: { services: [targets], targets } };
     },
   });
@@ -107,8 +106,8 @@ async function startMesh(...names: string[]) {
     /** The nodes whose card has this text, once it is decrypted. */
     cardsWith: (text: string) =>
       [...contexts.keys()].filter((name) => {
-        const { paths, vault } = contextOf(name);
-        return [paths.targets, paths.sharedTargets].some(
+        const { vault } = contextOf(name);
+        return FILES.map((file) => join(mesh.node(name).directory, file)).some(
           (path) => existsSync(path) && vault.open(readFileSync(path, "utf8")).includes(text),
         );
       }),
@@ -157,10 +156,24 @@ describe("a target on a server", () => {
     expect([[...bucket.files], alerts]).toEqual([[2, 3], []]);
   });
 
+  it.each(FILES)("keeps its credentials through a read error of %s", async (file) => {
+    const { add, at, bucket, copy, mesh } = await startMesh("a");
+    await add("a");
+    const path = join(mesh.node("a").directory, file);
+    renameSync(path, `${path}.away`);
+    mkdirSync(path);
+    await mesh.restart("a");
+    await expect(copy(1)).rejects.toThrow(`cannot read its file ${file}`);
+    rmdirSync(path);
+    renameSync(`${path}.away`, path);
+    await copy(1);
+    expect([bucket.writes, at("a").all()]).toMatchObject([[1], [{ problem: null }]]);
+  });
+
   it("is shared without a login if an earlier release stored it", async () => {
     const { bucket, contextOf, copy, mesh } = await startMesh("a", "b");
-    const { documents, paths, vault } = contextOf("a");
-    await new TargetSecrets({ vault }, { path: paths.targets }).set(ID, BUCKET);
+    const { documents, state } = contextOf("a");
+    await state.open("targets", targetsFormat).set(ID, BUCKET);
     await documents.own
       .collection(targetsCollection)
       .put(ID, { id: ID, kind: "s3", place: BUCKET.place, copies: [], copiedAt: null, problem: null });
@@ -175,11 +188,11 @@ describe("a target on a server", () => {
   it.each(["its card", "a card from an earlier release"])(
     "stays removed when its node returns with %s",
     async (card) => {
-      const { add, at, bucket, cardsWith, contextOf, copy, mesh } = await startMesh("a", "b", "c");
+      const { add, at, bucket, cardsWith, copy, mesh } = await startMesh("a", "b", "c");
       await add("a");
       mesh.crash("a");
       await mesh.run(at("b").remove(ID));
-      if (card !== "its card") rmSync(contextOf("a").paths.sharedTargets);
+      if (card !== "its card") rmSync(join(mesh.node("a").directory, "shared-backup-targets"));
       await mesh.start("a");
       await copy(1);
       expect([cardsWith("first-key"), bucket.writes, at("c").all()]).toEqual([[], [], []]);
@@ -219,8 +232,9 @@ describe("a target on a server", () => {
     await add("b", { ...BUCKET, targetPassword: "second-key" });
     await mesh.start("a");
     await copy(1);
-    const { paths, vault } = contextOf("a");
-    expect(vault.open(readFileSync(paths.targets, "utf8"))).toContain("second-key");
+    const { vault } = contextOf("a");
+    const path = join(mesh.node("a").directory, "backup-targets");
+    expect(vault.open(readFileSync(path, "utf8"))).toContain("second-key");
   });
 
   it("has a fourth holder only while one has been down for six hours", async () => {

@@ -6,7 +6,7 @@ import {
   type ProvenHolders,
   provenHolders,
 } from "@pi-controller/feature/proven-holders";
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { SerialQueue, type Service } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -18,6 +18,7 @@ import {
   type TargetRecord,
   targetsCollection,
 } from "../records.ts";
+import type { BackupsState } from "../state.ts";
 import type { TargetSettings } from "./copy-target.ts";
 
 /** Limits what other members can make this node store and connect to. */
@@ -46,15 +47,17 @@ type Secret = z.infer<typeof secretSchema>;
 type SharedRecord = z.infer<typeof recordSchema>;
 type Entry = z.infer<typeof entrySchema>;
 
+export const sharedTargetsFormat: StateFormat<Entry, StateMap<Entry>> = stateMap(entrySchema);
+
 export interface SharedTargetsComponents
   extends Pick<MeshContext, "clock" | "documents" | "network" | "nodes" | "siteOf"> {
-  readonly vault: Vault;
+  readonly state: BackupsState;
   /** Called once when a node that a target came from has left the mesh. @param message complete, for the owner */
   readonly onInherited?: (message: string) => void;
   /** Signs with this node's key, deterministically. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   /** The targets that were added on this node. They stay in that file, which is the one that earlier releases read. */
-  readonly secrets: Pick<SealedMap<TargetSettings>, "all" | "get" | "set">;
+  readonly secrets: Pick<StateMap<TargetSettings>, "all" | "get" | "set">;
 }
 
 /**
@@ -65,13 +68,14 @@ export interface SharedTargetsComponents
 export class SharedTargets implements Service {
   readonly name = "shared backup targets";
   readonly #components: SharedTargetsComponents;
-  readonly #file: SealedMap<Entry>;
+  readonly #file: StateMap<Entry>;
   readonly #placement: ProvenHolders<SharedRecord, Secret>;
+  /** A change spans both files and the mesh document. */
   readonly #writes = new SerialQueue();
 
-  constructor(components: SharedTargetsComponents, { path }: { readonly path: string }) {
+  constructor(components: SharedTargetsComponents) {
     this.#components = components;
-    this.#file = new SealedMap(components, { path, schema: entrySchema });
+    this.#file = components.state.open("sharedTargets", sharedTargetsFormat);
     this.#placement = provenHolders<SharedRecord, Secret>(components, {
       collection: "held-backup-targets",
       method: { name: HAND_OVER_TARGET, maxRequestBytes: 128 * 1024, timeoutMs: 5_000 },

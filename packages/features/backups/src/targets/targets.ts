@@ -1,8 +1,7 @@
-import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { SealedMap, type Vault } from "@pi-controller/feature/sealed-map";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { CallOrigin } from "@pi-controller/procedures";
 import {
@@ -31,6 +30,10 @@ const CHECK_SERVER_EVERY_MS = 3_600_000;
 const CHECK_WATCHED_SERVER_EVERY_MS = 50_000;
 const MAX_PROBLEM_CHARACTERS = 500;
 
+export const targetsFormat: StateFormat<TargetSettings, StateMap<TargetSettings>> = stateMap(
+  targetAdditionSchema.omit({ node: true }),
+);
+
 export interface TargetsComponents
   extends TargetSyncComponents,
     Pick<TargetWatchComponents, "onCopyFailed">,
@@ -47,9 +50,9 @@ type ListedTarget = TargetRecord & { readonly node: NodeId };
 /** The storage outside the mesh that this node copies backups to. Most of its code is loaded with the first target. */
 export class Targets implements Service {
   readonly name = "backup targets";
-  readonly #secrets: TargetSecrets;
+  /** The addresses and credentials of the targets that were added on this node. */
+  readonly #secrets: StateMap<TargetSettings>;
   readonly #shared: LazyService<SharedTargets>;
-  readonly #sharedPath: string;
   readonly #subscriptions = new Subscriptions();
   readonly #components: TargetsComponents;
   readonly #queue = new SerialQueue();
@@ -61,24 +64,20 @@ export class Targets implements Service {
   /** Loaded once the mesh has a target. */
   #watch: TargetWatch | undefined;
 
-  constructor(
-    components: TargetsComponents,
-    paths: { readonly targets: string; readonly sharedTargets: string },
-  ) {
+  constructor(components: TargetsComponents) {
     this.#components = components;
-    this.#secrets = new TargetSecrets(components, { path: paths.targets });
-    this.#sharedPath = paths.sharedTargets;
+    this.#secrets = components.state.open("targets", targetsFormat);
     this.#shared = new LazyService("shared backup targets", async () => {
       const { SharedTargets } = await import("./shared-targets.ts");
-      return new SharedTargets({ ...components, secrets: this.#secrets }, { path: this.#sharedPath });
+      return new SharedTargets({ ...components, secrets: this.#secrets });
     });
   }
 
   async start(): Promise<void> {
-    await this.#secrets.load();
     await this.#shared.start();
-    const hasServer = this.#secrets.all().some(([, { kind }]) => kind !== "folder");
-    if (hasServer || existsSync(this.#sharedPath)) await this.#shared.load();
+    await this.#load().catch((error: unknown) =>
+      this.#components.logger.warn({ error }, "Could not load the backup targets yet"),
+    );
     this.#subscriptions.add(
       this.#components.network.handle(HAND_OVER_TARGET, async (request) =>
         (await this.#shared.load()).answer(request),
@@ -89,6 +88,13 @@ export class Targets implements Service {
   async stop(): Promise<void> {
     this.#subscriptions.end();
     await this.#shared.stop();
+  }
+
+  /** Precedes each use of the credentials, so that unreadable ones never count as lost. @throws MeshError UNAVAILABLE */
+  async #load(): Promise<void> {
+    await this.#secrets.load();
+    const hasServer = this.#secrets.values().some(({ kind }) => kind !== "folder");
+    if (hasServer || this.#components.state.exists("sharedTargets")) await this.#shared.load();
   }
 
   /** The targets of all nodes. */
@@ -161,6 +167,7 @@ export class Targets implements Service {
     settings: TargetSettings,
     beginChange?: CallOrigin["beginChange"],
   ): Promise<{ readonly hostKey: string } | { readonly id: string }> {
+    await this.#load();
     const { sshPlace, sshSettingsToStore } = await import("./ssh-target.ts");
     const { testTarget } = await import("./verify.ts");
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
@@ -257,6 +264,7 @@ export class Targets implements Service {
 
   /** Connects to a target whose credentials this node has. The caller closes it. @throws MeshError NOT_FOUND; and as `openTarget` */
   async open(id: string): Promise<CopyTarget> {
+    await this.#load();
     const shared = this.#shared.loaded?.settingsOf(id);
     if (shared !== undefined) return this.#components.openTarget(shared);
     const { mountPoint } = this.#get(id);
@@ -272,6 +280,7 @@ export class Targets implements Service {
   /** Makes all nodes forget a target and its credentials. The copies stay. @throws MeshError NOT_FOUND */
   async remove(id: string, beginChange?: CallOrigin["beginChange"]): Promise<void> {
     const { own } = this.#components;
+    await this.#load();
     if (this.#settingsOf(id) === undefined) this.#get(id);
     await this.#queue.run(async () => {
       beginChange?.();
@@ -286,6 +295,7 @@ export class Targets implements Service {
   async copy(wanted: CopiedBackups, signal: AbortSignal): Promise<void> {
     const checkEveryMs = this.#isWatched ? CHECK_WATCHED_SERVER_EVERY_MS : CHECK_SERVER_EVERY_MS;
     this.#isWatched = false;
+    await this.#load();
     await this.#share();
     await this.#checkOtherNodes(wanted);
     await this.#tellForgotten();
@@ -370,14 +380,5 @@ export class Targets implements Service {
     // Another holder may have removed the target meanwhile.
     if (this.#settingsOf(id) !== undefined && !isDeepStrictEqual(after, before))
       await own.collection(targetsCollection).put(id, after);
-  }
-}
-
-const schema = targetAdditionSchema.omit({ node: true });
-
-/** The addresses and credentials of the targets that were added on this node. */
-export class TargetSecrets extends SealedMap<TargetSettings> {
-  constructor(components: { readonly vault: Vault }, { path }: { readonly path: string }) {
-    super(components, { path, schema });
   }
 }

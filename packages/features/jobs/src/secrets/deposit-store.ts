@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Vault } from "@pi-controller/feature/sealed-map";
+import type { Vault } from "@pi-controller/feature/state";
 import {
   type Clock,
   ifThere,

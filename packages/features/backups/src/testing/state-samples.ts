@@ -1,0 +1,53 @@
+import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { clusterKeysFormat } from "../clusters/cluster-restores.ts";
+import type { manifest } from "../manifest.ts";
+import { moveFormat, type PendingRestore, pendingRestoreFormat } from "../pending-restore.ts";
+import { type Progress, progressFormat } from "../rekeying/progress.ts";
+import { scheduleFormat } from "../schedule.ts";
+import type { TargetSettings } from "../targets/copy-target.ts";
+import { sharedTargetsFormat } from "../targets/shared-targets.ts";
+import { targetsFormat } from "../targets/targets.ts";
+
+const at = new Date(0).toISOString();
+const node = sampleNodeId(1);
+const schedule = { everyHours: 24, keep: 14 };
+const move = { mesh: "new mesh", formerNode: node, name: "shed" };
+const progress: Progress = { startedAt: at, remaining: [], tasks: [], nodes: [], parts: {} };
+const bucket: TargetSettings = {
+  kind: "s3",
+  place: "https://s3.invalid/pis",
+  userName: "id",
+  targetPassword: "key",
+};
+const sharedRecord = { id: "01JAAAAAAAAAAAAAAAAAAAA001", home: node, site: "", secretDigest: "a".repeat(64) };
+const restore: PendingRestore = {
+  mesh: "new mesh",
+  from: { meshName: "home", madeAt: at },
+  replaces: null,
+  nodes: [],
+  reservations: [],
+  clusters: [],
+  schedule,
+  kit: { recipient: "age1", createdAt: at, createdBy: "ada", signature: "signature" },
+  settings: [],
+};
+
+export const stateSamples: StateSamples<typeof manifest> = {
+  restored: stateSample(pendingRestoreFormat, [restore, { ...restore, replaces: "shed" }]),
+  move: stateSample(moveFormat, [move, { ...move, stop: { by: "ada", reason: "smoke" } }]),
+  rekeying: stateSample(progressFormat, [
+    progress,
+    { ...progress, nodes: [{ id: node, name: "shed", isChosen: true }] },
+  ]),
+  targets: stateSample(targetsFormat, [bucket, { kind: "folder", place: "/mnt/usb" }]),
+  sharedTargets: stateSample(sharedTargetsFormat, [
+    { record: sharedRecord, secret: { salt: "first", settings: bucket, replaces: null } },
+    { record: sharedRecord, secret: { salt: "second", settings: bucket, replaces: "b".repeat(64) } },
+  ]),
+  schedule: stateSample(scheduleFormat, [
+    { schedule, version: 0, signature: "" },
+    { schedule: { everyHours: null, keep: 2 }, version: 1, signature: "signature" },
+  ]),
+  clusterKeys: stateSample(clusterKeysFormat, [`${"A".repeat(22)}==`, `${"Q".repeat(22)}==`]),
+};

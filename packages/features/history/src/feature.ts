@@ -18,6 +18,7 @@ import {
 } from "./contract/index.ts";
 import { LocalHistory } from "./local-history.ts";
 import type { manifest } from "./manifest.ts";
+import { savingProblems } from "./problems.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
 import { pageFile } from "./store/page-file.ts";
 
@@ -32,7 +33,7 @@ const handlers = () => import("./handlers.ts");
 
 /** Records this node's devices and metrics, and answers queries for the history of any node. */
 export function historyFeature(
-  context: MeshContext & Pick<FeatureContext<typeof manifest>, "paths">,
+  context: MeshContext & Pick<FeatureContext<typeof manifest>, "paths" | "state">,
   { correctMeter, devices, wording }: HistoryPorts,
 ): Feature {
   const { clock, logger, nodes, paths, trust } = context;
@@ -44,7 +45,7 @@ export function historyFeature(
     nodeClock: trust.clock,
     file: pageFile(paths.changes),
   });
-  const components = { ...context, changes, devices, wording, history, lostPath: paths.lostHistory };
+  const components = { ...context, changes, devices, wording, history };
   const backups = historyBackups(components);
   return {
     procedures: [
@@ -75,6 +76,7 @@ export function historyFeature(
         (await handlers()).exportNode(components, query, call),
       ),
     ],
+    problems: { current: () => savingProblems(nodes, history.saveError ?? changes.saveError) },
     backupParts: backups.backupParts,
     onMetricsSample: recordMetrics(history.recorder),
     services: [

@@ -89,6 +89,11 @@ export class LocalHistory implements Service {
     return this.#saveError && `New values cannot be saved: ${this.#saveError.slice(0, 400)}.`;
   }
 
+  /** Why the last save has failed; undefined if it has not. */
+  get saveError(): string | undefined {
+    return this.#saveError;
+  }
+
   /** The columns that are being recorded, and then the others that have a history. */
   columns(): Promise<Column[]> {
     return this.#request(async (store) => {

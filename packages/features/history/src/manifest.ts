@@ -6,16 +6,22 @@ export const manifest = defineManifest({
     /** The history of this node's devices and metrics. */
     history: {
       name: "history",
+      kind: "database",
       isLarge: true,
       ifLost: "the history of this node and its devices starts over",
     },
     /** The lists of changes of this node's devices. */
     changes: {
       name: "device-changes",
+      kind: "database",
       isLarge: true,
       ifLost: "the lists of changes of this node's devices start over",
     },
     /** The history of lost nodes from a restored backup, until machines replace them. */
-    lostHistory: { name: "lost-history.json" },
+    lostHistory: {
+      name: "lost-history.json",
+      ifLost: "the history of lost nodes has to be restored from the backup again",
+      whenFull: "refuse",
+    },
   },
 });

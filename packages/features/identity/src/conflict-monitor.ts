@@ -1,23 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import type { StateValue } from "@pi-controller/feature/state";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import {
-  type Clock,
-  type Logger,
-  repeat,
-  type Service,
-  Subscriptions,
-  writePrivateFile,
-} from "@pi-controller/runtime";
-import {
-  type NodeMachine,
-  runIdSchema,
-  type SignOfLifeQuestion,
-  signOfLifeAnswerSchema,
-  signOfLifeSchema,
-} from "@pi-controller/schema";
-import * as z from "zod";
+import { type Clock, type Logger, repeat, type Service, Subscriptions } from "@pi-controller/runtime";
+import { type NodeMachine, type SignOfLifeQuestion, signOfLifeAnswerSchema } from "@pi-controller/schema";
+import type { Contest } from "./contest.ts";
 import type { Duplicate, DuplicateRegistry } from "./duplicate-registry.ts";
 import type { OwnRun } from "./own-run.ts";
 import { readSign } from "./sign-of-life.ts";
@@ -29,6 +15,7 @@ const DISMISSAL_DELAY_MS = 10_000;
 
 export interface IdentityConflictMonitorComponents {
   readonly run: OwnRun;
+  readonly contestFile: StateValue<Contest>;
   readonly duplicates: DuplicateRegistry;
   readonly signer: Pick<SelfReportSigner, "verify">;
   /**
@@ -56,33 +43,36 @@ export interface IdentityConflictMonitorComponents {
  */
 export class IdentityConflictMonitor implements Service {
   readonly name = "own identity";
-  /** Whether the conflict dates from before this run. Known before anything starts. */
-  readonly wasContested: boolean;
   readonly #components: IdentityConflictMonitorComponents;
-  readonly #contestPath: string;
   /** This machine's runs since the conflict became known. */
-  readonly #runs: ReadonlySet<string>;
+  readonly #runs: Set<string>;
   readonly #stopped = new AbortController();
   readonly #subscriptions = new Subscriptions();
-  #isContested: boolean;
+  #isContested = false;
   #isSettled = false;
   #isMeeting = false;
-  #saving: Promise<void> = Promise.resolve();
 
-  constructor(components: IdentityConflictMonitorComponents, contestPath: string) {
-    const earlier = readContest(contestPath);
+  constructor(components: IdentityConflictMonitorComponents) {
     this.#components = components;
-    this.#contestPath = contestPath;
-    this.#runs = new Set([components.run.id, ...(earlier?.runs ?? [])]);
-    this.wasContested = earlier !== undefined;
-    this.#isContested = this.wasContested;
+    this.#runs = new Set([components.run.id]);
   }
 
+  /** Whether a conflict dates from before this run. An unreadable file counts, since only a conflict creates it. */
+  async wasContested(): Promise<boolean> {
+    this.#isContested ||= await this.#components.contestFile.read().then(Boolean, () => true);
+    return this.#isContested;
+  }
+
+  /** The file must be loaded by now. */
   async start(): Promise<void> {
-    const { duplicates, run } = this.#components;
-    const contest = readContest(this.#contestPath);
+    const { contestFile, duplicates, onSettled, run } = this.#components;
+    const contest = contestFile.get();
+    // The file was unreadable, and has been moved away. Only a restart releases the pins.
+    if (contest === undefined && this.#isContested) return onSettled("kept");
     if (contest !== undefined) {
-      await writeContest(this.#contestPath, { ...contest, runs: [...this.#runs] });
+      this.#isContested = true;
+      for (const earlier of contest.runs) this.#runs.add(earlier);
+      await contestFile.set({ ...contest, runs: [...this.#runs] });
       duplicates.report(run.node, contest.signs);
     }
     this.#subscriptions.add(duplicates.observe(() => this.#update()));
@@ -93,7 +83,7 @@ export class IdentityConflictMonitor implements Service {
   async stop(): Promise<void> {
     this.#stopped.abort(new Error("stopped"));
     this.#subscriptions.end();
-    await this.#saving;
+    await this.#components.contestFile.settled();
   }
 
   /** Checks an unverified claim that a machine at these URLs has this node's identity. */
@@ -162,7 +152,7 @@ export class IdentityConflictMonitor implements Service {
   }
 
   #becomeContested({ signs }: Duplicate): void {
-    const { logger, onContested } = this.#components;
+    const { contestFile, logger, onContested } = this.#components;
     if (this.#isContested) return;
     this.#isContested = true;
     this.#keepAsking();
@@ -173,18 +163,20 @@ export class IdentityConflictMonitor implements Service {
       "Another machine has the identity of this node, probably because a memory card was copied. The outputs of both go to " +
         "their safe states and cannot be driven. Choose which machine to keep in the web UI of any node.",
     );
-    this.#saving = writeContest(this.#contestPath, { runs: [...this.#runs], signs: [...signs] }).catch(
-      (error: unknown) => logger.warn({ error }, "Could not record that this node runs on two machines"),
-    );
+    contestFile
+      .set({ runs: [...this.#runs], signs: [...signs] })
+      .catch((error: unknown) =>
+        logger.warn({ error }, "Could not record that this node runs on two machines"),
+      );
   }
 
   #keepIdentity(): void {
-    const { logger, onSettled } = this.#components;
+    const { contestFile, logger, onSettled } = this.#components;
     logger.warn(
       {},
       "This machine was chosen to keep the node's identity: restarting to drive its pins again",
     );
-    rm(this.#contestPath, { force: true }).then(
+    contestFile.set(undefined).then(
       () => onSettled("kept"),
       (error: unknown) =>
         logger.error({ error }, "Could not record that this machine keeps the node's identity"),
@@ -201,29 +193,4 @@ export class IdentityConflictMonitor implements Service {
     );
     this.#subscriptions.add(clock.setTimer(() => onSettled("dismissed"), DISMISSAL_DELAY_MS));
   }
-}
-
-const contestSchema = z.object({
-  /** This machine's runs since the conflict became known. */
-  runs: z.array(runIdSchema),
-  signs: z.array(signOfLifeSchema),
-});
-/** An undecided conflict with another machine that has the same identity. */
-type Contest = z.infer<typeof contestSchema>;
-
-/**
- * The conflict is kept in a file, so that a restarted node drives no pins even during startup.
- *
- * @returns undefined if there is no readable conflict; the other machine is then detected again
- */
-function readContest(path: string): Contest | undefined {
-  try {
-    return contestSchema.parse(JSON.parse(readFileSync(path, "utf8")));
-  } catch {
-    return undefined;
-  }
-}
-
-function writeContest(path: string, contest: Contest): Promise<void> {
-  return writePrivateFile(path, JSON.stringify(contest));
 }

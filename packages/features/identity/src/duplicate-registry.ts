@@ -104,6 +104,11 @@ export class DuplicateRegistry implements Service {
     return found?.machines.some(({ run }) => this.#dismissals.has(run)) ? undefined : found;
   }
 
+  /** The conflicts that are still undecided. */
+  all(): readonly Duplicate[] {
+    return [...this.#duplicates.keys()].flatMap((node) => this.of(node) ?? []);
+  }
+
   dismissalsOf(node: NodeId): readonly Dismissal[] {
     return [...this.#dismissals.values()].filter((dismissal) => dismissal.node === node);
   }

@@ -4,6 +4,7 @@ import type { Introduction } from "@pi-controller/mesh";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId, type NodeMachine } from "@pi-controller/schema";
 import { askUnverified } from "@pi-controller/trust";
+import { contestFormat } from "./contest.ts";
 import { createIdentity, type Identity } from "./identity.ts";
 import type { manifest } from "./manifest.ts";
 
@@ -53,6 +54,7 @@ export function identityFeature(
   const identity = createIdentity(
     {
       ...context,
+      contestFile: context.state.open("contest", contestFormat),
       introduction: ports.introduction,
       onSettled: ports.onSettled,
       describe: () => ({
@@ -70,19 +72,20 @@ export function identityFeature(
         if (node !== self) report(node, machines);
       },
     },
-    { self, runId, contestPath: context.paths.contest },
+    { self, runId },
   );
   identity.serve(network);
   // It starts before the pins, so that a node in an undecided conflict never drives an output.
   const earlierConflict: Service = {
     name: "earlier identity conflict",
     async start() {
-      if (identity.isContested) suspendPins([]);
+      if (await identity.wasContested()) suspendPins([]);
     },
     stop: async () => {},
   };
   return {
     identity,
+    problems: { current: () => identity.problems() },
     procedures: identity.procedures,
     earlyServices: [earlierConflict],
     services: identity.services,

@@ -1,4 +1,6 @@
-import type { SignedRecordSource } from "@pi-controller/feature";
+import type { KnownNodes, SignedRecordSource } from "@pi-controller/feature";
+import type { Problem } from "@pi-controller/feature/problems";
+import { afterLoading } from "@pi-controller/feature/state";
 import type { Introduction, Network, SelfReportSigner } from "@pi-controller/mesh";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
@@ -14,12 +16,14 @@ import { keepMachine } from "./contract/index.ts";
 import { DuplicateRegistry, type DuplicateRegistryComponents } from "./duplicate-registry.ts";
 import { type DuplicateWatchComponents, duplicateWatch } from "./duplicate-watch.ts";
 import { ownRun } from "./own-run.ts";
+import { duplicateProblem } from "./problems.ts";
 import { isAskedBy } from "./sign-of-life.ts";
 
 export interface IdentityComponents
-  extends Pick<IdentityConflictMonitorComponents, "ask" | "onContested" | "onSettled">,
+  extends Pick<IdentityConflictMonitorComponents, "ask" | "contestFile" | "onContested" | "onSettled">,
     Pick<DuplicateWatchComponents, "introduction">,
     DuplicateRegistryComponents {
+  readonly nodes: Pick<KnownNodes, "all" | "nameOf">;
   readonly signer: SelfReportSigner;
   /** Describes this machine to the admin who has to choose. */
   readonly describe: () => Omit<NodeMachine, "run">;
@@ -35,7 +39,8 @@ export interface Identity {
   /** The id of this run. A peer that announces this node with another id runs on another machine. */
   readonly run: string;
   /** Whether a conflict with another machine was still undecided when this peer started. */
-  readonly isContested: boolean;
+  wasContested(): Promise<boolean>;
+  problems(): readonly Problem[];
   /** The machines that share a node's identity; empty if there is no conflict. */
   machinesOf(node: NodeId): readonly NodeMachine[];
   /** Checks a claim, heard over mDNS, that the machine at these URLs has this node's identity. */
@@ -50,21 +55,23 @@ export interface Identity {
 /** Detects when several machines run as one node, and lets an admin decide which of them keeps the identity. */
 export function createIdentity(
   components: IdentityComponents,
-  options: { readonly self: NodeId; readonly runId: string; readonly contestPath: string },
+  options: { readonly self: NodeId; readonly runId: string },
 ): Identity {
-  const { confirm, describe, signer } = components;
+  const { confirm, contestFile, describe, nodes, signer } = components;
   const run = ownRun(options.self, signer, describe, options.runId);
   const duplicates = new DuplicateRegistry(components);
   const watch = duplicateWatch({ ...components, duplicates, run });
-  const conflictMonitor = new IdentityConflictMonitor(
-    { ...components, duplicates, run },
-    options.contestPath,
-  );
+  const conflictMonitor = new IdentityConflictMonitor({ ...components, duplicates, run });
   return {
     introduction: watch,
     serve: (network) => watch.serve(network),
     run: run.id,
-    isContested: conflictMonitor.wasContested,
+    wasContested: () => conflictMonitor.wasContested(),
+    problems: () =>
+      duplicates
+        .all()
+        .filter(({ node }) => nodes.all().includes(node))
+        .map((each) => duplicateProblem(each, nodes.nameOf(each.node))),
     machinesOf: (node) => duplicates.of(node)?.machines ?? [],
     meet: (urls) => void conflictMonitor.meet(urls),
     answer(question) {
@@ -82,7 +89,7 @@ export function createIdentity(
         await duplicates.keep(id, kept, context);
       }),
     ],
-    services: [duplicates, watch, conflictMonitor],
+    services: [duplicates, watch, afterLoading([contestFile], conflictMonitor)],
     signedRecords: [duplicates.decisions],
   };
 }

@@ -15,6 +15,7 @@ export const manifest = defineManifest({
     contest: {
       name: "identity-contest",
       ifLost: "detection of other machines with this identity starts over",
+      whenFull: "refuse",
     },
   },
 });

@@ -1,10 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedStore } from "@pi-controller/document/simulated";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryDisk, memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { CallContext } from "@pi-controller/procedures";
@@ -12,9 +9,11 @@ import { seededRandom, silentLogger, startAll, stopAll } from "@pi-controller/ru
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { contestFormat } from "./contest.ts";
 import { keepMachine } from "./contract/index.ts";
 import { dismissedMachinesCollection } from "./duplicate-registry.ts";
 import { createIdentity, type Identity } from "./identity.ts";
+import { manifest } from "./manifest.ts";
 
 const NODE = "12D3KooWNode";
 
@@ -30,21 +29,20 @@ interface Machine {
 
 describe("two machines with one identity that only see each other", () => {
   let clock: VirtualClock;
-  let folder: string;
+  let cards: Record<"copy" | "original", MemoryDisk>;
   const machines = new Map<string, Machine>();
   /** How many signatures were checked. */
   let checked = 0;
   beforeEach(() => {
     clock = new VirtualClock();
-    folder = mkdtempSync(join(tmpdir(), "identity-"));
+    cards = { copy: new MemoryDisk(), original: new MemoryDisk() };
   });
   afterEach(async () => {
     for (const machine of machines.values()) await finish(machine.stop());
     machines.clear();
-    rmSync(folder, { recursive: true });
   });
 
-  /** Real file I/O takes event loop turns, but no virtual time. */
+  /** Verifying proofs takes event loop turns, but no virtual time. */
   async function finish<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = work.finally(() => {
@@ -66,7 +64,7 @@ describe("two machines with one identity that only see each other", () => {
   }
 
   /** Starts a run of the node on the named machine. */
-  async function start(name: string): Promise<Machine> {
+  async function start(name: keyof typeof cards): Promise<Machine> {
     const random = seededRandom(1);
     const hub = new SimulatedNetwork({ clock, random });
     const disk = new SimulatedDisk({ clock, random });
@@ -87,7 +85,8 @@ describe("two machines with one identity that only see each other", () => {
         signer: simulatedSigner(NODE),
         introduction: { introduce: async () => {}, answer: async () => new Uint8Array() },
         documents,
-        nodes: { nameOf: (node) => node },
+        contestFile: memoryState(manifest, cards[name], { clock }).open("contest", contestFormat),
+        nodes: { all: () => [NODE], nameOf: (node) => node },
         describe: () => ({ hostName: "pi", urls: [url], startedAt: new Date(clock.now()).toISOString() }),
         ask: async (asked, question) => {
           const machine = machines.get(asked);
@@ -113,7 +112,7 @@ describe("two machines with one identity that only see each other", () => {
         clock,
         logger: silentLogger,
       },
-      { self: NODE, runId: randomBytes(16).toString("hex"), contestPath: join(folder, name) },
+      { self: NODE, runId: randomBytes(16).toString("hex") },
     );
     const services = [documents, ...identity.services];
     const machine = { url, identity, documents, told, stop: () => stopAll(services) };
@@ -154,18 +153,37 @@ describe("two machines with one identity that only see each other", () => {
     expect(original.identity.machinesOf(NODE)).toEqual([]);
   });
 
+  it("are listed as a problem until an admin decides", async () => {
+    const [original] = await startBoth();
+    expect(original.identity.problems()).toMatchObject([{ title: `${NODE} runs on two machines` }]);
+    await keep(original, original.identity.run);
+    expect(original.identity.problems()).toEqual([]);
+  });
+
+  it("stay in conflict while its file is unreadable, and can be settled afterwards", async () => {
+    const [original, copy] = await startBoth();
+    await finish(original.stop());
+    cards.original.unreadable.add("identity-contest");
+    const restarted = await start("original");
+    expect(await restarted.identity.wasContested()).toBe(true);
+    cards.original.unreadable.clear();
+    await keep(copy, original.identity.run);
+    await pass(15_000);
+    expect(restarted.told).toEqual(["kept"]);
+  });
+
   it("stay in conflict across a restart until an admin decides", async () => {
     const [original, copy] = await startBoth();
     await finish(original.stop());
     const restarted = await start("original");
-    expect(restarted.identity.isContested).toBe(true);
+    expect(await restarted.identity.wasContested()).toBe(true);
     // Uses the run id that users saw when the conflict was detected.
     await keep(copy, original.identity.run);
     await pass(15_000);
     expect(restarted.told).toEqual(["kept"]);
     expect(copy.told).toEqual(["contested", "dismissed"]);
     await finish(restarted.stop());
-    expect((await start("original")).identity.isContested).toBe(false);
+    expect(await (await start("original")).identity.wasContested()).toBe(false);
   });
 
   it("ignore a decision with a wrong password or a forged signature", async () => {

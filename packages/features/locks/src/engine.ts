@@ -5,6 +5,7 @@ import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Voters } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
+import type { VoterFault } from "./problems.ts";
 import { Acquirer } from "./proposer/acquirer.ts";
 import { Leases } from "./proposer/leases.ts";
 import { Quorum } from "./proposer/quorum.ts";
@@ -96,6 +97,11 @@ export class LockEngine {
 
   get promiseCount(): number {
     return this.#voter.promiseCount;
+  }
+
+  get voterFault(): VoterFault | undefined {
+    const seat = this.set?.voters.find(({ node }) => node === this.#components.network.self);
+    return seat && this.#voter.faultAs(seat.store);
   }
 
   start(): void {

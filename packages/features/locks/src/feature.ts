@@ -8,10 +8,11 @@ import type { Locks } from "./locks.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshLocks } from "./mesh-locks.ts";
 import { LockMetrics } from "./metrics.ts";
+import { ownVoterProblems, quorumProblems } from "./problems.ts";
 import { lockProcedures } from "./procedures.ts";
 import { LOCKS_METHOD } from "./protocol/names.ts";
 import { defaultTiming, type LockTiming } from "./protocol/timing.ts";
-import { voterSetsCollection } from "./protocol/voter-set.ts";
+import { isNewer, voterSetsCollection } from "./protocol/voter-set.ts";
 import type { VoterStorage } from "./storage/storage.ts";
 
 export interface LocksPorts {
@@ -50,6 +51,8 @@ export function locksFeature(
   let startedAtMs: number | undefined;
   let loading: Promise<LockEngine> | undefined;
   let loaded: LockEngine | undefined;
+  /** Until then, voters that are up may not have been heard from. */
+  let isCaughtUp = false;
   let isOldCopy = context.isCardChanged;
   const started = Promise.withResolvers<void>();
 
@@ -101,6 +104,9 @@ export function locksFeature(
       );
       wakeIfVoter();
       started.resolve();
+      void context.caughtUp.then(() => {
+        isCaughtUp = true;
+      });
     },
     async stop() {
       startedAtMs = undefined;
@@ -110,6 +116,8 @@ export function locksFeature(
   };
 
   const isInUse = () => loaded?.set !== undefined || sets.all().length > 0;
+  const newestSet = () =>
+    sets.all().reduce((newest, set) => (isNewer(set, newest) ? set : newest), loaded?.set);
   const locks = new MeshLocks({ ...context, engine, isInUse, metrics }, timing);
   const voters = async () => (await engine()).voters();
   const resetVoters = async () => (await engine()).resetVoters();
@@ -125,6 +133,12 @@ export function locksFeature(
       ),
     ],
     services: [service],
+    problems: {
+      current: () => [
+        ...(isCaughtUp ? quorumProblems(context, newestSet()) : []),
+        ...ownVoterProblems(context, loaded?.voterFault),
+      ],
+    },
     oldCardPart: {
       name: "locks",
       async applyChangedCard() {

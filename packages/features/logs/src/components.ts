@@ -1,16 +1,18 @@
 // Everything that is loaded only when somebody reads the journal or forwards it.
 import type { FeatureContext } from "@pi-controller/feature";
-import { isLoopback } from "@pi-controller/runtime";
+import { afterLoading } from "@pi-controller/feature/state";
+import { isLoopback, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { checkpointFile } from "./forwarding/checkpoint-file.ts";
+import { checkpointFormat } from "./forwarding/checkpoint.ts";
 import { Forwarding } from "./forwarding/forwarding.ts";
 import { type ConnectSyslog, connectSyslog } from "./forwarding/syslog-connection.ts";
 import { JournalReader } from "./journal/journal-reader.ts";
 import { journalctl } from "./journal/journalctl.ts";
 import { sampleJournal } from "./journal/sample-journal.ts";
+import type { manifest } from "./manifest.ts";
 
 export type JournalContext = Pick<
-  FeatureContext,
+  FeatureContext<typeof manifest>,
   | "calls"
   | "caughtUp"
   | "clock"
@@ -21,26 +23,32 @@ export type JournalContext = Pick<
   | "now"
   | "random"
   | "signatures"
+  | "state"
   | "trust"
 >;
 
 export interface JournalComponents {
   readonly reader: JournalReader;
   readonly forwarding: Forwarding;
+  /** Runs `forwarding`. The journal can be read even while this waits for its file. */
+  readonly service: Service;
 }
 
-export function createComponents(context: JournalContext, checkpointPath: string): JournalComponents {
-  const { clock, isSimulated, logger, nodes, random } = context;
+export function createComponents(context: JournalContext): JournalComponents {
+  const { clock, isSimulated, nodes, random, state } = context;
   const journal = isSimulated ? sampleJournal(clock, random) : journalctl();
+  const checkpoint = state.open("checkpoint", checkpointFormat);
+  const forwarding = new Forwarding({
+    ...context,
+    checkpoint,
+    journal,
+    connect: isSimulated ? connectOnLoopback : connectSyslog,
+    hostName: () => nodes.nameOf(nodes.self),
+  });
   return {
     reader: new JournalReader(clock, journal),
-    forwarding: new Forwarding({
-      ...context,
-      journal,
-      connect: isSimulated ? connectOnLoopback : connectSyslog,
-      hostName: () => nodes.nameOf(nodes.self),
-      checkpoints: checkpointFile(checkpointPath, logger),
-    }),
+    forwarding,
+    service: afterLoading([checkpoint], forwarding),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Feature } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import type { JournalComponents, JournalContext } from "./components.ts";
@@ -16,21 +16,22 @@ import { forwardingBackupPart } from "./forwarding/backup-part.ts";
 import { nodeStatuses } from "./forwarding/node-statuses.ts";
 import { DECISION_KIND, decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
 import { toStoredSettings } from "./forwarding/typed-settings.ts";
-import type { manifest } from "./manifest.ts";
 import type { LogComponents } from "./read-log.ts";
 
-export type LogsContext = JournalContext & LogComponents & Pick<FeatureContext<typeof manifest>, "paths">;
+export type LogsContext = JournalContext & LogComponents;
 
 /** Reads the logs of nodes, and forwards them to a syslog server. */
 export function logsFeature(context: LogsContext): Feature {
   const records = context.documents.mesh.collection(decisionsCollection);
   let loading: Promise<JournalComponents> | undefined;
+  let loaded: JournalComponents | undefined;
   let unsubscribe: Unsubscribe | undefined;
 
   function load(): Promise<JournalComponents> {
     loading ??= import("./components.ts").then(async ({ createComponents }) => {
-      const components = createComponents(context, context.paths.checkpoint);
-      await components.forwarding.start();
+      const components = createComponents(context);
+      await components.service.start(new AbortController().signal);
+      loaded = components;
       return components;
     });
     return loading;
@@ -52,7 +53,7 @@ export function logsFeature(context: LogsContext): Feature {
     },
     async stop() {
       unsubscribe?.();
-      await (await loading)?.forwarding.stop();
+      await (await loading)?.service.stop();
     },
   };
 
@@ -77,6 +78,7 @@ export function logsFeature(context: LogsContext): Feature {
       ),
     ],
     services: [service],
+    problems: { current: () => loaded?.forwarding.findings() ?? [] },
     signedRecords: [
       {
         kind: DECISION_KIND,

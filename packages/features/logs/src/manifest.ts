@@ -6,6 +6,10 @@ export const manifest = defineManifest({
   resources: { logs: adminOnly, journal: adminOnly, "log-forwarding": adminOnly },
   stateFiles: {
     /** How far the journal was forwarded to syslog. */
-    checkpoint: { name: "log-forwarding", ifLost: "log forwarding continues with new lines" },
+    checkpoint: {
+      name: "log-forwarding",
+      ifLost: "log forwarding continues with new lines",
+      whenFull: "refuse",
+    },
   },
 });

@@ -1,4 +1,3 @@
-import { stat } from "node:fs/promises";
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
@@ -8,7 +7,8 @@ import * as z from "zod";
 import * as contract from "./contract/index.ts";
 import { findCode } from "./find-code.ts";
 import type { ViewsComponents, ViewsContext, ViewsPorts } from "./ports.ts";
-import { deletedDevicesCollection, viewsCollection } from "./records.ts";
+import { tabletProblems } from "./problems.ts";
+import { deletedDevicesCollection, ownCopyFormat, viewsCollection } from "./records.ts";
 import type { ViewsService } from "./service.ts";
 
 export interface ViewsFeature extends Feature {
@@ -25,6 +25,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
   const tablets = async () => (await loader.load()).tablets;
   return {
     services: [loader],
+    problems: { onRequest: async () => loader.loaded?.tablets.list().flatMap(tabletProblems) ?? [] },
     procedures: [
       implement(contract.listViews, async (_, { requester }) => ({
         items: (await loader.ifUsed())?.views.list(requester) ?? [],
@@ -68,7 +69,7 @@ class Loader extends LazyService<ViewsService> {
   }
 
   override async start(): Promise<void> {
-    const { documents, logger, onChange, paths } = this.#components;
+    const { documents, logger, onChange, state } = this.#components;
     const published = documents.mesh.collection(viewsCollection);
     const use = async (): Promise<void> => {
       this.#isUsed = true;
@@ -76,10 +77,12 @@ class Loader extends LazyService<ViewsService> {
     };
     await super.start();
     this.#subscriptions.add(
+      state.open("views", ownCopyFormat).onReadable(use),
+      state.open("tablets", ownCopyFormat).onReadable(use),
       published.observe(() => void use()),
       documents.mesh.collection(deletedDevicesCollection).observe(onChange),
     );
-    if (published.all().length > 0 || (await stat(paths.views).then(Boolean, () => false))) await use();
+    if (published.all().length > 0 || state.exists("views")) await use();
   }
 
   override stop(): Promise<void> {

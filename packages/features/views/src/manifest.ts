@@ -4,8 +4,18 @@ export const manifest = defineManifest({
   name: "views",
   resources: { views: writableByOperators, tablets: readableByAll },
   stateFiles: {
-    views: { name: "views", ifLost: "the views are read from the mesh's shared data again" },
-    tablets: { name: "tablets", ifLost: "the wall tablets are read from the mesh's shared data again" },
+    views: {
+      name: "views",
+      ifLost: "the views are read from the mesh's shared data again",
+      whenFull: "refuse",
+      isSealed: true,
+    },
+    tablets: {
+      name: "tablets",
+      ifLost: "the wall tablets are read from the mesh's shared data again",
+      whenFull: "refuse",
+      isSealed: true,
+    },
   },
   vaultSubject: "views",
 });

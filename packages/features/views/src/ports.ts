@@ -10,11 +10,10 @@ export type ViewsContext = Pick<
   | "evidence"
   | "logger"
   | "now"
-  | "paths"
   | "random"
   | "signatures"
+  | "state"
   | "trust"
-  | "vault"
 >;
 
 export interface ViewsPorts {

@@ -1,4 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
+import { stateMap } from "@pi-controller/feature/state";
 import { dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -10,6 +11,9 @@ export const namedRecordSchema = z.object({
   signature: z.string().max(8_192),
 });
 export type NamedRecord = z.infer<typeof namedRecordSchema>;
+
+/** The records that this node has accepted, by name. */
+export const ownCopyFormat = stateMap(namedRecordSchema);
 
 export const viewsCollection = defineCollection({ name: "views", schema: namedRecordSchema });
 export const tabletsCollection = defineCollection({ name: "tablets", schema: namedRecordSchema });

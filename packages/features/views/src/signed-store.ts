@@ -1,19 +1,19 @@
 import { hash } from "node:crypto";
 import { type CollectionDefinition, canonicalJson } from "@pi-controller/document";
-import { SealedMap } from "@pi-controller/feature/sealed-map";
+import type { StateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import { type Access, MeshError, parseJson } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { ViewsComponents } from "./ports.ts";
-import { type NamedRecord, namedRecordSchema } from "./records.ts";
+import { type NamedRecord, ownCopyFormat } from "./records.ts";
 
 interface Options<Value> {
   /** The kind of its signed records, and its noun in messages. */
   readonly kind: string;
   readonly collection: CollectionDefinition<NamedRecord>;
-  readonly path: string;
+  readonly file: "tablets" | "views";
   readonly schema: z.ZodType<Value>;
   readonly limit: number;
   readonly rightsToSave: (value: Value) => readonly Access[];
@@ -31,16 +31,16 @@ export class SignedStore<Value extends { readonly name: string }> {
   readonly records: VersionedCollection<NamedRecord>;
   readonly #components: ViewsComponents;
   readonly #options: Options<Value>;
-  readonly #file: SealedMap<NamedRecord>;
+  readonly #file: StateMap<NamedRecord>;
   readonly #accepted = new Map<string, NamedRecord>();
   readonly #values = new WeakMap<NamedRecord, Value | undefined>();
   readonly #writes = new SerialQueue();
 
   constructor(components: ViewsComponents, options: Options<Value>) {
-    const { collection, describe, kind, path, remove, rightsToSave, rightToDelete } = options;
+    const { collection, describe, file, kind, remove, rightsToSave, rightToDelete } = options;
     this.#components = components;
     this.#options = options;
-    this.#file = new SealedMap(components, { path, schema: namedRecordSchema });
+    this.#file = components.state.open(file, ownCopyFormat);
     this.records = new VersionedCollection(components, {
       kind,
       collection,

@@ -123,3 +123,13 @@ it("refuses to delete a view that a tablet shows", async () => {
   const { mesh } = await paired();
   await expect(mesh.call(deleteView, { name: "hall" })).rejects.toThrow("kitchen");
 });
+
+it("lists a tablet that cannot log in until it is removed", async () => {
+  const { mesh } = await paired();
+  const problems = () => mesh.peer("a").features.views.problems?.onRequest?.();
+  expect(await problems()).toEqual([]);
+  mesh.removeUser("bob");
+  expect(await problems()).toMatchObject([{ title: "The wall tablet kitchen cannot log in" }]);
+  await mesh.call(deleteTablet, { name: "kitchen" });
+  expect(await problems()).toEqual([]);
+});

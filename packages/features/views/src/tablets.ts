@@ -32,7 +32,7 @@ export class Tablets {
     this.store = new SignedStore(components, {
       kind: "tablet",
       collection: tabletsCollection,
-      path: components.paths.tablets,
+      file: "tablets",
       schema: pairingSchema,
       limit: MAX_TABLETS,
       rightsToSave: () => RIGHTS_TO_PAIR,

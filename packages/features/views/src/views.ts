@@ -17,7 +17,7 @@ export class Views {
     this.store = new SignedStore<ViewSpec>(components, {
       kind: "view",
       collection: viewsCollection,
-      path: components.paths.views,
+      file: "views",
       schema: storedViewSchema,
       limit: MAX_VIEWS,
       rightsToSave,

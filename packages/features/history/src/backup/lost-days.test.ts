@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { startMesh } from "./mesh.fixture.ts";
 
@@ -8,7 +9,7 @@ it("restores a lost node's history to its replacement once the node that stores 
   const saved = (await before.backupsAt("shed").save()) ?? expect.unreachable();
   const lost = { id: before.mesh.node("shed").id, name: "shed", labels: {}, model: null };
 
-  const { backupsAt, mesh, pathsOf } = await startMesh(["founder", "replacement"]);
+  const { backupsAt, mesh } = await startMesh(["founder", "replacement"]);
   const takeOver = () => mesh.run(backupsAt("replacement").replaceNode(lost));
   // Each backup also removes the file of lost nodes if it is no longer needed.
   const backUp = () => mesh.run(Promise.resolve(backupsAt("founder").save()));
@@ -21,5 +22,5 @@ it("restores a lost node's history to its replacement once the node that stores 
   expect(await backUp()).toEqual([
     { ...saved[0], device: "meter", node: mesh.node("replacement").id, nodeName: "replacement" },
   ]);
-  expect(existsSync(pathsOf("founder").lostHistory)).toBe(false);
+  expect(existsSync(join(mesh.node("founder").directory, "lost-history.json"))).toBe(false);
 });

@@ -1,10 +1,10 @@
 // After a mesh is restored, the founding node holds the daily values of the lost nodes until machines replace them.
-import { readFile, rm } from "node:fs/promises";
+
 import { defineCollection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
+import { type State, stateList } from "@pi-controller/feature/state";
 import { answerRequest, askPeer } from "@pi-controller/mesh";
-import { ifThere, writePrivateFile } from "@pi-controller/runtime";
-import { MeshError, type NodeId, nodeIdSchema, parseJson } from "@pi-controller/schema";
+import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ChangeLog } from "../changes/change-log.ts";
 import type { LocalHistory } from "../local-history.ts";
@@ -15,8 +15,10 @@ export interface LostDaysComponents
   extends Pick<MeshContext, "documents" | "network" | "nodes" | "timeZone"> {
   readonly changes: ChangeLog;
   readonly history: LocalHistory;
-  readonly lostPath: string;
+  readonly state: State<"lostHistory">;
 }
+
+export const lostHistoryFormat = stateList(savedHistorySchema.element, { isRemovedWhenEmpty: true });
 
 /** By the id of a lost node. The values themselves are too large for a document. */
 const holdersCollection = defineCollection({
@@ -25,7 +27,7 @@ const holdersCollection = defineCollection({
 });
 
 export async function holdDays(
-  { documents, lostPath, nodes }: LostDaysComponents,
+  { documents, nodes, state }: LostDaysComponents,
   saved: SavedHistory,
 ): Promise<void> {
   await documents.mesh.transact((transaction) => {
@@ -33,7 +35,7 @@ export async function holdDays(
       transaction.put(holdersCollection, lost, { holder: nodes.self });
     }
   });
-  await writePrivateFile(lostPath, JSON.stringify(saved));
+  await state.open("lostHistory", lostHistoryFormat).replace(saved);
 }
 
 /** @returns why the history could not be restored, if it could not */
@@ -59,8 +61,9 @@ export async function releaseDays(components: LostDaysComponents, lost: NodeId):
 }
 
 /** Removes the file once every lost node is replaced or forgotten. */
-export async function removeUnneeded({ documents, lostPath }: LostDaysComponents): Promise<void> {
-  if (documents.mesh.collection(holdersCollection).all().length === 0) await rm(lostPath, { force: true });
+export async function removeUnneeded({ documents, state }: LostDaysComponents): Promise<void> {
+  if (documents.mesh.collection(holdersCollection).all().length > 0) return;
+  if (state.exists("lostHistory")) await state.open("lostHistory", lostHistoryFormat).replace([]);
 }
 
 export function answerLostDays(components: LostDaysComponents, payload: Uint8Array): Promise<Uint8Array> {
@@ -77,8 +80,8 @@ async function fetchDays(
   return askPeer(network, holder, lostDaysMethod, { node: lost }, { timeoutMs: TIMEOUT_MS });
 }
 
-/** A damaged file counts as empty: it must not keep a node from being replaced. */
-async function heldDays({ lostPath }: LostDaysComponents, lost: NodeId): Promise<SavedHistory> {
-  const text = (await ifThere(readFile(lostPath, "utf8"))) ?? "[]";
-  return savedHistorySchema.safeParse(parseJson(text)).data?.filter(({ node }) => node === lost) ?? [];
+async function heldDays({ state }: LostDaysComponents, lost: NodeId): Promise<SavedHistory> {
+  const file = state.open("lostHistory", lostHistoryFormat);
+  await file.load();
+  return file.all().filter(({ node }) => node === lost);
 }

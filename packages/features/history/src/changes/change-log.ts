@@ -94,6 +94,11 @@ export class ChangeLog implements Service {
     return this.#saveError && `New changes cannot be saved: ${this.#saveError.slice(0, 400)}.`;
   }
 
+  /** Why the last save has failed; undefined if it has not. */
+  get saveError(): string | undefined {
+    return this.#saveError;
+  }
+
   /** Takes every state of a device, and keeps those that are changes. */
   record(device: DeviceInfo, state: DeviceState): void {
     const snapshot = snapshotOf(device, state, this.#latest.get(device.name)?.state);

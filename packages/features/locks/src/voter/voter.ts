@@ -1,5 +1,6 @@
 import { Subscriptions, unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { VoterFault } from "../problems.ts";
 import type { ForeignLeases } from "../protocol/foreign-leases.ts";
 import {
   type Operation,
@@ -43,6 +44,7 @@ export class Voter {
   #isChecked = false;
   #loading: Promise<void> | undefined;
   #isLoaded = false;
+  #hasFailedToLoad = false;
   #isStopped = false;
 
   constructor(components: VoterComponents, timing: LockTiming) {
@@ -61,6 +63,12 @@ export class Voter {
   /** The number of locks that this node has promised. */
   get promiseCount(): number {
     return this.#state.promises.all.size;
+  }
+
+  /** @param store the id of the store that has this node's seat */
+  faultAs(store: string): VoterFault | undefined {
+    if (!this.#isLoaded) return this.#hasFailedToLoad ? "unreadable" : undefined;
+    return this.#state.header.store === store ? undefined : "data lost";
   }
 
   /** Begins the check that comes before the first vote, so that no request has to wait for it later. */
@@ -146,6 +154,7 @@ export class Voter {
       },
       (error: unknown) => {
         this.#loading = undefined;
+        this.#hasFailedToLoad = true;
         throw error;
       },
     );

@@ -1,16 +1,13 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { MemoryDocuments } from "@pi-controller/document/simulated";
-import { TestMesh, TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryDisk, memoryState, TestMesh, TestSignatures } from "@pi-controller/feature/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { type LogsContext, logsFeature } from "../feature.ts";
 import { SimulatedJournal } from "../journal/simulated-journal.ts";
 import { manifest } from "../manifest.ts";
 import { SimulatedSyslog } from "../testing/simulated-syslog.ts";
-import type { Checkpoint } from "./checkpoint-file.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import { Forwarding } from "./forwarding.ts";
 import { decisionsCollection } from "./records.ts";
 
@@ -44,9 +41,9 @@ function setUp() {
       signatures,
       trust: users,
       calls: { call: () => Promise.reject(new Error("There are no procedures")) },
-      checkpoints: {
-        load: async () => saved.at(-1),
-        save: async (checkpoint) => void saved.push(checkpoint),
+      checkpoint: {
+        read: async () => saved.at(-1),
+        set: async (checkpoint) => void saved.push(checkpoint ?? expect.unreachable()),
       },
     });
     await forwarding.start();
@@ -77,6 +74,20 @@ describe("log forwarding", () => {
     expect(records.all()).toHaveLength(1);
   });
 
+  it("is listed as a problem while the server is down", async () => {
+    const { clock, log, server, start } = setUp();
+    const forwarding = await start();
+    server.state = "down";
+    await forwarding.change(to("a"), admin);
+    await log("one");
+    expect(forwarding.findings()).toMatchObject([
+      { title: "Logs are not being forwarded", text: "connect ECONNREFUSED." },
+    ]);
+    server.state = "up";
+    await clock.advance(60_000);
+    expect(forwarding.findings()).toEqual([]);
+  });
+
   it("works on nodes that joined later, while the node where it was set up is off", async () => {
     const server = new SimulatedSyslog();
     const mesh = new TestMesh({
@@ -89,7 +100,7 @@ describe("log forwarding", () => {
           journal,
           connect: server.connect,
           hostName: () => node.name,
-          checkpoints: { load: async () => undefined, save: async () => {} },
+          checkpoint: { read: async () => undefined, set: async () => {} },
         });
         const service = { name: "logs", start: () => forwarding.start(), stop: () => forwarding.stop() };
         return { logs: { forwarding, journal, services: [service] } };
@@ -185,9 +196,7 @@ describe("log forwarding", () => {
   it("remembers that forwarding is off on a node that has never forwarded", async () => {
     const { clock, records } = setUp();
     await records.put("7", { revision: 7, settings: null, signature: "valid" });
-    const directory = await mkdtemp(join(tmpdir(), "log-forwarding-"));
-    onTestFinished(() => rm(directory, { recursive: true }));
-    const checkpointPath = join(directory, "checkpoint");
+    const disk = new MemoryDisk();
     const context = {
       caughtUp: Promise.resolve(),
       clock,
@@ -196,12 +205,12 @@ describe("log forwarding", () => {
       documents: { mesh: { collection: () => records } },
       signatures: { wasAccepted: async () => true },
       trust: { observe: () => () => undefined },
-      paths: { checkpoint: checkpointPath },
+      state: memoryState(manifest, disk),
     } as unknown as LogsContext;
     const [service] = logsFeature(context).services ?? [];
     await service?.start(new AbortController().signal);
     await service?.stop();
-    expect(JSON.parse(await readFile(checkpointPath, "utf8"))).toEqual({ revision: 7 });
+    expect(disk.texts.get("log-forwarding")).toBe('{"revision":7}');
   });
 
   it("ignores a revision so high that no later one could replace it", async () => {

@@ -1,13 +1,16 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Collection } from "@pi-controller/document";
 import type { MeshContext, SignedRecord } from "@pi-controller/feature";
+import type { Finding } from "@pi-controller/feature/problems";
 import type { SignedCollection, SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { Signer } from "@pi-controller/feature/signing";
-import { Reconciler, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import type { StateValue } from "@pi-controller/feature/state";
+import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { disableForwarding, type ForwarderStatus, type ForwardingSettings } from "../contract/index.ts";
-import type { CheckpointStore } from "./checkpoint-file.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import { createDecisions, currentDecision, decide } from "./decisions.ts";
 import { Forwarder, type ForwarderComponents } from "./forwarder.ts";
+import { forwardingFindings } from "./problems.ts";
 import { type Decision, decisionsCollection, idleStatus } from "./records.ts";
 
 export interface ForwardingComponents
@@ -16,14 +19,15 @@ export interface ForwardingComponents
     Pick<MeshContext, "calls" | "now"> {
   /** Nothing is sent until then, because forwarding may have been turned off while this node was off. */
   readonly caughtUp: Promise<void>;
-  readonly checkpoints: CheckpointStore;
+  readonly checkpoint: Pick<StateValue<Checkpoint>, "read" | "set">;
 }
 
 /** Reduces wear on the card. After a power cut, up to this much of the log is sent again. */
 const CHECKPOINT_MS = 300_000;
 
 /** Runs a `Forwarder` for whatever users have last decided. */
-export class Forwarding {
+export class Forwarding implements Service {
+  readonly name = "log forwarding";
   readonly #components: ForwardingComponents & { readonly decisions: SignedCollection<Decision> };
   readonly #reconciler: Reconciler;
   readonly #checkpointTimer: SingleTimer;
@@ -36,6 +40,7 @@ export class Forwarding {
   #cursor: string | undefined;
   #isCheckpointDue = false;
   #isCaughtUp = false;
+  #hasReadDecisions = false;
 
   constructor(components: ForwardingComponents) {
     const { calls, clock } = components;
@@ -60,10 +65,10 @@ export class Forwarding {
   }
 
   async start(): Promise<void> {
-    const { caughtUp, checkpoints, trust } = this.#components;
-    const checkpoint = await checkpoints.load();
-    this.#revision = checkpoint?.revision ?? 0;
-    this.#cursor = checkpoint?.cursor;
+    const { caughtUp, checkpoint, trust } = this.#components;
+    const saved = await checkpoint.read();
+    this.#revision = saved?.revision ?? 0;
+    this.#cursor = saved?.cursor;
     const reconcile = () => this.#reconciler.trigger();
     // The statement that introduces a signer may arrive after their decision.
     this.#subscriptions.add(this.#records.observe(reconcile), trust.observe(reconcile));
@@ -86,12 +91,26 @@ export class Forwarding {
 
   /** @returns null while forwarding is off */
   async settings(): Promise<ForwardingSettings | null> {
-    await this.#reconciler.settled();
+    await this.#settled();
     return this.#decision?.settings ?? null;
   }
 
   async status(): Promise<ForwarderStatus> {
+    await this.#settled();
+    return this.#status();
+  }
+
+  findings(): readonly Finding[] {
+    return forwardingFindings(this.#hasReadDecisions ? this.#status() : idleStatus("connecting"));
+  }
+
+  /** @throws MeshError UNAVAILABLE while the checkpoint is unreadable, because the settings in effect depend on it */
+  async #settled(): Promise<void> {
+    await this.#components.checkpoint.read();
     await this.#reconciler.settled();
+  }
+
+  #status(): ForwarderStatus {
     if (this.#forwarder !== undefined) return this.#forwarder.status;
     if (this.#decision?.settings) return idleStatus("connecting");
     const isIgnoring = this.#decision === undefined && this.#records.all().some(({ settings }) => settings);
@@ -103,7 +122,7 @@ export class Forwarding {
   /** Changes the settings of the whole mesh; null turns forwarding off. @throws MeshError INVALID_ARGUMENT */
   change(settings: ForwardingSettings | null, call: Signer): Promise<void> {
     return this.#changes.run(async () => {
-      await this.#reconciler.settled();
+      await this.#settled();
       await decide(this.#components, { minRevision: this.#revision, settings }, call);
     });
   }
@@ -122,6 +141,7 @@ export class Forwarding {
     // A renewed signature changes nothing.
     const contentOf = (each: Decision | undefined) => [each?.revision, each?.settings];
     if (!isDeepStrictEqual(contentOf(decision), contentOf(this.#decision))) await this.#apply(decision);
+    this.#hasReadDecisions = true;
     if (decision?.settings && this.#forwarder === undefined && this.#isCaughtUp) {
       this.#forwarder = new Forwarder(this.#components, decision.settings, this.#cursor);
       this.#isCheckpointDue = true;
@@ -148,11 +168,15 @@ export class Forwarding {
     this.#forwarder = undefined;
   }
 
-  #saveCheckpoint(): Promise<void> {
+  /** A failed write is only logged, because a broken disk is when logs matter most. */
+  async #saveCheckpoint(): Promise<void> {
+    const { checkpoint, logger } = this.#components;
     this.#isCheckpointDue = false;
-    return this.#components.checkpoints.save({
-      revision: this.#revision,
-      cursor: this.#forwarder?.cursor ?? this.#cursor,
-    });
+    const next = { revision: this.#revision, cursor: this.#forwarder?.cursor ?? this.#cursor };
+    const saved = await checkpoint.read();
+    if (saved?.revision === next.revision && saved.cursor === next.cursor) return;
+    await checkpoint
+      .set(next)
+      .catch((error: unknown) => logger.warn({ error }, "Could not save the log forwarding position"));
   }
 }

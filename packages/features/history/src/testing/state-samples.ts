@@ -1,0 +1,13 @@
+import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { lostHistoryFormat } from "../backup/lost-days.ts";
+import type { manifest } from "../manifest.ts";
+
+const shed = { node: sampleNodeId(1), nodeName: "shed", channels: [] };
+
+export const stateSamples: StateSamples<typeof manifest> = {
+  lostHistory: stateSample(lostHistoryFormat, [
+    { ...shed, device: "door", changes: [{ atMs: 1_000, snapshot: { status: "ok", values: { open: 1 } } }] },
+    { ...shed, device: "gate", changes: [{ atMs: 2_000, snapshot: { status: "failed", values: {} } }] },
+  ]),
+};

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@pi-controller/runtime";
@@ -42,6 +42,17 @@ describe("AcceptedSignatures", () => {
     const accepted = open(undefined, join(directory, "missing"));
     await accepted.add(digest(1));
     expect(await accepted.has(digest(1))).toBe(true);
+  });
+
+  it("does not compact a file that it could not read", async () => {
+    mkdirSync(path);
+    const accepted = open();
+    await accepted.has(digest(1));
+    rmSync(path, { recursive: true });
+    writeFileSync(path, digest(1));
+    for (let number = 2; number <= 1_001; number++) await accepted.add(digest(number));
+    await accepted.stop();
+    expect(await open().has(digest(1))).toBe(true);
   });
 
   it("appends safely after a torn line", async () => {

@@ -33,6 +33,8 @@ export class AcceptedSignatures implements Service {
   readonly #writes = new SerialQueue();
   #digests: Promise<Set<string>> | undefined;
   #untilCompaction = COMPACT_AFTER;
+  /** Set after a read error. The file may then have digests that a compaction would erase. */
+  #isIncomplete = false;
   #compaction: Promise<void> | undefined;
 
   constructor(components: AcceptedSignaturesComponents, { directory }: { readonly directory: string }) {
@@ -51,7 +53,7 @@ export class AcceptedSignatures implements Service {
     digests.add(digest);
     // The line break comes first, so that a line that a power cut has torn does not spoil the next one.
     void this.#write((path) => appendFile(path, `\n${digest}`, { mode: 0o600 }).then(() => syncPath(path)));
-    if (--this.#untilCompaction > 0) return;
+    if (--this.#untilCompaction > 0 || this.#isIncomplete) return;
     this.#untilCompaction = COMPACT_AFTER;
     // Not awaited: listing the records verifies them, which can wait for this very call.
     this.#compaction = this.#compact(digests);
@@ -102,6 +104,7 @@ export class AcceptedSignatures implements Service {
       return text?.split("\n").filter((line) => DIGEST.test(line)) ?? [];
     } catch (error) {
       this.#components.logger.warn({ error }, "Could not read the accepted signatures");
+      this.#isIncomplete = true;
       return [];
     }
   }

@@ -6,6 +6,7 @@ import {
   type OldCardPart,
   oldCardNotices,
 } from "@pi-controller/feature/old-card";
+import { stateValue } from "@pi-controller/feature/state";
 import {
   type Clock,
   type Logger,
@@ -33,6 +34,7 @@ const storedCopySchema = z.object({
 type StoredCopy = z.infer<typeof storedCopySchema>;
 
 const noteSchema = z.object({ serial: z.string().optional(), copy: storedCopySchema.optional() });
+export const cardNoteFormat = stateValue(noteSchema);
 
 /** Port: the disk that holds the data directory, and the note that the guard keeps on it. */
 export interface Card {

@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { manifests } from "@pi-controller/catalog/manifests";
 import {
@@ -11,7 +10,7 @@ import {
 } from "@pi-controller/hardware";
 import type { PinMachine } from "@pi-controller/pins";
 import { expanderActions } from "@pi-controller/pins/root";
-import { ifThere, type Service, writePrivateFile } from "@pi-controller/runtime";
+import type { Service } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { publishIntervalMs } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
@@ -20,8 +19,8 @@ import { createMachine } from "../machine/board.ts";
 import { createHost, type OwnHost } from "../machine/host.ts";
 import { machineTime } from "../machine/machine-time.ts";
 import { saveBootEpoch } from "../storage/boot-epoch.ts";
-import { CARD_NOTE } from "../storage/data-directory.ts";
 import type { SpillFiles } from "../storage/spill-files.ts";
+import type { StartNote } from "../storage/start-note.ts";
 import type { Card } from "./card-guard.ts";
 import type { MemberCore } from "./core.ts";
 
@@ -46,14 +45,14 @@ export interface Hardware {
 export async function createHardware(
   config: Config,
   context: PeerContext,
-  spillFiles: SpillFiles,
+  { cardNote, spillFiles }: { readonly cardNote: StartNote; readonly spillFiles: SpillFiles },
 ): Promise<Hardware> {
   const { component, env } = context;
   const { machine, services: machineServices } = createMachine(component("hardware"), config);
   let detected: Promise<Board> | undefined;
   const board = () => (detected ??= machine.detect());
   const host = await createHost({ ...component("hardware"), board, env }, config);
-  const card = await openCard(machine, config.dataDir);
+  const card = { ...cardNote, serial: await machine.diskSerial(config.dataDir) };
   let guard: TestableGuard | undefined;
   const connectGuard = () => (guard = context.connectGuard());
   return {
@@ -65,12 +64,6 @@ export async function createHardware(
     pinMachine: createPinMachine(config, { connectGuard, host, machine, spillFiles }, context),
     testGuard: async () => guard?.test(),
   };
-}
-
-async function openCard(machine: Machine, dataDir: string): Promise<Card> {
-  const path = join(dataDir, CARD_NOTE);
-  const [serial, note] = await Promise.all([machine.diskSerial(dataDir), ifThere(readFile(path, "utf8"))]);
-  return { serial, note, saveNote: (text) => writePrivateFile(path, text) };
 }
 
 interface PinMachineComponents extends Pick<Hardware, "host" | "machine"> {

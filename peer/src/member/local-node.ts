@@ -1,14 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { manifests } from "@pi-controller/catalog/manifests";
+import { stateValue } from "@pi-controller/feature/state";
 import { type ConnectionGater, discoveryTag, type SelfReportSigner } from "@pi-controller/mesh";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import { type Clock, ifThere, writePrivateFile } from "@pi-controller/runtime";
+import type { Clock } from "@pi-controller/runtime";
 import { accessModelOf, type NodeId } from "@pi-controller/schema";
 import {
   type ClockMachine,
+  clockNoteSchema,
   MeshSecrets,
   memberGater,
   type NodeKey,
@@ -21,7 +21,7 @@ import type { Platform, StageContext } from "../context.ts";
 import { clockSources, SYNCHRONISED_FILE } from "../machine/clock-sources.ts";
 import { machineTime } from "../machine/machine-time.ts";
 import { nextBootEpoch } from "../storage/boot-epoch.ts";
-import { CLOCK_NOTE } from "../storage/data-directory.ts";
+import type { StartNote } from "../storage/start-note.ts";
 import { buildDateMs } from "../version.ts";
 
 /** This node's keys and its view of who belongs to the mesh, as loaded from the data directory. */
@@ -41,6 +41,8 @@ export interface LocalNode {
   readonly secrets: MeshSecrets;
 }
 
+export const clockNoteFormat = stateValue(clockNoteSchema);
+
 /**
  * Loads this node's identity and trust database, and increments its boot epoch.
  *
@@ -48,7 +50,7 @@ export interface LocalNode {
  */
 export async function loadLocalNode(
   dataDir: string,
-  store: TrustStore,
+  { clockNote, store }: { readonly clockNote: StartNote; readonly store: TrustStore },
   { clock, component, keys, platform }: StageContext,
 ): Promise<LocalNode> {
   const startedAtMs = clock.now();
@@ -70,7 +72,7 @@ export async function loadLocalNode(
     { tagOf: discoveryTag },
   );
   const runId = randomBytes(16).toString("hex");
-  const clockMachine = await loadClockMachine(clock, join(dataDir, CLOCK_NOTE), platform);
+  const clockMachine = clockMachineOf(clock, clockNote, platform);
   return {
     self,
     privateKey,
@@ -86,11 +88,10 @@ export async function loadLocalNode(
   };
 }
 
-async function loadClockMachine(clock: Clock, notePath: string, platform?: Platform): Promise<ClockMachine> {
+function clockMachineOf(clock: Clock, note: StartNote, platform?: Platform): ClockMachine {
   return {
     ...(platform?.time ?? machineTime()),
     source: platform?.clockSource ?? clockSources(clock),
-    note: await ifThere(readFile(notePath, "utf8")),
-    saveNote: (text) => writePrivateFile(notePath, text),
+    ...note,
   };
 }

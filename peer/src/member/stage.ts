@@ -14,18 +14,20 @@ import { isPendingAt } from "../network/pending-network.ts";
 import { userRateLimits } from "../network/rate-limits.ts";
 import { listensOn } from "../network/reachable-names.ts";
 import type { Ports, Stage, StageEnd, StopOptions } from "../stage.ts";
-import { OWNED_FILES, UNSAVED_STATEMENTS } from "../storage/data-directory.ts";
+import { OWNED_FILES, ownState } from "../storage/data-directory.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
 import { SpillFiles } from "../storage/spill-files.ts";
+import { openStartNote } from "../storage/start-note.ts";
 import { stateDisk } from "../storage/state-disk.ts";
-import { unsavedStatements } from "../storage/unsaved-statements.ts";
+import { unsavedStatements, unsavedStatementsFormat } from "../storage/unsaved-statements.ts";
 import { createAnnouncers } from "./announcers.ts";
 import { createMemberApi } from "./api.ts";
+import { cardNoteFormat } from "./card-guard.ts";
 import { type CoreParts, createMemberCore, type FeatureParts, type MemberCore } from "./core.ts";
 import { noteDismissal } from "./dismissal.ts";
 import { createHardware, createMonitors, type Hardware, type Monitors } from "./hardware.ts";
 import { type Phase, storageProblem } from "./health.ts";
-import { type LocalNode, loadLocalNode } from "./local-node.ts";
+import { clockNoteFormat, type LocalNode, loadLocalNode } from "./local-node.ts";
 import { type MemberFeature, providedBy } from "./member-feature.ts";
 import { createNetworking, type Networking } from "./networking.ts";
 import { createMemberSecurity, type MemberSecurity } from "./security.ts";
@@ -48,9 +50,15 @@ export async function createMemberStage(
   const spillFiles = new SpillFiles(context.component("peer"), context.memoryDirectory);
   const files = stateDisk({ spillFiles, refusal: disk?.refusal }, config.dataDir);
   const state = new StateStore({ ...context.component("peer"), disk: files }, OWNED_FILES);
-  const node = await loadLocalNode(config.dataDir, store, context);
-  const hardware = await createHardware(config, context, spillFiles);
-  return new MemberStage(config, { context, node, hardware, disk, spillFiles, state });
+  const clockFile = state.of(ownState).open("clock", clockNoteFormat);
+  const cardFile = state.of(ownState).open("card", cardNoteFormat);
+  const noteRecovered = new Promise<void>((resolve) => {
+    for (const file of [clockFile, cardFile]) file.onReadable(resolve);
+  });
+  const [clockNote, cardNote] = await Promise.all([openStartNote(clockFile), openStartNote(cardFile)]);
+  const node = await loadLocalNode(config.dataDir, { clockNote, store }, context);
+  const hardware = await createHardware(config, context, { cardNote, spillFiles });
+  return new MemberStage(config, { context, node, hardware, disk, noteRecovered, spillFiles, state });
 }
 
 interface MemberStageComponents {
@@ -60,6 +68,8 @@ interface MemberStageComponents {
   readonly disk: DiskRefusal | undefined;
   readonly spillFiles: SpillFiles;
   readonly state: StateStore;
+  /** Resolves if a `StartNote` was unreadable, and no longer is. Only a new stage can act on it. */
+  readonly noteRecovered: Promise<void>;
 }
 
 /**
@@ -87,7 +97,10 @@ export class MemberStage implements Stage {
   /** Another machine keeps this node's identity, so this one must not announce that the node leaves. */
   #isDismissed = false;
 
-  constructor(config: Config, { context, disk, hardware, node, spillFiles, state }: MemberStageComponents) {
+  constructor(
+    config: Config,
+    { context, disk, hardware, node, noteRecovered, spillFiles, state }: MemberStageComponents,
+  ) {
     const { component } = context;
     this.#config = config;
     this.#context = context;
@@ -96,6 +109,7 @@ export class MemberStage implements Stage {
     this.#disk = disk;
     this.#spillFiles = spillFiles;
     this.#state = state;
+    void noteRecovered.then(() => this.#end.resolve({ kind: "again" }));
     this.#networking = createNetworking(config, {
       component,
       openNetwork: context.platform?.openNetwork,
@@ -184,7 +198,7 @@ export class MemberStage implements Stage {
       unsavedStatements({
         ...this.#context.component("trust"),
         trust: core.trust,
-        file: this.#spillFiles.text(UNSAVED_STATEMENTS),
+        file: this.#state.of(ownState).open("unsavedStatements", unsavedStatementsFormat),
       }),
       ...core.features.flatMap(({ earlyServices = [] }) => earlyServices),
       // Before the pins, which check the machine's state before they drive an output.

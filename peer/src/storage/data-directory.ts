@@ -13,8 +13,7 @@ export const DOCUMENTS = "documents";
 export const AUDIT_LOG = "audit.db";
 /** The trust database. Without it, the node belongs to no mesh. */
 export const TRUST = "trust.db";
-/** Changes that the trust and session databases have refused, until they accept them. */
-export const UNSAVED_STATEMENTS = "unsaved-statements";
+/** Logouts that the session database has refused, until it accepts them. */
 export const UNSAVED_LOGOUTS = "unsaved-logouts";
 /** The key that signs the certificates of this node's web UI. */
 export const AUTHORITY_KEY = "node-authority.key";
@@ -22,10 +21,6 @@ export const AUTHORITY_KEY = "node-authority.key";
 const LEAF = "tls-leaf.pem";
 /** Files with private keys. */
 export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
-/** The card's serial number, and the newer copy of this node's document after a start from an old card. */
-export const CARD_NOTE = "card.json";
-/** Where the time has come from since the last boot. */
-export const CLOCK_NOTE = "clock.json";
 /** Large files, each under its hash. */
 export const FILES = "files";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
@@ -43,36 +38,59 @@ export const PACKING = "packing";
 /** The files that replace all others when this node moves to a mesh with new keys. See `prepareNextMesh`. */
 export const NEXT_MESH = "next-mesh";
 
-/** The peer's own files. `mendDataDirectory` has special handling for the identity, the documents and the trust database. */
+/** The peer's own managed files, declared like those of a feature. */
+export const ownState = {
+  stateFiles: {
+    /** The card's serial number, and the newer copy of this node's document after a start from an old card. */
+    card: {
+      name: "card.json",
+      ifLost: "a card swap since the last start will not be detected",
+      whenFull: "refuse",
+    },
+    /** Where the time has come from since the last boot. */
+    clock: { name: "clock.json", ifLost: "the node has to confirm its time again", whenFull: "refuse" },
+    /** The statements that the trust database has refused, until it accepts them. */
+    unsavedStatements: {
+      name: "unsaved-statements",
+      ifLost: "those statements are fetched from other nodes again",
+      whenFull: "spill",
+    },
+  },
+} as const satisfies Pick<Manifest, "stateFiles">;
+
+/** The peer's other files. `mendDataDirectory` has special handling for the identity, the documents and the trust database. */
 const CORE_FILES: readonly StateFile[] = [
-  { name: IDENTITY },
-  { name: BOOT_EPOCH, ifLost: "the boot counter continues from a higher number" },
+  { name: IDENTITY, kind: "text" },
+  { name: BOOT_EPOCH, kind: "text", ifLost: "the boot counter continues from a higher number" },
   { name: DOCUMENTS, kind: "directory" },
   // Older releases keep their write counters for the documents here. It is kept in case of a downgrade.
-  { name: "document-clocks", ifLost: "nothing changes, because only older releases use it" },
-  { name: TRUST },
-  { name: UNSAVED_STATEMENTS, ifLost: "those statements are fetched from other nodes again" },
-  { name: UNSAVED_LOGOUTS, ifLost: "sessions that were ended while the disk was full may be valid again" },
-  { name: "sessions.db", ifLost: "all users have to log in on this node again" },
-  { name: AUDIT_LOG, ifLost: "the audit log starts over" },
-  { name: "events.db", ifLost: "the event log starts over" },
+  { name: "document-clocks", kind: "page", ifLost: "nothing changes, because only older releases use it" },
+  { name: TRUST, kind: "database" },
+  {
+    name: UNSAVED_LOGOUTS,
+    kind: "text",
+    ifLost: "sessions that were ended while the disk was full may be valid again",
+  },
+  { name: "sessions.db", kind: "database", ifLost: "all users have to log in on this node again" },
+  { name: AUDIT_LOG, kind: "database", ifLost: "the audit log starts over" },
+  { name: "events.db", kind: "database", ifLost: "the event log starts over" },
   {
     name: AUTHORITY_KEY,
+    kind: "text",
     ifLost: "browsers show a certificate warning for this node until an admin logs in on it",
   },
-  { name: LEAF, ifLost: "a new certificate is generated" },
-  { name: TPM_KEY },
-  { name: CARD_NOTE, kind: "json", ifLost: "a card swap since the last start will not be detected" },
-  { name: CLOCK_NOTE, ifLost: "the clock is used without confirmation until the next boot" },
+  { name: LEAF, kind: "text", ifLost: "a new certificate is generated" },
+  { name: TPM_KEY, kind: "text" },
   { name: FILES, kind: "directory", isLarge: true, ifLost: "files are fetched from other nodes again" },
-  { name: ACCEPTED, ifLost: "user signatures are verified again" },
-  { name: ACCEPTED_FLAGS },
-  { name: ACCEPTED_DEPLOYMENTS },
+  { name: ACCEPTED, kind: "journal", ifLost: "user signatures are verified again" },
+  { name: ACCEPTED_FLAGS, kind: "journal" },
+  { name: ACCEPTED_DEPLOYMENTS, kind: "journal" },
 ];
 
 /** Every file that a peer owns, including those of its features. Other files in the data directory are never touched. */
 export const OWNED_FILES: readonly StateFile[] = [
   ...CORE_FILES,
+  ...Object.values(ownState.stateFiles),
   ...Object.values<Manifest>(manifests)
     .flatMap(({ stateFiles = {} }) => Object.values(stateFiles))
     .filter((file) => isManaged(file) || !file.isWrittenByUser),

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { lstat, mkdtemp, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { SerialQueue } from "@pi-controller/runtime";
+import { ifThere, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { IDENTITY } from "./data-place.ts";
 
@@ -72,14 +72,17 @@ export class MemoryDirectory {
         `Another peer is using ${this.dataDir}: stop it, or choose another data directory`,
       );
     }
-    const isWanted = identity === (await this.#identityTag()) && (await readdir(path)).length > 0;
+    const ownIdentity = await this.#identityTag().catch(() => undefined);
+    // The start fails without the identity, and the next one may still need this directory.
+    if (ownIdentity === undefined) return;
+    const isWanted = identity === ownIdentity && (await readdir(path)).length > 0;
     // Renaming replaces the new, empty directory.
     if (isWanted && this.#path === undefined) await rename(path, await this.ensure());
     else await rm(path, { recursive: true, force: true });
   }
 
   async #identityTag(): Promise<string> {
-    return shortHash(await readFile(join(this.dataDir, IDENTITY)).catch(() => ""));
+    return shortHash((await ifThere(readFile(join(this.dataDir, IDENTITY)))) ?? "");
   }
 }
 

@@ -9,7 +9,11 @@ import { AUTHORITY_KEY, DOCUMENTS, OWNED_FILES, TRUST } from "./data-directory.t
 import { IDENTITY } from "./data-place.ts";
 
 /** Checked like the owned files, but not wiped with them: an unclaimed peer writes and removes it itself. */
-const SETUP_CODE: StateFile = { name: "setup-code", ifLost: "the set-up code file is written again" };
+const SETUP_CODE: StateFile = {
+  name: "setup-code",
+  kind: "text",
+  ifLost: "the set-up code file is written again",
+};
 /** LevelDB's subdirectory in the documents' directory. */
 const LEVEL = "level";
 /** The suffixes of an SQLite database's journal files (sqlite.org/tempfiles.html). */

@@ -91,4 +91,5 @@ export { createTrustNews, encodeNews, NEWS_METHOD, type TrustNews } from "./stat
 export { TrustReplicator, trustCollection } from "./statements/trust-replicator.ts";
 export { TrustStore } from "./statements/trust-store.ts";
 export type { TrustView } from "./statements/view.ts";
+export { clockNoteSchema } from "./time/clock-note.ts";
 export { type ClockMachine, TimeConfirmation } from "./time/time-confirmation.ts";

@@ -69,6 +69,11 @@ export class StateHandle<Value = unknown> {
     return this.content.load();
   }
 
+  /** See `State.exists`. */
+  exists(): boolean {
+    return this.content.exists();
+  }
+
   /** Calls back when a file that was unreadable has been loaded. The listener's errors are logged. */
   onReadable(listener: () => void | Promise<void>): Unsubscribe {
     return this.content.onReadable(listener);

@@ -79,6 +79,10 @@ export class ManagedContent<Value> {
     };
   }
 
+  exists(): boolean {
+    return this.#components.stored.exists();
+  }
+
   entries(): readonly Entry<Value>[] {
     this.#assertReadable();
     return (this.#content ?? EMPTY).known;

@@ -18,7 +18,7 @@ async function start(text: string, disk = new MemoryDisk()) {
   disk.texts.set("notes", text);
   const store = new StateStore({ clock, disk, logger: silentLogger, random: seededRandom(1) }, [
     notes,
-    { name: "identity", kind: "key" },
+    { name: "identity", kind: "text" },
   ]);
   await store.start();
   const titles = () =>

@@ -21,9 +21,9 @@ export interface RawFile {
   readonly name: string;
   /**
    * A `journal` is appended to, and a `page` is overwritten in place. `scratch` is needed only during one task. An `input`
-   * is written by another process. A `key` is a private key or certificate.
+   * is written by another process. `text` is not JSON, such as a private key.
    */
-  readonly kind?: "database" | "directory" | "input" | "journal" | "json" | "key" | "page" | "scratch";
+  readonly kind?: "database" | "directory" | "input" | "journal" | "json" | "page" | "scratch" | "text";
   /** See `ManagedFile.ifLost`. Omit it if starting over would be unsafe; the peer then never sets the file aside. */
   readonly ifLost?: string;
   /** Too large to be copied into memory when the disk is not writable. */

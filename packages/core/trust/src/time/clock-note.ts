@@ -1,7 +1,7 @@
 import { parseJson, TIME_SOURCES } from "@pi-controller/schema";
 import * as z from "zod";
 
-const clockNoteSchema = z.object({
+export const clockNoteSchema = z.object({
   bootId: z.string(),
   /** The machine's uptime when the peer first started in that boot. */
   startedUptimeMs: z.number(),

@@ -121,18 +121,22 @@ export class AttemptLimits {
 
 const lockOutsSchema = z.record(z.string().max(64), z.int().min(1).max(1_000_000));
 
-/** Stores lockouts in a file, so that they survive a power cycle. An unreadable file counts as empty. */
+/** Stores lockouts in a file, so that they survive a power cycle. A file that could not be read is not replaced. */
 export function lockOutFile(components: { readonly logger: Logger }, path: string): LockOutStore {
+  let wasRead = false;
   return {
     async load() {
       try {
         const text = await readSmallFile(path);
+        wasRead = true;
         return new Map(Object.entries(lockOutsSchema.parse(JSON.parse(text ?? "{}"))));
       } catch (error) {
         components.logger.warn({ path, error }, "Failed to read the saved lockouts; starting without any");
         return new Map();
       }
     },
-    save: (failures) => writePrivateFile(path, JSON.stringify(Object.fromEntries(failures))),
+    async save(failures) {
+      if (wasRead) await writePrivateFile(path, JSON.stringify(Object.fromEntries(failures)));
+    },
   };
 }

@@ -3,8 +3,8 @@ import { defineCollection } from "@pi-controller/document";
 import { defineManifest } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
-import { SealedMap } from "./sealed-map.ts";
 import { SecretSettings } from "./secret-settings.ts";
+import { stateMap } from "./state/index.ts";
 import { TestMesh } from "./testing/index.ts";
 
 const schema = z.object({
@@ -18,7 +18,7 @@ const entrySchema = z.object({ record: schema, secret: z.string().optional() });
 const manifest = defineManifest({
   name: "lamp",
   resources: {},
-  stateFiles: { copy: { name: "lamp", ifLost: "it is fetched again" } },
+  stateFiles: { copy: { name: "lamp", ifLost: "it is fetched again", whenFull: "refuse", isSealed: true } },
   vaultSubject: "lamp",
 });
 const KEY = "lamp";
@@ -29,7 +29,7 @@ async function startMesh(...names: readonly string[]) {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const file = new SealedMap(context, { path: context.paths.copy, schema: entrySchema });
+      const file = context.state.open("copy", stateMap(entrySchema));
       const settings = new SecretSettings<z.infer<typeof schema>, string>(context, {
         kind: "lamp",
         collection,

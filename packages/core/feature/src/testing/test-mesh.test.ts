@@ -5,14 +5,16 @@ import { repeat, type Service } from "@pi-controller/runtime";
 import { defineManifest, eventText, meshEvent, nodeIdSchema, readableByAll } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
-import { SealedMap } from "../sealed-map.ts";
+import { stateMap } from "../state/index.ts";
 import { TestMesh } from "./test-mesh.ts";
 
 const manifest = defineManifest({
   name: "notes",
   resources: { notes: readableByAll },
   events: { "notes.note.written": meshEvent({ text: z.string() }, ({ text }) => eventText.info(text)) },
-  stateFiles: { secrets: { name: "note-secrets", ifLost: "the secrets are lost" } },
+  stateFiles: {
+    secrets: { name: "note-secrets", ifLost: "the secrets are lost", whenFull: "refuse", isSealed: true },
+  },
   vaultSubject: "notes",
 });
 const notes = defineCollection({ name: "notes", schema: z.object({ text: z.string() }) });
@@ -40,7 +42,7 @@ async function startMesh(...names: string[]) {
     manifests: [manifest],
     hasFiles: true,
     features(context) {
-      const secrets = new SealedMap(context, { path: context.paths.secrets, schema: z.string() });
+      const secrets = context.state.open("secrets", stateMap(z.string()));
       const keep = implement(keepSecret, async ({ secret }, { requester }) => {
         await secrets.set("secret", secret);
         return `${requester.userName} on ${context.nodes.nameOf(context.nodes.self)}`;
@@ -107,7 +109,7 @@ describe("TestMesh", () => {
     const { secrets } = mesh.peer("a").features.notes;
     await secrets.load();
     expect(secrets.get("secret")).toBe("sesame");
-    expect(readFileSync(at("a").paths.secrets, "utf8")).not.toContain("sesame");
+    expect(readFileSync(`${mesh.node("a").directory}/note-secrets`, "utf8")).not.toContain("sesame");
   });
 
   it("ends the timers and writes of a crashed peer", async () => {

@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/runtime";
 import { ACCEPTED, ACCEPTED_DEPLOYMENTS, ACCEPTED_FLAGS } from "../storage/data-directory.ts";
 
-/** Earlier releases keep these digests in separate files. The files are only read, and are kept in case of a downgrade. */
+/** Release 0.1.0 kept these digests in separate files, which are only read. */
 const EARLIER_FILES = [ACCEPTED_FLAGS, ACCEPTED_DEPLOYMENTS];
 /** How many digests are appended before those of replaced records are dropped: 64 KB. */
 const COMPACT_AFTER = 1_000;

@@ -25,9 +25,9 @@ export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
 export const FILES = "files";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
-/** Earlier releases kept those of flags here. */
+/** Release 0.1.0 kept those of flags here. */
 export const ACCEPTED_FLAGS = "accepted-flag-signatures";
-/** Earlier releases kept those of packages, deployments and container images here. */
+/** Release 0.1.0 kept those of packages, deployments and container images here. */
 export const ACCEPTED_DEPLOYMENTS = "accepted-deployment-signatures";
 /** Files that users put there by hand. The peer does not own them. */
 export const IMPORT = "import";
@@ -63,8 +63,8 @@ const CORE_FILES: readonly StateFile[] = [
   { name: IDENTITY, kind: "text" },
   { name: BOOT_EPOCH, kind: "text", ifLost: "the boot counter continues from a higher number" },
   { name: DOCUMENTS, kind: "directory" },
-  // Older releases keep their write counters for the documents here. It is kept in case of a downgrade.
-  { name: "document-clocks", kind: "page", ifLost: "nothing changes, because only older releases use it" },
+  // Release 0.1.0 kept its write counters for the documents here. It is listed so that it is wiped.
+  { name: "document-clocks", kind: "page", ifLost: "nothing changes, because only release 0.1.0 used it" },
   { name: TRUST, kind: "database" },
   {
     name: UNSAVED_LOGOUTS,

@@ -12,7 +12,7 @@ const MEMORY = "/dev/shm";
 const START_TIME_FIELD = 19;
 
 /**
- * Its name is `pi-controller-DATADIR-IDENTITY-PROCESS-RANDOM`. Earlier releases delete such directories, so nothing outdated
+ * Its name is `pi-controller-DATADIR-IDENTITY-PROCESS-RANDOM`. Releases before 0.3.0 delete such directories, so nothing outdated
  * is written back after a rollback.
  */
 export class MemoryDirectory {

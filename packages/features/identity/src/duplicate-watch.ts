@@ -70,7 +70,7 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
     try {
       await meet(peer, ask);
     } catch (error) {
-      // Earlier releases do not support this request.
+      // Early builds of 0.1.0 do not support this request.
       if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
     }
   }

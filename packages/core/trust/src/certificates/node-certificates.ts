@@ -326,7 +326,7 @@ export class NodeCertificates implements Service {
     // A former member is never certified. Its requests are not in the view either, so each would look like the first.
     if (!trust.view.members.has(node)) return;
     const { value, sinceMs } = this.#currentNames();
-    // An earlier release would certify the other names too, and so spoil the certificate.
+    // Release 0.1.0 would certify the other names too, and so spoil the certificate.
     const certifiable = (all: CertificateNames) => withinRoot(trust.view.rootCertificate, all);
     const names = certifiable(value);
     const request = trust.view.certificateRequests.get(node);
@@ -341,7 +341,7 @@ export class NodeCertificates implements Service {
   }
 
   /**
-   * Whether an earlier release answered the last request with a bad certificate: one that is not yet valid because the
+   * Whether a node on 0.1.0 answered the last request with a bad certificate: one that is not yet valid because the
    * issuer's clock was ahead, or one that lacks the mesh's shared host name.
    */
   #isAnsweredWrongly({ node, trust }: CertificateMembership): boolean {

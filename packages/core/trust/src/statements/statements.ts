@@ -50,7 +50,7 @@ export const genesisSchema = z.object({
   meshName: nodeNameSchema,
   /** A free-form name. The first release ignores it. */
   displayName: displayNameSchema.optional(),
-  /** The mesh's time zone, until an admin sets another. Earlier releases ignore it. */
+  /** The mesh's time zone, until an admin sets another. Release 0.1.0 ignores it. */
   timeZone: z.string().max(64).optional(),
   authority: bytes(32),
   /** In PEM format. */
@@ -60,7 +60,7 @@ export const genesisSchema = z.object({
 export const authoritySchema = statement("authority", {
   /** For each admin, the private keys sealed to their box key. */
   boxes: z.record(userIdSchema, boxSchema),
-  /** The key that each box is sealed to, which a concurrent password reset may have replaced. Earlier releases omit it. */
+  /** The key that each box is sealed to, which a concurrent password reset may have replaced. Release 0.1.0 omits it. */
   boxKeys: z.record(userIdSchema, bytes(32)).optional(),
 });
 
@@ -107,7 +107,7 @@ export const certificateSchema = statement("certificate", {
   /** Version of the request that it answers. */
   requestVersion: z.int().min(1),
   certificate: pem,
-  /** While the root is being replaced, the same CA under the new root. Earlier releases ignore it. */
+  /** While the root is being replaced, the same CA under the new root. Release 0.1.0 ignores it. */
   nextCertificate: pem.optional(),
 });
 
@@ -128,7 +128,7 @@ export const rootSchema = statement("root", {
   /** When the cross-certificate expires, which ends the overlap at the latest. */
   endsAt: timestampSchema,
   isFinished: z.boolean(),
-  /** The mesh has returned to `previous`. Earlier releases ignore it. */
+  /** The mesh has returned to `previous`. Releases before 0.3.0 ignore it. */
   isCancelled: z.boolean().optional(),
 });
 
@@ -157,9 +157,9 @@ export const joinTokenSchema = statement("join-token", {
   uses: z.int().min(1).max(10_000),
   revoked: z.boolean(),
   datedBy: datedBySchema.optional(),
-  /** The token itself, sealed to the node of the former mesh that it is for. Earlier releases ignore it. */
+  /** The token itself, sealed to the node of the former mesh that it is for. Release 0.1.0 ignores it. */
   ticket: moveTicketSchema.optional(),
-  /** The CA that gives joining nodes their first certificate. Earlier releases ignore it. */
+  /** The CA that gives joining nodes their first certificate. Release 0.1.0 ignores it. */
   authority: z
     .object({
       /** In PEM format. */
@@ -191,7 +191,7 @@ export const userSchema = statement("user", {
    * Defaults to 1.
    */
   sessionsSince: z.int().min(1).optional(),
-  /** Set on a former admin until a majority of the members has the demotion. Earlier releases ignore it. */
+  /** Set on a former admin until a majority of the members has the demotion. Release 0.1.0 ignores it. */
   unconfirmedDemotion: z.literal(true).optional(),
 });
 
@@ -218,9 +218,9 @@ export const credentialSchema = statement("credential", {
   verifier: bytes(32),
   /** The seed of the user's keys: nonce, ciphertext and tag of AES-256-GCM under the second half. */
   sealedSeed: blob,
-  /** Earlier releases ignore it. */
+  /** Release 0.1.0 ignores it. */
   carriedSignatures: carriedSignaturesSchema.optional(),
-  /** Set while an invitation's token opens the seed. No password matches then, so earlier releases refuse every login. */
+  /** Set while an invitation's token opens the seed. No password matches then, so releases before 0.3.0 refuse every login. */
   invitedUntil: timestampSchema.optional(),
 });
 
@@ -228,7 +228,7 @@ export const RECOVERY_CODES = 10;
 /** Keyed hashes, which only the user's key can compute. */
 const recoveryCodeHashes = z.array(bytes(16)).max(RECOVERY_CODES);
 
-/** A user's TOTP factor. It is not part of the credential, which earlier releases would sign again without it. */
+/** A user's TOTP factor. It is not part of the credential, which release 0.1.0 would sign again without it. */
 export const secondFactorSchema = statement("second-factor", {
   user: userIdSchema,
   /** Null once it is turned off or reset. */
@@ -329,7 +329,7 @@ export const clientCertificateSchema = statement("client-certificate", {
   name: z.string().min(1).max(100),
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
-  /** Ed25519, derived from the certificate. It is missing for certificates that earlier releases issued. */
+  /** Ed25519, derived from the certificate. It is missing for certificates that releases before ca314f6b issued. */
   loginKey: bytes(32).optional(),
   revoked: z.boolean(),
 });

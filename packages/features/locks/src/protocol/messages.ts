@@ -105,7 +105,7 @@ const setOperations = {
       store: randomIdSchema.optional(),
       isSeated: z.boolean(),
       recoveryMs: remainingMs,
-      /** Absent from earlier releases. */
+      /** Absent from release 0.1.0. */
       usesSites: z.boolean().optional(),
     }),
   },

@@ -91,7 +91,7 @@ export class SetVoter {
 }
 
 function isPredecessor(set: VoterSet, next: VoterSet): boolean {
-  // An earlier release proposes a successor with the same lineage.
+  // Release 0.1.0 proposes a successor with the same lineage.
   const isInherited = [set.lineage, successorLineage(set)].includes(next.lineage);
   return isInherited && next.generation === set.generation && next.epoch === set.epoch + 1;
 }

@@ -74,7 +74,7 @@ export class SetChanger {
   /**
    * Replaces the set with a better one, if there is one and a majority agrees.
    *
-   * @param usesSites false while a voter runs an earlier release, which would keep taking remote nodes back in
+   * @param usesSites false while a voter runs 0.1.0, which would keep taking remote nodes back in
    */
   async improve(current: VoterSet, health: Situation["voters"], usesSites: boolean): Promise<void> {
     const voters = await this.#enlist(current, health, this.#aliveMembers(), usesSites);

@@ -3,8 +3,10 @@ import { TestMesh } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { confirmFirewall, removeFirewall, tryFirewall } from "./contract/index.ts";
+import { firewallSettingsSchema } from "./contract/rules.ts";
 import { type FirewallPorts, firewallFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
 
@@ -32,13 +34,14 @@ it("changes all running nodes by default, and reports a named node that is down"
   });
 });
 
+const ports: FirewallPorts = {
+  ownPorts: () => ({ mdns: true, meshPort: 4001, page: null }),
+  clusterPlace: () => undefined,
+  addressPeers: () => [],
+};
+
 /** @param delayMs how long each change takes on a node */
 async function slowMesh(delayMs: (name: string) => number) {
-  const ports: FirewallPorts = {
-    ownPorts: () => ({ mdns: true, meshPort: 4001, page: null }),
-    clusterPlace: () => undefined,
-    addressPeers: () => [],
-  };
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
@@ -80,3 +83,34 @@ it.each(changes)("reports the state %s without waiting for a stalled node", asyn
     { state: "unknown", problem: expect.stringContaining("may still take effect") },
   ]);
 });
+
+it.each(["nftables is back", "the firewall is turned off"])(
+  "lists rules that cannot be applied until %s",
+  async (cure) => {
+    const machine = { isOn: true, hasNft: false };
+    const root = {
+      firewall: async () => ({
+        kept: machine.isOn ? { settings: firewallSettingsSchema.parse({}) } : null,
+        trying: null,
+      }),
+      listeningTcpPorts: async () => [],
+      async changeFirewall() {
+        if (!machine.hasNft) throw new MeshError("FAILED_PRECONDITION", "nft is missing");
+      },
+    };
+    const parts = { host: { listeners: async () => [] }, rootClient: () => root };
+    const mesh = new TestMesh({
+      manifests: [manifest],
+      features: (context) => ({
+        firewall: firewallFeature({ ...context, ...parts } as unknown as FeatureContext, ports),
+      }),
+    });
+    await mesh.add("pi-a");
+    const findings = () => mesh.peer("pi-a").features.firewall.problems?.current?.();
+    await mesh.clock.advance(1_000);
+    expect(findings()).toMatchObject([{ key: "firewall", text: expect.stringContaining("nft is missing.") }]);
+    Object.assign(machine, cure === "nftables is back" ? { hasNft: true } : { isOn: false });
+    await mesh.clock.advance(10_000);
+    expect(findings()).toEqual([{ key: "firewall", recovery: expect.any(String) }]);
+  },
+);

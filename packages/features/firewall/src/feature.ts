@@ -13,6 +13,7 @@ import {
 import { firewallsCollection, LocalFirewall } from "./local-firewall.ts";
 import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
+import { firewallFinding } from "./problems.ts";
 import { firewallActions } from "./root/index.ts";
 import type { AppPorts, ClusterPlace, UsedNetwork } from "./rules.ts";
 
@@ -118,6 +119,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       implement(keepHere, () => own.keep()),
       implement(removeHere, () => own.remove()),
     ],
+    problems: { current: () => [firewallFinding(nodes, own.failure)] },
     services: [own],
   };
 

@@ -63,6 +63,11 @@ export class LocalFirewall implements Service {
     return this.#updater.stop();
   }
 
+  /** See `RulesUpdater.failure`. */
+  get failure(): string | null | undefined {
+    return this.#updater.failure;
+  }
+
   async preview(settings: FirewallSettings): Promise<FirewallPreview> {
     const listeners = await this.#updater.listeners();
     const rules = this.#rules(settings);

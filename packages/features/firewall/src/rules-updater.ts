@@ -1,5 +1,11 @@
 import type { Host, Listener } from "@pi-controller/hosts";
-import { Reconciler, type ReconcilerComponents, type Service, SingleTimer } from "@pi-controller/runtime";
+import {
+  errorMessage,
+  Reconciler,
+  type ReconcilerComponents,
+  type Service,
+  SingleTimer,
+} from "@pi-controller/runtime";
 import type { FirewallRules } from "./contract/rules.ts";
 import type { FirewallClient } from "./root/index.ts";
 
@@ -38,6 +44,7 @@ export class RulesUpdater implements Service {
   /** The rules that were last applied, as JSON. */
   #applied: string | undefined;
   #appliedMs = 0;
+  #failure: string | null | undefined;
 
   constructor(components: RulesUpdaterComponents) {
     this.#components = components;
@@ -56,6 +63,11 @@ export class RulesUpdater implements Service {
   async stop(): Promise<void> {
     this.#checks.stop();
     this.#nextCheck.cancel();
+  }
+
+  /** Why the rules could not be applied; null if they were, or the firewall is off; undefined before the first check. */
+  get failure(): string | null | undefined {
+    return this.#failure;
   }
 
   get sshPorts(): readonly number[] {
@@ -79,6 +91,7 @@ export class RulesUpdater implements Service {
   /** Call this after the rules have been removed. */
   forget(): void {
     this.#applied = undefined;
+    this.#failure = null;
   }
 
   #schedule(delayMs: number): void {
@@ -88,7 +101,13 @@ export class RulesUpdater implements Service {
   async #check(): Promise<void> {
     const { hasRoot, root, onChecked } = this.#components;
     const { kept, trying } = await root.firewall();
-    if (kept !== null && trying === null) await this.#apply(kept);
+    try {
+      if (kept !== null && trying === null) await this.#apply(kept);
+      this.#failure = null;
+    } catch (error) {
+      this.#failure = errorMessage(error);
+      throw error;
+    }
     await onChecked();
     if (kept !== null || trying !== null) this.#schedule(FOLLOW_MS);
     // The mesh is told that the helper is missing, so it must also be told when the helper appears.

@@ -6,6 +6,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { findAddressOwner } from "./address-check.ts";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork, siteOfAddress } from "./networks.ts";
+import { keepalivedFinding, VacancyWatch } from "./problems.ts";
 import { addressNodesCollection, createSignedAddress, MESH } from "./records.ts";
 import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
@@ -26,6 +27,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       .map((url) => new URL(url).hostname)
       .filter((address) => !address.startsWith("["));
   const signedAddress = createSignedAddress(context);
+  const vacancy = new VacancyWatch(clock);
   const reconciler = new VirtualAddressReconciler({
     ...context,
     host: context.rootClient(addressActions),
@@ -34,6 +36,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     signedAddress,
     otherAddresses,
     isOwnSite: (chosen) => siteOfAddress(chosen, nodes.all().map(siteOf)) === siteOf(nodes.self),
+    onPoll: () => vacancy.record(unsortedView()),
     page() {
       const { hostname, port, protocol } = new URL(apiUrl());
       const usual = protocol === "https:" ? 443 : 80;
@@ -41,10 +44,12 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     },
   });
 
-  const view = (): MeshAddress => {
+  const unsortedView = (): MeshAddress => {
     const address = reconciler.current();
-    if (address === null) return { address, nodes: [] };
-    const views = nodes.all().map((id) => nodeView(id, address));
+    return { address, nodes: address === null ? [] : nodes.all().map((id) => nodeView(id, address)) };
+  };
+  const view = (): MeshAddress => {
+    const { address, nodes: views } = unsortedView();
     return {
       address,
       nodes: views.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })),
@@ -77,6 +82,12 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
         return null;
       }),
     ],
+    problems: {
+      current: () => [
+        ...vacancy.findings(),
+        keepalivedFinding(nodes.nameOf(nodes.self), reconciler.failure()),
+      ],
+    },
     services: [signedAddress, reconciler],
     signedRecords: [signedAddress],
     sharedAddresses() {

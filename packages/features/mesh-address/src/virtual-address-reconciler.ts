@@ -25,6 +25,8 @@ export interface VirtualAddressReconcilerComponents extends ReconcilerComponents
   readonly page: () => SharedAddress["page"];
   readonly signedAddress: Pick<SignedAddress, "get">;
   readonly interfaces: () => NodeJS.Dict<NetworkInterfaceInfo[]>;
+  /** Called every few seconds while there is an address, and once when there is none. */
+  readonly onPoll: () => void;
 }
 
 /** Nothing announces a change of the interfaces or of who holds the address, so they are polled. */
@@ -76,6 +78,11 @@ export class VirtualAddressReconciler implements Service {
     return this.#address;
   }
 
+  /** Why keepalived could not be configured; null if it was; undefined before the first attempt. */
+  failure(): string | null | undefined {
+    return this.#applied === undefined ? undefined : this.#problem;
+  }
+
   /** The addresses of the other machines that share it. */
   peers(): readonly string[] {
     const wanted = this.#wanted();
@@ -89,6 +96,7 @@ export class VirtualAddressReconciler implements Service {
 
   async #follow(): Promise<void> {
     await this.#read();
+    this.#components.onPoll();
     await this.#apply();
     await this.#publish();
     if (!this.#isUnused()) this.#reconciler.retryLater();

@@ -5,6 +5,7 @@ import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
 import type { TimePolicy } from "@pi-controller/schema";
 import * as z from "zod";
+import { clockProblems } from "./clock-problems.ts";
 import {
   type ClockView,
   confirmClock,
@@ -29,7 +30,7 @@ export interface OwnTime {
 
 /** Lets users see whether the time is confirmed, confirm it, and choose whether nodes wait for that. */
 export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: OwnTime): Feature {
-  const { calls, clock, nodes, now } = context;
+  const { calls, clock, nodes, now, trust } = context;
   const setting = meshSetting(context, {
     collection: policyCollection,
     noun: "clock policy",
@@ -73,6 +74,7 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
         return view();
       }),
     ],
+    problems: { current: () => clockProblems(nodes, { ...trust.clock.status(), ...ownTime.status() }) },
     services: setting.services,
     signedRecords: [setting.records],
     backupParts: [policyBackupPart(chosen)],

@@ -43,6 +43,14 @@ describe("the mesh's time zone", () => {
     expect(mesh.events.filter(({ type }) => type === "mesh.time-zone.changed")).toHaveLength(1);
   });
 
+  it("is asked for in the list of problems until it is set", async () => {
+    const { mesh } = await startMesh();
+    const { problems } = mesh.peer("a").features.zone;
+    expect(problems?.current?.()).toMatchObject([{ key: "time zone", severity: "info" }]);
+    await mesh.call(setTimeZone, { timeZone: "UTC" }, { at: "a" });
+    expect(problems?.current?.()).toEqual([]);
+  });
+
   it("refuses an unknown zone", async () => {
     const { mesh } = await startMesh();
     await expect(mesh.call(setTimeZone, { timeZone: "Berlin" })).rejects.toThrow("must be an IANA time zone");

@@ -1,6 +1,7 @@
 import { defineCollection } from "@pi-controller/document";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import type { Problem } from "@pi-controller/feature/problems";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
 import { isTimeZone } from "@pi-controller/runtime";
@@ -12,6 +13,18 @@ import { meshSetting } from "./mesh-setting.ts";
 const signedTimeZoneSchema = z.object({ timeZone: timeZoneSchema, signature: z.string().max(8_192) });
 
 export const timeZoneCollection = defineCollection({ name: "time-zone", schema: signedTimeZoneSchema });
+
+const NO_TIME_ZONE: Problem = {
+  key: "time zone",
+  severity: "info",
+  title: "No time zone",
+  text: "Alerts and CSV files have their times in UTC.",
+  remedy: "Set it on the Mesh page, or with: pictl mesh time-zone set ZONE",
+  page: "mesh",
+  manual: "guides/time",
+  right: { verb: "update", resource: "mesh" },
+  isMeshWide: true,
+};
 
 export interface TimeZonePorts {
   /** The schedules and time rules that the caller may list. */
@@ -53,6 +66,7 @@ export function timeZoneFeature(
         return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
       }),
     ],
+    problems: { current: () => (current() === undefined ? [NO_TIME_ZONE] : []) },
     services: setting.services,
     signedRecords: [setting.records],
     backupParts: [timeZoneBackupPart(current)],

@@ -15,6 +15,7 @@ import {
   shutDownNodes,
   unprotectNode,
 } from "./contract/index.ts";
+import { powerIncidentOf } from "./incidents.ts";
 import { implementInspect } from "./inspect.ts";
 import { LocalMachine } from "./local-machine.ts";
 import type { manifest } from "./manifest.ts";
@@ -99,6 +100,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
     actions: powerSteps(stepComponents),
+    problems: { incidentOf: (event) => powerIncidentOf(event, nodes) },
     services: [machine, protections],
     signedRecords: [protections],
     backupParts: [protectionsBackupPart(protections, nodes)],

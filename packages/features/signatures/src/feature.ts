@@ -1,6 +1,7 @@
 import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import { listSignatures, removeSignedRecord, renewSignatures } from "./contract/index.ts";
+import { lapseCheck } from "./lapse-check.ts";
 
 export interface SignaturesPorts {
   /** The signed records of all features. Called only after the member is assembled. */
@@ -9,7 +10,7 @@ export interface SignaturesPorts {
 
 /** Lists, renews and removes the records that users have signed, whichever feature they belong to. */
 export function signaturesFeature(
-  context: Pick<FeatureContext, "nodes" | "signatures" | "trust">,
+  context: Pick<FeatureContext, "clock" | "nodes" | "signatures" | "trust">,
   { sources }: SignaturesPorts,
 ): Feature {
   const list = async () => new (await import("./signature-list.ts")).SignatureList({ ...context, sources });
@@ -25,5 +26,6 @@ export function signaturesFeature(
         return null;
       }),
     ],
+    problems: { onRequest: lapseCheck({ ...context, sources }) },
   };
 }

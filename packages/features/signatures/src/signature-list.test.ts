@@ -3,6 +3,7 @@ import { TestSignatures } from "@pi-controller/feature/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { signatureViewSchema } from "./contract/index.ts";
+import { type LapseCheckComponents, lapseCheck } from "./lapse-check.ts";
 import { SignatureList, type SignatureListComponents } from "./signature-list.ts";
 
 const ALL = { lapsed: false };
@@ -137,5 +138,44 @@ describe("the list of signed records", () => {
     const { ada, ids, list } = createList([note("a", { remove: undefined })]);
     const [id = ""] = await ids();
     await expect(list.remove(id, ada)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+  });
+});
+
+describe("the check for lapsed signatures", () => {
+  function createCheck(records: SignedRecord[]) {
+    const state = { nowMs: 0, view: {} as LapseCheckComponents["trust"]["view"] };
+    const unreadable = { kind: "secret", list: () => Promise.reject(new MeshError("UNAVAILABLE", "EIO")) };
+    const sources = () => [unreadable, { kind: "note", list: async () => records }];
+    return { state, check: lapseCheck({ clock: { monotonic: () => state.nowMs }, trust: state, sources }) };
+  }
+  const lapsed = { problem: "node-removed" } as const;
+
+  it("puts the lapsed records under one entry, and leaves out history", async () => {
+    const { check } = createCheck([note("a", lapsed), note("b"), note("c", { ...lapsed, isObsolete: true })]);
+    expect(await check()).toMatchObject([
+      { key: "lapsed signatures", text: expect.stringContaining("1 record lapsed") },
+      { key: "signature note a", causes: ["lapsed signatures"], right: { resource: "notes", name: "a" } },
+    ]);
+  });
+
+  it("sees a renewal at once", async () => {
+    const records = [note("a", lapsed)];
+    const { check } = createCheck(records);
+    await check();
+    records[0] = note("a");
+    expect(await check()).toEqual([]);
+  });
+
+  it.each([
+    ["users or members change", { view: {} }],
+    ["a minute has passed", { nowMs: 60_000 }],
+  ])("reuses an all-clear until %s", async (_, change) => {
+    const records: SignedRecord[] = [];
+    const { check, state } = createCheck(records);
+    await check();
+    records.push(note("a", lapsed));
+    expect(await check()).toEqual([]);
+    Object.assign(state, change);
+    expect(await check()).toHaveLength(2);
   });
 });

@@ -3,18 +3,10 @@ import { readClaims } from "@pi-controller/access";
 import type { FeatureContext, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
 import { refusalOf } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type SignatureProblem } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { Renewal, SignatureView } from "./contract/index.ts";
+import { lapseReasons } from "./contract/texts.ts";
 
-const reasons: Readonly<Record<SignatureProblem, string>> = {
-  "node-removed": "It was signed on a node that is no longer in the mesh",
-  "user-removed": "The user who signed it was disabled or removed",
-  "right-lost": "The user who signed it no longer has the necessary rights",
-  "credential-revoked": "The API token, certificate or OpenID provider that it was signed with was revoked",
-  "credential-unknown": "The API token or certificate that it was signed with no longer exists",
-  "login-ended": "It was signed with an earlier password, or before its user was disabled",
-  invalid: "Its signature is not valid",
-};
 const NOT_FOUND = "No signed record has this id. It may have changed since it was listed";
 const LAST_TIMESTAMP_MS = Date.UTC(9999, 11, 31);
 
@@ -106,7 +98,7 @@ export class SignatureList {
         ? new Date(Math.min(Math.max(claims.iat * 1_000, 0), LAST_TIMESTAMP_MS)).toISOString()
         : null,
       signedOn: claims ? nodes.nameOf(claims.node) : null,
-      problem: problem === undefined ? null : { code: problem, reason: reasons[problem] },
+      problem: problem === undefined ? null : { code: problem, reason: lapseReasons[problem] },
       inEffect: isInEffect,
       verified: record.wasVerified ?? (problem === undefined || (await signatures.wasAccepted(digest))),
       removable: remove !== undefined,

@@ -1,4 +1,4 @@
-// Texts that pictl and the web UI share.
+// Texts that the peer, pictl and the web UI share.
 import type { SignatureProblem } from "@pi-controller/schema";
 import type { SignatureView } from "./signatures.ts";
 
@@ -12,6 +12,16 @@ const problemLabels: Readonly<Record<SignatureProblem, string>> = {
   "credential-unknown": "credential gone",
   "login-ended": "earlier password",
   invalid: "invalid signature",
+};
+
+export const lapseReasons: Readonly<Record<SignatureProblem, string>> = {
+  "node-removed": "It was signed on a node that is no longer in the mesh",
+  "user-removed": "The user who signed it was disabled or removed",
+  "right-lost": "The user who signed it no longer has the necessary rights",
+  "credential-revoked": "The API token, certificate or OpenID provider that it was signed with was revoked",
+  "credential-unknown": "The API token or certificate that it was signed with no longer exists",
+  "login-ended": "It was signed with an earlier password, or before its user was disabled",
+  invalid: "Its signature is not valid",
 };
 
 export const RENEWAL_WARNING =

@@ -453,9 +453,6 @@ importers:
       '@pi-controller/files':
         specifier: workspace:*
         version: link:../files
-      '@pi-controller/hardware':
-        specifier: workspace:*
-        version: link:../hardware
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../hosts

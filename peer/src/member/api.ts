@@ -8,15 +8,15 @@ import { apiOptions } from "../network/api-options.ts";
 import { addressRateLimits } from "../network/rate-limits.ts";
 import type { SpillFiles } from "../storage/spill-files.ts";
 import type { MemberCore } from "./core.ts";
+import type { MemberPorts } from "./feature-ports.ts";
 import { healthOf, type Phase, storageProblem } from "./health.ts";
-import { type MemberFeature, providedBy } from "./member-feature.ts";
 import type { MemberSecurity } from "./security.ts";
 import type { DiskRefusal } from "./storage.ts";
 import { userSocketOf } from "./user-socket.ts";
 
 export interface MemberApiComponents {
   readonly context: PeerContext;
-  readonly core: MemberCore<MemberSecurity, MemberFeature>;
+  readonly core: MemberCore<MemberSecurity, MemberPorts>;
   readonly gateway: Gateway;
   readonly eventLog: EventLog;
   readonly host: OwnHost;
@@ -30,7 +30,7 @@ export interface MemberApiComponents {
 export function createMemberApi(config: Config, components: MemberApiComponents): Api {
   const { core, disk, eventLog, gateway, host, peerProtocols, phase, spillFiles } = components;
   const { component, env, log, memory, ownCertificates, version } = components.context;
-  const { documents, features, roster, security, trust } = core;
+  const { documents, features, ports, roster, security, trust } = core;
   const health = {
     documents,
     self: () => security.useCases.status(undefined).node,
@@ -45,13 +45,13 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
     gateway,
     procedures: core.procedures,
     events: eventLog,
-    pinEvents: providedBy(features, "pinEvents"),
+    pinEvents: ports.pinEvents,
     health: () => healthOf(health, phase()),
     onTrustChange(this: void, listener: () => void) {
       const subscriptions = [
         trust.observe(listener),
         security.observeLogouts(listener),
-        ...features.flatMap(({ observeTablets }) => observeTablets?.(listener) ?? []),
+        ports.observeTablets(listener),
       ];
       return () => {
         for (const unsubscribe of subscriptions) unsubscribe();
@@ -62,19 +62,19 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
     {
       ...component("api"),
       ...shared,
-      identity: providedBy(features, "identity"),
-      installation: providedBy(features, "installation"),
-      recovery: providedBy(features, "recovery"),
+      identity: ports.identity,
+      installation: ports.installation,
+      recovery: ports.recovery,
       security: {
         ...security.useCases,
         status: (principal) => ({ ...security.useCases.status(principal), storage: storageProblem(health) }),
       },
       downloads: features.flatMap(({ downloads = [] }) => downloads),
       uploads: features.flatMap(({ uploads = [] }) => uploads),
-      acceptKeyedReport: features.find((each) => each.acceptKeyedReport)?.acceptKeyedReport,
+      acceptKeyedReport: ports.acceptKeyedReport,
       relays: features.flatMap(({ relays = [] }) => relays),
       metrics: features.flatMap(({ metrics = [] }) => metrics),
-      openTunnel: providedBy(features, "openTunnel"),
+      openTunnel: ports.openTunnel,
       peerProtocols,
       tls: security.certificates,
       ownCertificates,

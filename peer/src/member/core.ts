@@ -17,8 +17,9 @@ import type { Service } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import { type Card, CardGuard, type CardGuardComponents } from "./card-guard.ts";
+import type { CorePorts, FeatureSet } from "./feature-ports.ts";
 import { forgetRevoked } from "./forget-revoked.ts";
-import { type MeshContextFactory, meshContextFactory, placeFrom } from "./mesh-context.ts";
+import { deferredPlace, type MeshContextFactory, meshContextFactory } from "./mesh-context.ts";
 import {
   createMeshState,
   type MeshState,
@@ -28,7 +29,7 @@ import {
 import { type StartupCatchUp, startupCatchUp } from "./startup-catch-up.ts";
 import { trustUpkeep } from "./trust-upkeep.ts";
 
-export interface MemberCoreComponents<Security extends CoreSecurity, Each extends Feature>
+export interface MemberCoreComponents<Security extends CoreSecurity, Ports extends CorePorts>
   extends MeshStateComponents {
   /** This node's identity key, in libp2p's format. */
   readonly privateKey: { readonly raw: Uint8Array };
@@ -37,7 +38,7 @@ export interface MemberCoreComponents<Security extends CoreSecurity, Each extend
   /** Creates authentication and authorisation, once the parts that they depend on exist. */
   readonly security: (parts: CoreParts) => Security;
   /** Creates the features, once the parts that they depend on exist. */
-  readonly features: (parts: FeatureParts<Security>) => readonly Each[];
+  readonly features: (parts: FeatureParts<Security>) => FeatureSet<Ports>;
   /** The URLs of this peer's API. Called only after the API listens. */
   readonly apiUrls: () => readonly string[];
 }
@@ -66,7 +67,7 @@ export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
   extends CoreParts,
     Pick<MeshState, "connector" | "time">,
     Pick<
-      MemberCoreComponents<Security, Feature>,
+      MemberCoreComponents<Security, CorePorts>,
       "component" | "eventLog" | "gossip" | "network" | "nodeKey" | "privateKey" | "signer" | "trust"
     > {
   readonly meshContext: MeshContextFactory;
@@ -76,10 +77,10 @@ export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
   readonly security: Security;
 }
 
-export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each extends Feature = Feature>
+export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Ports extends CorePorts = CorePorts>
   extends CoreParts,
-    Pick<MeshState, "connector" | "metrics" | "watch"> {
-  readonly features: readonly Each[];
+    Pick<MeshState, "connector" | "metrics" | "watch">,
+    FeatureSet<Ports> {
   readonly operations: Operations;
   readonly procedures: Dispatcher;
   readonly security: Security;
@@ -90,12 +91,12 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each e
   readonly lateServices: readonly Service[];
   /** Adds this node to the roster. Start it after the API listens. */
   readonly registration: Service;
-  /** Passes an alarm of the hardware monitor to the features, and publishes it as an event. */
+  /** Passes an alarm of the hardware monitor to the pins, and publishes it as an event. */
   readonly onHardwareEvent: HardwareMonitorComponents["emit"];
   /** Publishes a sample of this machine's metrics, and passes it to the features. */
   readonly onMetricsSample: HardwareMonitorComponents["publish"];
-  /** See `Feature.alarmsBefore`. */
-  readonly alarmsBefore: Required<Feature>["alarmsBefore"];
+  /** The alarms that the pins still act on from before the restart. The monitor reports when they end. */
+  readonly alarmsBefore: CorePorts["hardwareAlarms"]["alarmsBefore"];
   /** See `Feature.beforeStop`. */
   beforeStop(stop: { readonly comesBack: boolean }): void;
   /** Tells the mesh that this peer is stopping. Call it before the services stop. */
@@ -103,19 +104,19 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Each e
 }
 
 /** The components of a core, without the callbacks that make their type generic. */
-type Dependencies = Omit<MemberCoreComponents<CoreSecurity, Feature>, "features" | "security">;
+type Dependencies = Omit<MemberCoreComponents<CoreSecurity, CorePorts>, "features" | "security">;
 
 /**
  * Assembles everything that members must agree on: who belongs to the mesh, who is alive, and what the documents say. The
  * features are added by a callback. The product and the simulation share this code. Starts nothing.
  */
-export function createMemberCore<Security extends CoreSecurity, Each extends Feature>(
-  components: MemberCoreComponents<Security, Each>,
+export function createMemberCore<Security extends CoreSecurity, Ports extends CorePorts>(
+  components: MemberCoreComponents<Security, Ports>,
   options: MemberCoreOptions,
-): MemberCore<Security, Each> {
+): MemberCore<Security, Ports> {
   const { component, network, trust } = components;
   const { self } = network;
-  const state = createMeshState(components, options, () => features);
+  const state = createMeshState(components, options, () => ports);
   const { connector, documents, events, membership, metrics, news, nodes, roster, watch } = state;
   const parts: CoreParts = { membership, documents, events, roster, news, nodes };
   const security = components.security(parts);
@@ -145,8 +146,8 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     action: (name) => actions.get(name),
   });
   const shared = { ...components, ...parts, operations: operations.useCases, procedures, security };
-  const place = placeFrom(() => features);
-  const features: readonly Each[] = components.features({
+  const place = deferredPlace(() => ports.place);
+  const { features, ports }: FeatureSet<Ports> = components.features({
     ...shared,
     connector,
     keptCopy: guard,
@@ -165,6 +166,7 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
     metrics,
     connector,
     features,
+    ports,
     operations: operations.useCases,
     procedures,
     security,
@@ -180,16 +182,15 @@ export function createMemberCore<Security extends CoreSecurity, Each extends Fea
       forgetRevoked({ ...component("roster"), documents, trust, nodes }, self),
     ],
     onHardwareEvent(type, data) {
-      // Features first, so that outputs stop even if the event cannot be published.
-      for (const feature of features) feature.onHardwareEvent?.(type);
+      // Pins first, so that outputs stop even if the event cannot be published.
+      ports.hardwareAlarms.onHardwareEvent(type);
       events.emit(type, { node: self, data });
     },
     onMetricsSample(sample) {
       metrics.record(sample);
       for (const feature of features) feature.onMetricsSample?.(sample);
     },
-    alarmsBefore: async () =>
-      (await Promise.all(features.map(async ({ alarmsBefore }) => alarmsBefore?.() ?? []))).flat(),
+    alarmsBefore: () => ports.hardwareAlarms.alarmsBefore(),
     beforeStop(stop) {
       for (const feature of features) feature.beforeStop?.(stop);
     },

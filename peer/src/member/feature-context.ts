@@ -57,6 +57,11 @@ export interface Member extends FeatureParts<MemberSecurity> {
   readonly ports: () => Ports;
 }
 
+/** Creates the context of the feature that has this manifest. */
+export type ContextFactory = <Declared extends FeatureManifest>(
+  manifest: Declared,
+) => FeatureContext<Declared>;
+
 /** Creates the services that all features share, and the function that creates a feature's context. */
 export function openShared(member: Member) {
   const { component, config, gossip, host, membership, network, security, trust } = member;

@@ -1,13 +1,14 @@
-import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { MeshContext } from "@pi-controller/feature";
 import type { Operations } from "@pi-controller/operations";
 import type { MeshNodes, Procedures, UserEvidence } from "@pi-controller/procedures";
 import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/roster";
 import { ulidFactory } from "@pi-controller/runtime";
 import { siteOf } from "@pi-controller/schema";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
+import type { CorePorts } from "./feature-ports.ts";
 import type { MeshState, MeshStateComponents } from "./mesh-state.ts";
 
-type Place = Pick<MeshContext, "location" | "observePlace" | "timeZone">;
+type Place = CorePorts["place"];
 
 export interface MeshContextComponents
   extends Pick<MeshStateComponents, "component" | "gossip" | "network" | "signer" | "trust">,
@@ -57,22 +58,11 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
   });
 }
 
-/** The time zone and location, from the features that supply them. @param features not called while they are being created */
-export function placeFrom(features: () => readonly Feature[]): Place {
+/** Features get their contexts before those that keep the time zone and location exist, so these are looked up at each use. */
+export function deferredPlace(place: () => Place): Place {
   return {
-    timeZone: () =>
-      features()
-        .find((feature) => feature.timeZone)
-        ?.timeZone?.(),
-    location: () =>
-      features()
-        .find((feature) => feature.location)
-        ?.location?.(),
-    observePlace(listener) {
-      const subscriptions = features().map((feature) => feature.observePlace?.(listener));
-      return () => {
-        for (const unsubscribe of subscriptions) unsubscribe?.();
-      };
-    },
+    timeZone: () => place().timeZone(),
+    location: () => place().location(),
+    observePlace: (listener) => place().observePlace(listener),
   };
 }

@@ -1,6 +1,5 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import { Documents, type Store } from "@pi-controller/document";
-import type { Feature } from "@pi-controller/feature";
 import {
   type AddressBook,
   type ConnectionGater,
@@ -44,6 +43,7 @@ import {
   TrustReplicator,
 } from "@pi-controller/trust";
 import type { Component } from "../context.ts";
+import type { CorePorts } from "./feature-ports.ts";
 
 /** A member's identity, storage and network: real in the product, simulated in the simulation. */
 export interface MeshStateComponents
@@ -107,7 +107,7 @@ export interface MeshState extends Replication {
 export function createMeshState(
   components: MeshStateComponents,
   options: MeshStateOptions,
-  features: () => readonly Feature[],
+  ports: () => CorePorts,
 ): MeshState {
   const { addressBook, component, discovery, gater, network, trust } = components;
   const { isPending, machinesOf, toMultiaddrs, unknownTo } = components;
@@ -149,7 +149,7 @@ export function createMeshState(
       metrics,
       events,
       isPending,
-      reservedHostNames: () => features().flatMap((feature) => feature.reservedHostNames?.() ?? []),
+      reservedHostNames: () => ports().reservedHostNames(),
       clockBehindByMs: (id) => (id === self ? trust.clock.status().behindByMs : trust.clock.behindByMsOf(id)),
       partition: () => watch.partition(),
       machinesOf,
@@ -158,14 +158,14 @@ export function createMeshState(
     },
     { version, bootEpoch, startedAtMs, name },
   );
-  const time = createTimeConfirmation(components, replication, features);
+  const time = createTimeConfirmation(components, replication, ports);
   return { ...replication, roster, connector, watch, nodes, time };
 }
 
 function createTimeConfirmation(
   { clockMachine, component, network, trust }: MeshStateComponents,
   { events, membership, metrics }: Replication,
-  features: () => readonly Feature[],
+  ports: () => CorePorts,
 ): TimeConfirmation {
   // Samples carry their sender's time, which shows whether this node's clock agrees with the others.
   const clocks = () => new Map([...metrics.clocks()].filter(([node]) => trust.view.members.has(node)));
@@ -180,10 +180,7 @@ function createTimeConfirmation(
       [...trust.view.members.keys()].filter(
         (id) => id !== network.self && membership.member(id)?.state === "alive",
       ),
-    policy: () =>
-      features()
-        .find((feature) => feature.timePolicy)
-        ?.timePolicy?.() ?? "auto",
+    policy: () => ports().timePolicy(),
     onOverdue: () => events.emit("security.clock.unconfirmed", { node: network.self, data: {} }),
   });
 }

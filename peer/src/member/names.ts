@@ -1,5 +1,4 @@
 import type { Documents } from "@pi-controller/document";
-import type { Feature } from "@pi-controller/feature";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { nodesCollection, type Roster } from "@pi-controller/roster";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
@@ -8,13 +7,14 @@ import { type NodeNames, namesOfNode } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
 import { reachableNames } from "../network/reachable-names.ts";
+import type { SecurityPorts } from "./feature-ports.ts";
 
 export interface MemberNamesComponents {
   readonly component: Component;
   readonly documents: Pick<Documents, "mesh">;
   readonly roster: Pick<Roster, "nameOf">;
   /** Called only after the member is assembled. */
-  readonly features: () => readonly Feature[];
+  readonly featurePorts: () => Pick<SecurityPorts, "reservedHostNames" | "sharedAddresses">;
 }
 
 /** The names and addresses under which a member is reached. */
@@ -36,16 +36,16 @@ export function createMemberNames(
   components: MemberNamesComponents,
   self: NodeId,
 ): MemberNames {
-  const { component, documents, features, roster } = components;
+  const { component, documents, featurePorts, roster } = components;
   const watch = machineNamesWatch(component("network"));
   const reachable = () => reachableNames(config, watch.current());
-  const sharedAddresses = () => features().flatMap((feature) => feature.sharedAddresses?.() ?? []);
+  const sharedAddresses = () => featurePorts().sharedAddresses();
   const nodeName = () => roster.nameOf(self) ?? config.name;
   return {
     watch,
     nodeName,
     sharedAddresses,
-    reservedHostNames: () => features().flatMap((feature) => feature.reservedHostNames?.() ?? []),
+    reservedHostNames: () => featurePorts().reservedHostNames(),
     reachableDnsNames: () => reachable().dnsNames,
     outerAddresses: () => [
       ...sharedAddresses(),

@@ -56,9 +56,10 @@ import { type Authentication, createAuthentication } from "./authentication.ts";
 import type { CoreParts, CoreSecurity } from "./core.ts";
 import { createMemberEnrolment, type MemberEnrolmentComponents } from "./enrolment.ts";
 import { entryNodes } from "./entry-nodes.ts";
+import type { SecurityPorts } from "./feature-ports.ts";
 import { createMemberNames, type MemberNames } from "./names.ts";
 import { untilInRoster } from "./roster-wait.ts";
-import { callAudit, jobRunsOf, tabletsOf, userEvidence } from "./user-evidence.ts";
+import { callAudit, deferredJobRuns, userEvidence } from "./user-evidence.ts";
 import { signedDigests, userSignatures, validSignatures } from "./user-signatures.ts";
 import { observeWitnesses, witnessesOf } from "./witnesses.ts";
 
@@ -73,8 +74,9 @@ export interface MemberSecurityComponents
   readonly network: Network;
   /** See `RevocationInquiryComponents`. */
   readonly onTicket: (ticket: MoveTicket, origin: string) => Promise<void>;
-  /** Called only after the member is assembled. */
+  /** This and `featurePorts` are called only after the member is assembled. */
   readonly features: () => readonly Feature[];
+  readonly featurePorts: () => SecurityPorts;
 }
 
 export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "observeLogouts"> {
@@ -109,7 +111,7 @@ export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "obse
 
 /** Assembles a member's authentication, authorisation, certificates, enrolment and audit log. Starts nothing. */
 export function createMemberSecurity(config: Config, components: MemberSecurityComponents): MemberSecurity {
-  const { context, features, nodeKey, roster, secrets, trust } = components;
+  const { context, featurePorts, features, nodeKey, roster, secrets, trust } = components;
   const { component } = context;
   const { node } = nodeKey;
   const nameOf = (id: NodeId) => roster.nameOf(id);
@@ -122,8 +124,8 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ...components,
     component,
     nameOf: (id) => nameOf(id) ?? id,
-    jobRuns: jobRunsOf(features),
-    findTablet: tabletsOf(features),
+    jobRuns: deferredJobRuns(() => featurePorts().jobRuns),
+    findTablet: (keyHash) => featurePorts().findTablet(keyHash),
     onUsed: (id) => expiry.noteUse(id),
     validSignatures: () => validSignatures(features(), component("users").logger),
     // Signs what has been waiting for the authority key; usually nothing.
@@ -170,7 +172,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     useCases,
     observeLogouts: authentication.observeLogouts,
     signatures: userSignatures(useCases, accepted),
-    evidence: userEvidence(useCases, features),
+    evidence: userEvidence(useCases, (text) => featurePorts().verifyController(text)),
     callAudit: callAudit(useCases),
     names,
     ...hostNamesOf(names, certificates),

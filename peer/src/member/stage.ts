@@ -25,10 +25,10 @@ import { createMemberApi } from "./api.ts";
 import { cardNoteFormat } from "./card-guard.ts";
 import { type CoreParts, createMemberCore, type FeatureParts, type MemberCore } from "./core.ts";
 import { noteDismissal } from "./dismissal.ts";
+import type { FeatureSet, MemberPorts } from "./feature-ports.ts";
 import { createHardware, createMonitors, type Hardware, type Monitors } from "./hardware.ts";
 import { type Phase, storageProblem } from "./health.ts";
 import { clockNoteFormat, type LocalNode, loadLocalNode } from "./local-node.ts";
-import { type MemberFeature, providedBy } from "./member-feature.ts";
 import { createNetworking, type Networking } from "./networking.ts";
 import { createMemberSecurity, type MemberSecurity } from "./security.ts";
 import { createStorage, type DiskRefusal, type MemberStorage } from "./storage.ts";
@@ -83,7 +83,7 @@ export class MemberStage implements Stage {
   readonly #hardware: Hardware;
   readonly #networking: Networking;
   readonly #monitors: Monitors;
-  readonly #core: MemberCore<MemberSecurity, MemberFeature>;
+  readonly #core: MemberCore<MemberSecurity, MemberPorts>;
   readonly #api: Api;
   readonly #services: readonly Service[];
   readonly #end = Promise.withResolvers<StageEnd>();
@@ -217,7 +217,7 @@ export class MemberStage implements Stage {
   }
 
   #identity(): IdentityCheck {
-    return providedBy(this.#core.features, "identity");
+    return this.#core.ports.identity;
   }
 
   async #onIdentitySettled(outcome: "kept" | "dismissed"): Promise<void> {
@@ -233,7 +233,7 @@ export class MemberStage implements Stage {
         context: this.#context,
         node: this.#node,
         security: this.#core.security,
-        activeStop: providedBy(this.#core.features, "activeStop"),
+        activeStop: this.#core.ports.activeStop,
         diskRefusal: this.#disk?.refusal,
         restart: () => this.#end.resolve({ kind: "again" }),
       }),
@@ -248,7 +248,7 @@ export class MemberStage implements Stage {
     };
   }
 
-  #createCore(storage: MemberStorage): MemberCore<MemberSecurity, MemberFeature> {
+  #createCore(storage: MemberStorage): MemberCore<MemberSecurity, MemberPorts> {
     const { component, keys, memory, version } = this.#context;
     const { bootEpoch, gater, nodeKey, privateKey, secrets, signer, startedAtMs, trust } = this.#node;
     const { addressBook, discovery, gossip, network } = this.#networking;
@@ -307,6 +307,7 @@ export class MemberStage implements Stage {
       discovery: pendingDiscovery,
       spillFiles: this.#spillFiles,
       features: () => this.#core.features,
+      featurePorts: () => this.#core.ports,
       onTicket: async (ticket, origin) => (await this.#loadSuccessor()).follow(ticket, origin),
       onGone: (reason) => this.#end.resolve({ kind: "gone", reason }),
     });
@@ -328,7 +329,7 @@ export class MemberStage implements Stage {
     return this.#gateway;
   }
 
-  #createFeatures(parts: FeatureParts<MemberSecurity>): readonly MemberFeature[] {
+  #createFeatures(parts: FeatureParts<MemberSecurity>): FeatureSet<MemberPorts> {
     return createFeatures({
       ...parts,
       config: this.#config,

@@ -1,16 +1,12 @@
 import { earlierAuditMethod, type Principal, type SecurityUseCases } from "@pi-controller/access";
 import { listAuditRecords } from "@pi-controller/access/contract";
-import type { Feature } from "@pi-controller/feature";
-import type { CallAudit, FindTablet, JobRuns, Requester, UserEvidence } from "@pi-controller/procedures";
+import type { CallAudit, JobRuns, Requester, UserEvidence } from "@pi-controller/procedures";
+import type { SecurityPorts } from "./feature-ports.ts";
 
-/**
- * Verifies a caller's identity and rights, using the security use cases.
- *
- * @param features some of them verify the evidence of callers that are not users
- */
+/** Verifies a caller's identity and rights, using the security use cases. */
 export function userEvidence(
   { authorize, evidence, intents }: Pick<SecurityUseCases, "authorize" | "evidence" | "intents">,
-  features: () => readonly Feature[],
+  verifyController: SecurityPorts["verifyController"],
 ): UserEvidence {
   const requesterOf = (principal: Principal): Requester => ({
     userName: principal.userName,
@@ -18,13 +14,7 @@ export function userEvidence(
     refusal: (access) => authorize(principal, access),
   });
   return {
-    async verify(text, from) {
-      for (const { verify } of features()) {
-        const requester = verify?.(text);
-        if (requester !== undefined) return requester;
-      }
-      return requesterOf(await evidence.verify(text, from));
-    },
+    verify: async (text, from) => verifyController(text) ?? requesterOf(await evidence.verify(text, from)),
     verifyIntent: async (signature, digest, { isLasting } = { isLasting: false }) =>
       requesterOf(
         await (isLasting ? intents.verifyLasting(signature, digest) : intents.verify(signature, digest)),
@@ -37,21 +27,12 @@ export function userEvidence(
 }
 
 /** Security is assembled before the features, so the one that runs jobs is looked up at each use. */
-export function jobRunsOf(features: () => readonly Feature[]): JobRuns {
-  const provided = () => features().find(({ jobRuns }) => jobRuns !== undefined)?.jobRuns;
+export function deferredJobRuns(jobRuns: () => JobRuns): JobRuns {
   return {
-    ofToken: (token) => provided()?.ofToken(token),
-    ofEvidence: (evidence, from) => provided()?.ofEvidence(evidence, from),
-    evidenceFor: (run, audience) => provided()?.evidenceFor(run, audience) ?? "",
+    ofToken: (token) => jobRuns().ofToken(token),
+    ofEvidence: (evidence, from) => jobRuns().ofEvidence(evidence, from),
+    evidenceFor: (run, audience) => jobRuns().evidenceFor(run, audience),
   };
-}
-
-/** Like `jobRunsOf`, for wall tablets. */
-export function tabletsOf(features: () => readonly Feature[]): FindTablet {
-  return async (keyHash) =>
-    features()
-      .find(({ findTablet }) => findTablet !== undefined)
-      ?.findTablet?.(keyHash) ?? (() => undefined);
 }
 
 /** Records calls from users on other nodes in this node's audit log. */

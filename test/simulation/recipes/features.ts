@@ -1,4 +1,4 @@
-// The features of a Pi in the house, connected as in peer/src/home-features.ts.
+// The features of a Pi in the house, connected as in peer/src/wiring/home.ts.
 
 import { createHmac } from "node:crypto";
 import { manifests } from "@pi-controller/catalog/manifests";

@@ -34,6 +34,7 @@ import {
 import type { Card } from "../../../peer/src/member/card-guard.ts";
 import { type CoreParts, createMemberCore, type FeatureParts } from "../../../peer/src/member/core.ts";
 import { createMemberEnrolment } from "../../../peer/src/member/enrolment.ts";
+import type { CorePorts } from "../../../peer/src/member/feature-ports.ts";
 import type { MeshStateComponents } from "../../../peer/src/member/mesh-state.ts";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { observeWitnesses, witnessesOf } from "../../../peer/src/member/witnesses.ts";
@@ -45,6 +46,12 @@ import { BUILD_MS, type MachineGuard, type MachineParts, NAME } from "./machine-
 import { worldLogger } from "./world-logger.ts";
 
 const VERSION = "1.0.0";
+/** A simulated mesh has no time zone, location, clock policy or apps. */
+const DEFAULT_PORTS: Omit<CorePorts, "hardwareAlarms"> = {
+  place: { timeZone: () => undefined, location: () => undefined, observePlace: () => () => {} },
+  timePolicy: () => "auto",
+  reservedHostNames: () => [],
+};
 /** A small event log, because a thousand peers share one process. */
 const EVENTS = { maxEvents: 500, maxAgeMs: 7 * 24 * 3_600_000, minEvents: 0, maxBytes: 2 ** 20 };
 
@@ -124,7 +131,12 @@ export function composePeer<Machine extends MemberMachine>(
             seal: sealOf(node.privateKey),
           },
         );
-        return [pins, { actions: [machine.things.action()] }, ...machine.moreFeatures(parts, clock, pins)];
+        const features = [
+          pins,
+          { actions: [machine.things.action()] },
+          ...machine.moreFeatures(parts, clock, pins),
+        ];
+        return { features, ports: { ...DEFAULT_PORTS, hardwareAlarms: pins } };
       },
       isPending: async () => false,
       toMultiaddrs: async () => [],

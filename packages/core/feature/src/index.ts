@@ -2,7 +2,6 @@
 import type { Socket } from "node:net";
 import type { Documents } from "@pi-controller/document";
 import type { FileStore } from "@pi-controller/files";
-import type { HardwareEventType } from "@pi-controller/hardware";
 import type { Host, RootClientFactory } from "@pi-controller/hosts";
 import type { PackageSource } from "@pi-controller/hosts/package";
 import type { Gossip, Network, SelfReportSigner } from "@pi-controller/mesh";
@@ -10,12 +9,9 @@ import type { Operations, StepAction } from "@pi-controller/operations";
 import type {
   CallContext,
   EarlierMethod,
-  FindTablet,
   Implementation,
-  JobRuns,
   MeshNodes,
   Procedures,
-  Requester,
   UserEvidence,
 } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
@@ -34,9 +30,7 @@ import type {
   NodeId,
   PathsOf,
   SettingsOf,
-  TimePolicy,
 } from "@pi-controller/schema";
-import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { EventBus } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
@@ -57,7 +51,7 @@ export interface TunnelRequest {
 /** Connects to the far end of a tunnel, which must authenticate the client itself. @throws MeshError to refuse */
 export type OpenTunnel = (request: TunnelRequest) => Promise<Socket>;
 
-/** The parts that a feature adds to a peer. */
+/** The parts that any feature may add to a peer. What only one can provide is a port: see `peer/src/member/feature-ports.ts`. */
 export interface Feature {
   readonly procedures?: readonly Implementation[];
   /** Translates its procedures to and from the request methods of earlier releases. */
@@ -68,8 +62,6 @@ export interface Feature {
   readonly uploads?: readonly UploadImplementation[];
   /** Routes that pass requests on to users' programs. */
   readonly relays?: readonly RelayImplementation[];
-  /** Answers `/report/KEY`. Only one feature can have it. */
-  readonly acceptKeyedReport?: AcceptKeyedReport;
   /** The steps that its operations run on a node. */
   readonly actions?: readonly StepAction[];
   /** The data that it saves in backups of the mesh, and how that is restored. */
@@ -93,34 +85,8 @@ export interface Feature {
   /** Called first when the peer stops, before anything waits for the disk or the network. `comesBack` marks a planned restart. */
   readonly beforeStop?: (stop: { readonly comesBack: boolean }) => void;
 
-  /** Called when a hardware alarm begins or ends, before the event is published. */
-  readonly onHardwareEvent?: (type: HardwareEventType) => void;
   /** Called with each sample of this machine's metrics. */
   readonly onMetricsSample?: (sample: MetricsSample) => void;
-  /** The alarms that it still acts on from before the restart. The monitor reports when they end. */
-  readonly alarmsBefore?: () => Promise<readonly ("hot" | "lowVoltage")[]>;
-  /** Verifies a caller from another node that is not a user. @returns undefined for evidence of another kind */
-  readonly verify?: (evidence: string) => Promise<Requester> | undefined;
-  /** Identifies the jobs that call the API with a role. Only one feature has it. */
-  readonly jobRuns?: JobRuns;
-  /** Identifies wall tablets. Only one feature has it. */
-  readonly findTablet?: FindTablet;
-  /** Reports changes of tablets' rights, which end their open streams. */
-  readonly observeTablets?: (listener: () => void) => Unsubscribe;
-  /** Virtual IP addresses that any node may hold. They go into each node's certificate. */
-  readonly sharedAddresses?: () => readonly string[];
-  /** The host names of apps, in lower case. No node is certified for them, or serves its API under them. Called for every request. */
-  readonly reservedHostNames?: () => readonly string[];
-  /** Renews the CAs that the feature keeps, as after a replacement of the mesh's root. Never rejects. @returns a message for each failure */
-  readonly recertify?: (password: string, call: CallContext) => Promise<readonly string[]>;
-  /** Supplies `MeshContext.timeZone`. Only one feature has it. */
-  readonly timeZone?: () => string | undefined;
-  /** Supplies `MeshContext.location`. Only one feature has it. */
-  readonly location?: () => MeshLocation | undefined;
-  /** Whether nodes wait for the time after a boot, if an admin has chosen. Only one feature has it. */
-  readonly timePolicy?: () => TimePolicy | undefined;
-  /** Reports changes of the `timeZone` or `location` that it supplies. */
-  readonly observePlace?: (listener: () => void) => Unsubscribe;
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
   readonly healthChecks?: () => Health["checks"];
   /** Its Prometheus metrics, served at `/metrics`. */

@@ -30,6 +30,10 @@ import { BACKUPS_FOLDER } from "./root/places.ts";
 import { QUESTIONS, rightToRun, type StepName, stepInputs } from "./step-inputs.ts";
 
 export interface AppsFeature extends Feature {
+  /** The apps' host names, in lower case. */
+  readonly reservedHostNames: () => readonly string[];
+  /** Renews the apps' CAs, as after a replacement of the mesh's root. Never rejects. @returns a message for each failure */
+  readonly recertify: (password: string, call: CallContext) => Promise<readonly string[]>;
   readonly oversight: AppOversight;
   readonly clusterData: ClusterDataPort;
 }

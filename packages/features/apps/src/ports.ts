@@ -1,4 +1,4 @@
-// This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
+// This feature's dependencies on other features. The peer connects them in `peer/src/wiring`.
 import type { StatsFs } from "node:fs";
 import type { SourceFile } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";

@@ -1,4 +1,4 @@
-// This feature's dependencies on the peer and on other features. `peer/src/features.ts` connects them.
+// This feature's dependencies on the peer and on other features. `peer/src/wiring` connects them.
 import type { FeatureContext } from "@pi-controller/feature";
 import type { NodeGpio } from "@pi-controller/hardware/schemas";
 import type { ClusterAccess } from "@pi-controller/kube";

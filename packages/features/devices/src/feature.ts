@@ -5,6 +5,7 @@ import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { demand, type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
 import { BlockTable } from "./block-table.ts";
@@ -35,6 +36,8 @@ import { RuleDefinitions } from "./rule-definitions.ts";
 import { deviceNotFound, STATES_METHOD } from "./states.ts";
 
 export interface DevicesFeature extends Feature {
+  /** Answers `/report/KEY`. */
+  readonly acceptKeyedReport: AcceptKeyedReport;
   readonly directory: DeviceDirectory;
   readonly bootLevels: Pick<BootLevels, "update" | "wanted">;
   readonly correctMeter: LocalDevices["correctMeter"];

@@ -81,7 +81,7 @@ export class ReportUrls {
     if ((await this.#read()).length > 0) await this.#edit(() => []);
   }
 
-  /** See `Feature.acceptKeyedReport`. */
+  /** See `DevicesFeature.acceptKeyedReport`. */
   async accept(key: string, readValues: () => Promise<ReportedValues>): Promise<void> {
     await this.#sensorOf(key);
     const values = await readValues();

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { ClusterAccess } from "@pi-controller/kube";
-import type { CallContext } from "@pi-controller/procedures";
+import type { CallContext, JobRuns } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import { backgroundService } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -30,6 +30,8 @@ export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
 }
 
 export interface JobsFeature extends Feature {
+  /** Identifies the jobs that call the API with a role. */
+  readonly jobRuns: JobRuns;
   readonly terminals: ContainerTerminals;
   /** Loads the scheduler. @throws MeshError UNAVAILABLE while the peer starts or stops */
   readonly sensorCommands: () => Promise<SensorCommands>;

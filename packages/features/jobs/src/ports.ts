@@ -1,4 +1,4 @@
-// The scheduler's dependencies on the peer and on other features. `peer/src/features.ts` connects them.
+// The scheduler's dependencies on the peer and on other features. `peer/src/wiring` connects them.
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { NodeClock } from "@pi-controller/runtime";

@@ -1,6 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { FailureReport } from "@pi-controller/kube/failures";
+import type { Requester } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { electedController } from "./controller/elected-controller.ts";
 import { FormerClusterPinReleaser } from "./controller/former-cluster-pin-releaser.ts";
@@ -33,12 +34,17 @@ export interface KubernetesOptions {
   readonly places: NodeHostPort["places"];
 }
 
+export interface KubernetesFeature extends Feature {
+  /** Verifies a cluster's controller that calls from another node. @returns undefined for evidence of another kind */
+  readonly verify: (evidence: string) => Promise<Requester> | undefined;
+}
+
 /** Offers pins to cluster workloads: as custom resources, and as devices that pods claim. */
 export function kubernetesFeature(
   context: FeatureContext,
   { clusters, k3s, meshPins, openSocket, ownPins }: KubernetesPorts,
   { places, ...given }: KubernetesOptions,
-): Feature {
+): KubernetesFeature {
   const { nodes } = context;
   const options = { ...given, self: nodes.self };
   const machine = {

@@ -12,6 +12,8 @@ import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
 
 export interface MeshAddressFeature extends Feature {
+  /** The virtual address, if the mesh has one. */
+  readonly sharedAddresses: () => readonly string[];
   /** The addresses of the other machines that share the mesh address. */
   peers(): readonly string[];
 }

@@ -28,8 +28,13 @@ export interface OwnTime {
   confirm(timeMs: number): Promise<void>;
 }
 
+export interface ClockFeature extends Feature {
+  /** Whether nodes wait for the time after a boot. */
+  readonly policy: () => TimePolicy;
+}
+
 /** Lets users see whether the time is confirmed, confirm it, and choose whether nodes wait for that. */
-export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: OwnTime): Feature {
+export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: OwnTime): ClockFeature {
   const { calls, clock, nodes, now, trust } = context;
   const setting = meshSetting(context, {
     collection: policyCollection,
@@ -37,10 +42,11 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
     describe: ({ afterBoot }) => `Time after a boot: ${afterBoot}`,
   });
   const chosen = () => setting.current()?.afterBoot;
+  const policy = (): TimePolicy => chosen() ?? "auto";
   const view = (): ClockView => ({
     ...ownTime.status(),
     time: new Date(now()).toISOString(),
-    afterBoot: chosen() ?? "auto",
+    afterBoot: policy(),
   });
 
   /** @returns the names of the nodes that could not be told */
@@ -55,7 +61,7 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
   }
 
   return {
-    timePolicy: chosen,
+    policy,
     procedures: [
       implement(getClock, view),
       implement(confirmClock, async ({ time }, call) => {

@@ -5,13 +5,13 @@ import { nodesBackupPart } from "./backup-part.ts";
 import { nodeMetrics } from "./metrics.ts";
 import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
 
-export { clockFeature } from "./clock.ts";
-export { locationFeature } from "./location.ts";
+export { type ClockFeature, clockFeature } from "./clock.ts";
+export { type LocationFeature, locationFeature } from "./location.ts";
 export { nodeMetrics } from "./metrics.ts";
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
 export { type ReplacementFeature, replacementFeature } from "./replacement/feature.ts";
 export type { Handover, HandoverRequest, ReplacementContext, Task } from "./replacement/ports.ts";
-export { timeZoneFeature } from "./time-zone.ts";
+export { type TimeZoneFeature, timeZoneFeature } from "./time-zone.ts";
 
 /** Lets users list, register, change and remove nodes, and read their metrics and events. */
 export function nodesFeature(

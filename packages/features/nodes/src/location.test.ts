@@ -14,7 +14,7 @@ async function startMesh() {
     manifests: [manifest],
     features(context, { node }) {
       const place = locationFeature(context);
-      if (node.name === "b") place.observePlace?.(() => observed.push(place.location?.()));
+      if (node.name === "b") place.observe(() => observed.push(place.current()));
       return { place };
     },
   });

@@ -4,6 +4,7 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
+import type { Unsubscribe } from "@pi-controller/runtime";
 import {
   fieldError,
   LOCATION_FORM,
@@ -21,8 +22,14 @@ export const locationCollection = defineCollection({
   schema: z.object({ location: locationSchema, signature: z.string().max(8_192) }),
 });
 
+export interface LocationFeature extends Feature {
+  readonly current: () => MeshLocation | undefined;
+  /** Calls back when it has changed, or has been loaded. */
+  readonly observe: (listener: () => void) => Unsubscribe;
+}
+
 /** The mesh's location. It is personal data, so events and the list of signatures leave out the coordinates. */
-export function locationFeature(context: FeatureContext<typeof manifest>): Feature {
+export function locationFeature(context: FeatureContext<typeof manifest>): LocationFeature {
   const { events, nodes } = context;
   const setting = meshSetting(context, {
     collection: locationCollection,
@@ -48,8 +55,8 @@ export function locationFeature(context: FeatureContext<typeof manifest>): Featu
   }
 
   return {
-    location: current,
-    observePlace: setting.observe,
+    current,
+    observe: setting.observe,
     procedures: [
       implement(getLocation, view),
       implement(setLocation, async (input, call) => {

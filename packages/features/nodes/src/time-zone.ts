@@ -4,7 +4,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import type { Problem } from "@pi-controller/feature/problems";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
-import { isTimeZone } from "@pi-controller/runtime";
+import { isTimeZone, type Unsubscribe } from "@pi-controller/runtime";
 import { fieldError, standardTimeZone, TIME_ZONE_FORM, timeZoneSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { getTimeZone, setTimeZone, type ZonedItem } from "./contract/index.ts";
@@ -31,11 +31,18 @@ export interface TimeZonePorts {
   readonly zonedItems: (call: CallContext) => Promise<readonly ZonedItem[]>;
 }
 
+export interface TimeZoneFeature extends Feature {
+  /** An IANA name; undefined if the mesh has none. */
+  readonly current: () => string | undefined;
+  /** Calls back when it has changed, or has been loaded. */
+  readonly observe: (listener: () => void) => Unsubscribe;
+}
+
 /** The mesh's time zone: the one that an admin has signed, or else the one that the mesh was founded with. */
 export function timeZoneFeature(
   context: FeatureContext<typeof manifest>,
   { zonedItems }: TimeZonePorts,
-): Feature {
+): TimeZoneFeature {
   const { events, nodes, trust } = context;
   const setting = meshSetting(context, {
     collection: timeZoneCollection,
@@ -56,8 +63,8 @@ export function timeZoneFeature(
   }
 
   return {
-    timeZone: current,
-    observePlace: setting.observe,
+    current,
+    observe: setting.observe,
     procedures: [
       implement(getTimeZone, () => ({ timeZone: current() ?? null })),
       implement(setTimeZone, async (input, call) => {

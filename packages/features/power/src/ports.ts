@@ -1,4 +1,4 @@
-// This feature's dependencies on other features. The peer connects them in `peer/src/features.ts`.
+// This feature's dependencies on other features. The peer connects them in `peer/src/wiring`.
 import type { PlannedStep } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";

@@ -1,4 +1,4 @@
-// The dependencies of rules on the peer and on other features. `peer/src/home-features.ts` connects them.
+// The dependencies of rules on the peer and on other features. `peer/src/wiring/home.ts` connects them.
 import type { DeviceDirectory } from "@pi-controller/device-model";
 import type { MeshContext, UserSignatures } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";

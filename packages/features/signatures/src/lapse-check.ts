@@ -57,15 +57,22 @@ function lapseOf(
   { description, isInEffect, key, rights }: SignedRecord,
   cause: SignatureProblem,
 ): Problem {
-  const [right = ADMIN_RIGHT] = "anyOf" in rights ? rights.anyOf : rights;
   return {
     ...COMMON,
     key: `signature ${kind} ${key}`,
     title: `${description} needs a new signature`,
     text: `${lapseReasons[cause]}. It is ${isInEffect ? "still" : "not"} in effect.`,
-    right,
+    right: rightToSee(rights),
     causes: [SUMMARY_KEY],
   };
+}
+
+/** A problem names one right, so this takes the first of those that the record's signer needs. */
+function rightToSee(rights: SignedRecord["rights"]): Problem["right"] {
+  const [first] = "anyOf" in rights ? rights.anyOf : rights;
+  if (first === undefined) return ADMIN_RIGHT;
+  const { namespace, ...right } = first;
+  return typeof namespace === "string" ? { ...right, namespace } : right;
 }
 
 /** Removing one node or user can end many signatures. This gives them one entry. */

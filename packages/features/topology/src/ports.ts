@@ -1,4 +1,4 @@
-// This feature's dependencies on other features and on the network. The peer connects them in `peer/src/features.ts`.
+// This feature's dependencies on other features and on the network. The peer connects them in `peer/src/wiring`.
 import type { Connector, Network } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Sections } from "./contract/index.ts";

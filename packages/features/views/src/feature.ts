@@ -1,8 +1,8 @@
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { implement } from "@pi-controller/procedures";
-import { Emitter, Subscriptions } from "@pi-controller/runtime";
+import { type FindTablet, implement } from "@pi-controller/procedures";
+import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import * as z from "zod";
 import * as contract from "./contract/index.ts";
 import { findCode } from "./find-code.ts";
@@ -12,6 +12,9 @@ import { deletedDevicesCollection, ownCopyFormat, viewsCollection } from "./reco
 import type { ViewsService } from "./service.ts";
 
 export interface ViewsFeature extends Feature {
+  readonly findTablet: FindTablet;
+  /** Reports changes of tablets' rights. */
+  readonly observeTablets: (listener: () => void) => Unsubscribe;
   /** Takes a deleted device out of all views. */
   readonly forgetDevice: (name: string) => Promise<void>;
 }

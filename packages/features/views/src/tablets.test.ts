@@ -13,7 +13,7 @@ async function paired() {
   /** The devices that `b` lets the tablet see or operate; undefined if it refuses the tablet. */
   const allowed = async (verb: "get" | "update") => {
     await mesh.clock.advance(1_000);
-    const tablet = (await mesh.peer("b").features.views.findTablet?.("key"))?.();
+    const tablet = (await mesh.peer("b").features.views.findTablet("key"))();
     const resource = verb === "get" ? "devices" : "device-controls";
     return (
       tablet &&

@@ -138,7 +138,7 @@ describe("certifying an app's name", () => {
   });
 
   const recertify = async (mesh: AppMesh) =>
-    mesh.peer("b").features.apps.recertify?.(TEST_PASSWORD, mesh.caller({ at: "b" }));
+    mesh.peer("b").features.apps.recertify(TEST_PASSWORD, mesh.caller({ at: "b" }));
 
   it("gives a new certificate when all apps are certified again", async () => {
     const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });

@@ -44,7 +44,7 @@ it("refuses a host name that a deployment in a cluster has", async () => {
 it("reserves an app's host name until the app is deleted", async () => {
   const mesh = await AppMesh.withWiki();
   const { reservedHostNames } = mesh.peer("b").features.apps;
-  expect(reservedHostNames?.()).toEqual(["wiki.local"]);
+  expect(reservedHostNames()).toEqual(["wiki.local"]);
   await mesh.succeed(deleteApp, WIKI);
-  expect(reservedHostNames?.()).toEqual([]);
+  expect(reservedHostNames()).toEqual([]);
 });

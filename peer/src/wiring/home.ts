@@ -1,8 +1,10 @@
 // The features for everyday use: sensors, devices, and what is built on them.
+
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { type DevicesPorts, devicesFeature, textFile } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
+import type { Feature } from "@pi-controller/feature";
 import { historyFeature } from "@pi-controller/history";
 import { type BootLevelsFeature, bootLevelsFeature } from "@pi-controller/machine";
 import { type MqttFeature, mqttFeature } from "@pi-controller/mqtt";
@@ -17,13 +19,10 @@ import {
 } from "@pi-controller/rules";
 import { sensorsFeature } from "@pi-controller/sensors";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
-import { endGrants, type Member, type openShared } from "./member/feature-context.ts";
-import type { MemberFeature } from "./member/member-feature.ts";
-import { mqttPorts } from "./member/mqtt-ports.ts";
-import { rulesPorts } from "./member/rules-ports.ts";
-import { pageAddressOf } from "./network/page-address.ts";
-
-type Context = ReturnType<typeof openShared>["context"];
+import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
+import { mqttPorts } from "../member/mqtt-ports.ts";
+import { rulesPorts } from "../member/rules-ports.ts";
+import { pageAddressOf } from "../network/page-address.ts";
 
 /** The ports through which these features reach the others. */
 export interface HomePorts {
@@ -36,12 +35,23 @@ export interface HomePorts {
   readonly downtimeOf: AlertsPorts["downtimeOf"];
 }
 
-/** In the order in which their services start. */
+export interface HomeFeatures {
+  readonly alerts: Feature;
+  readonly bootLevels: Feature;
+  readonly devices: ReturnType<typeof devicesFeature>;
+  readonly history: Feature;
+  readonly mqtt: Feature;
+  readonly ruleSignatures: Feature;
+  readonly rules: Feature;
+  readonly sensors: Feature;
+  readonly views: ViewsFeature;
+}
+
 export function createHomeFeatures(
   member: Member,
-  context: Context,
+  context: ContextFactory,
   { downtimeOf, findings, pins, jobs }: HomePorts,
-): readonly MemberFeature[] {
+): HomeFeatures {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
     deviceOf: (name) => devices.directory.get(name),
@@ -108,17 +118,17 @@ export function createHomeFeatures(
     ...mqttContext,
     ...mqttPorts(member, { alarms: rules.alarms, devices: devices.directory }, mqttContext.newId),
   });
-  return [
+  return {
     sensors,
     devices,
     bootLevels,
     history,
     alerts,
     rules,
-    ruleSignaturesFeature(rulesContext, portsOfRules),
+    ruleSignatures: ruleSignaturesFeature(rulesContext, portsOfRules),
     mqtt,
     views,
-  ];
+  };
 }
 
 /** The settings can point the pins at another GPIO chip, or at the pigpio daemon of another Pi. */

@@ -1,0 +1,33 @@
+// Backups of the mesh and of its clusters.
+import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { k3sActions } from "@pi-controller/clusters/root";
+import { PeerTrial } from "../backup-trial/peer-trial.ts";
+import type { ContextFactory, Member } from "../member/feature-context.ts";
+import { productVersion } from "../version.ts";
+
+export function createBackups(
+  member: Member,
+  context: ContextFactory,
+  ports: Pick<BackupsPorts, "clusterToBackUp" | "parts" | "pins">,
+): BackupsFeature {
+  const { component, documents, security, signer, trust } = member;
+  const backups = context(manifests.backups);
+  return backupsFeature(
+    backups,
+    {
+      ...ports,
+      trust,
+      signer,
+      k3s: member.host.rootClient(k3sActions),
+      meshSync: documents,
+      keptCopy: member.keptCopy,
+      succession: member.succession,
+      auditedCalls: member.gateway.callsFor("restore"),
+      withAuthority: (password, call, use) => security.withAuthority(password, call, use),
+      recoverAdmin: security.recoverAdmin,
+      trial: new PeerTrial(component("backups"), { directory: backups.paths.trial }),
+    },
+    { version: productVersion(), runtimeDirectory: member.env["RUNTIME_DIRECTORY"] },
+  );
+}

@@ -1,0 +1,149 @@
+// The features that look after a node's hardware and operating system.
+import type { AppsFeature } from "@pi-controller/apps";
+import { firewallPorts } from "@pi-controller/apps/firewall-ports";
+import { manifests } from "@pi-controller/catalog/manifests";
+import type { Clusters } from "@pi-controller/clusters";
+import { hasDeployments } from "@pi-controller/deployments";
+import type { Feature } from "@pi-controller/feature";
+import { firewallFeature, peerPorts } from "@pi-controller/firewall";
+import { watchDpkg } from "@pi-controller/hosts/package";
+import { logsFeature } from "@pi-controller/logs";
+import {
+  doctorFeature,
+  interfacesFeature,
+  machineFeature,
+  machineProblemsFeature,
+} from "@pi-controller/machine";
+import type { MeshAddressFeature } from "@pi-controller/mesh-address";
+import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
+import { type PowerFeature, powerFeature } from "@pi-controller/power";
+import { debianUpdatesFeature, updatesFeature, upgradesFeature } from "@pi-controller/upgrades";
+import type { ServiceOffers } from "@pi-controller/workloads";
+import { peerSetup } from "../doctor/peer-setup.ts";
+import type { ContextFactory, Member } from "../member/feature-context.ts";
+import { sealOf } from "../member/own-seal.ts";
+import { productVersion, releaseOrigin } from "../version.ts";
+import { lazyDeviceRemarks } from "./device-remarks.ts";
+
+interface MachineNeeds {
+  readonly address: MeshAddressFeature;
+  readonly apps: AppsFeature;
+  readonly clusters: Clusters;
+  readonly offers: ServiceOffers;
+  readonly pins: PinsFeature;
+}
+
+export function createPins({ hardware, network, privateKey }: Member, context: ContextFactory): PinsFeature {
+  return pinsFeature(context(manifests.pins), {
+    board: hardware.board,
+    machine: hardware.pinMachine,
+    network,
+    seal: sealOf(privateKey),
+  });
+}
+
+export interface MachineFeatures {
+  readonly debianUpdates: Feature;
+  readonly doctor: Feature;
+  readonly firewall: Feature;
+  readonly interfaces: Feature;
+  readonly logs: Feature;
+  readonly machine: Feature;
+  readonly machineProblems: Feature;
+  readonly power: PowerFeature;
+  readonly updates: Feature;
+  readonly upgrades: Feature;
+}
+
+export function createMachineFeatures(
+  member: Member,
+  context: ContextFactory,
+  needs: MachineNeeds,
+): MachineFeatures {
+  const { apps, clusters, pins } = needs;
+  const power = powerFeature(context(manifests.power), {
+    pins,
+    clusters: clusters.maintenance,
+    deviceRemarks: lazyDeviceRemarks(member),
+  });
+  return {
+    power,
+    logs: logsFeature({
+      ...context(manifests.logs),
+      lines: member.recentLog,
+      run: String(member.node.bootEpoch),
+    }),
+    machine: machineFeature(context(manifests.machine), { restart: power.restartNow }),
+    machineProblems: machineProblemsFeature(context(manifests.machine), member),
+    interfaces: interfacesFeature(context(manifests.machine), pins.local),
+    doctor: createDoctor(member, context, apps, clusters),
+    debianUpdates: createDebianUpdates(member, context, clusters, power),
+    firewall: createFirewall(member, context, needs),
+    ...createUpgrades(member, context),
+  };
+}
+
+function createDoctor(
+  member: Member,
+  context: ContextFactory,
+  { oversight }: AppsFeature,
+  clusters: Clusters,
+): Feature {
+  const machine = context(manifests.machine);
+  return doctorFeature(machine, {
+    setup: peerSetup(member.config),
+    featureChecks: { Apps: oversight.diagnose, Cluster: clusters.diagnose },
+    testGuard: member.hardware.testGuard,
+    certificateNeed: member.security.certificateNeed,
+    ownCertificates: member.ownCertificates,
+    ports: () => [member.ports().port, member.ports().meshPort],
+    async pins(call) {
+      const { reservedPins } = await import("../doctor/reserved-pins.ts");
+      return reservedPins(machine, machine.nodes.self, call);
+    },
+  });
+}
+
+function createDebianUpdates(
+  member: Member,
+  context: ContextFactory,
+  { maintenance }: Clusters,
+  power: PowerFeature,
+): Feature {
+  return debianUpdatesFeature(context(manifests.upgrades), {
+    clusters: maintenance,
+    power,
+    watchPackages: watchDpkg,
+    deviceRemarks: lazyDeviceRemarks(member),
+  });
+}
+
+function createFirewall(
+  member: Member,
+  context: ContextFactory,
+  { address, clusters, offers }: MachineNeeds,
+): Feature {
+  return firewallFeature(context(manifests.firewall), {
+    ownPorts: () => peerPorts(member.config, member.ports()),
+    clusterPlace: () => clusters.place(),
+    offeredPorts: offers.offeredPorts,
+    addressPeers: () => address.peers(),
+    apps: firewallPorts(member.documents, context(manifests.apps).settings.appsTransferPort, () =>
+      hasDeployments(member.documents),
+    ),
+  });
+}
+
+function createUpgrades(member: Member, context: ContextFactory): Record<"updates" | "upgrades", Feature> {
+  const upgradesContext = context(manifests.upgrades);
+  const common = { runningVersion: productVersion(), deviceRemarks: lazyDeviceRemarks(member) };
+  const upgrades = upgradesFeature({ ...upgradesContext, ...common, watchPackages: watchDpkg });
+  const updates = updatesFeature(upgradesContext, {
+    ...common,
+    catalogue: upgrades.catalogue,
+    versions: upgrades.versions,
+    origin: releaseOrigin,
+    openWeb: async () => new (await import("@pi-controller/files/web-client")).WebClient(member.env),
+  });
+  return { upgrades, updates };
+}

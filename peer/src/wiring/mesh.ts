@@ -1,0 +1,97 @@
+// The features that describe the mesh as a whole: its nodes, settings, links and problems.
+import { manifests } from "@pi-controller/catalog/manifests";
+import type { Feature } from "@pi-controller/feature";
+import { flagsFeature } from "@pi-controller/flags";
+import type { locksFeature } from "@pi-controller/locks";
+import {
+  type ClockFeature,
+  clockFeature,
+  type LocationFeature,
+  locationFeature,
+  nodesFeature,
+  type TimeZoneFeature,
+  timeZoneFeature,
+} from "@pi-controller/nodes";
+import type { PowerFeature } from "@pi-controller/power";
+import { type ProblemsFeature, problemsFeature } from "@pi-controller/problems";
+import { Subscriptions } from "@pi-controller/runtime";
+import { linksFeature, topologyFeature } from "@pi-controller/topology";
+import type { ContextFactory, Member } from "../member/feature-context.ts";
+import type { CorePorts } from "../member/feature-ports.ts";
+import { operationsFeature } from "../operations-feature.ts";
+import { coreProblems } from "../problems/core-problems.ts";
+
+interface MeshNeeds {
+  readonly locks: ReturnType<typeof locksFeature>;
+  readonly power: PowerFeature;
+  /** Called only after the member is assembled. */
+  readonly features: () => readonly Feature[];
+}
+
+export interface MeshFeatures {
+  readonly clock: ClockFeature;
+  readonly coreProblems: Feature;
+  readonly flags: Feature;
+  readonly links: Feature;
+  readonly location: LocationFeature;
+  readonly nodes: Feature;
+  readonly operations: Feature;
+  readonly problems: ProblemsFeature;
+  readonly timeZone: TimeZoneFeature;
+  readonly topology: Feature;
+}
+
+export function createMeshFeatures(
+  member: Member,
+  context: ContextFactory,
+  { features, locks, power }: MeshNeeds,
+): MeshFeatures {
+  const flags = flagsFeature(context(manifests.flags));
+  return {
+    flags,
+    timeZone: createTimeZone(member, context),
+    clock: clockFeature(context(manifests.roster), member.time),
+    location: locationFeature(context(manifests.roster)),
+    operations: operationsFeature(context(manifests.operations)),
+    nodes: createNodes(member, context, power),
+    topology: topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
+    links: linksFeature(context(manifests.topology), {
+      network: member.network,
+      connector: member.connector,
+    }),
+    problems: problemsFeature(context(manifests.problems), {
+      sources: () => features().flatMap((feature) => feature.problems ?? []),
+      observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
+      downtimeOf: power.downtimeOf,
+    }),
+    coreProblems: { problems: coreProblems(member, context(manifests.roster)) },
+  };
+}
+
+export function placeOf({ location, timeZone }: MeshFeatures): CorePorts["place"] {
+  return {
+    timeZone: timeZone.current,
+    location: location.current,
+    observePlace(listener) {
+      const subscriptions = new Subscriptions();
+      subscriptions.add(timeZone.observe(listener), location.observe(listener));
+      return () => subscriptions.end();
+    },
+  };
+}
+
+function createTimeZone({ procedures }: Member, context: ContextFactory): TimeZoneFeature {
+  return timeZoneFeature(context(manifests.roster), {
+    zonedItems: async (call) => (await import("../member/zoned-items.ts")).zonedItems(procedures, call),
+  });
+}
+
+function createNodes(member: Member, context: ContextFactory, power: PowerFeature): Feature {
+  return nodesFeature({
+    ...context(manifests.roster),
+    nodes: member.nodes,
+    events: member.eventLog,
+    wear: member.wear,
+    activityOf: power.activityOf,
+  });
+}

@@ -1,0 +1,96 @@
+// The features that run users' programs.
+import { type AppsFeature, type AppsPorts, appsFeature } from "@pi-controller/apps";
+import { manifests } from "@pi-controller/catalog/manifests";
+import type { Clusters } from "@pi-controller/clusters";
+import { type DeploymentsFeature, deploymentsFeature } from "@pi-controller/deployments";
+import type { Feature } from "@pi-controller/feature";
+import { imagesFeature } from "@pi-controller/images";
+import { jobsFeature } from "@pi-controller/jobs";
+import type { locksFeature } from "@pi-controller/locks";
+import type { PinsFeature } from "@pi-controller/pins";
+import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
+import { jobPinsPorts } from "../member/job-pins.ts";
+import { buildDateMs } from "../version.ts";
+
+export function createJobs(
+  member: Member,
+  context: ContextFactory,
+  {
+    clusters,
+    locks,
+    pins,
+  }: {
+    readonly clusters: Clusters;
+    readonly locks: ReturnType<typeof locksFeature>;
+    readonly pins: PinsFeature;
+  },
+): ReturnType<typeof jobsFeature> {
+  return jobsFeature(context(manifests.jobs), {
+    clusters: clusters.access,
+    locks: locks.locks,
+    pins: jobPinsPorts(member, pins.local),
+    signAsUser: (...args) => member.security.signAsUser(...args),
+  });
+}
+
+/** Container images, deployments and Compose apps, which depend on each other. */
+export function createApps(
+  member: Member,
+  context: ContextFactory,
+  {
+    clusters,
+    pins,
+    ...ports
+  }: { readonly clusters: Clusters; readonly pins: PinsFeature } & Pick<AppsPorts, "backups" | "terminals">,
+): { readonly apps: AppsFeature; readonly deployments: DeploymentsFeature; readonly images: Feature } {
+  const images = imagesFeature(
+    context(manifests.images),
+    {
+      isInCluster: (node) => clusters.maintenance.clusterOf(node) !== undefined,
+      ownNode: clusters.ownNode,
+      imageUsers: async () => [
+        ...(await deployments.imageUsers()),
+        ...apps.oversight.images().map(({ app, image }) => ({ image, deployment: `${app} (Compose app)` })),
+      ],
+    },
+    { spoolDirectory: member.config.dataDir },
+  );
+  const deployments: DeploymentsFeature = deploymentsFeature(context(manifests.deployments), {
+    findCluster: clusters.find,
+    images: images.images,
+    appHosts: () => member.security.names.reservedHostNames(),
+    describePins: (node, call) => pins.remote.describe(node, call),
+    eventLog: member.eventLog,
+    buildDateMs: buildDateMs(),
+    kubeconfig: () => member.host.k3s.kubeconfig(),
+    nodeKubeconfig: () => member.host.k3s.nodeKubeconfig(),
+    clusters: clusters.access,
+    ownNode: clusters.ownNode,
+    repositories: {
+      backupsOf: (name) => apps.clusterData.backupsOf(name),
+      nodeOfTarget: (target) => apps.clusterData.nodeOfTarget(target),
+      load: () => apps.clusterData.load(),
+    },
+  });
+  const appsContext = context(manifests.apps);
+  const apps: AppsFeature = appsFeature(
+    appsContext,
+    {
+      ...ports,
+      names: async () => (await import("../member/app-names.ts")).appNamesPort(member),
+      images: images.archives,
+      endGrants: (name) => endGrants(member, manifests.apps, name),
+      clusters: {
+        listApps: deployments.listApps,
+        hosts: deployments.hosts,
+        reserved: clusters.reserved,
+        backupGrantFor: deployments.backupGrantFor,
+      },
+    },
+    {
+      transferPort: appsContext.settings.appsTransferPort,
+      runtimeDirectory: member.env["RUNTIME_DIRECTORY"],
+    },
+  );
+  return { apps, deployments, images };
+}

@@ -1,0 +1,109 @@
+// The features that decide which users and nodes belong to the mesh.
+import { securityProcedures, usersBackupPart } from "@pi-controller/access";
+import type { AppsFeature } from "@pi-controller/apps";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { type Clusters, clusterMembership } from "@pi-controller/clusters";
+import type { Feature } from "@pi-controller/feature";
+import { identityFeature } from "@pi-controller/identity";
+import type { ReplacementFeature } from "@pi-controller/nodes";
+import type { PinsFeature } from "@pi-controller/pins";
+import { provisioningFeature } from "@pi-controller/provisioning";
+import { signaturesFeature } from "@pi-controller/signatures";
+import { trustIntroduction } from "@pi-controller/trust";
+import type { ContextFactory, Member } from "../member/feature-context.ts";
+import { signatureWatch } from "../member/signature-watch.ts";
+import { createReplacement, savingRevokedNodes } from "../replacement/feature.ts";
+
+interface SecurityNeeds {
+  readonly apps: AppsFeature;
+  readonly clusters: Clusters;
+  readonly pins: PinsFeature;
+  /** Called only after the member is assembled. */
+  readonly features: () => readonly Feature[];
+}
+
+export interface SecurityFeatures {
+  readonly identity: ReturnType<typeof identityFeature>;
+  readonly provisioning: ReturnType<typeof provisioningFeature>;
+  readonly replacement: Feature;
+  readonly security: Feature;
+  readonly signatures: Feature;
+}
+
+export function createSecurityFeatures(
+  member: Member,
+  context: ContextFactory,
+  { apps, clusters, features, pins }: SecurityNeeds,
+): SecurityFeatures {
+  const { gateway } = member;
+  const calls = gateway.callsFor("replacement");
+  const replacement = createReplacement(context(manifests.roster), { calls, clusters, features, gateway });
+  return {
+    replacement,
+    security: createSecurity(member, apps, replacement),
+    identity: createIdentity(member, context, pins),
+    provisioning: createProvisioning(member, context),
+    signatures: createSignatures(member, context, features),
+  };
+}
+
+function createSecurity(
+  member: Member,
+  { recertify }: AppsFeature,
+  replacement: ReplacementFeature,
+): Feature {
+  const procedures = securityProcedures({
+    security: member.security.useCases,
+    procedures: member.procedures,
+    inventory: () => member.api().inventory(),
+    recertify,
+  });
+  return {
+    procedures: savingRevokedNodes(procedures, replacement),
+    backupParts: [usersBackupPart(member.trust)],
+  };
+}
+
+function createIdentity(
+  member: Member,
+  context: ContextFactory,
+  pins: PinsFeature,
+): ReturnType<typeof identityFeature> {
+  return identityFeature(
+    context(manifests.identity),
+    {
+      introduction: trustIntroduction({ trust: member.trust }),
+      apiUrls: member.expectedApiUrls,
+      suspendPins: pins.suspend,
+      onSettled: member.onIdentitySettled,
+    },
+    member.node,
+  );
+}
+
+function createProvisioning(member: Member, context: ContextFactory): ReturnType<typeof provisioningFeature> {
+  const { security } = member;
+  return provisioningFeature(context(manifests.provisioning), {
+    clusters: clusterMembership(member.procedures),
+    enrolment: security.enrolment,
+    apiUrls: member.apiUrls,
+    certificate: () => security.certificates.served().leaf,
+  });
+}
+
+function createSignatures(
+  { events, nodeKey, trust }: Member,
+  context: ContextFactory,
+  features: () => readonly Feature[],
+): Feature {
+  const own = context(manifests.signatures);
+  const sources = () => features().flatMap(({ signedRecords = [] }) => signedRecords);
+  const watch = signatureWatch({
+    ...own,
+    nodeKey,
+    sources,
+    trust,
+    onLapsed: (data) => events.emit("security.signatures.lapsed", { node: nodeKey.node, data }),
+  });
+  return { ...signaturesFeature(own, { sources }), services: [watch] };
+}

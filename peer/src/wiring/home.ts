@@ -2,7 +2,7 @@
 
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { type DevicesPorts, devicesFeature, textFile } from "@pi-controller/devices";
+import { type DevicesPorts, devicesFeature } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
 import type { Feature } from "@pi-controller/feature";
 import { historyFeature } from "@pi-controller/history";
@@ -13,7 +13,6 @@ import {
   type RuleSignaturesPorts,
   type RulesFeature,
   type RulesPorts,
-  ruleFile,
   ruleSignaturesFeature,
   rulesFeature,
 } from "@pi-controller/rules";
@@ -61,8 +60,7 @@ export function createHomeFeatures(
     await endGrants(member, manifests[kind], name);
     if (kind === "devices") await views.forgetDevice(name);
   };
-  const devicesContext = context(manifests.devices);
-  const devices = devicesFeature(devicesContext, {
+  const devices = devicesFeature(context(manifests.devices), {
     pins,
     editBootLevels: (edit) => bootLevels.edit(edit),
     broker: (use) => mqtt.broker(use),
@@ -78,13 +76,10 @@ export function createHomeFeatures(
     },
     ruleUses: () => rules.uses(),
     endGrants: (name) => endGrantsOf("devices", name),
-    definitionsFile: durableFile(member, devicesContext.paths.definitions),
     reportUrls: {
-      file: durableFile(member, devicesContext.paths.reportKeys),
       apiUrls: () => member.expectedApiUrls(),
       isActiveUser: (id) => isActiveUser(member, id),
     },
-    statesFile: member.spillFiles.text(manifests.devices.stateFiles.states.name),
   });
   const bootLevels: BootLevelsFeature = bootLevelsFeature(context(manifests.machine), {
     ...devices.bootLevels,
@@ -111,8 +106,7 @@ export function createHomeFeatures(
     lastRanAtMs: member.trust.clock.lastRanAtMs,
     endGrants: endGrantsOf,
   };
-  const rulesText = member.spillFiles.text(manifests.rules.stateFiles.rules.name);
-  const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules, ruleFile(rulesText.path, rulesText));
+  const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules);
   const mqttContext = context(manifests.mqtt);
   const mqtt: MqttFeature = mqttFeature({
     ...mqttContext,
@@ -134,14 +128,6 @@ export function createHomeFeatures(
 /** The settings can point the pins at another GPIO chip, or at the pigpio daemon of another Pi. */
 function drivesOwnHeader({ config: { gpioChip, pigpiod } }: Member): boolean {
   return !gpioChip && /^(127\.[\d.]+|localhost|\[::1\]):/.test(pigpiod);
-}
-
-/** A working copy would take a definition without its reservations, and would forget that a key was revoked. */
-function durableFile(
-  { diskRefusal }: { readonly diskRefusal?: Error | undefined },
-  path: string,
-): ReturnType<typeof textFile> {
-  return { ...textFile(path), ...(diskRefusal && { write: () => Promise.reject(diskRefusal) }) };
 }
 
 function isActiveUser({ trust }: Member, id: string): boolean {

@@ -294,7 +294,7 @@ describe("an output that is kept across a restart", () => {
 
   it("goes off if its rule is gone", async () => {
     const home = await homeAfter([rule({ while: cold, keep }), reads(17)]);
-    expect(await edgesWith(home, () => home.machine().rulesFile.write("[]"))).toEqual(["18 off at 2 s"]);
+    expect(await edgesWith(home, () => home.machine().rulesFile.remove())).toEqual(["18 off at 2 s"]);
   });
 
   it("goes off on time if its sequence ends while no peer runs", async () => {

@@ -1,5 +1,6 @@
 // Devices and rules on real pin owners, documents and dispatchers, with simulated boards and a virtual clock.
 
+import { manifests } from "@pi-controller/catalog/manifests";
 import type { DeviceDirectory, DeviceState, Sensors } from "@pi-controller/device-model";
 import { type DevicesFeature, type DevicesPorts, devicesFeature } from "@pi-controller/devices";
 import {
@@ -15,7 +16,8 @@ import {
   setDevice,
 } from "@pi-controller/devices/contract";
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { isProblem, type Problem } from "@pi-controller/feature/problems";
+import { memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import {
   contextOf,
   evidence,
@@ -25,13 +27,7 @@ import {
   reservationsCollection,
 } from "@pi-controller/pins/testing";
 import { type CallContext, isGone, type ProcedureDefinition } from "@pi-controller/procedures";
-import {
-  type RuleStore,
-  type RulesFeature,
-  type RulesPorts,
-  rulesFeature,
-  type StoredRule,
-} from "@pi-controller/rules";
+import { type RulesFeature, type RulesPorts, rulesFeature } from "@pi-controller/rules";
 import { createRule, getRule, type Rule as HomeRule, type RuleInput } from "@pi-controller/rules/contract";
 import {
   type Clock,
@@ -48,39 +44,11 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { expect, onTestFinished, vi } from "vitest";
 import type * as z from "zod";
+import { diskWith, MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
 import { MemoryBroker } from "./memory-broker.ts";
 import { noAlerts } from "./no-alerts.ts";
-
-class MemoryFile {
-  text: string | undefined;
-  writes = 0;
-  /** Runs before each write, to delay or fail it. */
-  beforeWrite: () => Promise<void> = async () => {};
-
-  async read(): Promise<string | undefined> {
-    return this.text;
-  }
-
-  async write(text: string): Promise<void> {
-    // A write that changes nothing only checks the disk.
-    if (text !== this.text) await this.beforeWrite();
-    this.text = text;
-    this.writes++;
-  }
-}
-
-function storeIn(file: MemoryFile): RuleStore {
-  return {
-    exists: () => file.text !== undefined,
-    open: async () => ({
-      read: async () => JSON.parse(file.text ?? "[]") as StoredRule[],
-      checkWritable: async () => {},
-      write: (rules) => file.write(JSON.stringify(rules)),
-    }),
-  };
-}
 
 /** Each process has a monotonic clock of its own. */
 function startingAtZero(clock: Clock): Clock {
@@ -338,6 +306,22 @@ export class Home {
     return (await this.call(listDevices, {}, { at })).items.map(({ name }) => name);
   }
 
+  /** What the pins, devices and rules of a node find wrong. */
+  async problems(index = 0): Promise<Problem[]> {
+    const { devices, rules } = this.#features.get(index) ?? {};
+    const sources = [this.mesh.peer(index).problems, devices?.problems, rules?.problems];
+    const findings = sources.map(async (source) => [
+      ...(source?.current?.() ?? []),
+      ...((await source?.onRequest?.()) ?? []),
+    ]);
+    return (await this.finish(Promise.all(findings))).flat().filter(isProblem);
+  }
+
+  /** Returns the errors that were logged, which then no longer fail the test. */
+  takeErrors(): unknown[] {
+    return this.#errors.splice(0);
+  }
+
   eventsOf(what: string): unknown[] {
     return this.events.filter(({ type }) => type === `devices.device.${what}`).map(({ data }) => data);
   }
@@ -378,8 +362,13 @@ export class Home {
         observe: (listener: () => void) => this.#trust.on(listener),
       },
     };
-    const devices = devicesFeature(context, {
-      ...machine,
+    const disk = diskWith({
+      "devices.json": machine.definitionsFile,
+      "device-states.json": machine.statesFile,
+      "rules.json": machine.rulesFile,
+    });
+    const devicesContext = { ...context, state: memoryState(manifests.devices, disk, context) };
+    const devices = devicesFeature(devicesContext, {
       broker: async () => this.broker.portFor(clock),
       commands: () => this.commands?.() ?? Promise.reject(new MeshError("UNAVAILABLE", "There are no jobs")),
       editBootLevels: (edit) =>
@@ -413,11 +402,11 @@ export class Home {
       {
         ...context,
         nodes: knownNodes,
+        state: memoryState(manifests.rules, disk, context),
         evidence: { ...evidence, recallIntent },
         observePlace: () => () => {},
       },
       { ...this.#rulesPorts(), devices: devices.directory },
-      storeIn(machine.rulesFile),
     );
     return { devices, rules };
   }

@@ -1,4 +1,4 @@
-// Blocks and trips through restores, moves and lost files. test/compatibility has the downgrade to the real release.
+// Blocks and trips through restores, moves and lost files.
 import {
   type DeviceSettings,
   deleteDevice,
@@ -132,6 +132,70 @@ it("keeps a reset that has reached only the saved states before a crash", async 
   expect((await home.set("pump", "on")).values).toEqual({ on: 1 });
 });
 
+it.each([
+  ["field name", '"trip"', '"trap"'],
+  ["content", '"cause"', '"pause"'],
+  ["syntax", '"trip":', '"trip";'],
+])("keeps a trip with a changed byte in its %s", async (_part, intact, damaged) => {
+  const home = await withBlocks();
+  await runToLimit(home);
+  const file = home.machine().statesFile;
+  file.text = file.text?.replace(intact, damaged);
+  await home.crash();
+  await expect(home.set("pump", "on")).rejects.toThrow("reached its time limit");
+});
+
+it.each<[string, DeviceSettings]>([
+  ["tripsByDefault", pump],
+  ["maxOnSeconds", { kind: "switch", gpio: 17, maxOnSeconds: 10 }],
+])("does not run an output whose field %s has a damaged name", async (field, settings) => {
+  const home = await Home.start();
+  await home.add("pump", settings);
+  await home.set("pump", "on");
+  const file = home.machine().definitionsFile;
+  file.text = file.text?.replace(field, `x${field.slice(1)}`);
+  await home.crash();
+  expect(await home.names()).toEqual([]);
+  expect(home.pins().level(17)).not.toBe("high");
+});
+
+describe("an unreadable file", () => {
+  it.each(["definitionsFile", "statesFile"] as const)(
+    "keeps outputs off, and loses no trip (%s)",
+    async (file) => {
+      const home = await withBlocks();
+      await home.add("heater", { kind: "switch", gpio: 18 });
+      await home.addRule("frost", {
+        while: { device: "level", below: 5 },
+        keep: [{ device: "heater", value: "on" }],
+      });
+      await runToLimit(home);
+      home.machine()[file].isUnreadable = true;
+      await home.crash();
+      await home.run(60_000);
+      expect(home.pins().level(18)).toBe("low");
+      expect(await home.problems()).toContainEqual(expect.objectContaining({ key: "devices" }));
+      home.machine()[file].isUnreadable = false;
+      await home.until(() => home.pins().level(18) === "high");
+      await expect(home.set("pump", "on")).rejects.toThrow("reached its time limit");
+      expect(home.takeErrors()).toHaveLength(2);
+    },
+  );
+
+  it("of rules trips what they protect, and they start once it is readable", async () => {
+    const home = await withBlocks();
+    home.machine().rulesFile.isUnreadable = true;
+    await home.crash();
+    await expect(home.set("pump", "on")).rejects.toThrow("lost the rule flood");
+    expect(await home.problems()).toContainEqual(
+      expect.objectContaining({ title: "The rule flood is not running" }),
+    );
+    home.machine().rulesFile.isUnreadable = false;
+    await home.until(() => home.directory().stateOf("pump").protection?.rules.includes("flood") === true);
+    expect(home.takeErrors()).toHaveLength(2);
+  });
+});
+
 describe("the file of devices", () => {
   type Entry = Partial<Record<"guarded" | "protected", { name: string }>>;
 
@@ -143,12 +207,11 @@ describe("the file of devices", () => {
     await home.begin();
   }
 
-  it("gets back a downgrade notice that a user has deleted", async () => {
+  it("hides the downgrade notices of 0.3.0", async () => {
     const home = await withBlocks();
-    await editWhileDown(home, (entries) =>
-      entries.filter(({ guarded }) => guarded?.name !== "pump-needs-upgrade"),
-    );
-    expect(home.machine().definitionsFile.text).toContain("pump-needs-upgrade");
+    const notice = { id: "7".padEnd(26, "Z"), name: "pump-needs-upgrade" };
+    await editWhileDown(home, (entries) => [...entries, { guarded: { ...entries[0]?.guarded, ...notice } }]);
+    expect(await home.names()).toEqual(["awning", "level", "pump"]);
   });
 
   it("prefers a cover that a user has added again under an earlier release", async () => {
@@ -178,6 +241,6 @@ describe("the file of devices", () => {
     const home = await withBlocks();
     await home.call(deleteRule, { name: "flood" });
     await home.call(updateDevice, { name: "pump", afterMaxOn: "off" });
-    expect(home.machine().definitionsFile.text).not.toMatch(/protected|needs-upgrade/);
+    expect(home.machine().definitionsFile.text).not.toMatch(/protected/);
   });
 });

@@ -10,9 +10,8 @@ import type { PinsFeature } from "@pi-controller/pins";
 import { reservePin } from "@pi-controller/pins/contract";
 import { contextOf } from "@pi-controller/pins/testing";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
-import { type RulesFeature, rulesFeature, type StoredRule } from "@pi-controller/rules";
+import { type RulesFeature, rulesFeature } from "@pi-controller/rules";
 import { createRule, listRules } from "@pi-controller/rules/contract";
-import { decodePage, encodePage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { onTestFinished, vi } from "vitest";
 import type * as z from "zod";
@@ -27,6 +26,7 @@ import "../../../packages/features/rules/src/registry.ts";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
 import { noAlerts } from "../devices/no-alerts.ts";
+import { stateOn } from "../outputs/state-files.ts";
 import { beDeterministic } from "../world/determinism.ts";
 import type { CardImage, SimulatedMachine } from "../world/simulated-machine.ts";
 import { World } from "../world/world.ts";
@@ -184,7 +184,11 @@ interface Reboot {
 function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: PinsFeature): Feature[] {
   const context = parts.meshContext(manifests.rules);
   const devices = devicesFeature(
-    { ...parts.meshContext(manifests.devices), signatures: new TestSignatures().forNode() },
+    {
+      ...parts.meshContext(manifests.devices),
+      state: stateOn(machine, manifests.devices, context),
+      signatures: new TestSignatures().forNode(),
+    },
     {
       pins: pins.local,
       sensors,
@@ -192,24 +196,17 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
       rulesStarted: () => rules.started,
       alarms: () => rules.alarms,
       ruleUses: () => rules.uses(),
-      definitionsFile: fileOn(machine, "devices"),
-      statesFile: fileOn(machine, "device-states"),
     },
   );
-  const rulesFile = fileOn(machine, "rules");
   const noJobs = () => Promise.reject(new MeshError("NOT_FOUND", "There are no jobs"));
   const ports = { alerts: noAlerts, jobs: { grant: noJobs, run: noJobs } };
   const rules: RulesFeature = rulesFeature(
-    { ...context, signatures: new TestSignatures().forNode() },
-    { ...rulesPorts(parts), ...ports, devices: devices.directory },
     {
-      exists: () => machine.disk.files.read("rules").length > 0,
-      open: async () => ({
-        read: async () => JSON.parse((await rulesFile.read()) ?? "[]") as StoredRule[],
-        checkWritable: async () => {},
-        write: (stored) => rulesFile.write(JSON.stringify(stored)),
-      }),
+      ...context,
+      state: stateOn(machine, manifests.rules, context),
+      signatures: new TestSignatures().forNode(),
     },
+    { ...rulesPorts(parts), ...ports, devices: devices.directory },
   );
   const procedures = oldCardProcedures({
     ...context,
@@ -218,18 +215,6 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
     parts: () => [devices, rules].flatMap(({ backupParts = [] }) => backupParts),
   });
   return [devices, rules, { procedures }];
-}
-
-function fileOn({ disk }: SimulatedMachine, name: string) {
-  const { life } = disk;
-  return {
-    read: async () => decodePage(disk.files.read(name)) as string | undefined,
-    async write(text: string): Promise<void> {
-      if (disk.life !== life) return new Promise(() => {});
-      disk.writeFile(name, encodePage(text));
-      disk.files.sync(name);
-    },
-  };
 }
 
 const sensors: Sensors = {

@@ -4,7 +4,7 @@ import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
 import type { UserSignatures } from "@pi-controller/feature";
 import type { PinsFeature } from "@pi-controller/pins";
 import { type RulesFeature, rulesFeature, type StoredRule } from "@pi-controller/rules";
-import { type Clock, decodePage, encodePage, type Random, sleep } from "@pi-controller/runtime";
+import { type Clock, type Random, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
@@ -16,8 +16,8 @@ import "../../../packages/features/rules/src/node/local-rules.ts";
 import "../../../packages/features/rules/src/registry.ts";
 import { noAlerts } from "../devices/no-alerts.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
-import { spilledText, spillFileOn } from "./full-card.ts";
 import { between, type Room } from "./house.ts";
+import { stateOn, stateTextOn } from "./state-files.ts";
 
 export interface HomeComponents {
   readonly machine: SimulatedMachine;
@@ -47,10 +47,14 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       ),
     wasAccepted: async () => false,
   };
-  const spillFile = (name: string) => spillFileOn(machine, name, { ...context, disk: fileOn(machine, name) });
   const timeZone = () => "Europe/Berlin";
   const devices = devicesFeature(
-    { ...parts.meshContext(manifests.devices), signatures, timeZone },
+    {
+      ...parts.meshContext(manifests.devices),
+      signatures,
+      timeZone,
+      state: stateOn(machine, manifests.devices, context),
+    },
     {
       pins: pins.local,
       sensors: sensorsIn(components),
@@ -58,17 +62,15 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       rulesStarted: () => rules.started,
       alarms: () => rules.alarms,
       ruleUses: () => rules.uses(),
-      definitionsFile: fileOn(machine, "devices"),
-      statesFile: spillFile("device-states"),
     },
   );
-  const rulesFile = spillFile("rules");
   const noJobs = () => Promise.reject(new MeshError("NOT_FOUND", "There are no jobs"));
   const rules: RulesFeature = rulesFeature(
     {
       ...context,
       signatures,
       timeZone,
+      state: stateOn(machine, manifests.rules, { ...context, onWritten: onRulesWritten }),
       events: {
         ...context.events,
         emit(type, event) {
@@ -99,18 +101,6 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       alerts: noAlerts,
       jobs: { grant: noJobs, run: noJobs },
     },
-    {
-      exists: () => textOn(machine, "rules") !== undefined,
-      open: async () => ({
-        read: async () => JSON.parse((await rulesFile.read()) ?? "[]") as StoredRule[],
-        checkWritable: async () => {},
-        async write(stored, { maySpill } = {}) {
-          const text = JSON.stringify(stored);
-          await (maySpill ? rulesFile.write(text) : rulesFile.writeDurably(text));
-          onRulesWritten();
-        },
-      }),
-    },
   );
   return { devices, rules };
 }
@@ -125,29 +115,7 @@ export function storedRule(machine: SimulatedMachine, rule: string): StoredRule 
 }
 
 export function rulesOn(machine: SimulatedMachine): StoredRule[] {
-  return JSON.parse(spilledText(machine, "rules") ?? textOn(machine, "rules") ?? "[]") as StoredRule[];
-}
-
-function textOn({ disk }: SimulatedMachine, name: string): string | undefined {
-  return decodePage(disk.files.read(name)) as string | undefined;
-}
-
-/** One process's handle to a file that is replaced atomically. */
-function fileOn(
-  machine: SimulatedMachine,
-  name: string,
-): { read(): Promise<string | undefined>; write(text: string): Promise<void> } {
-  const { disk } = machine;
-  const { life } = disk;
-  return {
-    read: async () => textOn(machine, name),
-    async write(text) {
-      if (disk.life !== life) return new Promise(() => {});
-      if (disk.isFull) throw new MeshError("UNAVAILABLE", "There is no room for the new file");
-      disk.writeFile(name, encodePage(text));
-      disk.files.sync(name);
-    },
-  };
+  return (JSON.parse(stateTextOn(machine, "rules.json") ?? "{}") as { rules?: StoredRule[] }).rules ?? [];
 }
 
 function sensorsIn({ clock, machine, random, room }: HomeComponents): Sensors {

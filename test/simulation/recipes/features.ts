@@ -2,12 +2,12 @@
 
 import { createHmac } from "node:crypto";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { devicesFeature, textFile } from "@pi-controller/devices";
+import { devicesFeature } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
 import type { PeerParts } from "@pi-controller/feature/testing";
 import { historyFeature } from "@pi-controller/history";
 import { pinsFeature } from "@pi-controller/pins";
-import { type RulesFeature, type RulesPorts, ruleFile, rulesFeature } from "@pi-controller/rules";
+import { type RulesFeature, type RulesPorts, rulesFeature } from "@pi-controller/rules";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Alerting } from "../../../packages/features/alerts/src/alerting.ts";
@@ -42,8 +42,6 @@ export function createFeatures(
     rulesStarted: () => rules.started,
     alarms: () => rules.alarms,
     ruleUses: () => rules.uses(),
-    definitionsFile: textFile(devicesContext.paths.definitions),
-    statesFile: textFile(devicesContext.paths.states),
   });
   const history = historyFeature(contextOf(manifests.history), {
     devices: devices.directory,
@@ -78,7 +76,7 @@ export function createFeatures(
     },
   };
   const rulesContext = contextOf(manifests.rules);
-  const rules: RulesFeature = rulesFeature(rulesContext, ports, ruleFile(rulesContext.paths.rules));
+  const rules: RulesFeature = rulesFeature(rulesContext, ports);
   return { pins, devices, history, alerts: { services: [alerting], alerting }, rules };
 }
 

@@ -103,22 +103,27 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     subscriptions.add(
       network.handle(STATES_METHOD, async (request) => (await local.load()).answerStates(request)),
     );
+    await loadIfUsed();
+    for (const file of ownDevices?.files ?? []) subscriptions.add(file.onReadable(loadIfUsed));
+    started.resolve();
+  });
+
+  /** While either file is unreadable, no device runs: it might lack its trip or its time limit. */
+  async function loadIfUsed(): Promise<void> {
     try {
-      if (await isUsed(context, ports)) await local.load();
+      if (isUsed(context)) await local.load();
       startup = { isOver: true };
     } catch (error) {
       startup = { isOver: true, failure: errorMessage(error) };
       logger.error({ error }, "Failed to load this node's devices");
-    } finally {
-      started.resolve();
     }
-  });
+  }
 
   async function distrustCard(newerCopy?: NewerCopy): Promise<void> {
     copiedCard = { ...copiedCard, ...(newerCopy && { newerCopy }) };
     await started.promise;
     const hasDevices = local.loaded !== undefined || (newerCopy?.all(devicesCollection).length ?? 0) > 0;
-    if (hasDevices || (await isUsed(context, ports))) await (await local.load()).distrustCard(newerCopy);
+    if (hasDevices || isUsed(context)) await (await local.load()).distrustCard(newerCopy);
     if (newerCopy !== undefined) await urls.revokeAll();
   }
 
@@ -152,19 +157,19 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   };
 }
 
-async function isUsed({ documents }: DevicesContext, { definitionsFile }: DevicesPorts): Promise<boolean> {
+function isUsed({ documents, state }: DevicesContext): boolean {
   // Records in the document without a file are left over from a lost one, and have to be cleaned up.
   const isPublished = documents.own.collection(devicesCollection).all().length > 0;
-  return isPublished || (await definitionsFile.read()) !== undefined;
+  return isPublished || state.exists("definitions");
 }
 
-interface ReportUrlComponents extends Pick<DevicesContext, "calls" | "now"> {
+interface ReportUrlComponents extends Pick<DevicesContext, "calls" | "now" | "state"> {
   readonly catalog: DeviceCatalog;
   readonly local: () => LocalDevices | undefined;
 }
 
 function reportUrlPart(
-  { calls, catalog, local, now }: ReportUrlComponents,
+  { calls, catalog, local, now, state }: ReportUrlComponents,
   ports: ReportUrlPorts | undefined,
 ): Pick<ReportUrls, "accept" | "revokeAll"> & { readonly procedures: Implementation[] } {
   const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
@@ -172,7 +177,7 @@ function reportUrlPart(
   async function load(): Promise<ReportUrls> {
     if (ports === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no report URLs");
     const { ReportUrls } = await import("./report-urls.ts");
-    loaded ??= new ReportUrls({ ...ports, local, now });
+    loaded ??= new ReportUrls({ ...ports, local, now, state });
     return loaded;
   }
   function atItsNode(name: string): contract.SensorTarget {

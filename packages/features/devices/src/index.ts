@@ -1,3 +1,2 @@
 export { type DevicesFeature, devicesFeature } from "./feature.ts";
 export type { DevicesPorts } from "./ports.ts";
-export { textFile } from "./text-file.ts";

@@ -59,20 +59,24 @@ export const manifest = defineManifest({
     /** The devices that are wired to this node. */
     definitions: {
       name: "devices.json",
-      kind: "json",
+      whenFull: "refuse",
+      // A working copy would take a definition without its reservations.
+      needsRealDisk: true,
       ifLost: "this node's devices have to be restored from a backup, or added again",
     },
     /** The hashes of the keys in the report URLs of this node's sensors. */
     reportKeys: {
       name: "report-keys.json",
-      kind: "json",
+      whenFull: "refuse",
+      // A working copy would forget that a key was revoked.
+      needsRealDisk: true,
       ifLost: "this node's sensors need new report URLs",
     },
     /** The totals of this node's counters, and the states that its outputs return to after a restart. */
     states: {
       name: "device-states.json",
-      kind: "json",
-      ifLost: "counters and trips are reset, and outputs lose their last state",
+      whenFull: "spill",
+      ifLost: "counters are reset, and outputs lose their last state",
     },
   },
 });

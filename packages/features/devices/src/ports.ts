@@ -1,5 +1,5 @@
 import type { BrokerUse, DeviceBroker, DeviceUse, MeshAlarms, Sensors } from "@pi-controller/device-model";
-import type { MeshContext } from "@pi-controller/feature";
+import type { FeatureContext, MeshContext } from "@pi-controller/feature";
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import type {
@@ -53,13 +53,6 @@ export interface DevicePins {
   readonly observe: (listener: () => void) => Unsubscribe;
 }
 
-export interface TextFile {
-  /** @returns undefined if it does not exist */
-  read(): Promise<string | undefined>;
-  /** Replaces it atomically, and resolves once that would survive a power cut. The file of states may fall back to memory on an unwritable disk. */
-  write(text: string): Promise<void>;
-}
-
 /** The machine's monotonic clock, which keeps running while the peer restarts. */
 export interface MachineTime {
   readonly bootId: string;
@@ -106,8 +99,6 @@ export interface SensorCommands {
 }
 
 export interface ReportUrlPorts {
-  /** The hashes of the keys. */
-  readonly file: TextFile;
   /** The URLs of this node's API. */
   readonly apiUrls: () => readonly string[];
   /** False for a user who is disabled or deleted. */
@@ -134,10 +125,6 @@ export interface DevicesPorts {
   readonly ruleUses: () => readonly DeviceUse[];
   /** Takes a deleted device's name out of all roles and token scopes. */
   readonly endGrants?: (name: string) => Promise<void>;
-  /** This node's devices. */
-  readonly definitionsFile: TextFile;
-  /** Its counters' totals, and the outputs' states that matter after a restart. */
-  readonly statesFile: TextFile;
 }
 
 export interface DevicesContext
@@ -158,6 +145,7 @@ export interface DevicesContext
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
   readonly signatures: SignedCollectionComponents["signatures"];
+  readonly state: FeatureContext<typeof manifest>["state"];
   readonly trust: SignedCollectionComponents["trust"] & {
     readonly clock: Pick<NodeClock, "isKnown" | "observe">;
   };

@@ -1,16 +1,16 @@
 import { hash, randomBytes } from "node:crypto";
 import { isIPv4 } from "node:net";
+import { type StateList, stateList } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { SerialQueue } from "@pi-controller/runtime";
-import { MeshError, parseJson, timestampSchema } from "@pi-controller/schema";
+import { MeshError, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { getReportUrl, ReportedValues } from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
-import type { ReportUrlPorts } from "./ports.ts";
+import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
 import { deviceNotFound, deviceTakesNoReports } from "./states.ts";
 
-interface Components extends ReportUrlPorts {
+interface Components extends ReportUrlPorts, Pick<DevicesContext, "state"> {
   /** Undefined on a node without devices. */
   readonly local: () => Pick<LocalDevices, "acceptReport" | "listed"> | undefined;
   readonly now: () => number;
@@ -31,13 +31,16 @@ const keySchema = z.object({
 });
 type Key = z.infer<typeof keySchema>;
 
+export const reportKeysFormat = stateList(keySchema);
+
 /** The keys with which devices report to this node's sensors. Only their hashes are stored, and only on this node. */
 export class ReportUrls {
   readonly #components: Components;
-  readonly #queue = new SerialQueue();
+  readonly #file: StateList<Key>;
 
   constructor(components: Components) {
     this.#components = components;
+    this.#file = components.state.open("reportKeys", reportKeysFormat);
   }
 
   async create(name: string, { beginChange, requester }: CallContext): Promise<{ url: string }> {
@@ -112,16 +115,13 @@ export class ReportUrls {
     return record;
   }
 
-  async #read(): Promise<Key[]> {
-    return keySchema.array().safeParse(parseJson((await this.#components.file.read()) ?? "[]")).data ?? [];
+  async #read(): Promise<readonly Key[]> {
+    await this.#file.load();
+    return this.#file.all();
   }
 
   #edit(change: (keys: readonly Key[]) => readonly Key[]): Promise<void> {
-    return this.#queue.run(async () => {
-      const used = (await this.#read()).filter(({ device }) =>
-        this.#records().some(({ id }) => id === device),
-      );
-      await this.#components.file.write(JSON.stringify(change(used)));
-    });
+    const isUsed = ({ device }: Key): boolean => this.#records().some(({ id }) => id === device);
+    return this.#file.update((keys) => change(keys.filter(isUsed)));
   }
 }

@@ -1,17 +1,20 @@
 import type { BrokerUse, DeviceBroker } from "@pi-controller/device-model";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { afterLoading } from "@pi-controller/feature/state";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { mqttBackupPart } from "./backup-part.ts";
+import { connectionProblems } from "./connection/connection-problems.ts";
 import { deleteMqtt, getMqtt, setMqtt } from "./contract/index.ts";
 import type { DeviceLink, LinkAccess } from "./device-link.ts";
 import {
   CONNECTION,
   CONNECTION_KIND,
   connectionCollection,
+  connectionFormat,
   getBridgeStatus,
   idleStatus,
   secretMethod,
@@ -25,13 +28,13 @@ export interface MqttFeature extends Feature {
 
 /** Publishes this node and its devices to an MQTT broker. Nothing is imported until a connection has been set. */
 export function mqttFeature(components: MqttComponents): MqttFeature {
-  const { documents, logger, network } = components;
+  const { documents, logger, network, state } = components;
   const records = documents.mesh.collection(connectionCollection);
   const links = new Map<BrokerUse, DeviceLink>();
   let access: LinkAccess | undefined;
   const service = new LazyService("mqtt", async () => {
     const { MqttService } = await import("./mqtt-service.ts");
-    return new MqttService(components, { path: components.paths.connection, onAccess });
+    return new MqttService(components, { onAccess });
   });
   const ifUsed = async () => (records.get(CONNECTION) === undefined ? service.loaded : service.load());
   const loader = backgroundService("mqtt loader", (subscriptions) => {
@@ -77,7 +80,8 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
       implement(deleteMqtt, async (_, call) => (await inUse()).delete(call)),
       implement(getBridgeStatus, async () => (await ifUsed())?.status() ?? idleStatus("off")),
     ],
-    services: [service, loader],
+    services: [service, afterLoading([state.open("connection", connectionFormat)], loader)],
+    problems: { onRequest: async () => connectionProblems(await service.loaded?.status()) },
     signedRecords: [{ kind: CONNECTION_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
     backupParts: [mqttBackupPart(async () => (await ifUsed())?.connection())],
   };

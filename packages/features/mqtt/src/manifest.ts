@@ -5,7 +5,12 @@ export const manifest = defineManifest({
   resources: { mqtt: adminOnly },
   stateFiles: {
     /** The connection that this node has accepted, and its password, encrypted. */
-    connection: { name: "mqtt-connection", ifLost: "the MQTT connection is fetched from other nodes again" },
+    connection: {
+      name: "mqtt-connection",
+      whenFull: "refuse",
+      isSealed: true,
+      ifLost: "the MQTT connection is fetched from other nodes again",
+    },
   },
   vaultSubject: "mqtt",
 });

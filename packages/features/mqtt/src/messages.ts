@@ -1,6 +1,7 @@
 // Records in the mesh document, and requests between nodes.
 
 import { defineCollection } from "@pi-controller/document";
+import { stateMap } from "@pi-controller/feature/state";
 import { peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
@@ -49,3 +50,8 @@ export const getBridgeStatus = procedure({
 export function idleStatus(state: BridgeStatus["state"], problem: string | null = null): BridgeStatus {
   return { state, problem, devices: 0, lastRefusal: null };
 }
+
+/** The file in which a node keeps the connection that it has accepted. */
+export const connectionFormat = stateMap(
+  z.object({ record: connectionRecordSchema, secret: secretSchema.optional() }),
+);

@@ -40,10 +40,7 @@ export class MqttService implements Service {
   #isCaughtUp = false;
   #active: { readonly bridge: Bridge; readonly version: number; readonly settings: MqttSettings } | undefined;
 
-  constructor(
-    components: MqttComponents,
-    options: { readonly path: string; readonly onAccess: (access: LinkAccess) => void },
-  ) {
+  constructor(components: MqttComponents, options: { readonly onAccess: (access: LinkAccess) => void }) {
     this.#components = components;
     this.#reconciler = new Reconciler(components, {
       pass: () => {
@@ -52,7 +49,7 @@ export class MqttService implements Service {
       },
       failureMessage: "Could not apply the MQTT settings",
     });
-    this.#store = new ConnectionStore({ ...components, onChange: () => this.#reconciler.trigger() }, options);
+    this.#store = new ConnectionStore({ ...components, onChange: () => this.#reconciler.trigger() });
   }
 
   async start(signal: AbortSignal): Promise<void> {

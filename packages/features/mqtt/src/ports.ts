@@ -44,10 +44,9 @@ export type MqttComponents = MqttPorts &
     | "network"
     | "nodes"
     | "now"
-    | "paths"
     | "random"
     | "roster"
     | "signatures"
+    | "state"
     | "trust"
-    | "vault"
   >;

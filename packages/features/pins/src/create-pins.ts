@@ -2,6 +2,7 @@ import type { Documents, MeshCatchUpComponents } from "@pi-controller/document";
 import type { SignedRecordSource } from "@pi-controller/feature";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import type { NewerCopy, OldCardPart } from "@pi-controller/feature/old-card";
+import type { ProblemSource } from "@pi-controller/feature/problems";
 import {
   type HardwareEventType,
   type Machine,
@@ -25,6 +26,7 @@ import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
 import type { OwnerService } from "./owner/owner-service.ts";
 import { StoredAtStart } from "./owner/records/sealing.ts";
+import { pinProblems } from "./problems.ts";
 import { pinProcedures } from "./procedures.ts";
 import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";
@@ -64,6 +66,7 @@ export interface MemberPins
   readonly own: Pick<OwnPins, "changes" | "outputs" | "owner">;
   readonly procedures: readonly Implementation[];
   readonly metrics: MetricsCollector;
+  readonly problems: ProblemSource;
   readonly oldCardPart: OldCardPart;
   readonly signedRecords: readonly SignedRecordSource[];
   /** Reads the stored reservations and settings, before the network can change the documents. */
@@ -127,18 +130,15 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       return { hardware, service };
     },
   });
-  const useCases = gpioUseCases({
-    ...components,
-    feed: pins.changes,
-    settings,
-    unpublishedStops: () => service?.unpublishedStops() ?? [],
-  });
+  const unpublishedStops = () => service?.unpublishedStops() ?? [];
+  const useCases = gpioUseCases({ ...components, feed: pins.changes, settings, unpublishedStops });
   return {
     ...pinBackups({ ...components, settings, useCases }),
     useCases,
     own: pins,
     waitReason: () => check.waitReason(),
     metrics: pinMetrics,
+    problems: { onRequest: async () => pinProblems({ ...components, pins, settings, unpublishedStops }) },
     signedRecords: [settings.records],
     oldCardPart: {
       name: "pins",

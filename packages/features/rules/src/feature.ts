@@ -1,14 +1,15 @@
-import { existsSync } from "node:fs";
 import type { DeviceUse, MeshAlarms } from "@pi-controller/device-model";
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
-import { backgroundService, type Logger } from "@pi-controller/runtime";
+import { backgroundService } from "@pi-controller/runtime";
 import { rulesBackupPart } from "./backup-part.ts";
 import { usesOf } from "./contract/index.ts";
+import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
-import type { RuleStorage, RuleText } from "./node/rule-file.ts";
+import type { RuleFile } from "./node/rule-file.ts";
 import type { RuleSignaturesContext, RulesContext, RulesPorts } from "./ports.ts";
+import { ruleProblems } from "./problems/source.ts";
 import { ruleProcedures } from "./procedures.ts";
 import { publishedRules, rulesCollection } from "./published.ts";
 import type { Registry } from "./registry.ts";
@@ -21,51 +22,42 @@ export interface RulesFeature extends Feature {
   uses(): DeviceUse[];
 }
 
-/** Where a node's rules are kept. It is opened only if it exists, or once a rule is saved. */
-export interface RuleStore {
-  exists(): boolean;
-  open(logger: Logger): Promise<RuleStorage>;
-}
-
-/**
- * @param path the file with this node's rules
- * @param text replaces direct access to its content
- */
-export function ruleFile(path: string, text?: RuleText): RuleStore {
-  return {
-    exists: () => existsSync(path),
-    open: async (logger) => new (await import("./node/rule-file.ts")).RuleFile(path, logger, text),
-  };
-}
-
 /** Rules and thermostats. A node without rules loads none of the code that runs them. */
 export function rulesFeature(
-  context: RulesContext & Pick<RuleSignaturesContext, "signatures">,
+  context: RulesContext &
+    Pick<RuleSignaturesContext, "signatures"> &
+    Pick<FeatureContext<typeof manifest>, "state">,
   ports: RulesPorts,
-  store: RuleStore,
 ): RulesFeature {
   const components = { ...context, ...ports };
   const started = Promise.withResolvers<void>();
   const loaded = Promise.withResolvers<void>();
   let stopping: { readonly comesBack: boolean } | undefined;
   let newerCopy: NewerCopy | undefined;
+  let file: RuleFile | undefined;
+  let isLoading = true;
   const local = new LazyService("rules", async () => {
-    const [{ LocalRules }, storage] = await Promise.all([
+    const [{ LocalRules }, { rulesFormat }] = await Promise.all([
       import("./node/local-rules.ts"),
-      store.open(context.logger),
+      import("./node/rule-file.ts"),
     ]);
+    file = context.state.open("rules", rulesFormat);
     return new LocalRules(
       { ...components, newerCopy: () => newerCopy, onRunning: started.resolve, stopping: () => stopping },
-      storage,
+      file,
     );
   });
-  const stored = backgroundService("stored rules", async () => {
-    // Rules that cannot be read must not keep the peer from starting.
-    if (store.exists())
-      await local
-        .load()
-        .catch((error: unknown) => context.logger.error({ error }, "Could not start the rules"));
+  const loadStored = async (): Promise<void> => {
+    await local
+      .load()
+      .catch((error: unknown) => context.logger.error({ error }, "Could not start the rules"));
+  };
+  const stored = backgroundService("stored rules", async (subscriptions) => {
+    if (context.state.exists("rules")) await loadStored();
+    if (file !== undefined) subscriptions.add(file.onReadable(loadStored));
+    // Devices go on without rules that cannot be read. Those that such a rule could block then trip.
     if (local.loaded === undefined) started.resolve();
+    isLoading = false;
     loaded.resolve();
   });
   let loadedRegistry: Registry | undefined;
@@ -84,6 +76,7 @@ export function rulesFeature(
       ),
     procedures: ruleProcedures(registry, () => local.load()),
     services: [local, stored],
+    problems: ruleProblems({ ...components, local: () => local.loaded, isLoading: () => isLoading }),
     beforeStop(stop) {
       stopping = stop;
     },
@@ -94,7 +87,7 @@ export function rulesFeature(
       async applyNewerCopy(copy) {
         newerCopy = copy;
         await loaded.promise;
-        if (store.exists()) await (await local.load()).applyNewerCopy(copy);
+        if (context.state.exists("rules")) await (await local.load()).applyNewerCopy(copy);
       },
     },
   };

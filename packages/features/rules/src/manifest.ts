@@ -33,7 +33,7 @@ export const manifest = defineManifest({
     /** The rules that this node runs. */
     rules: {
       name: "rules.json",
-      kind: "json",
+      whenFull: "spill",
       ifLost: "this node's rules do not run until they are saved again",
     },
   },

@@ -18,8 +18,6 @@ type Message = RuleAlert & {
 interface LastingMessage extends Message {
   readonly key: string;
   readonly remindEverySeconds?: number | undefined;
-  /** Set if it says that this rule cannot be checked, and what the rule blocks on this node meanwhile. */
-  readonly uncheckedRule?: string | undefined;
 }
 
 export interface RulesContext

@@ -33,7 +33,8 @@ async function homeWith(rule: Omit<RuleInput, "name"> = { when, actions: both })
 }
 
 const list = async (home: TestHome) => (await home.call(listRules, {}, at)).items;
-const stored = (home: TestHome, node: string) => JSON.parse(home.disks.get(node) ?? "[]") as StoredRule[];
+const stored = (home: TestHome, node: string) =>
+  (JSON.parse(home.disks.get(node) ?? "{}") as { rules?: StoredRule[] }).rules ?? [];
 
 async function openDoor(home: TestHome): Promise<string[]> {
   await home.feed("door", 0, 1);

@@ -67,10 +67,11 @@ it("offers to delete a rule, but not its job grant alone", async () => {
 
 it("publishes the signatures of a rule that an earlier release has stored", async () => {
   const { home, signed } = await createHome();
-  const [{ text: _text, ...stored }] = JSON.parse(home.disks.get(HOUSE) ?? "") as [StoredRule];
+  const [{ text: _text, ...stored }] = (JSON.parse(home.disks.get(HOUSE) ?? "") as { rules: [StoredRule] })
+    .rules;
   const { author, revision, spec, updatedAt } = stored;
   await home.stop(HOUSE);
-  home.disks.set(HOUSE, JSON.stringify([stored]));
+  home.disks.set(HOUSE, JSON.stringify({ rules: [stored] }));
   await home
     .node(HOUSE)
     .documents.own.collection(rulesCollection)

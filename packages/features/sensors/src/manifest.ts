@@ -5,6 +5,6 @@ export const manifest = defineManifest({
   resources: { sensors: writableByOperators },
   stateFiles: {
     /** Sets the values of simulated sensors. */
-    simulation: { name: "simulated-sensors", isWrittenByUser: true },
+    simulation: { name: "simulated-sensors", kind: "input", isWrittenByUser: true },
   },
 });

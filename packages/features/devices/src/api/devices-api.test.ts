@@ -46,12 +46,12 @@ it("changes no device while its card is full", async () => {
   expect([await home.names(), home.state("lamp").values]).toEqual([["lamp"], { on: 1 }]);
 });
 
-it("does not overwrite a damaged file of devices", async () => {
+it("keeps a copy of a damaged file of devices", async () => {
   const home = await DeviceMesh.start({ lamp: virtualSwitch });
   home.machine().definitionsFile.text = "{";
   await home.crash();
-  await expect(home.add("fan", virtualSwitch)).rejects.toThrow(refusal("DATA_LOSS", "damaged"));
-  expect(home.mesh.problems).toMatchObject([{ message: "Failed to load this node's devices" }]);
+  await home.add("fan", virtualSwitch);
+  expect(home.machine().definitionsFile.damagedCopy).toBe("{");
 });
 
 it("stops publishing the devices of a lost file", async () => {

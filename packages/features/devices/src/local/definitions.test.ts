@@ -1,5 +1,16 @@
+import { memoryState } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
+import { definitionsFormat } from "../compat/stored-devices.ts";
+import { manifest } from "../manifest.ts";
+import { diskWith, MemoryFile } from "../testing/memory-files.ts";
 import { Definitions } from "./definitions.ts";
+
+async function load(file: MemoryFile): Promise<Definitions> {
+  const state = memoryState(manifest, diskWith({ "devices.json": file }));
+  const definitions = new Definitions(state.open("definitions", definitionsFormat), () => {});
+  await definitions.load();
+  return definitions;
+}
 
 it("adds the power channel to an electricity meter stored by an earlier release", async () => {
   const stored = {
@@ -13,9 +24,9 @@ it("adds the power channel to an electricity meter stored by an earlier release"
     ],
     resource: "GPIO4",
   };
-  const file = { read: async () => JSON.stringify({ devices: [stored] }), write: async () => {} };
-  const definitions = new Definitions(file, () => {});
-  await definitions.load();
+  const definitions = await load(
+    Object.assign(new MemoryFile(), { text: JSON.stringify({ devices: [stored] }) }),
+  );
   expect(definitions.records[0]?.channels).toEqual([
     ...stored.channels,
     { name: "power", type: "gauge", unit: "W", decimals: 0 },
@@ -33,13 +44,8 @@ it("stores unattendedSeconds outside the settings that 0.2.0 reads strictly", as
     channels: [],
     resource: "GPIO17",
   };
-  let stored = "";
-  const write = async (text: string) => {
-    stored = text;
-  };
-  const definitions = new Definitions({ read: async () => stored, write }, () => {});
-  await definitions.save([record]);
-  await definitions.load();
-  expect(JSON.parse(stored).devices[0].guarded.settings).toEqual(released);
-  expect(definitions.records).toEqual([record]);
+  const file = new MemoryFile();
+  await (await load(file)).save([record]);
+  expect(JSON.parse(file.text ?? "").devices[0].guarded.settings).toEqual(released);
+  expect((await load(file)).records).toEqual([record]);
 });

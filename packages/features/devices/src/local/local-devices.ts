@@ -8,11 +8,13 @@ import type {
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { Finding } from "@pi-controller/feature/problems";
+import type { StateHandle } from "@pi-controller/feature/state";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { BlockTable } from "../block-table.ts";
 import type { DeviceCatalog } from "../catalog.ts";
+import { definitionsFormat } from "../compat/stored-devices.ts";
 import { MAX_DEVICES_PER_NODE, protectedOutputsOf, type ReportedValues } from "../contract/index.ts";
 import type { Deletions } from "../deletions.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
@@ -37,7 +39,7 @@ import { Reservations } from "./reservations.ts";
 import { isRuleDeviceId, RuleDevices } from "./rule-devices.ts";
 import { RunningDevice, type RunningDeviceComponents } from "./running-device.ts";
 import { hasOutdatedValues, hasRuntimeValues, runtimeValuesOf } from "./runtime-values.ts";
-import { SavedStates } from "./saved-states.ts";
+import { SavedStates, statesFormat } from "./saved-states.ts";
 import { StateLog } from "./state-log.ts";
 import { ValuePublisher } from "./value-publisher.ts";
 
@@ -59,6 +61,8 @@ export class LocalDevices implements Service {
   readonly name = "devices";
   readonly bootLevels: BootLevels;
   readonly editor: DeviceEditor;
+  /** The files that it needs in order to start. */
+  readonly files: readonly Pick<StateHandle, "onReadable">[];
   readonly #components: LocalDevicesComponents;
   readonly #running = new Map<string, RunningDevice>();
   readonly #changes = new SerialQueue({
@@ -83,8 +87,11 @@ export class LocalDevices implements Service {
   constructor(components: LocalDevicesComponents) {
     // The pins may take seconds to start, and a stop must not wait for that.
     const owner = () => abortable(components.pins.owner(), this.#stopping.signal);
+    const definitionsFile = components.state.open("definitions", definitionsFormat);
+    const statesFile = components.state.open("states", statesFormat);
+    this.files = [definitionsFile, statesFile];
     this.#components = components;
-    this.#definitions = new Definitions(components.definitionsFile, () => {
+    this.#definitions = new Definitions(definitionsFile, () => {
       this.#protections.update();
       components.catalog.refresh();
     });
@@ -94,7 +101,7 @@ export class LocalDevices implements Service {
       changes: this.#changes,
       shutdown: this.#stopping.signal,
     });
-    this.#saved = new SavedStates(components);
+    this.#saved = new SavedStates({ ...components, statesFile });
     this.#reservations = new Reservations({
       ...components,
       pins: { ...components.pins, owner },

@@ -1,8 +1,10 @@
+import { memoryState } from "@pi-controller/feature/testing";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
-import { MemoryFile } from "../testing/samples.ts";
-import { type SavedOutput, SavedStates } from "./saved-states.ts";
+import { manifest } from "../manifest.ts";
+import { diskWith, MemoryFile } from "../testing/memory-files.ts";
+import { type SavedOutput, SavedStates, statesFormat } from "./saved-states.ts";
 
 const on: SavedOutput = {
   value: 1,
@@ -13,10 +15,12 @@ const on: SavedOutput = {
 
 async function open(text?: string) {
   const [clock, statesFile, warn] = [new VirtualClock(), Object.assign(new MemoryFile(), { text }), vi.fn()];
+  const logger = { ...silentLogger, warn };
+  const state = memoryState(manifest, diskWith({ "device-states.json": statesFile }), { logger });
   const saved = new SavedStates({
     clock,
-    statesFile,
-    logger: { ...silentLogger, warn },
+    statesFile: state.open("states", statesFormat),
+    logger,
     random: seededRandom(1),
   });
   await saved.load((id) => id !== "deleted");

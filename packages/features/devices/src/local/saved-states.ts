@@ -1,9 +1,10 @@
 import { actorSchema, deviceTripSchema } from "@pi-controller/device-model";
 import type { TotalTrack } from "@pi-controller/device-model/totals";
+import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { RateLimiter, Reconciler, SingleTimer, sleep } from "@pi-controller/runtime";
-import { MeshError, parseJson, timestampSchema } from "@pi-controller/schema";
+import { MeshError, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { DevicesContext, TextFile } from "../ports.ts";
+import type { DevicesContext } from "../ports.ts";
 import { runtimeValuesSchema } from "../records.ts";
 import { isOn } from "./signals.ts";
 
@@ -123,7 +124,8 @@ const savedStateSchema = z.object({
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
 
-const fileSchema = z.record(z.string(), savedStateSchema.catch({}));
+/** By device id. Unknown fields are kept, so that `isIntact` sees them. */
+export const statesFormat = stateMap<SavedState>(savedStateSchema.loose());
 
 /** Memory cards wear out, so a power cut may lose this much of a count. */
 const LAZY_SAVE_MS = 5 * 60_000;
@@ -131,7 +133,7 @@ const LAZY_SAVE_MS = 5 * 60_000;
 const PROMPT_SAVES = { burst: 100, perSecond: 0.2, maxSenders: 1 };
 
 export interface SavedStatesComponents extends Pick<DevicesContext, "clock" | "logger" | "random"> {
-  readonly statesFile: TextFile;
+  readonly statesFile: StateMap<SavedState>;
 }
 
 /** Device state that survives restarts, by device id. */
@@ -165,15 +167,16 @@ export class SavedStates {
 
   /** @param isKept whether a device with this id still exists */
   async load(isKept: (id: string) => boolean): Promise<void> {
-    const { logger, statesFile } = this.#components;
-    const stored = fileSchema.safeParse(parseJson((await statesFile.read()) ?? "{}")).data;
-    if (stored === undefined) logger.warn({}, "The saved device states are damaged, and were reset");
-    this.#states = new Map(Object.entries(stored ?? {}).filter(([id]) => isKept(id)));
+    const { statesFile } = this.#components;
+    await statesFile.load();
+    this.#states = new Map(statesFile.all().filter(([id]) => isKept(id)));
     this.#stored = new Map(this.#states);
   }
 
-  has(id: string): boolean {
-    return this.#states.has(id);
+  /** False if a device has no state, or one with an unknown field, which may be a trip whose name is damaged. */
+  isIntact(id: string): boolean {
+    const state = this.#states.get(id);
+    return state !== undefined && Object.keys(state).every((field) => field in savedStateSchema.shape);
   }
 
   get(id: string): SavedState {
@@ -266,7 +269,7 @@ export class SavedStates {
     if (!this.#isDirty) return;
     this.#isDirty = false;
     try {
-      await this.#components.statesFile.write(JSON.stringify(Object.fromEntries(this.#stored)));
+      await this.#components.statesFile.replace(this.#stored);
       this.#hasFailed = false;
     } catch (error) {
       this.#hasFailed = true;

@@ -8,7 +8,7 @@ import type { DeviceRecord } from "../records.ts";
 import { MISSING } from "../states.ts";
 import { healthFindings, silence } from "./health.ts";
 import { type BlockingRules, protectionFindings } from "./protection.ts";
-import { about, type Subject } from "./subject.ts";
+import { about, type Subject, withThermostats } from "./subject.ts";
 
 /** After a start, the time for the pins, the broker and the first readings. */
 const SETTLES_MS = 5 * MINUTE_MS;
@@ -46,9 +46,13 @@ export class OwnDeviceProblems {
     const { devices, membership, network } = this.#components;
     const nodeName = membership.nameOf(network.self);
     const neighbours = records.map((record) => infoOf(record, network.self));
-    return neighbours.flatMap((info) =>
-      this.#judge({ info, neighbours, nodeName, state: devices.stateOf(info.name) }),
-    );
+    const subjects = neighbours.map((info) => ({
+      info,
+      neighbours,
+      nodeName,
+      state: devices.stateOf(info.name),
+    }));
+    return [...subjects.flatMap((subject) => this.#judge(subject)), ...stoppedOutputs(subjects)];
   }
 
   #judge(subject: Subject): Finding[] {
@@ -74,4 +78,24 @@ function missingDevice(subject: Subject): Problem {
     manual: "guides/cards",
     causes: ["old card"],
   };
+}
+
+/** One problem for all of them. It is how family members learn of an emergency stop. */
+function stoppedOutputs(subjects: readonly Subject[]): Problem[] {
+  const stopped = subjects.filter(({ state }) => state.status === "stopped");
+  if (stopped[0] === undefined) return [];
+  const { info, nodeName } = stopped[0];
+  return [
+    {
+      key: `halted ${info.node}`,
+      severity: "warning",
+      title: `The devices on ${nodeName} are stopped`,
+      text: `This affects ${stopped.map((each) => each.info.displayName).join(", ")}.`,
+      remedy: "They can be switched again once the stop has ended.",
+      page: "devices",
+      right: { verb: "list", resource: "devices" },
+      family: { devices: stopped.flatMap(withThermostats), title: "Some devices are stopped for safety" },
+      causes: ["stop mesh", `stop ${info.node}`],
+    },
+  ];
 }

@@ -4,8 +4,10 @@ import { asSentence } from "@pi-controller/feature/sentence";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { DeviceCatalog } from "../catalog.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
+import { manifest } from "../manifest.ts";
 import type { DevicesContext } from "../ports.ts";
 import { devicesCollection } from "../records.ts";
+import { guardTrip } from "./guard-trip.ts";
 
 /** Keeps the alerts from before a restart open. */
 const NOT_LOADED: readonly Finding[] = [
@@ -41,6 +43,7 @@ export function deviceProblems(components: Components): ProblemSource {
       if (all.flat().every(({ node }) => node === network.self)) return [];
       return (await import("./other-nodes.ts")).meshWideProblems(components, all);
     },
+    incidentOf: (event) => guardTrip(components, event),
     observe: (listener) => observeTrips(directory, listener),
   };
 }
@@ -52,18 +55,20 @@ function withoutDevices(components: Components): readonly Finding[] {
 }
 
 function loadFailure({ documents, membership, network }: Components, failure: string): Problem {
+  const { definitions, states } = manifest.stateFiles;
   const published = documents.own.collection(devicesCollection).all();
   return {
     key: "devices",
     severity: "critical",
     title: `The devices of ${membership.nameOf(network.self)} are not running`,
     text: asSentence(failure),
-    remedy: "Check the node's disk, and restart the node.",
+    remedy: "Check the node's disk and its log.",
     page: `nodes/${network.self}`,
     manual: "guides/disks",
     right: { verb: "list", resource: "nodes" },
     family: { devices: published.map(({ name }) => name), title: "Some devices are not working" },
-    alert: { topic: "sensors" },
+    causes: [definitions, states].map(({ name }) => `unreadable ${name}`),
+    alert: { topic: "disks" },
   };
 }
 

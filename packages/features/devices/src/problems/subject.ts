@@ -1,6 +1,5 @@
 import { type DeviceInfo, type DeviceState, regulatedBy, titleOf } from "@pi-controller/device-model";
 import type { Problem } from "@pi-controller/feature/problems";
-import { seeing } from "../contract/index.ts";
 
 /** A device whose problems are being worked out. */
 export interface Subject {
@@ -11,6 +10,10 @@ export interface Subject {
   readonly neighbours: readonly DeviceInfo[];
 }
 
+type Named = Pick<Subject, "neighbours" | "nodeName"> & {
+  readonly info: Pick<DeviceInfo, "displayName" | "name">;
+};
+
 /**
  * The fields that all problems of a device have in common.
  *
@@ -18,20 +21,24 @@ export interface Subject {
  * @param familyClaim replaces it for family members
  */
 export function about(
-  { info, neighbours, nodeName }: Omit<Subject, "state">,
+  { info, neighbours, nodeName }: Named,
   claim: string,
   familyClaim = claim,
 ): Pick<Problem, "family" | "page" | "right" | "severity" | "title"> {
-  // A family member may see a thermostat, but not its heater.
-  const thermostats = neighbours.filter((each) => regulatedBy(each).includes(info.name));
   return {
     severity: "warning",
     title: `${info.displayName} on ${nodeName} ${claim}`,
     page: `devices/${info.name}`,
-    right: seeing(info.name),
+    right: { verb: "get", resource: "devices", name: info.name },
     family: {
-      devices: [info, ...thermostats].map(({ name }) => name),
+      devices: withThermostats({ info, neighbours }),
       title: `${titleOf(info)} ${familyClaim}`,
     },
   };
+}
+
+/** The names of a device and of the thermostats that switch it. A family member may see a thermostat, but not its heater. */
+export function withThermostats({ info, neighbours }: Omit<Named, "nodeName">): string[] {
+  const thermostats = neighbours.filter((each) => regulatedBy(each).includes(info.name));
+  return [info, ...thermostats].map(({ name }) => name);
 }

@@ -1,6 +1,6 @@
 // The devices feature alone, on a virtual clock. Its nodes have no pins, so outputs are virtual switches, and tests play the rules.
 import type { DeviceAlarm, DeviceDirectory, DeviceState, DeviceUse } from "@pi-controller/device-model";
-import { TestMesh } from "@pi-controller/feature/testing";
+import { memoryState, TestMesh } from "@pi-controller/feature/testing";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import type { Access } from "@pi-controller/schema";
 import {
@@ -16,8 +16,8 @@ import {
 } from "../contract/index.ts";
 import { type DevicesFeature, devicesFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
-import type { DevicePins, DevicesPorts, PinOwner } from "../ports.ts";
-import { MemoryFile } from "./samples.ts";
+import type { DevicePins, DevicesContext, DevicesPorts, PinOwner } from "../ports.ts";
+import { diskWith, MemoryFile } from "./memory-files.ts";
 // The virtual clock does not wait for `import()`.
 import "../api/devices-api.ts";
 import "../kinds/formula.ts";
@@ -63,7 +63,12 @@ function noPins(): DevicePins {
 export class DeviceMesh {
   readonly mesh: TestMesh<typeof manifest, { devices: DevicesFeature }> = new TestMesh({
     manifests: [manifest],
-    features: (context) => ({ devices: devicesFeature(context, this.#portsOf(context.network.self)) }),
+    features: (context) => ({
+      devices: devicesFeature(
+        { ...context, state: this.#stateOf(context) },
+        this.#portsOf(context.network.self),
+      ),
+    }),
   });
   readonly alarms = new Map<string, DeviceAlarm[]>();
   readonly ruleUses: DeviceUse[] = [];
@@ -174,10 +179,18 @@ export class DeviceMesh {
     await this.run();
   }
 
+  #stateOf(context: DevicesContext): DevicesContext["state"] {
+    const { definitionsFile, statesFile } = this.machine(context.network.self);
+    return memoryState(
+      manifest,
+      diskWith({ "devices.json": definitionsFile, "device-states.json": statesFile }),
+      context,
+    );
+  }
+
   #portsOf(node: string): DevicesPorts {
     const machine = this.machine(node);
     return {
-      ...machine,
       pins: noPins(),
       machineTime: { bootId: machine.bootId, uptimeMs: () => this.mesh.clock.monotonic() },
       rulesStarted: async () => {},

@@ -1,5 +1,4 @@
 import type { DeviceSettings } from "../contract/index.ts";
-import type { TextFile } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 
 export const virtualSwitch = { kind: "switch", virtual: true } as const;
@@ -26,20 +25,4 @@ export function recordOf(settings: DeviceSettings, others: Partial<DeviceRecord>
     resource: "",
     ...others,
   };
-}
-
-export class MemoryFile implements TextFile {
-  text: string | undefined;
-  writes = 0;
-  isFull = false;
-
-  async read(): Promise<string | undefined> {
-    return this.text;
-  }
-
-  async write(text: string): Promise<void> {
-    if (this.isFull) throw Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
-    this.text = text;
-    this.writes++;
-  }
 }

@@ -16,15 +16,12 @@ async function meshWithConnection() {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context, { node }) {
-      const store = new ConnectionStore(
-        {
-          ...context,
-          seeing: (name) => ({ verb: "get", resource: "devices", name }),
-          operating: (name) => ({ verb: "update", resource: "device-controls", name }),
-          onChange() {},
-        },
-        { path: context.paths.connection },
-      );
+      const store = new ConnectionStore({
+        ...context,
+        seeing: (name) => ({ verb: "get", resource: "devices", name }),
+        operating: (name) => ({ verb: "update", resource: "device-controls", name }),
+        onChange() {},
+      });
       const answer = ({ digest }: { digest: string }) =>
         liars.has(node.name) ? { salt: "", password: "wrong" } : store.secretFor(digest);
       const server = backgroundService("passwords", (subscriptions) => {

@@ -1,31 +1,26 @@
 import { hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
-import { SealedMap } from "@pi-controller/feature/sealed-map";
 import { secretFetcher } from "@pi-controller/feature/secret-placement";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
 import type { Signer } from "@pi-controller/feature/signing";
 import { askPeer } from "@pi-controller/mesh";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import * as z from "zod";
 import { deleteMqtt, type MqttSettings } from "../contract/index.ts";
 import {
   CONNECTION,
   CONNECTION_KIND,
   type ConnectionRecord,
   connectionCollection,
-  connectionRecordSchema,
+  connectionFormat,
   type Secret,
   secretMethod,
-  secretSchema,
 } from "../messages.ts";
 import type { MqttComponents } from "../ports.ts";
 import { rightsOnAllDevices } from "./role-requester.ts";
 
 const SECRET_TIMEOUT_MS = 3_000;
-
-const storedSchema = z.object({ record: connectionRecordSchema, secret: secretSchema.optional() });
 
 /** The settings and password for connecting to the broker. */
 export interface BrokerAccess {
@@ -54,13 +49,13 @@ export class ConnectionStore {
   readonly #fetcher: Service;
   readonly #subscriptions = new Subscriptions();
 
-  constructor(components: ConnectionStoreComponents, { path }: { readonly path: string }) {
-    const { calls, network } = components;
+  constructor(components: ConnectionStoreComponents) {
+    const { calls, network, state } = components;
     this.#components = components;
     this.#settings = new SecretSettings(components, {
       kind: CONNECTION_KIND,
       collection: connectionCollection,
-      file: new SealedMap(components, { path, schema: storedSchema }),
+      file: state.open("connection", connectionFormat),
       digestOf,
       digestOfSecret,
       keyOf: () => CONNECTION,

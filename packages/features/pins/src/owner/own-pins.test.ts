@@ -29,6 +29,16 @@ function opened(startOwner: (signal: AbortSignal) => Promise<void>) {
 }
 
 describe("a peer's pins", () => {
+  it("say why they could not be opened", async () => {
+    const own = new OwnPins({
+      open: () => Promise.reject(new Error("The chip is busy")),
+      logger: silentLogger,
+    });
+    await own.start();
+    await expect(own.owner()).rejects.toThrow("busy");
+    expect(own.faults()).toEqual({ drivers: "The chip is busy" });
+  });
+
   it("are left safe when the peer shuts down during startup", async () => {
     const begun = Promise.withResolvers<void>();
     const goOn = Promise.withResolvers<void>();

@@ -1,8 +1,8 @@
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { PinHardware, SupervisedOutputs } from "@pi-controller/hardware";
-import type { Logger, Service } from "@pi-controller/runtime";
+import { errorMessage, type Logger, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { OwnerService } from "./owner-service.ts";
+import type { OwnerService, PinFaults } from "./owner-service.ts";
 import type { PinOwner } from "./pin-owner.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
 
@@ -34,6 +34,7 @@ export class OwnPins implements Service {
   /** Whether outputs are known to be in their safe states. */
   #isSafe = false;
   #comesBack = false;
+  #openFailure: string | undefined;
   /** Why the pins are unusable until the peer restarts. */
   #suspension: MeshError | undefined;
 
@@ -49,12 +50,17 @@ export class OwnPins implements Service {
     this.#opening.catch((error: unknown) => {
       if (error === this.#suspension) return;
       if (this.#stopping.signal.aborted) return;
+      this.#openFailure = errorMessage(error);
       this.#components.logger.error({ error }, "Failed to open this machine's pins");
     });
   }
 
   async stop(): Promise<void> {
     await this.#close(shuttingDown());
+  }
+
+  faults(): PinFaults {
+    return this.#opened?.service.faults() ?? { drivers: this.#suspension?.message ?? this.#openFailure };
   }
 
   /** See `OwnerService.beforeStop`. */

@@ -12,6 +12,7 @@ import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
 import { recordReconciler } from "./records/record-reconciler.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
+import type { Reservation } from "./reservation.ts";
 import { OldCardRecovery } from "./restoring/old-card.ts";
 import type { Repairs } from "./restoring/repairs.ts";
 import { findGranted } from "./restoring/restoring.ts";
@@ -37,6 +38,14 @@ interface OwnerServiceParts extends OwnerParts {
   readonly expiry: Expiry;
   readonly newStopId: () => string;
   readonly repairs: Repairs;
+}
+
+export interface PinFaults {
+  /** Why no pin can be used. */
+  readonly drivers?: string | undefined;
+  /** Why the output guard does not work. */
+  readonly guard?: string | undefined;
+  readonly reservations?: readonly Reservation[];
 }
 
 /** Starts and stops the owner of this node's pins. */
@@ -209,6 +218,14 @@ export class OwnerService implements Service {
   /** See `ActiveStops.unpublished`. */
   unpublishedStops(): readonly StandingStop[] {
     return this.#parts.stops.unpublished();
+  }
+
+  faults(): PinFaults {
+    const { hardware, registry } = this.#parts;
+    return {
+      guard: hardware.guard?.problem ?? undefined,
+      reservations: registry.all().filter(({ pin }) => pin.fault !== null),
+    };
   }
 
   stoppedFor(): readonly AlarmKind[] {

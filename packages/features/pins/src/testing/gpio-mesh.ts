@@ -1,6 +1,7 @@
 import { createHmac } from "node:crypto";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import type { ProblemSource } from "@pi-controller/feature/problems";
 import {
   type GuardConnection,
   openPinHardware,
@@ -29,6 +30,7 @@ import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
 import { type Seal, StoredAtStart } from "../owner/records/sealing.ts";
+import { pinProblems } from "../problems.ts";
 import { pinProcedures } from "../procedures.ts";
 import { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { GpioUseCases } from "../use-cases.ts";
@@ -50,6 +52,7 @@ export interface GpioPeer {
   readonly hardware: ReturnType<typeof openPinHardware>;
   /** The events that its owner emitted, such as `gpio.reservation.granted`. */
   readonly events: { readonly type: string; readonly data: unknown }[];
+  readonly problems: ProblemSource;
   readonly services: readonly Service[];
   /** The dependencies of a feature that is built on pins, for running it in this process. */
   readonly parts: {
@@ -286,7 +289,7 @@ export class GpioMesh {
       audit,
       earlier: earlierPinMethods,
     });
-    const gpio = gpioUseCases({
+    const components = {
       unpublishedStops: () => service.unpublishedStops(),
       ...common,
       procedures,
@@ -297,7 +300,8 @@ export class GpioMesh {
       events: { emit },
       now,
       nodes,
-    });
+    };
+    const gpio = gpioUseCases(components);
     procedures.add([
       ...ownerProcedures(async () => owner),
       pinStatesProcedure({ clock, feed, owner: async () => owner }),
@@ -317,6 +321,7 @@ export class GpioMesh {
       documents,
       settings,
       events,
+      problems: { onRequest: async () => pinProblems({ ...components, pins: service }) },
       services: [documents, settings, pins, service, network],
       parts: { clock, network, nodes, dispatcher: procedures, pins: service },
       get simulation() {

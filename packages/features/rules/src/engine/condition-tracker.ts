@@ -126,7 +126,12 @@ export class ConditionTracker {
   }
 
   get hasLostInput(): boolean {
-    return this.#allInputs.some(({ problem }) => problem !== undefined);
+    return this.lostInput !== undefined;
+  }
+
+  /** Why a device cannot be read. */
+  get lostInput(): string | undefined {
+    return this.#allInputs.find(({ problem }) => problem !== undefined)?.problem;
   }
 
   /** Whether a duration runs that began with a start or after a gap, so that it might really be over already. */

@@ -163,6 +163,10 @@ export class SequenceRule implements RunningRule {
     this.condition.stop();
   }
 
+  lostInput(): string | undefined {
+    return this.condition.lostInput;
+  }
+
   problem(): string | undefined {
     const [ofOutput] = this.#outputs.flatMap((output) => outputProblem(this.#components, output) ?? []);
     return ofOutput ?? this.condition.problem ?? this.#runner.failure;

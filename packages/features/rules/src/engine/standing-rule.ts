@@ -90,6 +90,10 @@ export class StandingRule implements RunningRule {
     this.#demand();
   }
 
+  lostInput(): string | undefined {
+    return this.condition.lostInput;
+  }
+
   problem(): string | undefined {
     const ofOutputs = outputsOf(this.#spec).map((output) => outputProblem(this.#components, output));
     return ofOutputs.find((problem) => problem !== undefined) ?? this.condition.problem;

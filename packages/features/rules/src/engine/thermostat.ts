@@ -51,6 +51,10 @@ export class Thermostat implements RunningRule {
     this.#regulator.stop();
   }
 
+  lostInput(): string | undefined {
+    return this.#regulator.sensorProblem;
+  }
+
   problem(): string | undefined {
     return outputProblem(this.#components, this.#spec.output) ?? this.#regulator.sensorProblem;
   }

@@ -192,6 +192,10 @@ export class TriggeredRule implements RunningRule {
     this.#demand();
   }
 
+  lostInput(): string | undefined {
+    return this.#inputProblem ?? this.condition?.lostInput;
+  }
+
   problem(): string | undefined {
     const { spec } = this.#record;
     const ofOutput = this.#outputs

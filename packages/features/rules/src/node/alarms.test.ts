@@ -65,7 +65,6 @@ it("names the blocked outputs when it says that an alarm cannot be checked", asy
   const { calls, home } = await homeWith({ while: cold, block: ["lamp"] });
   await home.clock.advance(6 * MINUTE);
   expect(calls.at(-1)).toMatchObject({
-    uncheckedRule: "rule",
     text: expect.stringContaining("Meanwhile it blocks lamp."),
   });
 });

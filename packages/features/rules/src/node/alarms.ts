@@ -154,7 +154,7 @@ export class RuleAlarms {
 
   #offer(records: readonly AlarmRecord[] = [...this.#raised.values()]): void {
     for (const record of records) {
-      const { devices, kind, remindEverySeconds, rule, severity, text, title } = record;
+      const { devices, remindEverySeconds, rule, severity, text, title } = record;
       const alarm = {
         key: alarmKey(record),
         severity,
@@ -162,8 +162,7 @@ export class RuleAlarms {
         text,
         remindEverySeconds,
       };
-      const about = { page: alertPage(rule, devices), uncheckedRule: kind === "unknown" ? rule : undefined };
-      this.#send(() => this.#components.alerts.raise({ ...alarm, ...about }));
+      this.#send(() => this.#components.alerts.raise({ ...alarm, page: alertPage(rule, devices) }));
       this.#offerTimer.ensure(OFFER_EVERY_MS);
     }
   }

@@ -1,4 +1,5 @@
 import type { Demand, Onset } from "@pi-controller/device-model";
+import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { LazyModule } from "@pi-controller/device-model/lazy-module";
 import type { RateLimiter } from "@pi-controller/runtime";
 import { deviceProblems, movedOutput } from "../check-rule.ts";
@@ -57,6 +58,8 @@ export class LocalRule {
   readonly #checkpoints: CheckpointStore;
   readonly #leftOff: LeftOffNotice;
   #running: RunningRule | undefined;
+  /** When it last began to run, by the monotonic clock. */
+  #startedMs = 0;
   #suspension: Suspension | undefined;
   #refusal: string | undefined;
   #firstOnset: Onset = "resumed";
@@ -79,6 +82,16 @@ export class LocalRule {
 
   get isRunning(): boolean {
     return this.#running !== undefined;
+  }
+
+  /** Whether an input that has no value may still get its first one. */
+  get isStarting(): boolean {
+    const runningMs = this.#components.clock.monotonic() - this.#startedMs;
+    return this.#isWaiting || (this.isRunning && runningMs <= FIRST_VALUE_WITHIN_MS);
+  }
+
+  get lostInput(): string | undefined {
+    return this.#running?.lostInput();
   }
 
   /** The devices together with which it can carry on in the next peer. */
@@ -170,6 +183,7 @@ export class LocalRule {
       this.#withdrawAlarm("The rule was suspended.");
       return;
     }
+    this.#startedMs = this.#components.clock.monotonic();
     this.#running = this.#create();
     this.#running.start(this.#memo, this.#memo?.checkpoint ?? this.#checkpoints.stored);
     this.#recordProgress();
@@ -206,7 +220,7 @@ export class LocalRule {
     const { alarms, nodes } = this.#components;
     const { lastFiredAtMs, spec } = this.record;
     const lastFiredAt = lastFiredAtMs === undefined ? null : new Date(lastFiredAtMs).toISOString();
-    const { problem, ...status } = this.#status();
+    const { problem, ...status } = this.status();
     return viewOf(
       { ...this.record, node: nodes.self, alarm: alarms.get(spec.name, "alarm") },
       { ...status, problem: problem?.slice(0, 1_000) ?? null, lastFiredAt },
@@ -221,7 +235,7 @@ export class LocalRule {
     };
   }
 
-  #status(): Omit<RuleStatus, "lastFiredAt"> {
+  status(): Omit<RuleStatus, "lastFiredAt"> {
     if (!this.record.spec.enabled)
       return { status: "disabled", problem: this.#leftOff.text ?? null, activity: null };
     if (this.#isWaiting)

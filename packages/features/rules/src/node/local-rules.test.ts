@@ -172,7 +172,7 @@ it("forgets a deleted rule for good", async () => {
   await home.call(deleteRule, { name });
   await home.feed("door", 1);
   await home.restart(HOUSE);
-  expect([home.wanted("lamp"), home.disks.get(HOUSE)]).toEqual([undefined, "[]"]);
+  expect([home.wanted("lamp"), home.disks.get(HOUSE)]).toEqual([undefined, undefined]);
 });
 
 it.each([20, 20.5])("suspends a thermostat for 20 °C whose sensor now measures up to %d", async (max) => {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Collection, canonicalJson } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import type { WriteOptions } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import {
   RateLimiter,
@@ -26,6 +27,7 @@ import { thermostatRules } from "../engine/thermostat.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Checked, Replacement, Saved, Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
+import { OwnRuleProblems } from "../problems/own-rules.ts";
 import {
   type PublishedRule,
   placedSpecSchema,
@@ -41,7 +43,7 @@ import { RuleAlarms } from "./alarms.ts";
 import { WRITES_PER_NODE } from "./checkpoint-store.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import { meaningsOf } from "./meanings.ts";
-import type { RuleStorage, StoredRule, WriteOptions } from "./rule-file.ts";
+import { type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { followWithdrawals } from "./withdrawal-follower.ts";
 
 /** The outcomes of rules and the times at which they fired are saved rarely, to spare the SD card. */
@@ -52,6 +54,8 @@ const REPORT_FAULTS_AFTER_MS = 30_000;
 const OUTDATED =
   "Suspended because its node started from an old copy of its card, and the rule was changed or deleted after that copy " +
   "was made. Enable it to run this version";
+
+const DURABLY: WriteOptions = { mustReachDisk: true };
 
 type Caller = Pick<CallContext, "requester">;
 
@@ -67,8 +71,9 @@ export interface LocalRulesComponents extends RulesComponents {
 /** The rules that this node runs. Every change is on the disk before it takes effect. */
 export class LocalRules implements Service {
   readonly name = "rules";
+  readonly problems: OwnRuleProblems;
   readonly #components: LocalRulesComponents;
-  readonly #storage: RuleStorage;
+  readonly #file: RuleFile;
   readonly #records: Collection<PublishedRule>;
   readonly #rules = new Map<string, LocalRule>();
   readonly #alarms: RuleAlarms;
@@ -83,11 +88,12 @@ export class LocalRules implements Service {
   #fromCard = new WeakSet<StoredRule>();
   #phase: "waiting" | "running" | "stopped" = "waiting";
 
-  constructor(components: LocalRulesComponents, storage: RuleStorage) {
+  constructor(components: LocalRulesComponents, file: RuleFile) {
     this.#components = components;
-    this.#storage = storage;
+    this.#file = file;
     this.#records = components.documents.own.collection(rulesCollection);
     this.#alarms = new RuleAlarms(components);
+    this.problems = new OwnRuleProblems({ ...components, alarms: this.#alarms, rules: this.#rules });
     this.#times = new TimeTriggers(components);
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
     this.#listing = new Reconciler(components, {
@@ -105,7 +111,7 @@ export class LocalRules implements Service {
 
   async start(): Promise<void> {
     const { devices, observePlace, trust } = this.#components;
-    const stored = await this.#storage.read();
+    const stored = await readRules(this.#file);
     if (stored.some(({ spec }) => spec.kind === "sequence")) await sequenceCode.load();
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
@@ -164,6 +170,10 @@ export class LocalRules implements Service {
     return [...this.#rules.values()].map((rule) => rule.view());
   }
 
+  has(name: string): boolean {
+    return this.#rules.has(name);
+  }
+
   find(name: string): Rule | null {
     return this.#rules.get(name)?.view() ?? null;
   }
@@ -189,7 +199,7 @@ export class LocalRules implements Service {
   /** Changes nothing. @throws MeshError as `replace` */
   async checkReplace(submission: Submission, call: CallContext): Promise<Checked> {
     const record = await this.#admit(submission, call);
-    await this.#storage.checkWritable([...this.#recordsExcept(submission.name), record]);
+    await this.#file.checkWritable([...this.#recordsExcept(submission.name), record]);
     return { revision: this.#revisionOf(submission.name) };
   }
 
@@ -253,7 +263,7 @@ export class LocalRules implements Service {
     this.#markOutdated(this.#recordsExcept(undefined), copy);
     for (const rule of this.#rules.values()) rule.distrustCard();
     for (const rule of this.#inOrder()) rule.reconcile();
-    await this.#changes.run(() => this.#storage.write(this.#recordsExcept(undefined)));
+    await this.#changes.run(() => this.#file.replace(this.#recordsExcept(undefined), DURABLY));
   }
 
   async #runStored(): Promise<void> {
@@ -272,7 +282,7 @@ export class LocalRules implements Service {
     this.#demandControl(name, call);
     return this.#commit(
       { ...record, checkpoint: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
-      { maySpill: true },
+      { mustReachDisk: false },
     );
   }
 
@@ -282,7 +292,7 @@ export class LocalRules implements Service {
     // The document goes first: if the file still has the rule after a crash, the next start publishes it again.
     await this.#records.delete(name);
     if (rule === undefined) return;
-    await this.#storage.write(this.#recordsExcept(name)).catch(async (error: unknown) => {
+    await this.#file.replace(this.#recordsExcept(name), DURABLY).catch(async (error: unknown) => {
       await this.#publishOrRetry(rule.record);
       throw error;
     });
@@ -375,15 +385,15 @@ export class LocalRules implements Service {
   async #amend(rule: LocalRule, fields: Partial<StoredRule>): Promise<void> {
     const { record } = rule;
     const change = { ...fields, ...this.#stamp() };
-    await this.#storage.write([...this.#recordsExcept(record.spec.name), { ...record, ...change }]);
+    await this.#file.replace([...this.#recordsExcept(record.spec.name), { ...record, ...change }], DURABLY);
     Object.assign(record, change);
     rule.onRenewed();
     await this.#publishOrRetry(record);
   }
 
-  async #commit(record: StoredRule, options?: WriteOptions): Promise<Saved> {
+  async #commit(record: StoredRule, options = DURABLY): Promise<Saved> {
     const { name } = record.spec;
-    await this.#storage.write([...this.#recordsExcept(name), record], options);
+    await this.#file.replace([...this.#recordsExcept(name), record], options);
     // Before the old version stops, because the change of devices would start it again.
     this.#defineDevices([...this.#recordsExcept(name), record]);
     const earlier = this.#rules.get(name);
@@ -454,7 +464,7 @@ export class LocalRules implements Service {
     for (const rule of this.#rules.values()) rule.beforeSave();
     this.#saveTimer.cancel();
     await this.#changes
-      .run(() => this.#storage.write(this.#recordsExcept(undefined), { maySpill: true }))
+      .run(() => this.#file.replace(this.#recordsExcept(undefined)))
       .catch((error: unknown) =>
         this.#components.logger.warn({ error }, "Could not save when rules last fired"),
       );

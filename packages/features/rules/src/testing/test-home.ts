@@ -1,4 +1,5 @@
 // Two nodes' rules, with devices in memory. test/simulation/devices runs them with real outputs.
+
 import type {
   Actor,
   Demand,
@@ -8,19 +9,20 @@ import type {
   DeviceState,
 } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
-import { type PeerParts, TestMesh } from "@pi-controller/feature/testing";
+import type { StateDisk, StoredText } from "@pi-controller/feature/state";
+import { memoryState, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { Emitter } from "@pi-controller/runtime";
 import { type Access, MeshError } from "@pi-controller/schema";
 import { createRule, getRule, type Rule, type RuleInput } from "../contract/index.ts";
-import { type RuleStore, type RulesFeature, rulesFeature } from "../feature.ts";
+import { type RulesFeature, rulesFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
-import type { StoredRule } from "../node/rule-file.ts";
 import type { RulesComponents, RulesPorts } from "../ports.ts";
 // The feature imports these on first use, which takes real time, during which the virtual clock would run away.
 import "../engine/sequence-rule.ts";
 import "../explain.ts";
 import "../node/local-rules.ts";
+import "../problems/published-rules.ts";
 import "../registry.ts";
 
 export const HOUSE = "node-house";
@@ -67,7 +69,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   /** The messages about alarms that a channel would get. */
   readonly alarms: string[] = [];
   readonly jobRuns: string[] = [];
-  /** Each node's stored rules, as JSON. */
+  /** The text of each node's file of rules. */
   readonly disks = new Map<string, string>();
   /** The nodes that cannot write their rules. */
   readonly fullDisks = new Set<string>();
@@ -122,7 +124,10 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       startMs: Date.parse(at),
       links: { latencyMs: 0 },
       features: (context, peer) => ({
-        rules: rulesFeature(context, this.#portsOf(peer), this.#storeOf(peer.node.id)),
+        rules: rulesFeature(
+          { ...context, state: memoryState(manifest, this.#diskOf(peer.node.id), context) },
+          this.#portsOf(peer),
+        ),
       }),
     });
     for (const { kind, name } of this.infos) if (kind !== "sensor") this.report(name, 0);
@@ -230,21 +235,25 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     return { ...peer.contextOf(manifest), ...this.#portsOf(peer) };
   }
 
-  #storeOf(node: string): RuleStore {
+  #diskOf(node: string): StateDisk {
     const requireSpace = (): void => {
       if (this.fullDisks.has(node)) throw new MeshError("UNAVAILABLE", "The disk is full");
     };
-    return {
+    const file: StoredText = {
       exists: () => this.disks.has(node),
-      open: async () => ({
-        read: async () => JSON.parse(this.disks.get(node) ?? "[]") as StoredRule[],
-        write: async (stored) => {
-          requireSpace();
-          this.disks.set(node, JSON.stringify(stored));
-        },
-        checkWritable: async () => requireSpace(),
-      }),
+      read: async () => this.disks.get(node),
+      write: async (text) => {
+        requireSpace();
+        this.disks.set(node, text);
+      },
+      remove: async () => {
+        requireSpace();
+        this.disks.delete(node);
+      },
+      checkWritable: async () => requireSpace(),
+      copyAside: async () => requireSpace(),
     };
+    return { open: () => file, list: () => [] };
   }
 
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {

@@ -12,7 +12,7 @@ import { type Block, describeBlock, type Lockout, lockoutOf, winnerOf } from "./
 
 export interface ProtectionComponents extends Pick<DevicesContext, "clock" | "now"> {
   readonly deviceEvents: Pick<DeviceEvents, "emitSoon" | "timedOut">;
-  readonly saved: Pick<SavedStates, "flush" | "get" | "has" | "saveNow" | "set">;
+  readonly saved: Pick<SavedStates, "flush" | "get" | "isIntact" | "saveNow" | "set">;
 }
 
 export interface ProtectionSetup {

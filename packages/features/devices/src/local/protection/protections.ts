@@ -13,7 +13,7 @@ type Components = ProtectionComponents &
   Pick<DevicesPorts, "rulesStarted"> & {
     readonly blocks: BlockTable;
     readonly changes: Pick<SerialQueue, "always">;
-    readonly definitions: Pick<Definitions, "lacksNotices" | "protections" | "saveProtections">;
+    readonly definitions: Pick<Definitions, "protections" | "saveProtections">;
     readonly onSaved: () => void;
     /** The devices that run, including those of thermostat rules. */
     readonly records: () => readonly DeviceRecord[];
@@ -153,7 +153,7 @@ export class Protections {
   #recoverTrips(): void {
     const { definitions, saved } = this.#components;
     for (const [id, { trip }] of definitions.protections) {
-      if (trip !== undefined && !saved.has(id)) saved.set(id, { trip });
+      if (trip !== undefined && !saved.isIntact(id)) saved.set(id, { trip, ...saved.get(id) });
     }
   }
 
@@ -177,8 +177,8 @@ export class Protections {
   }
 
   #needsSaving(): boolean {
-    const { lacksNotices, protections } = this.#components.definitions;
-    return this.#phase === "running" && (lacksNotices || !isDeepStrictEqual(this.#toStore(), protections));
+    const { protections } = this.#components.definitions;
+    return this.#phase === "running" && !isDeepStrictEqual(this.#toStore(), protections);
   }
 
   async #save(): Promise<void> {

@@ -1,0 +1,40 @@
+import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
+import { definitionsFormat, toStored } from "../compat/stored-devices.ts";
+import type { DeviceSettings } from "../contract/index.ts";
+import { statesFormat } from "../local/saved-states.ts";
+import type { manifest } from "../manifest.ts";
+import type { DeviceRecord } from "../records.ts";
+import { reportKeysFormat } from "../report-urls.ts";
+
+const since = new Date(0).toISOString();
+const trip = { cause: "time-limit", text: "tripped because it reached its time limit", since };
+
+function relay(name: string, gpio: number, settings: Partial<DeviceSettings> = {}): DeviceRecord {
+  return {
+    id: String(gpio).padStart(26, "0"),
+    name,
+    revision: 1,
+    settings: { kind: "switch", gpio, ...settings },
+    channels: [{ name: "on", type: "binary", unit: "", decimals: 0 }],
+    resource: `GPIO${gpio}`,
+  };
+}
+
+export const stateSamples: StateSamples<typeof manifest> = {
+  definitions: stateSample(definitionsFormat, [
+    toStored(relay("lamp", 17)),
+    toStored(relay("heater", 18, { maxOnSeconds: 600 }), { rules: ["too-hot"], trip }),
+    toStored(relay("up", 22, { interlock: "motor" })),
+  ]),
+  reportKeys: stateSample(reportKeysFormat, [
+    {
+      device: "1".repeat(26),
+      sha256: "a".repeat(64),
+      createdBy: "ada",
+      userId: "user-ada",
+      createdAt: since,
+    },
+    { device: "2".repeat(26), sha256: "b".repeat(64), createdBy: "kim", userId: null, createdAt: since },
+  ]),
+  states: stateSample(statesFormat, [{ trip }, { counter: { pulses: 1_200, startCount: 35 } }]),
+};

@@ -1,0 +1,68 @@
+// The problems that show in the nodes' documents, even if a rule's own node cannot report them.
+import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import { manifest } from "../manifest.ts";
+import type { RulesComponents } from "../ports.ts";
+import { type Copies, groupCopies, isComplete, type PlacedRule } from "../published.ts";
+import { about, forFamily, raisedAlarm } from "./wording.ts";
+
+type Components = Pick<RulesComponents, "devices" | "nodes">;
+
+/** @param isLost whether this node lacks a rule that it has published */
+export function publishedProblems(
+  components: Components,
+  rules: readonly PlacedRule[],
+  isLost: (name: string) => boolean,
+): Problem[] {
+  const { devices, nodes } = components;
+  const enabled = rules.filter(({ spec }) => spec.enabled);
+  const elsewhere = enabled.filter(({ node }) => node !== nodes.self);
+  const meshWide = [
+    ...elsewhere.flatMap(({ alarm }) => (alarm === undefined ? [] : raisedAlarm(devices, alarm))),
+    ...elsewhere.filter(({ node }) => !nodes.isAlive(node)).map((rule) => onAbsentNode(components, rule)),
+    ...groupCopies(rules)
+      .filter(needsSaving)
+      .map((copies) => incomplete(components, copies)),
+  ];
+  const lost = enabled.filter(({ node, spec }) => node === nodes.self && isLost(spec.name));
+  return [
+    ...meshWide.map((problem) => ({ ...problem, isMeshWide: true })),
+    ...lost.map((rule) => lostRule(components, rule)),
+  ];
+}
+
+function onAbsentNode({ devices, nodes }: Components, { node, spec }: PlacedRule): Problem {
+  const family = forFamily(devices, spec);
+  // Family members do not see the node's problem, so for them it goes under that of a device.
+  const absent = family.devices.filter((name) => devices.get(name)?.node === node);
+  return {
+    ...about(spec, `on ${nodes.nameOf(node)} is out of reach`),
+    text: "It does not run while its node is off.",
+    remedy: "Bring its node back.",
+    family,
+    causes: [nodeProblemKey(node), ...absent.map((name) => `device ${name}`)],
+  };
+}
+
+function needsSaving(copies: Copies): boolean {
+  return copies.some(({ spec }) => spec.enabled) && !isComplete(copies);
+}
+
+function incomplete({ devices }: Components, [{ spec }]: Copies): Problem {
+  return {
+    ...about(spec, "is not the same on all its nodes"),
+    key: `rule versions ${spec.name}`,
+    remedy: "Save it again.",
+    family: forFamily(devices, spec),
+  };
+}
+
+function lostRule({ devices, nodes }: Components, { node, spec }: PlacedRule): Problem {
+  const file = manifest.stateFiles.rules.name;
+  return {
+    ...about(spec, "is not running"),
+    text: `${nodes.nameOf(node)} could not load it from its disk.`,
+    remedy: "Save it again, or delete it.",
+    family: forFamily(devices, spec),
+    causes: [`unreadable ${file}`, `unknown entries ${file}`],
+  };
+}

@@ -1,0 +1,26 @@
+import type { ProblemSource } from "@pi-controller/feature/problems";
+import type { LocalRules } from "../node/local-rules.ts";
+import type { RulesComponents } from "../ports.ts";
+import { publishedRules } from "../published.ts";
+
+interface Components extends Pick<RulesComponents, "devices" | "documents" | "nodes"> {
+  readonly local: () => Pick<LocalRules, "has" | "problems"> | undefined;
+  /** True until the first attempt to load this node's rules has ended. */
+  readonly isLoading: () => boolean;
+}
+
+/** The code that judges rules is loaded only if the mesh has any. */
+export function ruleProblems(components: Components): ProblemSource {
+  const { isLoading, local } = components;
+  const isLost = (name: string): boolean => !isLoading() && local()?.has(name) !== true;
+  return {
+    current: () => local()?.problems.inputs() ?? (isLoading() ? [{ undecided: "rule input *" }] : []),
+    async onRequest() {
+      const own = local()?.problems.others() ?? [];
+      const published = publishedRules(components);
+      if (published.length === 0) return own;
+      const { publishedProblems } = await import("./published-rules.ts");
+      return [...own, ...publishedProblems(components, published, isLost)];
+    },
+  };
+}

@@ -247,6 +247,9 @@ importers:
       '@pi-controller/pins':
         specifier: workspace:*
         version: link:../features/pins
+      '@pi-controller/problems':
+        specifier: workspace:*
+        version: link:../features/problems
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../core/procedures
@@ -930,6 +933,9 @@ importers:
       '@pi-controller/power':
         specifier: workspace:*
         version: link:../../features/power
+      '@pi-controller/problems':
+        specifier: workspace:*
+        version: link:../../features/problems
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
@@ -2419,6 +2425,9 @@ importers:
       '@pi-controller/power':
         specifier: workspace:*
         version: link:../packages/features/power
+      '@pi-controller/problems':
+        specifier: workspace:*
+        version: link:../packages/features/problems
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../packages/features/provisioning

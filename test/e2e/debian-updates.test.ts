@@ -85,7 +85,7 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       });
       expect(await states("tool")).toEqual(["installed 1", "half-configured 2"]);
       await expect.poll(list).toMatchObject([{ pending: 1, problem: null }, { unfinished: 1 }]);
-      expect(await mesh.pictl("status")).toMatch(/^Debian: +Updates have failed on pi-b/m);
+      expect(await mesh.pictl("status")).toMatch(/warning +Updates have failed on pi-b/);
     });
   },
 );

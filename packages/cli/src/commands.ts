@@ -59,8 +59,9 @@ export function hasVerb(noun: string, word = ""): boolean {
   return withVerb(noun, word) !== undefined;
 }
 
-export function hasOnlyList(noun: string): boolean {
-  return proceduresOf(noun).length === 1 && hasVerb(noun, "list");
+/** Whether the noun alone prints its list, and not its help. */
+export function listsByDefault(noun: string): boolean {
+  return noun === "problems" || (proceduresOf(noun).length === 1 && hasVerb(noun, "list"));
 }
 
 function withVerb(noun: string, verb: string): IndexedProcedure | undefined {

@@ -44,7 +44,7 @@ export async function downloadFile(
     terminal.isPiped !== true;
   const { bytes, content } = await download(addsLocale ? { ...input, locale } : input).catch(
     (error: unknown) => {
-      // Earlier releases refuse the field.
+      // 0.1.0 refuses the field.
       if (addsLocale && error instanceof MeshError && error.code === "INVALID_ARGUMENT")
         return download(input);
       throw error;

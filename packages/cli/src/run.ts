@@ -20,8 +20,8 @@ import {
   declaredName,
   findCommand,
   findNoun,
-  hasOnlyList,
   hasVerb,
+  listsByDefault,
   UnknownCommandError,
 } from "./commands.ts";
 import { withMesh } from "./connection/mesh-session.ts";
@@ -142,7 +142,7 @@ async function printCompletions(words: readonly string[], environment: Environme
 
 /**
  * `ls` alone lists the nodes. A noun with flags and no verb means `get`, as in `pictl events --watch`.
- * So does a noun that has only a list.
+ * So do `problems` and a noun that has only a list.
  */
 function withImpliedWord(argv: readonly string[]): readonly string[] {
   const [first = "", second] = wordsOf(argv);
@@ -150,7 +150,7 @@ function withImpliedWord(argv: readonly string[]): readonly string[] {
   if (!(argv[at + 1] ?? "-").startsWith("-")) return argv;
   if (first === "ls" && findNoun(second) === undefined) return argv.toSpliced(at, 0, "nodes");
   const noun = findNoun(first);
-  return noun !== undefined && (argv.length > 1 || hasOnlyList(noun)) && !hasVerb(noun, second)
+  return noun !== undefined && (argv.length > 1 || listsByDefault(noun)) && !hasVerb(noun, second)
     ? argv.toSpliced(at + 1, 0, "get")
     : argv;
 }

@@ -15,11 +15,10 @@ export async function readStandingJobs(client: Caller): Promise<JobStatus[] | nu
   return standing?.map(({ kind, name, reason, state }) => ({ name, kind, state, reason })) ?? null;
 }
 
-/** Counts them, and names those that have a problem. @returns null if there are none */
+/** Counts the jobs of each kind. @returns null if there are none */
 export function standingJobsText(jobs: readonly JobStatus[]): string | null {
   const counts = [...Map.groupBy(jobs, ({ kind }) => kind)].map(
     ([kind, { length }]) => `${length} ${kind}${length === 1 ? "" : "s"}`,
   );
-  const problems = jobs.flatMap(({ name, reason }) => (reason === null ? [] : `${name}: ${reason}`));
-  return jobs.length === 0 ? null : [counts.toSorted().join(", "), ...problems].join("; ");
+  return jobs.length === 0 ? null : counts.toSorted().join(", ");
 }

@@ -74,7 +74,7 @@ async function rowsText(rows: readonly UpdateRow[]): Promise<string> {
   return steps.length === 0 ? table : `${table}\nNext:\n${steps.join("")}`;
 }
 
-/** Reminders about Debian's updates for `pictl status`. @returns null if the request fails, as it does on earlier releases */
+/** Reminders about Debian's updates for `pictl status`. @returns null if the request fails, as it does on 0.1.0 */
 export async function readUpdateReminders(client: Caller): Promise<string[] | null> {
   const list = await ifAnswered(client.call(listDebianUpdates, {}));
   return list && updateReminders(list).map(({ text }) => text);

@@ -2,6 +2,8 @@ import { isSelfSignedError, MeshError } from "@pi-controller/schema";
 import type { Connection } from "./contexts.ts";
 
 const LOG_IN = "pictl login";
+/** A refusal that links here already says how to log in. */
+const LOG_IN_MANUAL = "guides/cli#log-in";
 /** A node's answer to a token that it does not know, which includes those that were created on a revoked node. */
 const UNKNOWN_TOKEN = "The token is not valid";
 /** The answer of a node that belongs to no mesh, such as a revoked one. */
@@ -49,7 +51,7 @@ function adviceFor(
   }
   if (code !== "PERMISSION_DENIED")
     return `Check that the nodes are running and that this computer is on their network. To use another node: ${LOG_IN} ADDRESS\nIf their addresses have changed, find them with pictl nodes discover, and log in at NAME.local. ${NEW_ROUTER}`;
-  return socketPath === undefined || message.includes(LOG_IN)
+  return socketPath === undefined || error.details.manual === LOG_IN_MANUAL
     ? undefined
     : `For more rights than the Unix group has, log in: ${LOG_IN}`;
 }

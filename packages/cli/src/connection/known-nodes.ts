@@ -141,7 +141,7 @@ async function askNode(
     if (state !== "member") return undefined;
     rootCertificate = saved && rootsAfter(saved, rootReplacement);
     if (principal === null) return { baseUrl, nodes: undefined, rootCertificate };
-    // Earlier releases name their nodes only to users who may list them.
+    // 0.1.0 names its nodes only to users who may list them.
     return {
       baseUrl,
       chain,

@@ -62,7 +62,7 @@ export class MeshSession implements Mesh {
     try {
       return (await this.call(getTimeZone, {})).timeZone ?? undefined;
     } catch (error) {
-      // Earlier releases lack the route, and a login may be limited to other ones.
+      // 0.1.0 lacks the route, and a login may be limited to other ones.
       if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED"].includes(error.code))
         return undefined;
       throw error;

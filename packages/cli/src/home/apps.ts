@@ -55,7 +55,7 @@ export const apps: Section<HomeApp> = {
   schema: homeAppSchema,
   async load(mesh) {
     const names = await appNames(mesh).catch((error: unknown) => {
-      // Earlier releases lack the route, and a login may be limited to the other sections.
+      // 0.1.0 lacks the route, and a login may be limited to the other sections.
       if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED"].includes(error.code)) return [];
       throw error;
     });

@@ -24,7 +24,7 @@ export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">
   const lists = new Map<string, object[]>();
   for (const section of [devices, rules, views, jobs, apps] as readonly Section[]) {
     const items = await section.load(patientCaller(mesh));
-    // Earlier releases would refuse the section.
+    // 0.1.0 would refuse both sections, and 0.2.0 the views.
     if ((section === apps || section === views) && items.length === 0) continue;
     const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));
     const written = (item: Item) => withNodeNames(withoutDefaults(section, item), nodeNames);

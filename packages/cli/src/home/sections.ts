@@ -59,7 +59,7 @@ export const devices: Section<NewDevice> = {
   remove: (mesh, name) => mesh.call(deleteDevice, { name }),
 };
 
-/** Earlier releases stored units as they were typed. Another spelling of the same unit is not a change. */
+/** 0.1.0 stored units as they were typed. Another spelling of the same unit is not a change. */
 function withStandardUnits(settings: DeviceSettings): DeviceSettings {
   const standard = <Part extends Pick<DeviceSettings, "unit">>(part: Part): Part =>
     part.unit === undefined ? part : { ...part, unit: standardUnit(part.unit) };

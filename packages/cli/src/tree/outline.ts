@@ -6,6 +6,7 @@ export const outline: Readonly<Record<string, Readonly<Record<string, string>>>>
   },
   Home: {
     status: "Show the state of the mesh at a glance",
+    problems: "What is wrong now, and what to do about it",
     devices: "Add, read and operate switches, sensors, covers and thermostats",
     views: "Your own choice of tiles and charts, and wall tablets",
     history: "Past readings: history device NAME, node NAME or changes NAME",

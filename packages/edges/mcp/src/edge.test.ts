@@ -10,6 +10,7 @@ const fanOn = { node: "garden", pin: "fan", value: "high" };
 const reading: readonly Rule[] = [{ verbs: ["get", "list", "watch"], resources: ["*"] }];
 const readTools = [
   "get_overview",
+  "list_problems",
   "find_nodes",
   "explain_node",
   "list_events",
@@ -209,11 +210,12 @@ describe("rights", () => {
   it("decide which tools and actions are listed", async () => {
     const { connect } = await startEdge();
     const pinsOnly = await connect({ rules: [{ verbs: ["*"], resources: ["gpio"], namespaces: ["plant"] }] });
-    expect(await toolNames(pinsOnly)).toEqual(["read_pins", "set_pin", "apply_plan"]);
+    expect(await toolNames(pinsOnly)).toEqual(["list_problems", "read_pins", "set_pin", "apply_plan"]);
     const { client } = await connect({
       rules: [{ verbs: ["update"], resources: ["nodes"], names: ["one-node"] }],
     });
     expect((await client.listTools()).tools).toMatchObject([
+      { name: "list_problems" },
       { name: "plan_change", inputSchema: { properties: { action: { enum: ["update_node"] } } } },
       { name: "apply_plan" },
     ]);

@@ -46,7 +46,7 @@ export const readDeviceHistory = tool({
   },
 });
 
-/** An older node has readings, but no list of changes. @throws any other error */
+/** A node of 0.1.0 has readings, but no list of changes. @throws any other error */
 function withoutChanges(error: unknown): Pick<Changes, "items" | "nextCursor" | "problem"> {
   if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
   const problem = "The device's node runs an older version, which records readings but no changes.";

@@ -8,11 +8,13 @@ import { readDeviceHistory } from "./history.ts";
 import { runJob, waitFor } from "./jobs.ts";
 import { findNodes, getOverview } from "./overview.ts";
 import { readPins, setPin, stopOutputs } from "./pins.ts";
+import { readProblems } from "./problems.ts";
 import { readRules } from "./rules.ts";
 
 /** All tools, in the order in which clients list them. */
 export const tools: readonly Tool[] = [
   getOverview,
+  readProblems,
   findNodes,
   explainNode,
   listRecentEvents,

@@ -3,6 +3,7 @@ import { listJobs } from "@pi-controller/jobs/contract";
 import { listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
 import { listStops } from "@pi-controller/pins/contract";
+import { listProblems } from "@pi-controller/problems/contract";
 import * as z from "zod";
 import { optionalPart } from "../mesh.ts";
 import { tool } from "../tool.ts";
@@ -14,12 +15,13 @@ const RECENT = { limit: 5 } as const;
 export const getOverview = tool({
   name: "get_overview",
   description:
-    "The state of the whole mesh: nodes and their problems, Kubernetes clusters, emergency stops, recent jobs and operations.",
+    "The state of the whole mesh: problems, nodes, Kubernetes clusters, emergency stops, recent jobs and operations.",
   input: z.strictObject({}),
   needs: [listNodes],
   async read(_input, mesh) {
-    const [nodes, clusters, stops, jobs, operations] = await Promise.all([
+    const [nodes, problems, clusters, stops, jobs, operations] = await Promise.all([
       allNodes(mesh),
+      optionalPart(mesh, "problems", listProblems, {}),
       optionalPart(mesh, "clusters", listClusters, {}),
       optionalPart(mesh, "emergencyStops", listStops, {}),
       optionalPart(mesh, "jobs", listJobs, RECENT),
@@ -28,6 +30,7 @@ export const getOverview = tool({
     if (typeof jobs?.nextCursor === "string") mesh.omitted.push("jobs: older ones");
     if (typeof operations?.nextCursor === "string") mesh.omitted.push("operations: older ones");
     return {
+      problems: problems?.items.map(({ severity, title }) => ({ severity, title })),
       nodeCount: nodes.length,
       nodesWithProblems: nodes.filter((node) => problemsOf(node).length > 0).map(nodeSummary),
       otherNodes: nodes.filter((node) => problemsOf(node).length === 0).map(({ name }) => name),

@@ -1,9 +1,14 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import { dismissProblem, listProblems, restoreProblem } from "../contract/index.ts";
+import { problemsText } from "./problems-text.ts";
+
+export { problemsText };
 
 export const cli: FeatureCli = {
   commands: [
     command(listProblems, {
+      text: async ({ items }) => problemsText(items),
+      emptyText: "Nothing needs attention",
       rows: ({ items }) => items,
       columns: [
         { title: "Id", of: ({ id }) => id },

@@ -4,7 +4,7 @@ import type { HtmlTagDescriptor, Plugin, Rolldown } from "vite";
 const ENTRY = join(import.meta.dirname, "src/main.ts");
 const PAGE = join(import.meta.dirname, "src/page.tsx");
 /** The small lazy parts that the overview loads after the tiles. */
-const NOTICE = /\/ui\/src\/.*(?:-attention|-banner|\/overview-section)\.tsx$/;
+const NOTICE = /\/ui\/src\/.*(?:-banner|-prompt|\/overview-section)\.tsx$/;
 /** Their styles are too small for a request of their own. */
 const NOTICE_STYLE = /\/ui\/src\/.*\/(?:compose|nodes-section)\.css$/;
 /** Nearly every lazy page needs these. */

@@ -295,7 +295,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
   it("shows no value for a failed sensor, or for a relay that is stopped or whose node is down", async () => {
     await page.goto(house.url);
     setSensors(garden, "bme280 unplugged");
-    await page.getByText("<b>Air</b> has failed").waitFor();
+    await page.getByText("<b>Air</b> on pi-b has failed").waitFor();
     expect(await tile("<b>Air</b>").textContent()).not.toContain("°C");
     await expectUsable(page, "overview-with-failure");
 
@@ -309,6 +309,6 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await garden.kill("SIGKILL");
     await tile("Garden pump").getByText("Unknown", { exact: true }).waitFor();
     expect(await page.getByRole("switch").count()).toBe(0);
-    await region("Needs attention", annsPage).getByText("pi-b is down").first().waitFor();
+    await region("Needs attention", annsPage).getByText("Garden pump is not responding").waitFor();
   });
 });

@@ -123,7 +123,7 @@ describe.skipIf(skipWithout(capabilities.browser))("protections in the web UI", 
     await field("Minutes").fill("10");
     await expectFits(admin, "lift-dialog");
     await submit("Lift");
-    await attention("A block of Pump is lifted").waitFor();
+    await attention("Pump is unprotected for now").waitFor();
     await tile("Pump").getByRole("alert").waitFor({ state: "detached" });
     await tile("Pump").getByRole("switch").click();
     await tile("Pump").getByRole("switch", { checked: true }).waitFor();
@@ -134,7 +134,7 @@ describe.skipIf(skipWithout(capabilities.browser))("protections in the web UI", 
   it("blocks the pump again when the lift is ended", async () => {
     await button("End the lift").click();
     await tile("Pump").getByText("Blocked", { exact: true }).waitFor();
-    await attention("is lifted").waitFor({ state: "detached" });
+    await attention("is unprotected").waitFor({ state: "detached" });
   });
 
   it.each(["Disable", "Delete"])("says what loses its protection after a click on %s", async (action) => {

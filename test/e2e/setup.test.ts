@@ -83,8 +83,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
       // One is discovered automatically, and the other is out of multicast range.
       const second = await startOn(cleanup, hostB, "pi-b");
       const attention = page.getByRole("region", { name: "Needs attention" });
-      await attention.getByText("1 node is waiting for approval").waitFor();
-      await attention.getByRole("link", { name: "Review" }).click();
+      await attention.getByRole("link", { name: "is waiting for approval" }).click();
       await nodeRow(page, "pi-a").getByText("alive").waitFor();
       await page.getByRole("heading", { name: "1 node is waiting for approval" }).waitFor();
       await expectFits(page, "4-pending");

@@ -128,7 +128,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     await notices.waitFor();
     const finalTop = await tileTop();
     const measured = Promise.withResolvers<void>();
-    await page.route("**/assets/notices-*.js", (route) => measured.promise.then(() => route.continue()));
+    await page.route("**/api/v1/problems?*", (route) => measured.promise.then(() => route.continue()));
     await page.reload({ waitUntil: "commit" });
     expect(await tileTop()).toBe(finalTop);
     measured.resolve();
@@ -137,7 +137,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
   });
 
   it("can still switch when another release's response lacks what a notice needs", async () => {
-    await page.route("**/api/v1/rules", (route) => route.fulfill({ json: { items: [null] } }));
+    await page.route("**/api/v1/problems?*", (route) => route.fulfill({ json: { items: [null] } }));
     await Promise.all([page.waitForEvent("pageerror"), page.reload()]);
     await toggle(false).click();
     await toggle(true).waitFor();

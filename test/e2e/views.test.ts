@@ -216,6 +216,14 @@ function describeTablet(): void {
     await switchPump(true);
   });
 
+  it("lists the problems of its own devices only", async () => {
+    const entries = tablet.getByRole("region", { name: "Needs attention" }).getByRole("listitem");
+    await expect
+      .poll(() => entries.allTextContents())
+      .toEqual([expect.stringContaining("Living is not responding")]);
+    await expectFits(tablet, "problems-of-tablet");
+  });
+
   it("starts while its node is dead, with its clock 500 days ahead", async () => {
     await tablet.clock.setSystemTime(Date.now() + 500 * DAY_MS);
     await tablet.goto(homeUrl());

@@ -32,7 +32,7 @@ export function describeSignaturesPage(ui: () => OneNodeUi): void {
       await protectWithRevokedToken(peer);
       const { complaints, page } = await openAsAdmin(cleanup, browser, peer);
       const item = page.getByRole("listitem").filter({ hasText: /records? lapsed/ });
-      await item.getByRole("link", { name: "Review" }).click();
+      await item.getByRole("link", { name: "need a new signature" }).click();
       const row = page.getByRole("row").filter({ hasText: "Protection of" });
       await row.getByText("It is still in effect on this node").waitFor();
       await expectAccessible(page, "the signed records");

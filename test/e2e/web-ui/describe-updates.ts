@@ -47,7 +47,7 @@ export function describeUpdatesPanel(ui: () => TwoNodeUi): void {
       await expectAccessible(page, "a new release");
 
       await goToPage(page, "Overview");
-      await page.getByRole("link", { name: "What’s new" }).click();
+      await page.getByRole("link", { name: `${version} is available` }).click();
       await panel.getByRole("button", { name: `Upgrade to ${version}…` }).click();
       await dialog.getByText("All 5 steps").waitFor();
       await expectFits(page, "updates-plan");

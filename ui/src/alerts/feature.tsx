@@ -2,7 +2,6 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 
 const AlertsPage = lazyPage(async () => (await import("./alerts-page.tsx")).AlertsPage);
-const AlertsAttention = lazyPage(async () => (await import("./alerts-attention.tsx")).AlertsAttention, null);
 
 export const feature: UiFeature = {
   page: {
@@ -13,5 +12,4 @@ export const feature: UiFeature = {
     needs: { verb: "list", resource: "alerts" },
     routes: [{ path: "alerts", render: () => <AlertsPage /> }],
   },
-  attention: [{ order: 40, when: ({ may }) => may("list", "alerts"), component: AlertsAttention }],
 };

@@ -2,10 +2,6 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 
 const BackupsPage = lazyPage(async () => (await import("./backups-page.tsx")).BackupsPage);
-const BackupsAttention = lazyPage(
-  async () => (await import("./backups-attention.tsx")).BackupsAttention,
-  null,
-);
 const ReplaceKeysPage = lazyPage(async () => (await import("./replace-keys-page.tsx")).ReplaceKeysPage);
 const OldCardBanner = lazyPage(async () => (await import("./old-card-banner.tsx")).OldCardBanner, null);
 
@@ -22,5 +18,4 @@ export const feature: UiFeature = {
     ],
   },
   banners: [{ order: 25, when: ({ may }) => may("list", "nodes"), component: OldCardBanner }],
-  attention: [{ order: 50, when: ({ may }) => may("list", "backups"), component: BackupsAttention }],
 };

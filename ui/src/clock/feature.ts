@@ -2,11 +2,9 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 
 const ClockBanner = lazyPage(async () => (await import("./clock-banner.tsx")).ClockBanner, null);
-const ClockAttention = lazyPage(async () => (await import("./clock-attention.tsx")).ClockAttention, null);
 const ClockPanel = lazyPage(async () => (await import("./clock-panel.tsx")).ClockPanel, null);
 
 export const feature: UiFeature = {
   banners: [{ order: 27, component: ClockBanner }],
-  attention: [{ order: 12, component: ClockAttention }],
   meshPanels: [{ order: 14, component: ClockPanel }],
 };

@@ -1,6 +1,6 @@
+import { titleOf } from "@pi-controller/device-model";
 import { ListTable } from "../components/list-table.tsx";
 import { NodeName } from "../components/node-name.tsx";
-import { titleOf } from "./display-names.ts";
 import type { ListedDevice } from "./live/device-store.ts";
 import { useDeviceStore } from "./live/use-devices.ts";
 import { surpriseOf } from "./notes.ts";

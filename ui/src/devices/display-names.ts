@@ -1,4 +1,5 @@
 // The API's reasons and causes call devices, rules and users by their names. The page shows their display names.
+import { titleOf } from "@pi-controller/device-model";
 import type { ListedDevice } from "./live/device-store.ts";
 
 /** Display names by name. */
@@ -6,19 +7,6 @@ export interface DisplayNames {
   readonly devices: ReadonlyMap<string, string>;
   readonly rules: ReadonlyMap<string, string>;
   readonly users: ReadonlyMap<string, string>;
-}
-
-/** A display name. Without one, `solar-pump` is shown as `Solar pump`. */
-export function titleOf({
-  name,
-  displayName = name,
-}: {
-  readonly name: string;
-  readonly displayName?: string | undefined;
-}): string {
-  return displayName === name
-    ? name.charAt(0).toUpperCase() + name.slice(1).replaceAll("-", " ")
-    : displayName;
 }
 
 /** The names that come with the list of devices. */

@@ -2,17 +2,12 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 import { HomeSection } from "../views/home-section.tsx";
 import { DevicesPage } from "./devices-page.tsx";
-import { DeviceAttention } from "./overview-parts.tsx";
 import { DEVICES_PATH } from "./paths.ts";
 import { maySeeDevices, WATCHING } from "./rights.ts";
 
 const DevicePage = lazyPage(async () => (await import("./page/device-page.tsx")).DevicePage);
 const NodeDevicesPanel = lazyPage(
   async () => (await import("./node-devices-panel.tsx")).NodeDevicesPanel,
-  null,
-);
-const ProtectionAttention = lazyPage(
-  async () => (await import("./protection-attention.tsx")).ProtectionAttention,
   null,
 );
 
@@ -28,10 +23,6 @@ export const feature: UiFeature = {
       { path: `${DEVICES_PATH}/:id`, render: (name) => <DevicePage key={name} name={name} /> },
     ],
   },
-  attention: [
-    { order: 7, when: maySeeDevices, component: ProtectionAttention },
-    { order: 20, when: maySeeDevices, component: DeviceAttention },
-  ],
   overviewSections: [{ order: 10, when: maySeeDevices, component: HomeSection }],
   nodePanels: [
     {

@@ -1,6 +1,11 @@
 // Devices that only serve a thermostat or a sequence are folded into its tile. A cover's relays and contact are not devices.
-import { type DeviceAlarm, type DeviceState, regulatedBy, shownChannels } from "@pi-controller/device-model";
-import { titleOf } from "./display-names.ts";
+import {
+  type DeviceAlarm,
+  type DeviceState,
+  regulatedBy,
+  shownChannels,
+  titleOf,
+} from "@pi-controller/device-model";
 import type { ListedDevice } from "./live/device-store.ts";
 import { type Note, surpriseOf } from "./notes.ts";
 import { lockoutOf } from "./protection.ts";

@@ -1,7 +1,12 @@
-import { type Channel, channelLabel, type DeviceInfo, type DeviceKind } from "@pi-controller/device-model";
+import {
+  type Channel,
+  channelLabel,
+  type DeviceInfo,
+  type DeviceKind,
+  titleOf,
+} from "@pi-controller/device-model";
 import { formatValue } from "@pi-controller/devices/contract/text";
 import { formatDuration } from "../format/time.ts";
-import { titleOf } from "./display-names.ts";
 import type { Command } from "./live/device-store.ts";
 
 const DAY_MS = 86_400_000;

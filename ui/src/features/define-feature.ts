@@ -11,8 +11,6 @@ export interface UiFeature {
   readonly page?: Page;
   /** A page that needs no login and has no header, such as the emergency stop's. `path` starts with `/`. */
   readonly standalonePage?: { readonly path: string; readonly render: () => ComponentChildren };
-  /** Entries of the overview's "Needs attention" list. Each renders any number of `AttentionItem`s, and nothing else. */
-  readonly attention?: readonly Part[];
   /** Sections of the overview, below what needs attention. */
   readonly overviewSections?: readonly Part[];
   readonly nodePanels?: readonly Part<NodeProperties>[];

@@ -84,7 +84,7 @@ function DeviceCharts({ device, period, reloadOn }: Properties) {
     const request = { name, ...period.bounds, ...period.alignment };
     const history = await client.call(getDeviceHistory, request, call);
     if (!history.channels.some(({ type }) => type === "total")) return { history, bars: undefined };
-    // A node of an earlier release has no monthly steps.
+    // A node of 0.1.0 has no monthly steps.
     return {
       history,
       bars: (await ifPossible(client.call(getDeviceHistory, { ...request, step }, call))) ?? history,
@@ -158,7 +158,7 @@ async function allChanges(
   return undefined;
 }
 
-/** Values are kept for longer than changes, and earlier releases kept only values. */
+/** Values are kept for longer than changes, and 0.1.0 kept only values. */
 function coversValues(changes: readonly Change[], history: History): boolean {
   const values = history.channels.filter(({ type }) => type === "binary").map(mainValues);
   const firstMs =

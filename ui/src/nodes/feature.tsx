@@ -1,15 +1,11 @@
 import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
-import { NodesDownAttention, NodesDownBanner } from "./down-notices.tsx";
+import { NodesDownBanner } from "./down-nodes-notice.tsx";
 
 const NodesPage = lazyPage(async () => (await import("./nodes-page.tsx")).NodesPage);
 const NodePage = lazyPage(async () => (await import("../node/node-page.tsx")).NodePage);
 const NodeFacts = lazyPage(async () => (await import("../node/node-facts.tsx")).NodeFacts);
 const NodesSection = lazyPage(async () => (await import("./overview-section.tsx")).NodesSection, null);
-const PendingAttention = lazyPage(
-  async () => (await import("./pending-attention.tsx")).PendingAttention,
-  null,
-);
 const ReplacementsPage = lazyPage(
   async () => (await import("../replacement/replacements-page.tsx")).ReplacementsPage,
 );
@@ -28,10 +24,6 @@ export const feature: UiFeature = {
       { path: "replacements", title: "Replace a node", render: () => <ReplacementsPage /> },
     ],
   },
-  attention: [
-    { order: 10, component: NodesDownAttention },
-    { order: 60, when: ({ may }) => may("list", "pending-nodes"), component: PendingAttention },
-  ],
   overviewSections: [{ order: 50, when: ({ may }) => may("list", "nodes"), component: NodesSection }],
   banners: [{ order: 30, component: NodesDownBanner }],
   nodePanels: [{ order: 70, component: NodeFacts }],

@@ -6,7 +6,7 @@ import { ListTable } from "../components/list-table.tsx";
 import { Ago } from "../components/time.tsx";
 import { useMayWithAuthority } from "../context.ts";
 import { Address, ApproveDialog } from "./approve-dialog.tsx";
-import { usePendingNodes, waitingSentence } from "./pending-attention.tsx";
+import { usePendingNodes, waitingSentence } from "./use-pending-nodes.ts";
 
 /** The nodes waiting for approval, if any. */
 export function PendingPanel() {

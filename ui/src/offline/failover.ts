@@ -141,7 +141,7 @@ function isRefusal(error: unknown): error is MeshError {
   return error instanceof MeshError && error.code === "UNAUTHENTICATED";
 }
 
-/** A node also refuses a good pass if its clock is wrong, it has another node's address, or it runs an earlier release. */
+/** A node also refuses a good pass if its clock is wrong, it has another node's address, or it runs 0.1.0. */
 function hasSessionEnded(error: unknown): boolean {
   return isRefusal(error) && (error.details.fields ?? []).some(({ field }) => field === FAILOVER_ENDED_FIELD);
 }

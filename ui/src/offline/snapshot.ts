@@ -1,9 +1,10 @@
 // What the page remembers for the time when its node is down.
+
+import { titleOf } from "@pi-controller/device-model";
 import type { Device } from "@pi-controller/devices/contract";
 import { type PrincipalView, ruleSchema, type SessionStatus } from "@pi-controller/schema";
 import * as z from "zod";
 import { linksTo } from "../connection/other-peers.ts";
-import { titleOf } from "../devices/display-names.ts";
 import { foldParts } from "../devices/parts.ts";
 import { maySeeDevices } from "../devices/rights.ts";
 import { byRoom, hasWideTile } from "../devices/rooms.ts";

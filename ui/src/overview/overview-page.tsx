@@ -2,12 +2,17 @@ import { PageHelp } from "../components/page-help.tsx";
 import { ReservedHeight } from "../components/reserved-height.tsx";
 import "./overview.css";
 import { rulesAllow } from "@pi-controller/schema";
-import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { lazyPage } from "../components/pages.tsx";
 import { usePrincipal } from "../context.ts";
 import { Parts } from "../features/parts.tsx";
+import { NeedsAttention } from "../problems/needs-attention.tsx";
 import { query, redirect } from "../route/location.ts";
-import { AttentionCount } from "./attention-item.tsx";
+
+const FirstKitPrompt = lazyPage(
+  async () => (await import("../backups/first-kit-prompt.tsx")).FirstKitPrompt,
+  null,
+);
 
 /** The home page: what needs attention, then the sections that features add. */
 export function OverviewPage() {
@@ -25,33 +30,20 @@ export function OverviewPage() {
         )}
       </div>
       <ReservedHeight name="attention">
-        <Attention />
+        <NeedsAttention />
       </ReservedHeight>
       <Parts select={(feature) => feature.overviewSections} properties={{}} fallback={<NothingToShow />} />
+      <FirstKitPrompt />
     </>
   );
 }
 
-/** Bookmarks from earlier releases have the node list's filters on the home page. */
+/** Bookmarks from 0.1.0 have the node list's filters on the home page. */
 function useNodeListBookmarks(): void {
   const parameters = query.value;
   useEffect(() => {
     if (["q", "state", "sort"].some((name) => parameters.has(name))) redirect(`nodes?${parameters}`);
   }, [parameters]);
-}
-
-function Attention() {
-  const count = useSignal(0);
-  return (
-    <section class="panel attention" aria-labelledby="attention-title" hidden={count.value === 0}>
-      <h2 id="attention-title">Needs attention</h2>
-      <ul>
-        <AttentionCount.Provider value={count}>
-          <Parts select={(feature) => feature.attention} properties={{}} />
-        </AttentionCount.Provider>
-      </ul>
-    </section>
-  );
 }
 
 function NothingToShow() {

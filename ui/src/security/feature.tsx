@@ -3,14 +3,6 @@ import type { UiFeature } from "../features/define-feature.ts";
 import { securitySections } from "./paths.ts";
 
 const SecurityPage = lazyPage(async () => (await import("./security-page.tsx")).SecurityPage);
-const SignaturesAttention = lazyPage(
-  async () => (await import("./signatures/signatures-attention.tsx")).SignaturesAttention,
-  null,
-);
-const RootAttention = lazyPage(
-  async () => (await import("./certificates/root-attention.tsx")).RootAttention,
-  null,
-);
 
 export const feature: UiFeature = {
   // It needs no right: every user can see their own sessions there.
@@ -27,8 +19,4 @@ export const feature: UiFeature = {
       })),
     ],
   },
-  attention: [
-    { order: 45, component: SignaturesAttention },
-    { order: 46, component: RootAttention },
-  ],
 };

@@ -2,14 +2,6 @@ import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
 
 const UpdatesPage = lazyPage(async () => (await import("./updates-page.tsx")).UpdatesPage);
-const UpdatesAttention = lazyPage(
-  async () => (await import("./updates/updates-attention.tsx")).UpdatesAttention,
-  null,
-);
-const DebianAttention = lazyPage(
-  async () => (await import("./debian/debian-attention.tsx")).DebianAttention,
-  null,
-);
 
 export const feature: UiFeature = {
   page: {
@@ -20,12 +12,8 @@ export const feature: UiFeature = {
     needs: { verb: "list", resource: "upgrades" },
     routes: [
       { path: "updates", render: () => <UpdatesPage /> },
-      // For bookmarks from earlier releases.
+      // For bookmarks from 0.2.0 and earlier.
       { path: "upgrades", render: () => <UpdatesPage /> },
     ],
   },
-  attention: [
-    { order: 70, when: ({ may }) => may("create", "upgrades"), component: UpdatesAttention },
-    { order: 71, when: ({ may }) => may("create", "upgrades"), component: DebianAttention },
-  ],
 };

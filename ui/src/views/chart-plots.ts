@@ -1,6 +1,5 @@
-import { shownChannels } from "@pi-controller/device-model";
+import { titleOf as nameOf, shownChannels } from "@pi-controller/device-model";
 import { type History, mainValues, timesOf } from "@pi-controller/history/contract";
-import { titleOf as nameOf } from "../devices/display-names.ts";
 import { type ChartedDevice, isThermostat, titleOf } from "../history/channels.ts";
 import { devicePlot, type Plot } from "../history/plots.ts";
 

@@ -1,9 +1,9 @@
 import type { View } from "@pi-controller/views/contract";
 import { NoDataYet } from "../components/loaded-content.tsx";
 import { useClient, usePrincipal } from "../context.ts";
+import { DevicesSection } from "../devices/devices-section.tsx";
 import { useDeviceStore } from "../devices/live/use-devices.ts";
 import { WithDevices } from "../devices/live/with-devices.tsx";
-import { DevicesSection } from "../devices/overview-parts.tsx";
 import { DeviceTile } from "../devices/tiles/device-tile.tsx";
 import { query } from "../route/location.ts";
 import { titleOf, viewPath } from "./layout.ts";

@@ -14,7 +14,7 @@ export function portTexts(ports: readonly PublishedPort[]): string[] {
   return [...new Set(texts)];
 }
 
-/** @param isDataListed whether the plan says elsewhere what is backed up. Those of earlier releases do not */
+/** @param isDataListed whether the plan says elsewhere what is backed up. Those of 0.2.0 do not */
 export function volumeText({ isReadOnly, kind, source, target }: Volume, isDataListed = false): string {
   const isOutside = kind === "host" || kind === "external";
   const notes = [

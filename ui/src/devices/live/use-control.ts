@@ -1,10 +1,10 @@
-import { commandsOf } from "@pi-controller/device-model";
+import { commandsOf, titleOf } from "@pi-controller/device-model";
 import type { Device } from "@pi-controller/devices/contract";
 import { operating } from "@pi-controller/devices/contract/rights";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { usePrincipal } from "../../context.ts";
-import { namesIn, titleOf, withDisplayNames } from "../display-names.ts";
+import { namesIn, withDisplayNames } from "../display-names.ts";
 import { lockoutOf } from "../protection.ts";
 import { confirmationOf } from "../texts.ts";
 import { commandQueue, type Operator } from "./command-queue.ts";

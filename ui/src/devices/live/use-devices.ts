@@ -11,6 +11,14 @@ const stores = new WeakMap<PeerSession, DeviceStore>();
 
 /** The shared store, which is kept current while the component is mounted. */
 export function useDeviceStore(): DeviceStore {
+  const store = usePassiveDeviceStore();
+  // An ordinary effect would wait for the next frame.
+  useLayoutEffect(() => store.retain(), [store]);
+  return store;
+}
+
+/** The shared store, without opening its stream. It is current only while another component uses it. */
+export function usePassiveDeviceStore(): DeviceStore {
   const session = useSession();
   const principal = usePrincipal();
   const store =
@@ -20,7 +28,5 @@ export function useDeviceStore(): DeviceStore {
       { mayList: mayListDevices(principal) },
     );
   stores.set(session, store);
-  // An ordinary effect would wait for the next frame.
-  useLayoutEffect(() => store.retain(), [store]);
   return store;
 }

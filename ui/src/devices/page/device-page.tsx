@@ -1,3 +1,4 @@
+import { titleOf } from "@pi-controller/device-model";
 import { bootLevelsOf } from "@pi-controller/devices/boot";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -9,7 +10,6 @@ import { BootLevelsPanel } from "../../machine/boot-levels-panel.tsx";
 import { Alarms } from "../../rules/alarms.tsx";
 import { DeviceRules } from "../../rules/device-rules.tsx";
 import { useNameOf } from "../../session/session-context.ts";
-import { titleOf } from "../display-names.ts";
 import { DeviceDialog } from "../edit/device-dialog.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";

@@ -1,7 +1,7 @@
+import { titleOf } from "@pi-controller/device-model";
 import { settingDefaults } from "@pi-controller/devices/contract";
 import { Fragment } from "preact";
 import { useMay } from "../../context.ts";
-import { titleOf } from "../display-names.ts";
 import { interlocksOf } from "../interlocks.ts";
 import type { ListedDevice } from "../live/device-store.ts";
 import { useDeviceStore } from "../live/use-devices.ts";

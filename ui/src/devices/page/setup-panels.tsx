@@ -1,11 +1,10 @@
-import { describeQuantity, describeSeconds } from "@pi-controller/device-model";
+import { describeQuantity, describeSeconds, titleOf } from "@pi-controller/device-model";
 import { timerWarningOf } from "@pi-controller/devices/mqtt";
 import { Problem } from "../../components/loaded-content.tsx";
 import { NodeName } from "../../components/node-name.tsx";
 import { type Fact, Facts, Panel } from "../../components/panel.tsx";
 import { useMay } from "../../context.ts";
 import { nodePath } from "../../nodes/paths.ts";
-import { titleOf } from "../display-names.ts";
 import { valuesOf } from "../edit/draft.ts";
 import { optionsOf, optionText } from "../edit/options.ts";
 import { classLabel } from "../edit/presets.ts";

@@ -1,5 +1,5 @@
+import { titleOf } from "@pi-controller/device-model";
 import { Icon } from "../../components/icon.tsx";
-import { titleOf } from "../display-names.ts";
 import type { ListedDevice } from "../live/device-store.ts";
 import type { Control } from "../live/use-control.ts";
 import { capitalized } from "../texts.ts";

@@ -1,8 +1,7 @@
-import type { DeviceState } from "@pi-controller/device-model";
+import { type DeviceState, titleOf } from "@pi-controller/device-model";
 import type { ComponentChildren } from "preact";
 import { SimulatedTag } from "../../components/badges.tsx";
 import { Alarms } from "../../rules/alarms.tsx";
-import { titleOf } from "../display-names.ts";
 import { ControlFeedback } from "../live/control-feedback.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { type Control, useControl } from "../live/use-control.ts";

@@ -10,6 +10,7 @@ import { titleOf } from "../layout.ts";
 import { ViewItems } from "../view-items.tsx";
 import { PairingCode } from "./pairing-code.tsx";
 import { openTablet, type Tablet } from "./tablet.ts";
+import { TabletProblems } from "./tablet-problems.tsx";
 
 /** They only decide whether a tile has controls. */
 const OPERATING: readonly Rule[] = [{ verbs: ["update"], resources: ["device-controls"] }];
@@ -49,6 +50,7 @@ function Screen({ tablet }: { readonly tablet: Tablet }) {
   return (
     <main class="tablet">
       <h1>{titleOf(view)}</h1>
+      <TabletProblems failover={failover} />
       <ViewItems
         view={view}
         devices={devices}

@@ -1,10 +1,8 @@
 import type { NodeView } from "@pi-controller/schema";
 import { Banner } from "../components/notices.tsx";
 import { shownName } from "../format/names.ts";
-import { formatDuration } from "../format/time.ts";
-import { AttentionItem } from "../overview/attention-item.tsx";
 import { path } from "../route/location.ts";
-import { useAge, useNodes, useSession } from "../session/session-context.ts";
+import { useNodes, useSession } from "../session/session-context.ts";
 import { downNodes, downSentence } from "./down-nodes.ts";
 import { nodePath } from "./paths.ts";
 
@@ -31,32 +29,5 @@ export function NodesDownBanner() {
         <strong>{downSentence(down.map(shownName))}.</strong> <a href={detailsPath(down)}>Details</a>
       </p>
     </Banner>
-  );
-}
-
-/** One item for the nodes that have failed, and one for those that were shut down. */
-export function NodesDownAttention() {
-  const down = useDownNodes();
-  const failed = down.filter((node) => !wasShutDown(node));
-  const off = down.filter(wasShutDown);
-  const about = (nodes: readonly NodeView[]) => ({
-    title: downSentence(nodes.map(shownName)),
-    link: { href: detailsPath(nodes), text: "Details" },
-  });
-  const silentMs = useAge(failed.length === 1 ? (failed[0]?.lastSeen ?? null) : null);
-  return (
-    <>
-      {failed.length > 0 && (
-        <AttentionItem severity="critical" manual="concepts/failures" {...about(failed)}>
-          {silentMs !== null && `No response for ${formatDuration(silentMs)}. `}
-          Check the power supply and the network.
-        </AttentionItem>
-      )}
-      {off.length > 0 && (
-        <AttentionItem severity="info" {...about(off)}>
-          {off.length === 1 ? "It was" : "They were"} shut down.
-        </AttentionItem>
-      )}
-    </>
   );
 }

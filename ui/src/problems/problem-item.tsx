@@ -1,0 +1,137 @@
+import { dismissProblem, restoreProblem } from "@pi-controller/client/routes";
+import type { ProblemDescription, ProblemView } from "@pi-controller/problems/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { HelpLink } from "../components/help-link.tsx";
+import { Icon } from "../components/icon.tsx";
+import { Ago } from "../components/time.tsx";
+import { useClient, useMay, usePrincipal } from "../context.ts";
+import { Named } from "../devices/live/named.tsx";
+import { DEVICES_PATH } from "../devices/paths.ts";
+import { useFeaturePages } from "../features/parts.tsx";
+import { type Submission, SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { matchRoute, mayOpen } from "../route/route.ts";
+import { BrowserZoneButton } from "../time-zone/browser-zone-button.tsx";
+import { ProblemRow } from "./problem-row.tsx";
+
+interface Properties {
+  readonly problem: ProblemView;
+  /** Called after the user has dismissed, restored or solved it. */
+  readonly onChange: () => void;
+  /** Shows a text that must outlast the entry. */
+  readonly onNote: (text: string) => void;
+}
+
+/** A problem, with its effects and its buttons. */
+export function ProblemItem({ problem, onChange, onNote }: Properties) {
+  const { dismissed, effects, key, severity, title } = problem;
+  const may = useMay();
+  const submission = useSubmission(onChange);
+  const [isOpen, setOpen] = useState(severity === "critical" || dismissed !== null);
+  const actions = (
+    <>
+      {key === "time zone" && may("update", "mesh") && (
+        <BrowserZoneButton submission={submission} onNote={onNote} />
+      )}
+      {may("update", "problems") && <DismissalButton problem={problem} submission={submission} />}
+      <button
+        type="button"
+        class="problem-toggle"
+        aria-label={`Details: ${title}`}
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <Icon name={isOpen ? "up" : "down"} />
+      </button>
+    </>
+  );
+  return (
+    <ProblemRow
+      severity={severity}
+      title={<Title problem={problem} />}
+      actions={actions}
+      isFolded={!isOpen && submission.error === null}
+    >
+      <Explanation problem={problem} />
+      {dismissed !== null && (
+        <p>
+          Dismissed by {dismissed.by} <Ago timestamp={dismissed.at} />.
+        </p>
+      )}
+      {effects.length > 0 && <Effects effects={effects} />}
+      <SubmissionError of={submission} />
+    </ProblemRow>
+  );
+}
+
+function DismissalButton({
+  problem,
+  submission,
+}: {
+  readonly problem: ProblemView;
+  readonly submission: Submission;
+}) {
+  const client = useClient();
+  const isListed = problem.dismissed === null;
+  const change = () => client.call(isListed ? dismissProblem : restoreProblem, { id: problem.id });
+  return (
+    <Button
+      text={isListed ? "Dismiss" : "Restore"}
+      of={problem.title}
+      look="quiet"
+      disabled={submission.busy}
+      onClick={() => void submission.run(change)}
+    />
+  );
+}
+
+function Effects({ effects }: { readonly effects: readonly ProblemDescription[] }) {
+  return (
+    <details>
+      <summary>
+        Causes {effects.length === 1 ? "1 other problem" : `${effects.length} other problems`}
+      </summary>
+      <ul>
+        {effects.map((effect) => (
+          <ProblemRow
+            key={`${effect.key} ${effect.title}`}
+            severity={effect.severity}
+            title={<Title problem={effect} />}
+          >
+            <Explanation problem={effect} />
+          </ProblemRow>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+function Title({ problem: { page, title } }: { readonly problem: ProblemDescription }) {
+  return useMayOpen(page) ? <a href={`./${page}`}>{title}</a> : <>{title}</>;
+}
+
+function Explanation({ problem }: { readonly problem: ProblemDescription }) {
+  const { manual, nodes, page, remedy, since, text, title } = problem;
+  const isAboutDevice = useMayOpen(page) && page.startsWith(`${DEVICES_PATH}/`);
+  const hasUnnamedNode = nodes.some((node) => !`${title} ${text}`.includes(node));
+  return (
+    <p>
+      {isAboutDevice ? <Named text={text} /> : text} <span class="problem-remedy">{remedy}</span>
+      {hasUnnamedNode && ` Reported by ${nodes.join(", ")}.`}
+      {since !== null && (
+        <>
+          {" "}
+          Began <Ago timestamp={since} />.
+        </>
+      )}
+      <HelpLink manual={manual ?? undefined} />
+    </p>
+  );
+}
+
+/** False also for the overview itself, and for a page that only a newer node's UI has. */
+function useMayOpen(page: string): boolean {
+  const { rules } = usePrincipal();
+  const match = matchRoute(useFeaturePages(), page.replace(/[?#].*/, ""));
+  return page !== "" && match !== null && mayOpen(rules, match.page);
+}

@@ -31,7 +31,6 @@ import { claimedServers, createRemovalNotices } from "./removal-notices.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
 import type { DoctorFinding } from "./status/doctor-check.ts";
-import type { ClusterCondition } from "./status/findings.ts";
 import type { MembershipComponents } from "./status/membership-events.ts";
 import { nodeHealth, publishFirstHealth } from "./status/node-health.ts";
 import { recheckDrift } from "./status/recheck-drift.ts";
@@ -54,8 +53,6 @@ export interface Clusters
   };
   /** Shows a problem of another feature as drift of this node, so that its cluster is `degraded`; undefined clears it. */
   reportProblem(problem: string | undefined): void;
-  /** The latest results of this node's health checks, for alerts. Undefined outside a cluster. */
-  readonly conditions: () => readonly ClusterCondition[] | undefined;
   /** The doctor's check of this node. Undefined outside a cluster. */
   readonly diagnose: () => Promise<DoctorFinding | undefined>;
   /** The cluster that this node is in or is joining, with all its nodes. */
@@ -161,7 +158,6 @@ export function clustersFeature(
       current: health.findings,
       onRequest: async () => [...(await problemsInRecords(parts)), ...(await templates.findProblems())],
     },
-    conditions: health.conditions,
     diagnose: async () => own.get() && (await import("./status/doctor-check.ts")).checkForDoctor(components),
     place() {
       const cluster = directory.clusterOf(self);

@@ -3,7 +3,6 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-import type { BackupProblem } from "./backup/backup-problems.ts";
 import { backupEntryPoints } from "./backup/entry-points.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster, reportFreeStorage, reportUptime } from "./planning/node-procedures.ts";
@@ -24,8 +23,6 @@ export interface DeploymentsFeature extends Feature {
   readonly hosts: () => Promise<ReadonlyMap<string, string>>;
   /** The deployments for the list of all apps; none for a caller who may not list deployments. */
   readonly listApps: (call: CallContext) => Promise<ClusterApp[]>;
-  /** For alerts. It loads nothing. */
-  readonly backupProblems: () => readonly BackupProblem[];
   /** Where a node may store backups of a deployment's data on this node; undefined if it may not. */
   readonly backupGrantFor: (
     dataSet: string,
@@ -95,7 +92,6 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
       current: () => backups.loaded?.findings() ?? uncheckedBackups(ports, registry),
       onRequest: () => listProblems({ ...context, ...ports }, registry),
     },
-    backupProblems: () => backups.loaded?.problems() ?? [],
     backupParts: [registryBackupPart(registry, () => backups.load())],
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
     async hosts() {

@@ -117,35 +117,3 @@ export function findingOf(
     alert: { topic: "nodes", graceMs: verdict.graceMs ?? GRACE_MS },
   };
 }
-
-/** The state of one check, as the alerts feature takes it. */
-export interface ClusterCondition extends Required<Wording> {
-  readonly key: string;
-  readonly cluster: string;
-  readonly isBad: boolean | undefined;
-  readonly text: string;
-  readonly graceMs: number;
-  readonly causedBy: readonly NodeId[];
-}
-
-export function conditionOf(
-  check: string,
-  finding: Verdict,
-  { cluster, nodeName }: { readonly cluster: { readonly id: string }; readonly nodeName: string },
-): ClusterCondition {
-  const wordings: Readonly<Record<string, Wording>> = CHECKS;
-  const { isCritical = false, recoveryTitle, title } = wordings[check] ?? OTHER;
-  const fill = (text: string): string => `Cluster ${cluster.id}: ${text.replace("NODE", nodeName)}`;
-  return {
-    // Independent of the cluster, so that a restored one ends the alerts of its predecessor.
-    key: check,
-    cluster: cluster.id,
-    isBad: finding === undefined || finding?.isSilent ? undefined : finding !== null,
-    isCritical,
-    title: fill(title),
-    recoveryTitle: fill(recoveryTitle),
-    text: finding?.text ?? "",
-    graceMs: finding?.graceMs ?? GRACE_MS,
-    causedBy: finding?.causedBy ?? [],
-  };
-}

@@ -8,15 +8,7 @@ import {
   OTHER_FEATURES,
 } from "../records.ts";
 import { runningOperation } from "../running-operation.ts";
-import {
-  CHECKS,
-  type ClusterCondition,
-  conditionOf,
-  type Fault,
-  type Findings,
-  findingOf,
-  type Verdict,
-} from "./findings.ts";
+import { CHECKS, type Fault, type Findings, findingOf, type Verdict } from "./findings.ts";
 import { judgeDatastore } from "./judge-datastore.ts";
 import { judgeNode } from "./judge-node.ts";
 import { type HealthComponents, type Membership, type Observation, observeNode } from "./observe-node.ts";
@@ -92,19 +84,6 @@ export class HealthMonitor {
       this.#isChanging(place.cluster) || clock.monotonic() < normalUntilMs;
     return Array.from(this.#verdicts(result), ([check, verdict]) =>
       findingOf(check, verdict && isExpected(verdict) ? undefined : verdict, place),
-    );
-  }
-
-  conditions(): readonly ClusterCondition[] {
-    const { nodes, own } = this.#components;
-    const result = this.#result;
-    const record = result && own.get(result.record.cluster);
-    if (result === undefined || record?.state !== "member") return [];
-    const findings = [...this.#verdicts(result)];
-    const isQuiet = findings.some(([, finding]) => finding) && this.#isChanging(record.cluster.id);
-    const place = { cluster: record.cluster, nodeName: nodes.nameOf(record.node) };
-    return findings.map(([check, finding]) =>
-      conditionOf(check, finding && isQuiet ? undefined : finding, place),
     );
   }
 

@@ -1,7 +1,7 @@
 import type { Finding } from "@pi-controller/feature/problems";
 import { SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeComponents } from "../steps/run-k3s.ts";
-import { type ClusterCondition, departureFindings, UNCHECKED } from "./findings.ts";
+import { departureFindings, UNCHECKED } from "./findings.ts";
 import type { HealthMonitor } from "./health-monitor.ts";
 import type { HealthComponents } from "./observe-node.ts";
 
@@ -10,7 +10,6 @@ const FIRST_CHECK_MS = 20_000;
 
 export interface NodeHealth extends Pick<NodeComponents, "publishHealth" | "reportDrift"> {
   readonly findings: () => readonly Finding[];
-  readonly conditions: () => readonly ClusterCondition[] | undefined;
 }
 
 /** This node's health checks, which are loaded only once it is in a cluster. */
@@ -50,7 +49,6 @@ export function nodeHealth(components: HealthComponents): NodeHealth {
       if (own.get() === undefined) return departureFindings(nodes.nameOf(nodes.self));
       return [...(monitor?.findings() ?? []), ...UNCHECKED];
     },
-    conditions: () => (own.get() === undefined ? undefined : (monitor?.conditions() ?? [])),
   };
 }
 

@@ -12,7 +12,6 @@ import { authorShape, contentReader, textOf } from "../registry/record-content.t
 import type { SignedRegistry } from "../registry/signed-registry.ts";
 import { StatusReader } from "../rollout/status-reader.ts";
 import { BackupApi } from "./backup-api.ts";
-import { type BackupProblem, BackupProblems } from "./backup-problems.ts";
 import { BackupWork, backupProblemsCollection } from "./backup-work.ts";
 import { type DataSet, dataSetsOf, serversOf } from "./data-sets.ts";
 import { comparePolicies } from "./saved-policies.ts";
@@ -37,7 +36,6 @@ export class BackupService implements Service {
   readonly api: BackupApi;
   readonly work: BackupWork;
   readonly #components: BackupServiceComponents;
-  readonly #problems: BackupProblems;
   readonly #statusReader: StatusReader;
   readonly #subscriptions = new Subscriptions();
   #policies = new Map<string, DataBackupPolicy>();
@@ -47,11 +45,9 @@ export class BackupService implements Service {
     this.#components = components;
     this.#statusReader = new StatusReader(components);
     this.work = new BackupWork({ ...components, findDataSet: (name) => this.#find(name) });
-    const failureOf = (dataSet: DataSet) => this.#failureOf(dataSet);
-    this.#problems = new BackupProblems({ ...components, failureOf });
     this.api = new BackupApi({
       ...components,
-      failureOf,
+      failureOf: (dataSet) => this.#failureOf(dataSet),
       dataSetsOf: (deployment) => this.#dataSetsOf(deployment),
       policyOf: (deployment) => this.#policyOf(deployment),
       putPolicy: (deployment, policy, call) => this.#putPolicy(deployment, policy, call),
@@ -97,15 +93,6 @@ export class BackupService implements Service {
     const { repositories } = this.#components;
     const times = this.#dataSetsOf(deployment)?.map(({ name }) => repositories.backupsOf(name)[0]?.at ?? "");
     return times?.toSorted()[0] || null;
-  }
-
-  /** Empty except on a cluster's leader, which also reports for nodes that are down or run an earlier release. */
-  problems(): BackupProblem[] {
-    const { findCluster, nodes, ownNode } = this.#components;
-    const own = ownNode.get()?.cluster;
-    const cluster = own && findCluster(own.id);
-    const isLeader = cluster !== undefined && this.#statusReader.publisherOf(cluster)?.node === nodes.self;
-    return this.#problems.list(isLeader ? this.#all().filter((each) => each.cluster.id === cluster.id) : []);
   }
 
   /**

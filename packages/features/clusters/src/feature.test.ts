@@ -1,7 +1,9 @@
+import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, startAll, stopAll } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
 import { clustersFeature } from "./feature.ts";
+import { manifest } from "./manifest.ts";
 import type { ClustersPorts } from "./ports.ts";
 import { clustersCollection, kubeHealthCollection, kubeNodesCollection } from "./records.ts";
 
@@ -30,6 +32,7 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
     network: { handle: () => () => {} },
     operations: { handle: () => () => {}, plans: () => [] },
     host: { facts },
+    state: memoryState(manifest),
     rootClient: () => ({}),
     trust: { view: { revocations: new Map() }, observe: () => () => {} },
   } as unknown as Parameters<typeof clustersFeature>[0];
@@ -63,6 +66,7 @@ it.each([
     logger: silentLogger,
     nodes: { self: "a" },
     documents: { mesh: document, own: document, node: () => document },
+    state: memoryState(manifest),
     rootClient: () => ({}),
   } as unknown as Parameters<typeof clustersFeature>[0];
   expect(clustersFeature(context, {} as ClustersPorts, { buildDateMs: 0 }).reserved()).toEqual(expected);

@@ -32,9 +32,14 @@ export const manifest = defineManifest({
   },
   stateFiles: {
     /** The templates that this node has accepted, with their contents, encrypted. */
-    templates: { name: "cluster-templates", ifLost: "cluster templates are fetched from other nodes again" },
+    templates: {
+      name: "cluster-templates",
+      ifLost: "cluster templates are fetched from other nodes again",
+      whenFull: "refuse",
+      isSealed: true,
+    },
     /** Exists only while the root helper copies it. */
-    stagedManifest: { name: "cluster-manifest", ifLost: "nothing is lost" },
+    stagedManifest: { name: "cluster-manifest", ifLost: "nothing is lost", kind: "scratch" },
   },
   vaultSubject: "cluster templates",
   settings: [

@@ -29,7 +29,7 @@ export interface ClustersComponents
   extends ClustersPorts,
     Pick<FeatureContext, "clock" | "random" | "logger" | "newId" | "calls" | "caughtUp" | "operations">,
     Pick<FeatureContext, "nodes" | "boardOf" | "siteOf" | "hostNames" | "network" | "timeZone">,
-    Pick<FeatureContext<typeof manifest>, "apiUrlsOf" | "isSimulated" | "now" | "paths" | "vault">,
+    Pick<FeatureContext<typeof manifest>, "apiUrlsOf" | "isSimulated" | "now" | "paths" | "state">,
     Pick<SignedCollectionComponents, "signatures"> {
   readonly trust: SignedCollectionComponents["trust"] & {
     /** The nodes that were revoked or have left the mesh, by verified statements. */

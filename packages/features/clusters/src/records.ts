@@ -1,4 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
+import { stateMap } from "@pi-controller/feature/state";
 import { hostFactsSchema, k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { peerMethod } from "@pi-controller/mesh";
 import {
@@ -47,6 +48,15 @@ export const TEMPLATE_KIND = "cluster-template";
 /** A template's revisions, newest first. Each is compressed, and in base64. */
 export const packedRevisionsSchema = z.array(z.object({ salt: z.string().max(64), packed: z.string() }));
 export type PackedRevision = z.infer<typeof packedRevisionsSchema>[number];
+
+const storedTemplateSchema = z.object({
+  record: templateRecordSchema,
+  secret: packedRevisionsSchema.optional(),
+});
+export type StoredTemplate = z.infer<typeof storedTemplateSchema>;
+
+/** A node's own copy of the templates, by name. */
+export const templatesFormat = stateMap(storedTemplateSchema);
 
 export const MAX_TEMPLATE_MESSAGE_BYTES = 5 * 1024 ** 2;
 /** The request by which a holder gives a template's contents to another node. */

@@ -1,5 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { afterLoading } from "@pi-controller/feature/state";
 import type { KubeApi } from "@pi-controller/kube";
 import { implement } from "@pi-controller/procedures";
 import { backgroundService, Reconciler, type Service, type Timer } from "@pi-controller/runtime";
@@ -14,7 +15,7 @@ import {
   setQuota,
   setServiceOffer,
 } from "./contract/index.ts";
-import { OfferStore, offersBackupPart } from "./offers/offer-store.ts";
+import { OfferStore, offersBackupPart, offersFormat } from "./offers/offer-store.ts";
 import type { ClusterKey, OfferedPort, OffersContext, OffersPorts } from "./offers/ports.ts";
 import type { ClustersPort, WorkloadsContext } from "./ports.ts";
 import { failingWorkloadsCollection, workloadProblems } from "./problems/workload-problems.ts";
@@ -123,7 +124,8 @@ export interface ServiceOffers extends Feature {
 /** Offers Services of one cluster in another. Everything but the signed records is imported on first use. */
 export function serviceOffersFeature(context: OffersContext, ports: OffersPorts): ServiceOffers {
   const { clusters } = ports;
-  const store = new OfferStore({ ...context, clusters });
+  const file = context.state.open("offers", offersFormat);
+  const store = new OfferStore({ ...context, clusters }, file);
   const offers = new LazyService("service offers", async () => {
     const { OfferService } = await import("./offers/offer-service.ts");
     return new OfferService({ ...context, ...ports, store });
@@ -158,14 +160,14 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
     ],
     problems: {
       async onRequest() {
-        if (store.active().length === 0) return [];
+        if (file.isUnreadable || store.active().length === 0) return [];
         const { offerProblems } = await import("./offers/offer-problems.ts");
         return offerProblems((await api()).describe(store.active()));
       },
     },
-    offeredPorts: () => offers.loaded?.offeredPorts() ?? [],
+    offeredPorts: () => (file.isUnreadable ? [] : (offers.loaded?.offeredPorts() ?? [])),
     signedRecords: [store.records],
     backupParts: [offersBackupPart(store)],
-    services: [store, offers, watch],
+    services: [afterLoading([file], store), offers, afterLoading([file], watch)],
   };
 }

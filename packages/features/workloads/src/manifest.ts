@@ -15,7 +15,12 @@ export const manifest = defineManifest({
   },
   stateFiles: {
     /** The offers and withdrawals that this node has accepted, encrypted. */
-    offers: { name: "service-offers", ifLost: "the offers of Services are fetched from the mesh again" },
+    offers: {
+      name: "service-offers",
+      ifLost: "the offers of Services are fetched from the mesh again",
+      whenFull: "refuse",
+      isSealed: true,
+    },
   },
   vaultSubject: "service offers",
   events: {

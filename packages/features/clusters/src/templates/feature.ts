@@ -23,12 +23,13 @@ import {
   templateContentsMethod,
   templateReferenceSchema,
   templatesCollection,
+  templatesFormat,
 } from "../records.ts";
 import type { TemplateStore, TemplateStoreComponents } from "./template-store.ts";
 
 interface TemplatesComponents
   extends TemplateStoreComponents,
-    Pick<ClustersComponents, "events" | "operations"> {
+    Pick<ClustersComponents, "events" | "operations" | "state"> {
   readonly directory: Pick<ClusterDirectory, "all" | "nodesOf">;
 }
 
@@ -40,11 +41,12 @@ export interface Templates
 
 /** Named sets of K3s settings, registries and manifests. */
 export function templatesFeature(components: TemplatesComponents): Templates {
-  const { documents, events, logger, network, nodes, operations } = components;
+  const { documents, events, logger, network, nodes, operations, state } = components;
+  const file = state.open("templates", templatesFormat);
   const records = () => documents.mesh.collection(templatesCollection);
   const store = new LazyService("cluster templates", async () => {
     const { TemplateStore } = await import("./template-store.ts");
-    return new TemplateStore(components);
+    return new TemplateStore(components, file);
   });
   const ifUsed = async () => (records().all().length === 0 ? store.loaded : store.load());
   const used = async () => {
@@ -61,6 +63,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
       void ifUsed().catch((error: unknown) => logger.warn({ error }, "Could not load the cluster templates"));
     subscriptions.add(
       records().observe(load),
+      file.onReadable(load),
       serveMethod(network, templateContentsMethod, async ({ digest }, { from }) =>
         (await used()).loans.contentsFor(digest, from),
       ),
@@ -103,7 +106,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
     services: [store, loader],
     signedRecords: [{ kind: TEMPLATE_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
     backupParts: [backupPart],
-    findProblems: async () => (await ifUsed())?.problems() ?? [],
+    findProblems: async () => (file.isUnreadable ? [] : ((await ifUsed())?.problems() ?? [])),
     store: () => store.load(),
   };
 }

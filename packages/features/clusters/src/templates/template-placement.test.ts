@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { askPeer } from "@pi-controller/mesh";
@@ -55,17 +56,17 @@ async function startMesh(source = sourceWith("correct-horse")) {
   await mesh.call(applyTemplate, { source });
   await mesh.clock.advance(10_000);
   const contextOf = (name: string) => contexts.get(name) ?? expect.unreachable();
-  const cardOf = (name: string) => {
-    const { paths, vault } = contextOf(name);
-    return existsSync(paths.templates) ? vault.open(readFileSync(paths.templates, "utf8")) : "";
-  };
+  const pathOf = (name: string) => join(mesh.node(name).directory, manifest.stateFiles.templates.name);
+  const cardOf = (name: string) =>
+    existsSync(pathOf(name)) ? contextOf(name).vault.open(readFileSync(pathOf(name), "utf8")) : "";
+  const copyCardTo = (name: string) => writeFileSync(pathOf(name), contextOf(name).vault.seal(cardOf("a")));
   const holders = () => NAMES.filter((name) => mesh.isRunning(name) && cardOf(name).includes("packed"));
   const outsider = NAMES.find((name) => !holders().includes(name)) ?? expect.unreachable();
   const record = mesh.node("a").documents.mesh.collection(templatesCollection).get("mine");
   const digest = record?.secretDigest ?? "";
   const input = { template: { name: "mine", revision: record?.revisions[0] ?? "" } };
   return {
-    ...{ cardOf, contextOf, digest, holders, mesh, outsider, written },
+    ...{ cardOf, contextOf, copyCardTo, digest, holders, mesh, outsider, written },
     ...input,
     storeOf: (name: string) => mesh.run(mesh.peer(name).features.templates.store()),
     /** As an earlier release fetches it. */
@@ -109,14 +110,14 @@ describe("a template's contents", () => {
   });
 
   it("stay on a cluster node that uses them, although three other nodes hold them", async () => {
-    const { cardOf, contextOf, holders, mesh, template } = await startMesh();
+    const { contextOf, copyCardTo, holders, mesh, template } = await startMesh();
     for (const name of NAMES) {
       const context = contextOf(name);
       await ownKubeNode(context).put({
         ...{ cluster: clusterRecord({}), kubeName: name, role: "agent", state: "member", template },
         ...{ reason: "", address: null, simulated: true, dataIdentity: null, tlsNames: [] },
       });
-      writeFileSync(context.paths.templates, context.vault.seal(cardOf("a")));
+      copyCardTo(name);
       await mesh.restart(name);
     }
     await mesh.clock.advance(90_000);
@@ -124,11 +125,10 @@ describe("a template's contents", () => {
   });
 
   it("are erased from the other nodes that an earlier release gave them to, once the holders respond", async () => {
-    const { cardOf, contextOf, holders, mesh } = await startMesh();
+    const { copyCardTo, holders, mesh } = await startMesh();
     mesh.partition(...NAMES.map((name) => [name]));
     for (const name of NAMES) {
-      const { paths, vault } = contextOf(name);
-      writeFileSync(paths.templates, vault.seal(cardOf("a")));
+      copyCardTo(name);
       await mesh.restart(name);
     }
     await mesh.clock.advance(90_000);

@@ -2,23 +2,21 @@ import { hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Problem } from "@pi-controller/feature/problems";
-import { SealedMap } from "@pi-controller/feature/sealed-map";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
+import type { StateMap } from "@pi-controller/feature/state";
 import { askPeer } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
 import { didYouMean, SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import * as z from "zod";
 import { deleteTemplate, type TemplateSummary } from "../contract/index.ts";
 import type { ClustersComponents } from "../ports.ts";
 import {
   type PackedRevision,
-  packedRevisionsSchema,
   redactedTemplateMethod,
+  type StoredTemplate,
   TEMPLATE_KIND,
   type TemplateRecord,
   type TemplateReference,
-  templateRecordSchema,
   templatesCollection,
 } from "../records.ts";
 import { builtInTemplates } from "./built-in.ts";
@@ -32,11 +30,9 @@ import { unavailableTemplate } from "./template-problems.ts";
 /** A holder has all templates in memory, compressed. Manifests shrink to about a tenth. */
 const MAX_STORED_BYTES = 4 * 1024 ** 2;
 
-const storedSchema = z.object({ record: templateRecordSchema, secret: packedRevisionsSchema.optional() });
-
 export interface TemplateStoreComponents
   extends Pick<ClustersComponents, "calls" | "clock" | "documents" | "logger" | "network" | "nodes" | "now">,
-    Pick<ClustersComponents, "paths" | "random" | "signatures" | "trust" | "vault"> {}
+    Pick<ClustersComponents, "random" | "signatures" | "trust"> {}
 
 /** A template's contents at one time. */
 export interface Revision extends TemplateReference {
@@ -56,13 +52,13 @@ export class TemplateStore implements Service {
   readonly placement: TemplatePlacement;
   readonly loans: TemplateLoans;
 
-  constructor(components: TemplateStoreComponents) {
-    const { calls, paths } = components;
+  constructor(components: TemplateStoreComponents, file: StateMap<StoredTemplate>) {
+    const { calls } = components;
     this.#components = components;
     this.#settings = new SecretSettings(components, {
       kind: TEMPLATE_KIND,
       collection: templatesCollection,
-      file: new SealedMap(components, { path: paths.templates, schema: storedSchema }),
+      file,
       digestOf,
       digestOfSecret,
       keyOf: ({ name }) => name,

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { type BackupPart, type Difference, describeChanges } from "@pi-controller/feature/backup";
-import { SealedMap } from "@pi-controller/feature/sealed-map";
+import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, timestampSchema } from "@pi-controller/schema";
@@ -38,6 +38,7 @@ const offerSchema = z.object({
 });
 export type Offer = z.infer<typeof offerSchema>;
 
+export const offersFormat = stateMap(offerSchema);
 export const offersCollection = defineCollection({ name: "service-offers", schema: offerSchema });
 
 /** In a server's own document, under `OWN`: the withdrawals for which it has cleaned its cluster up. */
@@ -71,13 +72,13 @@ export class OfferStore implements Service {
   readonly name = "signed offers of Services";
   readonly records: VersionedCollection<Offer>;
   readonly #components: OfferStoreComponents;
-  readonly #file: SealedMap<Offer>;
+  readonly #file: StateMap<Offer>;
   readonly #changed: Emitter<void>;
 
-  constructor(components: OfferStoreComponents) {
-    const { calls, logger, paths } = components;
+  constructor(components: OfferStoreComponents, file: StateMap<Offer>) {
+    const { calls, logger } = components;
     this.#components = components;
-    this.#file = new SealedMap(components, { path: paths.offers, schema: offerSchema });
+    this.#file = file;
     this.#changed = new Emitter((error) => logger.error({ error }, "A listener for offers failed"));
     this.records = new VersionedCollection<Offer>(components, {
       kind: "service-offer",
@@ -106,9 +107,9 @@ export class OfferStore implements Service {
     });
   }
 
-  async start(): Promise<void> {
-    await this.#file.load();
-    await this.records.start();
+  /** The file must be loaded by now. */
+  start(): Promise<void> {
+    return this.records.start();
   }
 
   stop(): Promise<void> {

@@ -2,7 +2,7 @@ import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import { KEYS_THAT_STAY } from "../contract/index.ts";
 import type { ClusterKey } from "../records.ts";
-import type { RotationInput } from "../steps/lock-out.ts";
+import type { RotationInput } from "../tokens/rotation-input.ts";
 import { type ClusterMember, serversOf } from "./members.ts";
 
 /**

@@ -4,7 +4,7 @@ import type { ServerCondition } from "../node-procedures.ts";
 import type { ClusterMember } from "../plans/members.ts";
 import type { ClusterRecord } from "../records.ts";
 import type { RemovalNotice } from "../removal-notices.ts";
-import type { RecoveryInput, RecoveryStep } from "../steps/datastore.ts";
+import type { RecoveryInput, RecoveryStep } from "./recovery-input.ts";
 
 type Named = Pick<ClusterMember, "node" | "name" | "kubeName">;
 

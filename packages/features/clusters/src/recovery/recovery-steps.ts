@@ -14,12 +14,12 @@ import {
 } from "../kube/kube-nodes.ts";
 import type { KubeNodeRecord } from "../records.ts";
 import { removalNoticesCollection } from "../removal-notices.ts";
-import type { RecoveryInput, RecoveryStep } from "../steps/datastore.ts";
 import type { StepComponents } from "../steps/run-k3s.ts";
 import { waitUntil, withKubeRetries } from "../steps/waiting.ts";
 import { untilTokenAccepted } from "../tokens/rotation.ts";
 import { urlOf } from "../views/api-urls.ts";
 import { hasQuorum } from "./probe-api.ts";
+import type { RecoveryInput, RecoveryStep } from "./recovery-input.ts";
 import { rejoinToken } from "./rejoin-token.ts";
 
 type Run = (components: StepComponents, input: RecoveryInput, context: StepContext) => Promise<void>;

@@ -1,11 +1,11 @@
 import type { AskingNode, StepContext } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterKey } from "../records.ts";
-import { type RecoveryInput, recoveryInputSchema } from "../steps/datastore.ts";
 import { ask, questions } from "../steps/questions.ts";
 import type { NodeComponents, StepComponents } from "../steps/run-k3s.ts";
 import { isAskedByServer } from "../tokens/rotation.ts";
 import { passwordOf } from "../tokens/server-token.ts";
+import { type RecoveryInput, recoveryInputSchema } from "./recovery-input.ts";
 
 /** The token with which this server joins again. Its own may be lost with its data, or outdated by an unfinished rotation. */
 export async function rejoinToken(

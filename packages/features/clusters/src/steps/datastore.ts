@@ -1,10 +1,10 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
-import { MeshError, nodeIdSchema } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { identityOf } from "../kube/kube-nodes.ts";
 import { clusterKeySchema, clusterSettingsSchema } from "../records.ts";
-import { removalNoticeSchema } from "../removal-notices.ts";
+import { RECOVERY_STEPS, recoveryInputSchema } from "../recovery/recovery-input.ts";
 import type { StepComponents } from "./run-k3s.ts";
 import { withKubeRetries } from "./waiting.ts";
 
@@ -61,36 +61,6 @@ export function moveToEtcd({ host, k3s }: StepComponents) {
     },
   });
 }
-
-const RECOVERY_STEPS = [
-  "confirm-outage",
-  "hold-server",
-  "stop-server",
-  "copy-etcd",
-  "reset-etcd",
-  "remove-member",
-  "clear-etcd",
-  "resume-server",
-] as const;
-export type RecoveryStep = (typeof RECOVERY_STEPS)[number];
-
-export const recoveryInputSchema = z.object({
-  cluster: clusterKeySchema,
-  settings: clusterSettingsSchema,
-  /** The name under which a server keeps a copy of its data. */
-  copy: z.string(),
-  /** The server that the step is about. */
-  kubeName: z.string(),
-  /** The server that the others join. */
-  source: nodeIdSchema,
-  sourceAddress: z.ipv4(),
-  /** The Kubernetes names of the servers that remain. */
-  staying: z.array(z.string()),
-  /** Where a quorum could still be, including lost servers. */
-  serverAddresses: z.array(z.string()),
-  notices: z.array(removalNoticeSchema),
-});
-export type RecoveryInput = z.infer<typeof recoveryInputSchema>;
 
 /** The steps of a recovery, whose code is loaded on first use. */
 export const recoverySteps = RECOVERY_STEPS.map(

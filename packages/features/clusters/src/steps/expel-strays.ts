@@ -1,8 +1,11 @@
 import { type StepContext, StepFailure } from "@pi-controller/operations";
 import type { ClusterKey } from "../records.ts";
+import type { UpkeepComponents } from "../upkeep/components.ts";
 import { expelStrays, type StrayNode } from "../upkeep/stray-nodes.ts";
-import type { LockOutComponents } from "./lock-out.ts";
+import type { StepComponents } from "./run-k3s.ts";
 import { withKubeRetries } from "./waiting.ts";
+
+export type LockOutComponents = StepComponents & UpkeepComponents;
 
 const WITHIN_MS = 120_000;
 

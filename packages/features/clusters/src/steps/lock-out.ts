@@ -1,22 +1,9 @@
 // The steps that lock other machines out of a cluster. They are rare, so their code is loaded on first use.
 import { type StepAction, stepAction } from "@pi-controller/operations";
-import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterKeySchema } from "../records.ts";
-import type { UpkeepComponents } from "../upkeep/components.ts";
-import type { StepComponents } from "./run-k3s.ts";
-
-export type LockOutComponents = StepComponents & UpkeepComponents;
-
-export const rotationInputSchema = z.object({
-  cluster: clusterKeySchema,
-  phase: z.enum(["check", "stage", "rotate", "restart", "sweep", "finish"]),
-  /** The server that creates the new token. */
-  first: nodeIdSchema,
-  /** All servers except the step's own. */
-  others: z.array(nodeIdSchema),
-});
-export type RotationInput = z.infer<typeof rotationInputSchema>;
+import { rotationInputSchema } from "../tokens/rotation-input.ts";
+import type { LockOutComponents } from "./expel-strays.ts";
 
 export function rotateTokens(components: LockOutComponents): StepAction {
   return stepAction({

@@ -5,13 +5,13 @@ import { MeshError } from "@pi-controller/schema";
 import { isServer } from "../kube/expel-node.ts";
 import { listKubeNodes, serverProblem } from "../kube/kube-nodes.ts";
 import type { ClusterKey } from "../records.ts";
-import { expelOrFail } from "../steps/expel-strays.ts";
-import { type LockOutComponents, type RotationInput, rotationInputSchema } from "../steps/lock-out.ts";
+import { expelOrFail, type LockOutComponents } from "../steps/expel-strays.ts";
 import { askFirst, questions } from "../steps/questions.ts";
 import type { NodeComponents } from "../steps/run-k3s.ts";
 import { waitUntil, withKubeRetries } from "../steps/waiting.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
 import { isFormerMember } from "../upkeep/stray-nodes.ts";
+import { type RotationInput, rotationInputSchema } from "./rotation-input.ts";
 import { isTokenRefused, passwordOf } from "./server-token.ts";
 
 type Phase = (components: LockOutComponents, input: RotationInput, context: StepContext) => Promise<void>;

@@ -345,7 +345,7 @@ function remarksOnFailover(
 
 /** Starts the planned operation, or only previews it in a dry run. */
 async function carryOut(
-  { deviceRemarks, operations, templates }: ChangeComponents,
+  { deviceRemarks, operations }: ChangeComponents,
   { record, nodes, volumes = [], ...planned }: Planned,
   dryRun: boolean,
   context: CallContext,
@@ -369,8 +369,6 @@ async function carryOut(
   };
   if (dryRun) return { ...shown, operation: operations.preview(plan, context) };
   if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("\n"));
-  if (record.template !== undefined || plan.kind === "clusters.set-template")
-    await (await templates()).loans.lendForPlan(plan, context, cluster);
   return { ...shown, operation: await operations.start(plan, context) };
 }
 
@@ -402,11 +400,7 @@ async function surveyMachines(
   const candidates = await Promise.all(
     requests.map(async ({ node, role, interface: chosen }): Promise<Candidate> => {
       const name = nodes.nameOf(node);
-      const facts = await calls.call(readHostFacts, { node }, context).catch((error: unknown) => {
-        if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-        const message = `${name} runs an older version of Pi-Controller: upgrade it, or leave it out`;
-        throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
-      });
+      const facts = await calls.call(readHostFacts, { node }, context);
       return { node, role, facts, name, site: siteOf(node), interface: chosen };
     }),
   );

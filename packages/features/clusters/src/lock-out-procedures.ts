@@ -25,12 +25,9 @@ export async function rotateTokens(
   const { calls, directory } = components;
   const record = directory.get(id);
   const plan = planRotation(record, directory.membersOf(record));
-  for (const { name, record: server } of directory.serversOf(record)) {
-    await calls.call(listUnknownNodes, { node: server.node, id }, context).catch((error: unknown) => {
-      if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-      const message = `${name} runs an older version of Pi-Controller: upgrade it first`;
-      throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
-    });
+  // Fails before anything has changed if a server is too old, or its API is down.
+  for (const { record: server } of directory.serversOf(record)) {
+    await calls.call(listUnknownNodes, { node: server.node, id }, context);
   }
   return start(components, { record, plan, dryRun }, context);
 }

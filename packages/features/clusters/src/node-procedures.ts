@@ -30,6 +30,7 @@ export const readLonghornFacts = procedure({
   }),
   right: readHostFacts.right,
   at,
+  needs: [{ capability: "features-0.3", to: "check what Longhorn needs" }],
 });
 export type LonghornFacts = z.infer<typeof readLonghornFacts.output>;
 
@@ -61,7 +62,6 @@ export const readKubeconfig = procedure({
   isSecret: true,
 });
 
-/** A peer that is too old to be a proxy for `kubectl` answers UNIMPLEMENTED. */
 export const confirmTunnelSupport = procedure({
   name: "clusters.tunnel-support",
   summary: "Confirm that this node opens tunnels to the servers of clusters",
@@ -69,6 +69,7 @@ export const confirmTunnelSupport = procedure({
   output: z.null(),
   right: { verb: "get", resource: "clusters", name: "id" },
   at,
+  needs: [{ capability: "features-0.3", to: "be a proxy for kubectl" }],
 });
 
 export const readServerCondition = procedure({
@@ -86,6 +87,7 @@ export const readServerCondition = procedure({
   }),
   right: { verb: "get", resource: "clusters", name: "id" },
   at,
+  needs: [{ capability: "features-0.3", to: "take part in a recovery" }],
 });
 export type ServerCondition = z.infer<typeof readServerCondition.output>;
 
@@ -109,7 +111,6 @@ export const readVolumes = procedure({
   at,
 });
 
-/** A peer that is too old for templates answers UNIMPLEMENTED. */
 export const confirmTemplateSupport = procedure({
   name: "clusters.template-support",
   summary: "Confirm that this node supports cluster templates",
@@ -117,6 +118,7 @@ export const confirmTemplateSupport = procedure({
   output: z.null(),
   right: readHostFacts.right,
   at,
+  needs: [{ capability: "features-0.3", to: "use cluster templates" }],
 });
 
 /** Any of several rights is enough, so the handler checks them. */
@@ -135,7 +137,6 @@ export const lendTemplate = procedure({
   isPart: true,
 });
 
-/** A peer that is too old to rotate tokens answers UNIMPLEMENTED. */
 export const listUnknownNodes = procedure({
   name: "clusters.unknown-nodes",
   summary: "List the Kubernetes nodes that are not among the cluster's nodes in the mesh",
@@ -143,4 +144,5 @@ export const listUnknownNodes = procedure({
   output: z.array(z.string()),
   right: readKubeNodes.right,
   at,
+  needs: [{ capability: "features-0.3", to: "lock other machines out of a cluster" }],
 });

@@ -117,7 +117,7 @@ export const clusterRecordSchema = z.object({
   version: k3sVersionSchema,
   datastore: z.enum(["sqlite", "etcd"]),
   network: clusterNetworkSchema,
-  /** The network interface for nodes that name none. It is outside `network`, where older peers would refuse it. */
+  /** The network interface for nodes that name none. It is outside `network`, where releases before 0.3.0 would refuse it. */
   interface: interfaceNameSchema.optional(),
   disable: z.array(z.enum(k3sComponents)),
   /** A rollout changes it once all running nodes have the new one. */
@@ -167,7 +167,7 @@ const kubeNodeRecordSchema = z.object({
   /** Names and addresses in the certificate of its API; none for agents. */
   tlsNames: z.array(z.string().max(253)).max(64),
   /**
-   * The operation that added the node; it distinguishes this membership from a later one. Earlier releases did not store
+   * The operation that added the node; it distinguishes this membership from a later one. Early 0.1.0 releases did not store
    * it.
    */
   addedBy: z.string().max(64).optional(),

@@ -2,7 +2,7 @@ import { isIPv4 } from "node:net";
 import { formatKubeconfig, parseKubeconfig } from "@pi-controller/kube";
 import type { CallContext } from "@pi-controller/procedures";
 import { urlHost } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { isUpgradeNeeded } from "@pi-controller/schema";
 import { askServer, noServerError } from "../ask-server.ts";
 import type { ClusterDirectory } from "../cluster-directory.ts";
 import { confirmTunnelSupport, readKubeconfig } from "../node-procedures.ts";
@@ -95,7 +95,7 @@ async function chooseProxy(
   return isOwnWorking ? { url: urlAt(host), isShared: false } : undefined;
 }
 
-/** Any node may come to hold a shared host, so none may be of an earlier release. */
+/** Any node may come to hold a shared host, so none may be of a release before 0.3.0. */
 async function allNodesOpenTunnels(
   { calls, nodes }: Components,
   id: string,
@@ -106,10 +106,5 @@ async function allNodesOpenTunnels(
   const answers = await Promise.allSettled(
     live.map((node) => calls.call(confirmTunnelSupport, { node, id }, brief)),
   );
-  return !answers.some(
-    (answer) =>
-      answer.status === "rejected" &&
-      answer.reason instanceof MeshError &&
-      answer.reason.code === "UNIMPLEMENTED",
-  );
+  return !answers.some((answer) => answer.status === "rejected" && isUpgradeNeeded(answer.reason));
 }

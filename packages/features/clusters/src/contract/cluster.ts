@@ -148,7 +148,7 @@ export const clusterViewSchema = z.object({
   /** The URLs of its API, best first, such as `https://pi-a.local:6443`. */
   apiUrls: z.array(z.url()),
   nodes: z.array(clusterNodeViewSchema),
-  /** The names of other nodes that Kubernetes lists. Older peers leave it out. */
+  /** The names of other nodes that Kubernetes lists. Releases before 0.3.0 leave it out. */
   unknownNodes: z.array(z.string()).optional(),
   createdAt: timestampSchema,
   createdBy: z.string(),
@@ -156,7 +156,7 @@ export const clusterViewSchema = z.object({
   asOf: timestampSchema.nullable(),
   /** The operation that is changing the cluster, if any. */
   operation: operationIdSchema.nullable(),
-  /** Absent while none of its nodes has been measured, and from older peers. */
+  /** Absent while none of its nodes has been measured, and from releases before 0.3.0. */
   usage: clusterUsageSchema.optional(),
 });
 export type ClusterView = z.infer<typeof clusterViewSchema>;
@@ -170,7 +170,7 @@ export const plannedNodeSchema = clusterNodeViewSchema
     findings: z.array(nodeFindingSchema),
     /** The network interface that the user chose for it, if any. */
     interface: z.string().optional(),
-    /** Its interfaces with an IPv4 address. Older peers leave them out. */
+    /** Its interfaces with an IPv4 address. Early 0.1.0 releases leave them out. */
     networks: z
       .array(
         z.object({
@@ -202,7 +202,7 @@ export const clusterChangeSchema = z.object({
   datastore: clusterViewSchema.shape.datastore,
   /** The role of each node, which the user can review in a dry run. */
   nodes: z.array(plannedNodeSchema),
-  /** Older peers leave it out. */
+  /** Early 0.1.0 releases leave it out. */
   volumes: z.array(plannedVolumeSchema).default([]),
   /** Whether the plan can run. Only a dry run returns false; a real request fails instead. */
   canStart: z.boolean(),

@@ -57,13 +57,7 @@ async function askServer(
   context: CallContext,
 ): Promise<LiveServer> {
   const { address, cluster, kubeName, node, recovery } = record;
-  const condition = await calls
-    .call(readServerCondition, { node, id: cluster.id }, context)
-    .catch((error: unknown) => {
-      if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-      const message = `${name} runs an older version of Pi-Controller: upgrade it first`;
-      throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
-    });
+  const condition = await calls.call(readServerCondition, { node, id: cluster.id }, context);
   return { ...condition, node, name, kubeName, formerAddress: address, isUnfinished: recovery !== undefined };
 }
 

@@ -71,7 +71,7 @@ export const k3sActions = defineRootActions(
     }),
     /** Compares a template's files with what was written. */
     inspectK3sTemplate: rootAction({ effect: "read", run: inspectTemplate }),
-    /** Makes a unit that an earlier release wrote wait for K3s' data. Restarts nothing. */
+    /** Makes a unit that a release before 0.3.0 wrote wait for K3s' data. Restarts nothing. */
     guardK3sData: rootAction({ effect: "write", run: guardK3sData }),
     /** Whether K3s' disks and database are there, and how large the database is. */
     inspectK3sData: rootAction({

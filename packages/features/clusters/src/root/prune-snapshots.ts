@@ -9,7 +9,7 @@ const UNCOUNTED_NAME = /^before-(etcd|v\d+-\d+-\d+(-rc\d+)?-k3s\d+)-\d{14}$/;
 
 interface Snapshot {
   readonly name: string;
-  /** 0 if an earlier release took it. */
+  /** 0 if a release before 0.3.0 took it. */
   readonly sequence: number;
   readonly isComplete: boolean;
 }

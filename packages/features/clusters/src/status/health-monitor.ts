@@ -121,7 +121,7 @@ export class HealthMonitor {
     return clock.monotonic() - this.#operation.sinceMs < QUIET_OPERATION_MS;
   }
 
-  /** Updates the unit of a cluster that an earlier release created. */
+  /** Updates the unit of a cluster that a release before 0.3.0 created. */
   async #guardData(): Promise<void> {
     const { host, logger } = this.#components;
     if (this.#isGuarded) return;

@@ -13,7 +13,7 @@ const inputSchema = z.object({
   to: k3sVersionSchema,
   /** The other servers. */
   servers: z.array(nodeIdSchema),
-  /** The snapshot from before the upgrade. Plans of earlier releases do not name it. */
+  /** The snapshot from before the upgrade. Plans of early 0.1.0 releases do not name it. */
   snapshot: z.object({ name: z.string(), node: nodeIdSchema }).optional(),
 });
 

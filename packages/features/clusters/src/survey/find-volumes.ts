@@ -16,7 +16,7 @@ export interface VolumeQuery {
 /**
  * Lists the volumes on nodes from which a plan removes K3s.
  *
- * @throws MeshError FAILED_PRECONDITION if volumes are to be kept on a node whose older peer would delete them; the error of
+ * @throws MeshError FAILED_PRECONDITION if volumes are to be kept on a node with an early 0.1.0 release, which would delete them; the error of
  *   a node that does not answer
  */
 export async function findVolumes(
@@ -31,7 +31,7 @@ export async function findVolumes(
       return volumes.map((volume) => ({ node, nodeName, ...volume, claim: claimOf(volume.path), action }));
     } catch (error) {
       if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-      // An older peer cannot list its volumes, so the whole folder stands in for them.
+      // An early 0.1.0 release cannot list its volumes, so the whole folder stands in for them.
       if (action === "delete") {
         return [{ node, nodeName, path: K3S_VOLUMES_FOLDER, claim: null, bytes: null, action }];
       }

@@ -1,6 +1,6 @@
 // Checks machines for what a cluster's template needs of them.
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import { NO_TEMPLATE, type NodeFinding, type PlannedNode } from "../contract/index.ts";
 import { readLonghornFacts } from "../node-procedures.ts";
 import type { ClusterRecord } from "../records.ts";
@@ -89,11 +89,5 @@ async function checkLonghorn(
   use: LonghornUse,
   context: CallContext,
 ): Promise<readonly NodeFinding[]> {
-  try {
-    return longhornFindings(await calls.call(readLonghornFacts, { node }, context), use);
-  } catch (error) {
-    if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-    const message = "Its version of Pi-Controller cannot check what Longhorn needs";
-    return [finding("warning", message, "Upgrade it, or make sure that it has open-iscsi.")];
-  }
+  return longhornFindings(await calls.call(readLonghornFacts, { node }, context), use);
 }

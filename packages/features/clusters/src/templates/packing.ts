@@ -8,7 +8,7 @@ import type { PackedRevision } from "../records.ts";
 import { HIDDEN, withoutSecrets } from "./read-registries.ts";
 import { type Template, templateSchema } from "./template.ts";
 
-/** Earlier releases repeat a refused request every few seconds, and unpacking is slow. */
+/** Releases before 0.3.0 repeat a refused request every few seconds, and unpacking is slow. */
 const secrecy = new WeakMap<readonly PackedRevision[], boolean>();
 
 /** Compresses a template into base64. */

@@ -133,25 +133,13 @@ function needsOf(
   return before !== undefined && isDeepStrictEqual(startupFiles(before, role), after) ? "files" : "restart";
 }
 
-/** An older peer would ignore the template in its step, and start K3s without it. */
+/** Release 0.1.0 would start K3s without the template, and 0.2.0 cannot fetch its secrets. @throws MeshError `upgradeNeeded` */
 async function requireSupport(
-  { calls, nodes }: PlanningComponents,
+  { calls }: PlanningComponents,
   members: Nodes,
   context: CallContext,
 ): Promise<void> {
-  const answers = members.map(({ node }) =>
-    calls.call(confirmTemplateSupport, { node }, context).then(
-      () => [],
-      (error: unknown) => {
-        if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-        return [nodes.nameOf(node)];
-      },
-    ),
-  );
-  const older = (await Promise.all(answers)).flat();
-  if (older.length === 0) return;
-  const message = `Templates need a newer version of Pi-Controller: upgrade ${older.join(", ")} first`;
-  throw new MeshError("FAILED_PRECONDITION", message);
+  await Promise.all(members.map(({ node }) => calls.call(confirmTemplateSupport, { node }, context)));
 }
 
 /** @throws MeshError FAILED_PRECONDITION if turning Traefik on would cut off a program */

@@ -1,5 +1,5 @@
 import { refusalOf } from "@pi-controller/feature/signing";
-import type { AskingNode, OperationPlan, StepContext } from "@pi-controller/operations";
+import type { AskingNode, StepContext } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import { RecentMap, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -78,22 +78,6 @@ export class TemplateLoans {
     for (const node of placement.sourcesOf(record)) {
       const answer = await step.ask(node, TEMPLATE_QUESTION, reference).catch(() => undefined);
       if (await settings.keep(record, packedRevisionsSchema.safeParse(answer).data)) return;
-    }
-  }
-
-  /** Lets the nodes of a plan fetch its templates. Earlier releases need this, because their steps ask for nothing. */
-  async lendForPlan(
-    { steps }: Pick<OperationPlan, "steps">,
-    call: CallContext,
-    cluster: string,
-  ): Promise<void> {
-    const { nodes, placement, settings } = this.#components;
-    for (const { record } of settings.all()) {
-      const { secretDigest: digest } = record;
-      const borrowers = steps.filter((step) => isUsedBy(step, record)).map(({ node }) => node);
-      if (digest === null || borrowers.length === 0) continue;
-      const lenders = [nodes.self, ...placement.sourcesOf(record)];
-      await Promise.all(lenders.map((node) => this.#askToLend({ node, digest, borrowers, cluster }, call)));
     }
   }
 

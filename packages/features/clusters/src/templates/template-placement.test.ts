@@ -144,12 +144,10 @@ describe("a node that does not hold a template", () => {
     expect(await (await startMesh("name: mine")).fetch()).toHaveLength(1);
   });
 
-  it("can fetch its secrets only for a few minutes after a plan has named the node", async () => {
-    const { fetch, mesh, planOf, storeOf } = await startMesh();
+  it("can fetch its secrets only for a few minutes after an admin has lent them to it", async () => {
+    const { digest, fetch, mesh, outsider } = await startMesh();
     await expect(fetch()).rejects.toThrow("has secrets");
-    await mesh.run(
-      (await storeOf("b")).loans.lendForPlan(planOf("clusters.join"), mesh.caller({ at: "b" }), "home"),
-    );
+    await mesh.call(lendTemplate, { node: mesh.node("a").id, digest, borrowers: [mesh.node(outsider).id] });
     expect(await fetch()).toHaveLength(1);
     await mesh.clock.advance(300_000);
     await expect(fetch()).rejects.toThrow("has secrets");

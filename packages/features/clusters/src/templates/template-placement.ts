@@ -51,7 +51,7 @@ export class TemplatePlacement implements Service {
       saltOf: (revisions) => revisions.map(({ salt }) => salt).join(),
       isNeededHere: ({ name }) => ownKubeNode(components).get()?.template?.name === name,
     });
-    // An earlier release hands nothing over, so a template that was saved there has to be fetched.
+    // A release before 0.3.0 hands nothing over, so a template that was saved there has to be fetched.
     this.#fetcher = secretFetcher(
       components,
       settings,

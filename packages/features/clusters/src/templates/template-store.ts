@@ -133,7 +133,7 @@ export class TemplateStore implements Service {
     return stored && { name, revision, template: unpack(stored.packed) };
   }
 
-  /** Whether another member may still have a template's contents. An earlier release does not announce that. */
+  /** Whether another member may still have a template's contents. A release before 0.3.0 does not announce that. */
   mayBeHeld(name: string): boolean {
     const { nodes } = this.#components;
     const isUnverified = this.#settings.records.unverifiedAt(name) !== undefined;

@@ -27,7 +27,7 @@ export function clusterUsage(
     const sample = machine?.metrics.value;
     if (!isAlive || !sample) return [];
     const cores = machine.board?.cpuCores ?? 0;
-    // Earlier releases measure only the system's disk.
+    // Releases before 0.3.0 measure only the system's disk.
     const storage = health?.storage ?? { totalBytes: sample.diskTotalBytes, usedBytes: sample.diskUsedBytes };
     return [{ ...sample, ...storage, cores, usedCores: cores * (sample.cpuUsage ?? 0) }];
   });

@@ -56,7 +56,7 @@ export type OverruledChange = z.infer<typeof overruledChangeSchema>;
 /** Overruled changes are listed apart, because programs expect distinct numbers and known states in `items`. */
 const historySchema = z.object({
   items: z.array(historyEntrySchema),
-  /** Earlier releases omit it. */
+  /** Releases before 0.2.0 omit it. */
   overruled: z.array(overruledChangeSchema).optional(),
 });
 export type History = z.infer<typeof historySchema>;

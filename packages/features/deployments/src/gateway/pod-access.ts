@@ -111,7 +111,7 @@ export class GatewayConfig implements Service {
     const { port, protocol } = new URL(apiUrl());
     const { rootCertificate, rootReplacement } = trust.view;
     const data = {
-      // Nodes of earlier releases need the old root until its replacement is finished.
+      // Nodes of early 0.1.0 releases need the old root until its replacement is finished.
       "ca.crt": rootCertificate + (rootReplacement?.isFinished === false ? rootReplacement.previous : ""),
       port: port || (protocol === "http:" ? "80" : "443"),
     };

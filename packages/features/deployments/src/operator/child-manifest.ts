@@ -7,7 +7,7 @@ export const HASH_ANNOTATION = `${GROUP}/hash`;
 /** The generation of the ClassRuntime that a child was last rendered from. */
 const GENERATION_ANNOTATION = `${GROUP}/generation`;
 /**
- * The generation of a fenced child. Its `GENERATION_ANNOTATION` is the highest possible, so an earlier release takes its own view
+ * The generation of a fenced child. Its `GENERATION_ANNOTATION` is the highest possible, so a release before 0.2.0 takes its own view
  * to be out of date, and leaves the child alone.
  */
 const FENCED_GENERATION_ANNOTATION = `${GROUP}/fenced-generation`;

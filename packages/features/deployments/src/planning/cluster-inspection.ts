@@ -26,7 +26,7 @@ interface PersistentVolume {
   };
 }
 
-/** Asks all live servers, because any of them may become the leader, and one of an earlier release does not know the request. */
+/** Asks all live servers, because any of them may become the leader, and one of a release before 0.2.0 does not know the request. */
 export async function askServers(
   { calls, logger, nodes }: Pick<DeploymentsContext, "calls" | "logger" | "nodes">,
   cluster: MeshCluster,

@@ -38,12 +38,12 @@ function syncMsOf({ board, dataDisk }: PlanNode): number | null {
   return dataDisk?.bytes === volumesDiskOf(board?.storage)?.bytes ? (dataDisk?.syncMs ?? null) : null;
 }
 
-/** A USB disk that was never measured counts as an SSD, so that apps can stay where earlier releases put them. */
+/** A USB disk that was never measured counts as an SSD, so that apps can stay where releases before 0.2.0 put them. */
 export function isAssumedSsd(node: PlanNode): boolean {
   return volumesDisk(node) === "usb" && syncMsOf(node) === null;
 }
 
-/** The system disk counts too: earlier releases judged only that, and volumes tie their apps to those nodes. */
+/** The system disk counts too: releases before 0.3.0 judged only that, and volumes tie their apps to those nodes. */
 function hasDisk(node: PlanNode, wanted: keyof typeof DISK_NAMES): boolean {
   const storage = node.board?.storage ?? [];
   const system = storage.find(({ root }) => root);

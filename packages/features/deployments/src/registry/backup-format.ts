@@ -13,7 +13,7 @@ export type SavedPolicy = z.infer<typeof savedPolicySchema>;
 export const savedSchema = z.object({
   packages: z.array(z.looseObject({ name: z.string(), version: z.string() })),
   deployments: z.array(z.looseObject({ name: z.string() })),
-  /** Earlier releases neither save nor read these. */
+  /** Releases before 0.2.0 neither save nor read these. */
   backupPolicies: z.array(savedPolicySchema).optional(),
 });
 export type Saved = z.infer<typeof savedSchema>;

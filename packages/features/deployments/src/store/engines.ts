@@ -7,7 +7,7 @@ export interface EngineFacts {
   /** The official image, which exists for amd64 and arm64. */
   readonly image: string;
   /** The memory request of one replica. */
-  /** The image of earlier releases. A mesh to which only this one was uploaded may have no internet, and keeps using it. */
+  /** The image of releases before 0.2.0. A mesh to which only this one was uploaded may have no internet, and keeps using it. */
   readonly formerImage?: string;
   readonly memoryRequestBytes: number;
   /** etcd syncs so often that it wears out an SD card, and loses its leader whenever the card stalls. */

@@ -25,7 +25,7 @@ export class TrackedClaim {
   constructor(claim: Claim) {
     const { assignedNode, reservation } = claim.object.status ?? {};
     this.claim = claim;
-    // Earlier releases kept only the annotation while an object had lost its pin.
+    // Early 0.1.0 releases kept only the annotation while an object had lost its pin.
     this.node = assignedNode ?? (reservation === undefined ? undefined : annotatedNodeOf(claim.object));
     this.isBound = this.node !== undefined && reservation !== undefined;
   }

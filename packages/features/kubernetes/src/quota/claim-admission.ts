@@ -39,7 +39,7 @@ export async function awaitAdmission(
   }
 }
 
-/** A controller of an earlier release writes a status without `claims`, and will never give a verdict. */
+/** A controller of an early 0.1.0 release writes a status without `claims`, and will never give a verdict. */
 function countsClaims({ status }: QuotaObject): boolean {
   return status === undefined || status.claims !== undefined;
 }
@@ -50,7 +50,7 @@ async function listQuotas(kube: Pick<KubeClient, "get">, namespace: string): Pro
     return (await kube.get<{ readonly items: readonly QuotaObject[] }>(path)).items;
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // 404: the cluster has no such kind. 403: it has the roles of an earlier release, where quotas do not cover pods.
+    // 404: the cluster has no such kind. 403: it has the roles of an early 0.1.0 release, where quotas do not cover pods.
     if (error.status === 404 || error.status === 403) return [];
     throw new MeshError("UNAVAILABLE", `Could not read the GPIOQuotas of ${namespace}: ${error.message}`);
   }

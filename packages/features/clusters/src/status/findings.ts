@@ -1,4 +1,4 @@
-import { type Finding, nodeProblemKey } from "@pi-controller/feature/problems";
+import { type Finding, nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { clusterOutageKey } from "@pi-controller/kube/failures";
 import type { NodeId } from "@pi-controller/schema";
@@ -93,12 +93,13 @@ export function departureFindings(nodeName: string): Finding[] {
   return ALL_KEYS.map((key) => ({ key, recovery, text }));
 }
 
+interface Place {
+  readonly cluster: string;
+  readonly nodeName: string;
+}
+
 /** Words the result of one check for the list of problems. */
-export function findingOf(
-  check: string,
-  verdict: Verdict,
-  { cluster, nodeName }: { readonly cluster: string; readonly nodeName: string },
-): Finding {
+export function findingOf(check: string, verdict: Verdict, { cluster, nodeName }: Place): Finding {
   const key = checkKey(check);
   if (verdict === undefined || verdict?.isSilent) return { undecided: key };
   const wordings: Readonly<Record<string, Wording>> = CHECKS;
@@ -115,5 +116,18 @@ export function findingOf(
     right: { verb: "get", resource: "clusters", name: cluster },
     causes: verdict.causedBy?.map(nodeProblemKey) ?? [check === "disk" ? "disk" : clusterOutageKey(cluster)],
     alert: { topic: "nodes", graceMs: verdict.graceMs ?? GRACE_MS },
+  };
+}
+
+/** A cordon is deliberate, but easily forgotten, and leaves its cluster degraded. */
+export function cordonReminder({ cluster, nodeName }: Place): Problem {
+  return {
+    key: checkKey("cordon"),
+    severity: "info",
+    title: `Cluster ${cluster}: ${nodeName} is cordoned`,
+    remedy: `To let it take new pods again, run: pictl clusters uncordon ${cluster} ${nodeName}`,
+    page: `clusters/${cluster}`,
+    manual: "guides/workloads#maintenance",
+    right: { verb: "get", resource: "clusters", name: cluster },
   };
 }

@@ -79,7 +79,7 @@ function monitorOf(self: string, datastore: "etcd" | "sqlite" = "etcd") {
       .findings()
       .filter(isProblem)
       .map(({ remedy }) => remedy);
-  /** Runs the next periodic check. @returns the texts of the problems that are worth an alert */
+  /** Runs the next periodic check. @returns the texts of the problems that are listed */
   const check = async (changes: Changes = {}): Promise<string[]> => {
     observe.mockResolvedValue({ ...HEALTHY, ...changes });
     await clock.advance(120_000);
@@ -224,6 +224,15 @@ it("names the offline servers as the causes of a lost quorum", async () => {
       alert: { topic: "nodes", graceMs: 300_000 },
     },
   ]);
+});
+
+it("lists a cordon until it is lifted", async () => {
+  const { check } = monitorOf("a");
+  const node = { metadata: { name: "a" }, spec: { unschedulable: true }, status: { conditions: [READY] } };
+  expect(await check({ api: { identity: "ours", node } })).toEqual([
+    expect.stringContaining("uncordon home a"),
+  ]);
+  expect(await check()).toEqual([]);
 });
 
 function findingsAfterRestart(record: object | undefined) {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Finding } from "@pi-controller/feature/problems";
 import type { HostFacts } from "@pi-controller/hosts";
+import { isCordoned } from "../kube/kube-nodes.ts";
 import {
   type KubeHealthRecord,
   type KubeNodeRecord,
@@ -8,7 +9,7 @@ import {
   OTHER_FEATURES,
 } from "../records.ts";
 import { runningOperation } from "../running-operation.ts";
-import { CHECKS, type Fault, type Findings, findingOf, type Verdict } from "./findings.ts";
+import { CHECKS, cordonReminder, type Fault, type Findings, findingOf, type Verdict } from "./findings.ts";
 import { judgeDatastore } from "./judge-datastore.ts";
 import { judgeNode } from "./judge-node.ts";
 import { type HealthComponents, type Membership, type Observation, observeNode } from "./observe-node.ts";
@@ -28,6 +29,7 @@ interface Result {
   readonly record: KubeNodeRecord;
   readonly findings: Findings;
   readonly settings: Reports;
+  readonly hasCordon: boolean;
 }
 
 /** Checks this node's part in its cluster, and publishes the result when it changes. */
@@ -63,8 +65,10 @@ export class HealthMonitor {
     // It may have left its cluster meanwhile.
     if (own.get(cluster) === undefined) return;
     const findings = seen === undefined ? { k3s: { text: CANNOT_CHECK } } : this.#judge(membership, seen);
+    const kubeNode = seen?.api?.node;
+    const hasCordon = kubeNode !== undefined && isCordoned(kubeNode) && !this.#isChanging(cluster.id);
     // Set before the write, so that alerts also work on a full card.
-    this.#result = { record, findings, settings: settingsDrift(seen) };
+    this.#result = { record, findings, hasCordon, settings: settingsDrift(seen) };
     const drift = [...this.#verdicts(this.#result).values()]
       .flatMap((finding) => finding?.text.split("\n") ?? [])
       .map((text) => text.slice(0, 300))
@@ -82,9 +86,10 @@ export class HealthMonitor {
     const place = { cluster: record.cluster.id, nodeName: nodes.nameOf(record.node) };
     const isExpected = ({ normalUntilMs = 0 }: Fault): boolean =>
       this.#isChanging(place.cluster) || clock.monotonic() < normalUntilMs;
-    return Array.from(this.#verdicts(result), ([check, verdict]) =>
+    const findings = Array.from(this.#verdicts(result), ([check, verdict]) =>
       findingOf(check, verdict && isExpected(verdict) ? undefined : verdict, place),
     );
+    return result.hasCordon ? [...findings, cordonReminder(place)] : findings;
   }
 
   #verdicts({ findings, settings }: Result): ReadonlyMap<string, Verdict> {

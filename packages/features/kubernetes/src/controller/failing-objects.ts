@@ -1,6 +1,7 @@
 import { nodeProblemKey } from "@pi-controller/feature/problems";
 import type { Failure } from "@pi-controller/kube/failures";
 import type { ClusterNode } from "../ports.ts";
+import { STOPPED } from "./claim-status.ts";
 import type { TrackedClaim } from "./tracked-claim.ts";
 
 const NO_RESPONSE =
@@ -12,13 +13,16 @@ export function failingObjects(entries: readonly TrackedClaim[], nodes: readonly
     const reason = failureReason(entry);
     if (reason === undefined) return [];
     const { name, namespace } = entry.claim.object.metadata;
-    // An object without a node may be waiting for the one that it selects.
-    const wanted = entry.node ?? entry.claim.spec.nodeSelector?.["kubernetes.io/hostname"];
-    const causes = nodes
-      .filter(({ kubeName }) => kubeName === wanted)
-      .map(({ node }) => nodeProblemKey(node));
-    return [{ kind: entry.claim.kind, namespace, name, reason, causes }];
+    return [{ kind: entry.claim.kind, namespace, name, reason, causes: causesOf(entry, nodes) }];
   });
+}
+
+function causesOf(entry: TrackedClaim, nodes: readonly ClusterNode[]): string[] {
+  // An object without a node may be waiting for the one that it selects.
+  const wanted = entry.node ?? entry.claim.spec.nodeSelector?.["kubernetes.io/hostname"];
+  const ids = nodes.filter(({ kubeName }) => kubeName === wanted).map(({ node }) => node);
+  if (entry.condition("Ready")?.reason !== STOPPED.reason) return ids.map(nodeProblemKey);
+  return ["mesh", ...ids].map((scope) => `stop ${scope}`);
 }
 
 function failureReason(entry: TrackedClaim): string | undefined {

@@ -368,6 +368,12 @@ describe("the list of problems", () => {
       expect(await problemsAfter(5_000)).toMatchObject([{ causes: [nodeProblemKey("pi-a")] }]);
   });
 
+  it("blames an emergency stop for an object that waits for its end", async () => {
+    for (const owner of Object.values(cluster.owners)) owner.isStopped = true;
+    create("fan");
+    expect(await problemsAfter(60_000)).toMatchObject([{ causes: ["stop mesh"] }]);
+  });
+
   it("has an object whose node has left the cluster", async () => {
     cluster.members = ["pi-b"];
     await cluster.lead();

@@ -48,7 +48,11 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   const machine = createMachineFeatures(member, context, { address, apps, clusters, offers, pins });
   const mesh = createMeshFeatures(member, context, { features, locks, power: machine.power });
   return {
-    files: { earlyServices: [files], services: [packages] },
+    files: {
+      earlyServices: [files],
+      services: [packages],
+      problems: member.state.problems(context(manifests.roster).nodes),
+    },
     pins,
     address,
     backups,

@@ -1,5 +1,5 @@
 // What the owner is told about a node's state files.
-import type { NodeId } from "@pi-controller/schema";
+import { isManaged, type NodeId } from "@pi-controller/schema";
 import { type Finding, finding, type Problem } from "../problems.ts";
 import type { Damage } from "./damaged-copies.ts";
 import type { FileCondition } from "./managed-content.ts";
@@ -44,13 +44,16 @@ export function conditionFindings(
 
 export function damageProblem(node: NamedNode, { file, suffix }: Damage): Problem {
   const copy = file.name + suffix;
+  const isSalvaged = isManaged(file) && !file.isSealed;
   return {
     ...aboutDiskOf(node),
     // With the time, so that new damage is reported although earlier damage was dismissed.
     key: `damaged ${copy}`,
     severity: "warning",
     title: `The file ${file.name} on ${node.name} was damaged`,
-    text: `It was set aside, and any intact entries are still in use. As for the rest, ${file.ifLost}.`,
+    text: isSalvaged
+      ? `It was set aside, and any intact entries are still in use. As for the rest, ${file.ifLost}.`
+      : `It was set aside: ${file.ifLost}.`,
     remedy: `Check what is missing. Then dismiss this, or delete ${copy} from the data directory. Replace the card if it happens again.`,
     manual: "guides/disks#files-that-are-set-aside",
   };

@@ -12,9 +12,10 @@ import {
   type ManagedKeyOf,
   type Manifest,
   MeshError,
+  type NodeId,
   type StateFile,
 } from "@pi-controller/schema";
-import type { Finding } from "../problems.ts";
+import type { Finding, ProblemSource } from "../problems.ts";
 import { type Damage, damageAmong } from "./damaged-copies.ts";
 import { directoryDisk, type StateDisk, type StoredText } from "./disk.ts";
 import type { StateFormat } from "./formats.ts";
@@ -98,7 +99,11 @@ export class StateStore implements Service {
     return format.handleOf(content);
   }
 
-  /** For `ProblemSource.current`. @param node this node */
+  problems(nodes: { readonly self: NodeId; nameOf(node: NodeId): string }): ProblemSource {
+    return { current: () => this.findings({ id: nodes.self, name: nodes.nameOf(nodes.self) }) };
+  }
+
+  /** @param node this node */
   findings(node: NamedNode): Finding[] {
     return [
       ...[...this.#contents.values()].flatMap(({ condition }) => conditionFindings(node, condition)),

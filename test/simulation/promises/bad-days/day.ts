@@ -2,11 +2,14 @@ import { errorMessage } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@pi-controller/schema";
 import { type Home } from "./home.ts";
 import { Refusal } from "./http.ts";
+import { expectBrokenListed, expectRecovered, listedKeys } from "./problems.ts";
 import type { Plot, Step, Story, TroubleKind } from "./story.ts";
 
 /** The only answer that leaves open whether a change was made. */
 const TIMED_OUT = 504;
 const INTERNAL_ERROR = 500;
+
+const PROBLEMS = { title: "the list of problems" };
 
 interface Thread {
   readonly story: Story;
@@ -21,6 +24,7 @@ export class Day {
   readonly failures = new Map<string, string>();
   readonly #home: Home;
   readonly #threads: Thread[] = [];
+  #problemsBefore: readonly string[] = [];
 
   constructor(home: Home) {
     this.#home = home;
@@ -39,9 +43,10 @@ export class Day {
     await this.#home.skip(HOUR_MS / 2);
     await this.#home.wait(10_000);
     await this.check("before the trouble");
+    this.#problemsBefore = await listedKeys(this.#home.first);
   }
 
-  /** Makes each story's second change. @param options.after runs as soon as a change has been answered */
+  /** Makes each story's second change, and checks the list of problems. @param options.after runs as soon as a change has been answered */
   async change({
     after,
     mayBeRefused = false,
@@ -62,6 +67,9 @@ export class Day {
         await after?.();
       });
     }
+    await this.#attempt(PROBLEMS, "during the trouble", () =>
+      expectBrokenListed(this.#home, this.#home.entry),
+    );
   }
 
   /** Checks that the features work on the shed while the trouble lasts. */
@@ -91,6 +99,9 @@ export class Day {
       thread.steps = [2];
     }
     await this.check("after the last change");
+    await this.#attempt(PROBLEMS, "after the trouble", () =>
+      expectRecovered(this.#home, this.#problemsBefore),
+    );
     await this.#home.skip(DAY_MS - (this.#home.clock.now() % DAY_MS) + 8 * HOUR_MS);
     await this.#home.wait(MINUTE_MS - 5_000);
     await this.#forEach("on the next morning", async ({ plot }) => plot.nextMorning?.());
@@ -111,7 +122,7 @@ export class Day {
     await Promise.all(this.#threads.map((thread) => this.#attempt(thread.story, when, () => work(thread))));
   }
 
-  async #attempt({ title }: Story, when: string, work: () => Promise<unknown>): Promise<void> {
+  async #attempt({ title }: Pick<Story, "title">, when: string, work: () => Promise<unknown>): Promise<void> {
     if (this.failures.has(title)) return;
     try {
       await work();

@@ -83,7 +83,8 @@ async function upgradeTo(file: string): Promise<void> {
   if (installed === null || installed === version) return;
   if (comparePackageVersions(installed, version) > 0) {
     throw new Error(
-      `This machine has ${installed}, which is newer than this build, ${version}. Run: git pull`,
+      `This machine has ${installed}, which is newer than this build, ${version}. Run: git pull\n` +
+        `If the clock was wrong during the build, correct it and delete ${file}`,
     );
   }
   if (!(await isPeerRunning())) return;

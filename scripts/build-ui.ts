@@ -28,7 +28,7 @@ export const MANUAL_SOURCES: readonly string[] = [
   "pnpm-lock.yaml",
 ];
 
-/** What Vite generates, as opposed to what it copies from ui/public. */
+/** The files that Vite generates. Those that it copies from ui/public are not compressed. */
 const COMPRESSED_FILES = ["index.html", "sw.js", "assets/*.{css,js,svg}"];
 
 /** Builds the UI and the manual as they ship, one step at a time to save memory. @throws Error when a build fails */

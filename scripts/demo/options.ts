@@ -38,7 +38,7 @@ interface Settings {
   readonly isEmpty: boolean;
 }
 
-/** What each of the demo's processes passes to the next, as JSON. */
+/** The options that the demo passes to its child processes, as JSON. */
 export interface DemoOptions extends Settings {
   /** The absolute path of the folder with the peers' data directories. */
   readonly directory: string;

@@ -119,7 +119,7 @@ describe("npm test", () => {
     expect(parseRequest(["--affected=main"]).changedSince).toBe("main");
   });
 
-  it("adds the static checks with --checks, and runs the same tests", () => {
+  it("adds only the static checks when --checks is given", () => {
     expect(parseRequest(["quick"]).hasChecks).toBe(false);
     expect(parseRequest(["quick", "--checks"]).hasChecks).toBe(true);
     expect(plan("quick", "--checks")).toEqual(plan("quick"));

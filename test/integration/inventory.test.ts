@@ -53,6 +53,7 @@ const OWN = [
   "GET /api/v1/mesh/clock",
   "GET /api/v1/mesh/time-zone",
   "GET /api/v1/openapi.json",
+  "GET /api/v1/problems",
   "GET /api/v1/protos",
   "GET /api/v1/protos/{fileName}",
   "GET /api/v1/session/second-factor",

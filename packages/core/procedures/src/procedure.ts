@@ -177,6 +177,11 @@ export interface ProcedureDefinition<
   readonly changesWithPassword?: ChangeKind;
   /** The input has a code of the caller's second factor, which the handler checks. So the gateway asks for none. */
   readonly takesCode?: true;
+  /**
+   * With the right `authenticated`: the handler returns only what the caller has the right to see. So it is also open to callers
+   * that have rights but no account, such as wall tablets and jobs.
+   */
+  readonly isFilteredByRights?: true;
   /** Also open to a session whose user still has to set up a required second factor. */
   readonly isOpenBeforeSecondFactor?: true;
   /** The call involves a secret, so it is audited even though it changes nothing. */

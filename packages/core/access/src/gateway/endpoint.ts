@@ -16,6 +16,7 @@ export interface Endpoint {
   readonly withForce?: Right | undefined;
   readonly allUsersRight?: ProcedureDefinition["allUsersRight"] | undefined;
   readonly isUrgent?: true | undefined;
+  readonly isFilteredByRights?: true | undefined;
   readonly isOpenBeforeSecondFactor?: true | undefined;
   readonly isSecret?: true | undefined;
   readonly isFrequent?: true | undefined;

@@ -138,6 +138,14 @@ describe("authorization", () => {
     );
   });
 
+  it.each(["job", "tablet", "unix-group"] as const)(
+    "lets a %s call a procedure that filters by rights",
+    (via) => {
+      const endpoint = { right: "authenticated", isFilteredByRights: true } as const;
+      expect(attempt({ via, rulesOnly: true }, endpoint)).not.toThrow();
+    },
+  );
+
   it("applies the policy for sensitive changes", () => {
     expect(attempt({ via: "job" }, { changes: "configuration" })).toThrow(
       "A job cannot change configuration",

@@ -161,7 +161,7 @@ export class Gateway implements Service {
         { manual: "guides/users#add-a-second-factor" },
       );
     }
-    if (principal.rulesOnly === true && right === "authenticated") {
+    if (principal.rulesOnly === true && right === "authenticated" && endpoint.isFilteredByRights !== true) {
       if (principal.via === "unix-group") throw needsLogin();
       if (principal.via === "job")
         throw new MeshError("PERMISSION_DENIED", "Only users can do this, not jobs", {

@@ -189,6 +189,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
       isSampled,
       changes: definition.changes,
       takesCode: definition.takesCode,
+      isFilteredByRights: definition.isFilteredByRights,
       isOpenBeforeSecondFactor: definition.isOpenBeforeSecondFactor,
     },
     fromOtherNodes: http.fromOtherNodes,

@@ -35,6 +35,7 @@ export const listProblems = procedure({
   }),
   output: z.object({ items: z.array(problemViewSchema) }),
   right: "authenticated",
+  isFilteredByRights: true,
   effect: "read",
   isUntimed: true,
   http: { method: "GET", path: "/api/v1/problems" },

@@ -128,7 +128,7 @@ export const actorSchema = z.object({
   type: z.enum(["user", "rule", "mqtt", "timer", "restart", "stop"]),
   /** The name of the user or rule. A timer is named `schedule` if it is a thermostat's. */
   name: z.string().max(128).optional(),
-  /** Set if `name` is a thermostat device. Its type is `rule`, because earlier releases refuse unknown types. */
+  /** Set if `name` is a thermostat device. Its type is `rule`, because releases before 0.2.0 refuse unknown types. */
   isThermostat: z.literal(true).optional(),
   /** Likewise, set if `name` is a sequence. */
   isSequence: z.literal(true).optional(),
@@ -190,7 +190,7 @@ export const deviceStateSchema = z.object({
   inputsAt: timestampSchema.optional(),
   /**
    * What a counter has counted, without its start count. Where the count jumps, because it is set, moved or restored, this
-   * starts again at zero. For a sensor with `meter`, the sum of its total's plausible rises. Nodes of earlier releases give none.
+   * starts again at zero. For a sensor with `meter`, the sum of its total's plausible rises. Nodes of releases before 0.2.0 give none.
    */
   consumed: z.number().optional(),
   /** How much of `consumed` came from wrong readings. Since `consumed` must not fall, it stands still until that much has been used. */
@@ -212,7 +212,7 @@ export const deviceStateSchema = z.object({
   changedAt: timestampSchema.optional(),
   /** When a timed command, the maximum on-time or a thermostat's override ends. */
   until: timestampSchema.optional(),
-  /** Only for an output that has values. Nodes of earlier releases give none. */
+  /** Only for an output that has values. Nodes of releases before 0.2.0 give none. */
   reason: reasonSchema.optional(),
   /** Only for a device that can be blocked or can trip. A thermostat shows that of its output. */
   protection: protectionSchema.optional(),

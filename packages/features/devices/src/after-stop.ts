@@ -10,7 +10,7 @@ interface Output {
 export interface AfterStop<Device> {
   /** The outputs that will go on, each with a text such as "thermostat frost-guard wants it on". */
   readonly resuming: readonly { readonly device: Device; readonly why: string }[];
-  /** The names of the nodes whose outputs are unknown: they are unreachable, or run an earlier release. */
+  /** The names of the nodes whose outputs are unknown: they are unreachable, or run 0.1.0. */
   readonly unknownNodes: readonly string[];
 }
 

@@ -29,6 +29,7 @@ export const createAtOwner = procedure({
   }),
   output: ownedSchema,
   right: createDevice.right,
+  needs: [{ capability: "features-0.3", to: "add this device" }],
   at,
 });
 
@@ -38,6 +39,7 @@ export const updateAtOwner = procedure({
   input: updateDevice.input.omit({ secrets: true }).extend({ node }),
   output: ownedSchema,
   right: updateDevice.right,
+  needs: [{ capability: "features-0.3", to: "change this device" }],
   at,
 });
 
@@ -63,6 +65,7 @@ export const setAtOwner = procedure({
   input: setDevice.input.extend({ node }),
   output: deviceStateSchema,
   right: setDevice.right,
+  needs: [{ capability: "features-0.3", to: "fade an output", fields: ["overSeconds"] }],
   at,
 });
 

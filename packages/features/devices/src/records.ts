@@ -2,8 +2,8 @@ import { actorSchema, channelSchema, deviceNameSchema, protectionSchema } from "
 import { defineCollection } from "@pi-controller/document";
 import { dnsLabelSchema, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { hasNewerClass, needsNewerClient } from "./contract/compatibility.ts";
-import { type DeviceSettings, deviceSchema, wiringOfClass } from "./contract/index.ts";
+import { fromSharedSettings, sharedSettingsSchema, toSharedSettings } from "./compat/shared-settings.ts";
+import { deviceSchema } from "./contract/index.ts";
 
 /** A device as its node stores it: the user's settings, and what follows from them. */
 export const deviceRecordSchema = z.object({
@@ -37,54 +37,6 @@ export const originalSchema = z.object({
   protection: storedProtectionSchema.optional(),
 });
 export type Original = z.infer<typeof originalSchema>;
-
-/**
- * Settings as documents and backups hold them. Release ca314f6b strips what it does not know, and would then move or restore
- * an expander's pin 3 as GPIO3. So such a device has `guardedGpio` instead of `gpio`: that release still lists it and keeps
- * its name taken, but cannot create it. It would also invert a motion sensor, so the wiring that a class implies is spelled out.
- */
-export const sharedSettingsSchema = deviceSchema.shape.settings.extend({
-  guardedGpio: deviceSchema.shape.settings.shape.gpio,
-  /** Likewise, release 0.2.0 would move or restore a device without its protection. A shutter only needs to lack one pin. */
-  protectedPins: deviceSchema.shape.settings.pick({ gpio: true, closeGpio: true }).optional(),
-  /** A class that release 0.2.0 refuses. It sees a plain contact instead, so its rules can still read the device. */
-  newerClass: deviceSchema.shape.settings.shape.class,
-  /** The settings that the user has not given, and that only spell out the class. */
-  impliedByClass: z.array(z.string().max(32)).max(8).optional(),
-});
-type SharedSettings = z.infer<typeof sharedSettingsSchema>;
-
-export function toSharedSettings(given: DeviceSettings, protection?: StoredProtection): SharedSettings {
-  if (hasNewerClass(given)) {
-    const { class: newerClass, ...others } = given;
-    return { ...toSharedSettings(others, protection), newerClass };
-  }
-  if (protection !== undefined) {
-    const { closeGpio, gpio, ...others } = given;
-    return {
-      ...others,
-      protectedPins: { ...(gpio !== undefined && { gpio }), ...(closeGpio !== undefined && { closeGpio }) },
-    };
-  }
-  const wiring = wiringOfClass(given);
-  const impliedByClass = given.pull === undefined ? ["activeLow", "pull"] : ["activeLow"];
-  const settings: SharedSettings = wiring === undefined ? given : { ...given, ...wiring, impliedByClass };
-  const { gpio, ...others } = settings;
-  return gpio !== undefined && needsNewerClient(settings) ? { ...others, guardedGpio: gpio } : settings;
-}
-
-export function fromSharedSettings({
-  guardedGpio,
-  impliedByClass = [],
-  newerClass,
-  protectedPins,
-  ...settings
-}: SharedSettings): DeviceSettings {
-  if (newerClass !== undefined) settings.class = newerClass;
-  if (impliedByClass.includes("activeLow")) delete settings.activeLow;
-  if (impliedByClass.includes("pull")) delete settings.pull;
-  return guardedGpio === undefined ? { ...settings, ...protectedPins } : { ...settings, gpio: guardedGpio };
-}
 
 const publishedRecordSchema = deviceRecordSchema.extend({
   settings: sharedSettingsSchema,

@@ -1,5 +1,4 @@
 import type { BackupPart, PartComparison } from "@pi-controller/feature/backup";
-import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { getDevice, operating } from "./contract/index.ts";
 import { devicesCollection } from "./records.ts";
@@ -76,23 +75,13 @@ it.each([true, undefined] as const)(
   },
 );
 
-it("restores only unprotected outputs on a node of an earlier release", async () => {
-  const home = await DeviceMesh.start();
-  const unknown = new MeshError("INVALID_ARGUMENT", "Invalid", {
-    fields: [{ field: "original", message: "unknown field" }],
-  });
-  const calls: Request["calls"] = {
-    call: (definition, input, context) =>
-      Object.hasOwn(input, "original")
-        ? Promise.reject(unknown)
-        : home.mesh.peer("a").dispatcher.call(definition, input, context),
-  };
-  await expect(
-    restore(home, [lamp, { ...lamp, name: "pump", protection: { rules: [] } }], { calls }),
-  ).rejects.toMatchObject({
-    details: { fields: [{ field: "node", message: expect.stringContaining("cannot block or trip") }] },
-  });
-  expect(await home.names()).toEqual(["lamp"]);
+it("restores no device on a node of 0.2.0", async () => {
+  const home = await DeviceMesh.start({}, { nodes: 2 });
+  await home.mesh.describe("b", { release: "0.2.0" });
+  await expect(restore(home, [{ ...lamp, node: home.id("b"), nodeName: "b" }])).rejects.toThrow(
+    "upgrade it first",
+  );
+  expect(await home.names()).toEqual([]);
 });
 
 it("removes settings that were added since the backup", async () => {

@@ -10,11 +10,10 @@ import {
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { fromSharedSettings, toSharedSettings } from "./compat/shared-settings.ts";
 import { createDevice, isOutput, updateDevice } from "./contract/index.ts";
 import { inOrderOfCreation } from "./creation-order.ts";
-import { unknownFieldsOf, unknownSettingError } from "./older-nodes.ts";
 import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
-import { fromSharedSettings, toSharedSettings } from "./records.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
 
 /** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
@@ -154,20 +153,13 @@ function differenceOf(
 
 /** @throws MeshError as `devices.create` */
 async function recreate(
-  { name, node, nodeName, protection, settings, tripsByDefault, values }: SavedDevice,
+  { name, node, protection, settings, tripsByDefault, values }: SavedDevice,
   { calls, context }: PartRestoreRequest,
 ): Promise<unknown> {
   const device = { ...fromSharedSettings(settings), name, node, ...(values && { values }) };
-  const createAsNew = (): Promise<unknown> =>
-    values === undefined && settings.command === undefined
-      ? calls.call(createDevice, device, context)
-      : calls.call(createAtOwner, device, context);
-  if (protection === undefined && (tripsByDefault === true || !isOutput(settings.kind))) return createAsNew();
-  try {
-    return await calls.call(createAtOwner, { ...device, original: { protection, tripsByDefault } }, context);
-  } catch (error) {
-    // On a node of an earlier release, no device trips by default anyway.
-    if (protection === undefined && unknownFieldsOf(error).length > 0) return createAsNew();
-    throw unknownSettingError(error, nodeName) ?? error;
-  }
+  if (protection !== undefined || (isOutput(settings.kind) && tripsByDefault !== true))
+    return calls.call(createAtOwner, { ...device, original: { protection, tripsByDefault } }, context);
+  return values === undefined && settings.command === undefined
+    ? calls.call(createDevice, device, context)
+    : calls.call(createAtOwner, device, context);
 }

@@ -3,9 +3,10 @@ import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DeviceCatalog } from "./catalog.ts";
+import { sharedSettingsSchema } from "./compat/shared-settings.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext } from "./ports.ts";
-import { originalSchema, runtimeValuesSchema, sharedSettingsSchema } from "./records.ts";
+import { originalSchema, runtimeValuesSchema } from "./records.ts";
 
 export const savedDeviceSchema = z.object({
   name: deviceNameSchema,

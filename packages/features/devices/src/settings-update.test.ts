@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { fromSharedSettings, toSharedSettings } from "./compat/shared-settings.ts";
 import type { DeviceSettings, DeviceUpdate } from "./contract/index.ts";
 import { editOf, withStoredUnits } from "./local/edit.ts";
-import { fromSharedSettings, toSharedSettings } from "./records.ts";
 import { updatedSettings, withExplicitRemovals } from "./settings-update.ts";
 import { probe, recordOf, shutter, virtualSwitch } from "./testing/samples.ts";
 

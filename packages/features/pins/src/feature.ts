@@ -1,10 +1,10 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
 import { Emitter } from "@pi-controller/runtime";
 import { userByName } from "@pi-controller/trust";
+import { earlierPinMethods } from "./compat/earlier-methods.ts";
 import { createPins, type MemberPins, type PinsComponents } from "./create-pins.ts";
 import type { PinEventOptions, PinEventSubscription } from "./events/pin-event-subscription.ts";
 import type { manifest } from "./manifest.ts";
-import { earlierPinMethods } from "./mesh/earlier-methods.ts";
 import { type LocalPins, localPins, type RemotePins, remotePins } from "./pin-access.ts";
 
 export type PinsPorts = Pick<PinsComponents, "board" | "machine" | "network" | "seal">;

@@ -31,6 +31,7 @@ export const checkAddAtNode = procedure({
   output: checkedSchema,
   right: { verb: "create", resource: "rules" },
   effect: "read",
+  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -41,6 +42,7 @@ export const checkReplaceAtNode = procedure({
   output: checkedSchema,
   right: may("update"),
   effect: "read",
+  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -50,6 +52,7 @@ export const addAtNode = procedure({
   input: submissionSchema,
   output: savedSchema,
   right: { verb: "create", resource: "rules" },
+  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -59,6 +62,7 @@ export const replaceAtNode = procedure({
   input: replacementSchema,
   output: savedSchema,
   right: may("update"),
+  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -126,30 +130,12 @@ export const explainAtNode = procedure({
   at,
 });
 
-export const listNewerAtNode = procedure({
+export const listAtNode = procedure({
   name: "rule-node.list-all-2",
   summary: "List the rules of this node",
   input: z.strictObject({ node: nodeIdSchema }),
   output: z.array(ruleSchema),
   right: { verb: "list", resource: "rules" },
-  at,
-});
-
-export const listAtNode = procedure({
-  name: "rule-node.list-all",
-  summary: "List the rules of this node that release 0.2.0 can read",
-  input: z.strictObject({ node: nodeIdSchema }),
-  output: z.array(ruleSchema),
-  right: { verb: "list", resource: "rules" },
-  at,
-});
-
-/** Releases without conditions know only this one, and drop a whole answer that has a rule which they cannot read. */
-export const listBasicAtNode = procedure({
-  name: "rule-node.list",
-  summary: "List the rules of this node that releases without conditions can read",
-  input: z.strictObject({ node: nodeIdSchema }),
-  output: z.array(ruleSchema),
-  right: { verb: "list", resource: "rules" },
+  needs: [{ capability: "features-0.3", to: "report the status of its rules" }],
   at,
 });

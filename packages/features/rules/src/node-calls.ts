@@ -17,24 +17,6 @@ export function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof MeshError && error.code === code;
 }
 
-export function tooOld(nodeName: string, what: string): MeshError {
-  return new MeshError(
-    "FAILED_PRECONDITION",
-    `${nodeName} runs an older version, which cannot ${what}. Update it first`,
-  );
-}
-
-/** Explains a node's refusal of a rule with fields that its release lacks. Undefined for any other error. */
-export function unknownFieldError(error: unknown, nodeName: string): MeshError | undefined {
-  const fields = error instanceof MeshError ? (error.details.fields ?? []) : [];
-  const names = fields.filter(({ message }) => message.startsWith("unknown field")).map(({ field }) => field);
-  if (names.length === 0) return undefined;
-  return tooOld(
-    nodeName,
-    names.includes("block") ? "enforce a block" : `run a rule with ${names.join(", ")}`,
-  );
-}
-
 /**
  * Gives a change a moment to arrive here, so that the user's next request sees it.
  *

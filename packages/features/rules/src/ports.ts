@@ -28,6 +28,7 @@ export interface RulesContext
     | "clock"
     | "location"
     | "logger"
+    | "membership"
     | "newId"
     | "nodes"
     | "now"

@@ -1,4 +1,5 @@
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { olderListAtNode, withoutNewer } from "./compat/older-lists.ts";
 import * as contract from "./contract/index.ts";
 import * as messages from "./messages.ts";
 import type { LocalRules } from "./node/local-rules.ts";
@@ -32,9 +33,8 @@ export function ruleProcedures(
       described(call, (rules) => rules.disable(name, call)),
     ),
     implement(contract.deleteRule, async ({ name }, call) => (await registry()).delete(name, call)),
-    implement(messages.listNewerAtNode, async () => (await local()).list()),
-    implement(messages.listAtNode, async () => withoutNewer((await local()).list())),
-    implement(messages.listBasicAtNode, async () => (await local()).list().filter(contract.isBasicRule)),
+    implement(messages.listAtNode, async () => (await local()).list()),
+    implement(olderListAtNode, async () => withoutNewer((await local()).list())),
     implement(messages.explainAtNode, async ({ name }, call) => (await local()).explain(name, call)),
     implement(messages.getAtNode, async ({ name }) => (await local()).find(name)),
     implement(messages.definitionAtNode, async ({ name }) => (await local()).get(name)),
@@ -51,9 +51,4 @@ export function ruleProcedures(
     implement(messages.releaseAtNode, async ({ name }, call) => (await local()).delete(name, call)),
     implement(messages.deleteAtNode, async ({ name }, call) => (await local()).delete(name, call)),
   ];
-}
-
-/** Release 0.2.0 drops a whole list that has a rule which it cannot read. */
-function withoutNewer(rules: readonly contract.Rule[]): contract.Rule[] {
-  return rules.filter((rule) => contract.newerFeatureOf(rule) === undefined);
 }

@@ -52,7 +52,7 @@ export const signedRuleSchema = z.object({
 export type SignedRule = z.infer<typeof signedRuleSchema>;
 
 const publishedRuleSchema = ruleRecordSchema.extend({
-  /** Lets any node carry the signatures over to a new password. Omitted for a disabled rule, and by earlier releases. */
+  /** Lets any node carry the signatures over to a new password. Omitted for a disabled rule, and by releases before 0.2.0. */
   signed: signedRuleSchema.optional(),
 });
 export type PublishedRule = z.infer<typeof publishedRuleSchema>;

@@ -1,6 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import { signRecord } from "@pi-controller/feature/signing";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { type ErrorCode, fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { placeProblems } from "./check-condition.ts";
@@ -8,8 +8,6 @@ import { checkFormulas, checkRule } from "./check-rule.ts";
 import {
   devicesOf,
   type Explanation,
-  isBasicRule,
-  newerFeatureOf,
   type Rule,
   type RuleRequest,
   type RuleSpec,
@@ -22,7 +20,7 @@ import {
 import { describeRule, describeUnreachable } from "./describe.ts";
 import { mergeOutcomes, mergeViews } from "./merge.ts";
 import * as messages from "./messages.ts";
-import { awaitDocument, awaitSequence, briefly, hasCode, tooOld, unknownFieldError } from "./node-calls.ts";
+import { awaitDocument, awaitSequence, briefly, hasCode } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
 import {
   type Copies,
@@ -64,7 +62,9 @@ export class Registry {
       (spec.kind === "sequence" && spec.name === device) ||
       devicesOf(spec).includes(device);
     const wanted = this.#all().filter((copies) => copies.some(({ spec }) => isWanted(spec)));
-    const rules = await this.#viewsOf(wanted, (node) => this.#listAt(node, briefly(call)));
+    const rules = await this.#viewsOf(wanted, (node) =>
+      this.#components.calls.call(messages.listAtNode, { node }, briefly(call)),
+    );
     return rules.sort((one, other) => one.name.localeCompare(other.name));
   }
 
@@ -102,11 +102,11 @@ export class Registry {
         .toSorted((one, other) => Number(other.node === lead) - Number(one.node === lead))
         .map(async ({ node }) => {
           const nodeName = nodes.nameOf(node);
-          const explanation = await calls
-            .call(messages.explainAtNode, { node, name }, copies.length > 1 ? briefly(call) : call)
-            .catch((error: unknown) => {
-              throw hasCode(error, "UNIMPLEMENTED") ? tooOld(nodeName, "explain its rules") : error;
-            });
+          const explanation = await calls.call(
+            messages.explainAtNode,
+            { node, name },
+            copies.length > 1 ? briefly(call) : call,
+          );
           return { explanation, nodeName, outcomes: explanation.outcomes };
         }),
     );
@@ -134,7 +134,7 @@ export class Registry {
     const rule =
       submissions.length > 1
         ? await this.#shared.save(submissions, [], call)
-        : await this.#synced(await this.#submit(messages.addAtNode, submissions[0], call));
+        : await this.#synced(await this.#components.calls.call(messages.addAtNode, submissions[0], call));
     await awaitSequence(this.#components, rule);
     return rule;
   }
@@ -160,7 +160,7 @@ export class Registry {
     const submissions = await this.#checkAndSign(spec, from, call);
     if (submissions.length > 1 || isShared(copies)) return this.#shared.save(submissions, copies, call);
     const [{ node }] = submissions;
-    const saved = await this.#submit(messages.replaceAtNode, submissions[0], call);
+    const saved = await calls.call(messages.replaceAtNode, submissions[0], call);
     if (node === from) return this.#synced(saved);
     try {
       await calls.call(messages.releaseAtNode, { node: from, name }, call);
@@ -276,17 +276,6 @@ export class Registry {
     for (const { spec: before } of copies) demandEffects(this.#components, requester, { before, after });
   }
 
-  #submit(
-    message: typeof messages.addAtNode | typeof messages.replaceAtNode,
-    submission: messages.Submission,
-    call: CallContext,
-  ): Promise<messages.Saved> {
-    const { calls, nodes } = this.#components;
-    return calls.call(message, submission, call).catch((error: unknown) => {
-      throw unknownFieldError(error, nodes.nameOf(submission.node)) ?? error;
-    });
-  }
-
   #all(): Copies[] {
     return groupCopies(publishedRules(this.#components));
   }
@@ -309,53 +298,23 @@ export class Registry {
     );
   }
 
-  #listAt(node: NodeId, call: CallContext): Promise<Rule[]> {
-    const { calls } = this.#components;
-    const orElse = (older: typeof messages.listAtNode) => (error: unknown) => {
-      if (!hasCode(error, "UNIMPLEMENTED")) throw error;
-      return calls.call(older, { node }, call);
-    };
-    return calls
-      .call(messages.listNewerAtNode, { node }, call)
-      .catch(orElse(messages.listAtNode))
-      .catch(orElse(messages.listBasicAtNode));
-  }
-
   /** @param fallback the node for a rule that names neither a node nor a device */
   async #checkAndSign(spec: RuleSpec, fallback: NodeId, call: CallContext): Promise<Submissions> {
-    const { calls, devices, newId, nodes } = this.#components;
+    const { devices, membership, newId } = this.#components;
     await this.#check(spec, call);
     const shares = divide(spec, devices, fallback);
     const [{ node }] = shares;
-    const feature = newerFeatureOf(spec);
-    if (feature !== undefined)
-      for (const share of shares) await this.#requireUpgraded(share.node, `run ${feature}`, call);
     for (const when of triggersOf(spec)) {
       const button = when.type === "change" && when.press !== undefined && devices.get(when.device);
-      if (button) await this.#requireUpgraded(button.node, "tell short, long and double presses apart", call);
+      if (button)
+        requireCapability(membership, button.node, {
+          capability: "features-0.3",
+          to: "tell short, long and double presses apart",
+        });
     }
     if (shares.length > 1)
       return this.#sign({ ...spec, placement: { version: newId(), shares } }, node, call);
-    if (!isBasicRule(spec) && node !== nodes.self) {
-      // An older node would only complain about unknown fields. Any other error shows when the rule is sent.
-      await calls.call(messages.listAtNode, { node }, briefly(call)).catch((error: unknown) => {
-        if (hasCode(error, "UNIMPLEMENTED"))
-          throw tooOld(
-            nodes.nameOf(node),
-            spec.block === undefined ? "run conditions, waits or sun times" : "enforce a block",
-          );
-      });
-    }
     return this.#sign(spec, node, call);
-  }
-
-  /** Refuses a node of 0.2.0 or earlier, but not one that is down. @param ability completes "cannot" */
-  async #requireUpgraded(node: NodeId, ability: string, call: CallContext): Promise<void> {
-    const { calls, nodes } = this.#components;
-    if (node === nodes.self) return;
-    await calls.call(messages.listNewerAtNode, { node }, briefly(call)).catch((error: unknown) => {
-      if (hasCode(error, "UNIMPLEMENTED")) throw tooOld(nodes.nameOf(node), ability);
-    });
   }
 
   async #check(spec: RuleSpec, call: CallContext): Promise<void> {

@@ -14,7 +14,7 @@ import {
   specOf,
   updateRule,
 } from "./contract/index.ts";
-import { listBasicAtNode, replaceAtNode } from "./messages.ts";
+import { replaceAtNode } from "./messages.ts";
 import type { StoredRule } from "./node/rule-file.ts";
 import { rulesCollection, withdrawalKey, withdrawalsCollection } from "./published.ts";
 import { SignedRules } from "./signed-rules.ts";
@@ -117,10 +117,9 @@ describe("a rule with outputs on two nodes", () => {
     ]);
   });
 
-  it("is hidden from released clients and nodes", async () => {
+  it("is hidden from the clients of 0.1.0", async () => {
     const home = await homeWith();
     expect(isBasicRule(await home.rule())).toBe(false);
-    expect(await home.call(listBasicAtNode, { node: SHED }, at)).toEqual([]);
   });
 
   it("is in a backup once, without its nodes", async () => {

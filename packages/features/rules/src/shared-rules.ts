@@ -4,7 +4,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Rule } from "./contract/index.ts";
 import { mergeViews, type ShareView } from "./merge.ts";
 import * as messages from "./messages.ts";
-import { awaitDocument, hasCode, tooOld, unknownFieldError } from "./node-calls.ts";
+import { awaitDocument, hasCode } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
 import {
   type PlacedRule,
@@ -50,7 +50,7 @@ export class SharedRules {
         .call(isNew ? messages.addAtNode : messages.replaceAtNode, submission, call)
         .catch(async (error: unknown) => {
           await Promise.all(arrivals);
-          if (saved.length === 0) throw unknownFieldError(error, nodes.nameOf(submission.node)) ?? error;
+          if (saved.length === 0) throw error;
           const names = saved.map(({ node }) => nodes.nameOf(node));
           const what = `The rule was saved on ${names.join(" and ")}, but not on ${nodes.nameOf(submission.node)}`;
           throw explained(error, `${what}. Update it to finish, or delete it`);
@@ -114,11 +114,7 @@ export class SharedRules {
     const { revision } = await calls
       .call(isNew ? messages.checkAddAtNode : messages.checkReplaceAtNode, submission, call)
       .catch((error: unknown) => {
-        if (hasCode(error, "UNIMPLEMENTED")) throw tooOld(name, "share a rule with other nodes");
-        throw (
-          unknownFieldError(error, name) ??
-          explained(error, `${name} did not accept the rule, so nothing was changed`)
-        );
+        throw explained(error, `${name} did not accept the rule, so nothing was changed`);
       });
     return isNew ? submission : { ...submission, replaces: revision };
   }

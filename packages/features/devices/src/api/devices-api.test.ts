@@ -54,6 +54,17 @@ it("keeps a copy of a damaged file of devices", async () => {
   expect(home.machine().definitionsFile.damagedCopy).toBe("{");
 });
 
+it("operates and deletes a device on a node of 0.2.0, but does not change it", async () => {
+  const home = await start();
+  await home.mesh.describe("b", { release: "0.2.0" });
+  await expect(home.update("pump", { room: "Shed" })).rejects.toThrow(
+    refusal("UNIMPLEMENTED", "upgrade it first"),
+  );
+  expect((await home.set("pump", "off")).values).toEqual({ on: 0 });
+  await home.mesh.call(deleteDevice, { name: "pump" });
+  expect(await home.names()).not.toContain("pump");
+});
+
 it("stops publishing the devices of a lost file", async () => {
   const home = await start();
   home.machine().definitionsFile.text = undefined;

@@ -1,10 +1,16 @@
 import type { DeviceState } from "@pi-controller/device-model";
-import { type Batch, type CallContext, demand, isGone, type Poll } from "@pi-controller/procedures";
+import {
+  type Batch,
+  type CallContext,
+  demand,
+  isGone,
+  lacksCapability,
+  type Poll,
+} from "@pi-controller/procedures";
 import { type Service, sleepUntilWoken } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry, Namesakes } from "../catalog.ts";
-import { hasNewerClass, needsNewerNode } from "../contract/compatibility.ts";
 import type * as contract from "../contract/index.ts";
 import { requestDeletion } from "../deletions.ts";
 import { demandEffects } from "../demand-effects.ts";
@@ -12,7 +18,6 @@ import { infoOf } from "../device-info.ts";
 import type { PlacedDevice } from "../effects.ts";
 import { tripsAtLimit } from "../kinds/trips.ts";
 import { setsCount, withStoredUnits } from "../local/edit.ts";
-import { unknownFieldsOf, unknownSettingError } from "../older-nodes.ts";
 import {
   createAtOwner,
   deleteAtOwner,
@@ -85,9 +90,7 @@ export class DevicesApi implements Service {
 
   set(command: z.infer<typeof contract.setDevice.input>, call: CallContext): Promise<DeviceState> {
     const { node } = this.#resolve(command.name, command.node);
-    return this.#components.calls.call(setAtOwner, { ...command, node }, call).catch((error: unknown) => {
-      throw unknownSettingError(error, this.#components.membership.nameOf(node)) ?? error;
-    });
+    return this.#components.calls.call(setAtOwner, { ...command, node }, call);
   }
 
   reset(request: z.infer<typeof contract.resetDevice.input>, call: CallContext): Promise<DeviceState> {
@@ -114,7 +117,7 @@ export class DevicesApi implements Service {
     const after = { node: device.node, settings: device };
     demandEffects(this.#components, call.requester, { after: { ...after, name: device.name } });
     const startCommand = await prepareCommand(this.#components, { request: device, secrets, after }, call);
-    const created = await this.#createAt(device, call);
+    const created = await this.#components.calls.call(createAtOwner, device, call);
     await startCommand().catch(async (error: unknown) => {
       await this.#takeBack(device.node, created, error, call);
       throw error;
@@ -126,7 +129,7 @@ export class DevicesApi implements Service {
     { secrets, ...request }: z.infer<typeof contract.updateDevice.input>,
     call: CallContext,
   ): Promise<contract.Device> {
-    const { calls, catalog, membership } = this.#components;
+    const { calls, catalog } = this.#components;
     const { name } = request;
     const named = catalog
       .all()
@@ -143,9 +146,7 @@ export class DevicesApi implements Service {
     const change = { request: update, secrets, before, after: { node, settings } };
     const updateCommand = await prepareCommand(this.#components, change, call);
     if (node === current.node) {
-      const updated = await calls.call(updateAtOwner, { ...update, node }, call).catch((error: unknown) => {
-        throw unknownSettingError(error, membership.nameOf(node)) ?? error;
-      });
+      const updated = await calls.call(updateAtOwner, { ...update, node }, call);
       await updateCommand();
       return this.#shown(node, updated);
     }
@@ -166,7 +167,7 @@ export class DevicesApi implements Service {
     const endsGrants = catalog.all().get(name)?.length === 1;
     const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
     await this.#remove(entry, { isForced: force === true, endsGrants }, call);
-    // They have ended already, unless the device's node runs an earlier release or has not heard of a new grant yet.
+    // They have ended already, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
     if (endsGrants)
       await endGrants?.(name).catch((error: unknown) =>
         logger.error({ device: name, error }, "Could not end the grants of a deleted device"),
@@ -183,7 +184,7 @@ export class DevicesApi implements Service {
     { node, settings }: { readonly node: NodeId; readonly settings: contract.DeviceSettings },
     call: CallContext,
   ): Promise<OwnedDevice> {
-    const { catalog } = this.#components;
+    const { calls, catalog } = this.#components;
     const { name, tripsByDefault } = current.record;
     // Checked first, so that a move never ends halfway for lack of a right.
     demand(call.requester, { verb: "delete", resource: "devices", name });
@@ -192,12 +193,12 @@ export class DevicesApi implements Service {
     checkMove(name, state);
     // The blocks of a node that is down cannot be disabled first, so its device arrives tripped.
     const protection = state.status === "unknown" ? catalog.protectionOf(current) : undefined;
-    // A node that cannot protect the device refuses this field.
     const inherited = (protection !== undefined || tripsAtLimit({ settings, tripsByDefault })) && {
       original: { tripsByDefault, protection },
     };
     const values = catalog.valuesOf(current);
-    const moved = await this.#createAt(
+    const moved = await calls.call(
+      createAtOwner,
       { ...settings, name, node, movedFrom: current.node, ...inherited, ...(values && { values }) },
       call,
     );
@@ -218,42 +219,15 @@ export class DevicesApi implements Service {
     );
   }
 
-  async #createAt(device: z.input<typeof createAtOwner.input>, call: CallContext): Promise<OwnedDevice> {
-    const { calls, membership } = this.#components;
-    return calls.call(createAtOwner, device, call).catch((error: unknown) => {
-      const unknownSetting = unknownSettingError(error, membership.nameOf(device.node));
-      if (unknownSetting !== undefined) throw unknownSetting;
-      const isTooOld = error instanceof MeshError && error.code === "UNIMPLEMENTED";
-      // An earlier release refuses the kinds and settings that it does not know, in its own words.
-      const isRefused =
-        error instanceof MeshError &&
-        error.code === "INVALID_ARGUMENT" &&
-        !/^Invalid (?:device|pin)/.test(error.message);
-      if (
-        isRefused &&
-        (needsNewerNode(device) || hasNewerClass(device)) &&
-        device.node !== this.#components.network.self
-      ) {
-        const message = `${membership.nameOf(device.node)} may run a version without such devices: upgrade it first. ${error.message}`;
-        throw new MeshError(error.code, message, error.details);
-      }
-      if (!isTooOld) throw error;
-      const message = `${membership.nameOf(device.node)} runs a version without devices: upgrade it first`;
-      throw new MeshError("FAILED_PRECONDITION", message);
-    });
-  }
-
   async #remove(entry: CatalogEntry, { endsGrants, isForced }: Removal, call: CallContext): Promise<void> {
     const { calls, membership } = this.#components;
     const { node, record } = entry;
     try {
       const target = { name: record.name, node };
-      await calls
-        .call(deleteAtOwner, { ...target, endsGrants, knowsProtections: true }, call)
-        .catch((error: unknown) => {
-          if (unknownFieldsOf(error).length === 0) throw error;
-          return calls.call(deleteAtOwner, target, call);
-        });
+      const options = { endsGrants, knowsProtections: true } as const;
+      // Nodes up to 0.2.0 refuse the options, and their devices must still be removable.
+      const isOlder = lacksCapability(membership, node, "features-0.3");
+      await calls.call(deleteAtOwner, isOlder ? target : { ...target, ...options }, call);
     } catch (error) {
       // UNIMPLEMENTED: the node went back to a version without devices.
       const codes = ["UNAVAILABLE", "UNIMPLEMENTED"];

@@ -1,9 +1,9 @@
 import { actorSchema, deviceTripSchema } from "@pi-controller/device-model";
-import type { TotalTrack } from "@pi-controller/device-model/totals";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { RateLimiter, Reconciler, SingleTimer, sleep } from "@pi-controller/runtime";
 import { MeshError, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { trackSchema } from "../compat/meter-track.ts";
 import type { DevicesContext } from "../ports.ts";
 import { runtimeValuesSchema } from "../records.ts";
 import { isOn } from "./signals.ts";
@@ -24,41 +24,16 @@ const savedOutputSchema = z.object({
 });
 export type SavedOutput = z.infer<typeof savedOutputSchema>;
 
-/** The total is `startCount + pulses * unitsPerPulse`. Earlier releases saved only the first two. */
+/** The total is `startCount + pulses * unitsPerPulse`. Releases before 0.2.0 saved only the first two. */
 const savedCounterSchema = z.object({
   pulses: z.number(),
   startCount: z.number(),
   unitsPerPulse: z.number().optional(),
   unit: z.string().optional(),
-  /** The total at which `consumed` was zero. Earlier releases saved none, and published the whole total as consumption. */
+  /** The total at which `consumed` was zero. Releases before 0.2.0 saved none, and published the whole total as consumption. */
   baseline: z.number().optional(),
 });
 export type SavedCounter = z.infer<typeof savedCounterSchema>;
-
-const readingSchema = z.object({ value: z.number(), atMs: z.number() });
-
-const risesSchema = z.array(z.object({ from: readingSchema, to: readingSchema }));
-const jumpSchema = z.object({
-  from: readingSchema,
-  atMs: z.number(),
-  counted: z.number(),
-  rises: risesSchema,
-});
-
-/** Release 0.2.0 saved one jump, as `former`. */
-const trackSchema = z
-  .object({
-    last: readingSchema,
-    former: readingSchema.optional(),
-    jumps: z.array(jumpSchema).optional(),
-    rises: risesSchema.optional(),
-  })
-  .transform(
-    ({ former, ...track }): TotalTrack =>
-      former === undefined
-        ? track
-        : { ...track, jumps: [{ from: former, atMs: track.last.atMs, counted: 0, rises: [] }] },
-  );
 
 const savedMeterSchema = z.object({
   unit: z.string(),

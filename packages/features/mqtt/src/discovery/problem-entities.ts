@@ -4,7 +4,7 @@ import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.
 import { type Announcement, type Component, keyedComponents, ORIGIN } from "./announcement.ts";
 
 /**
- * An alarm is published like a device, under a name that no device can have. After a downgrade, the earlier release therefore
+ * An alarm is published like a device, under a name that no device can have. After a downgrade, release 0.2.0 therefore
  * removes it, instead of leaving it at "OK" for ever.
  */
 const ALARM_PREFIX = "_alarm_";

@@ -44,7 +44,7 @@ function binaryOptions(device: DeviceInfo): object {
 }
 
 /**
- * Earlier releases stored and announced a unit as it was typed. Home Assistant stops an entity's statistics if `l` becomes `L`,
+ * Releases before 0.2.0 stored and announced a unit as it was typed. Home Assistant stops an entity's statistics if `l` becomes `L`,
  * so the spelling is corrected only if it takes both as the same, or the user has asked for a meter.
  */
 function announcedUnit({ kind, meter }: DeviceInfo, { unit }: Channel): string {

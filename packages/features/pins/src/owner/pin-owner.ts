@@ -105,6 +105,6 @@ const stopProblemsSchema = z.object({
 });
 export type StopProblems = z.infer<typeof stopProblemsSchema>;
 
-/** Earlier releases expect a list of stops as the answer to a stop, so its problems are attached to those. */
+/** Releases before 0.3.0 expect a list of stops as the answer to a stop, so its problems are attached to those. */
 export const reportedStopSchema = emergencyStopSchema.extend({ problems: stopProblemsSchema.optional() });
 export type ReportedStop = z.infer<typeof reportedStopSchema>;

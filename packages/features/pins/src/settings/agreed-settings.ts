@@ -16,10 +16,14 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import {
+  firstReleaseSettings,
+  observeFirstRelease,
+  putForFirstRelease,
+} from "../compat/first-release-settings.ts";
 import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { EnforcedSettings } from "./enforced-settings.ts";
-import { firstReleaseSettings, observeFirstRelease, putForFirstRelease } from "./first-release-settings.ts";
 import { lowerLimit, stricterPolicy, stricterQuota } from "./restrictions.ts";
 import {
   accessTo,

@@ -5,7 +5,7 @@ import { type CallOrigin, Dispatcher, type MeshNodes } from "@pi-controller/proc
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
-import { earlierPinMethods } from "../mesh/earlier-methods.ts";
+import { earlierPinMethods } from "../compat/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "../mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "../mesh/ports.ts";

@@ -23,7 +23,7 @@ import {
 } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { earlierPinMethods } from "../mesh/earlier-methods.ts";
+import { earlierPinMethods } from "../compat/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
 import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";

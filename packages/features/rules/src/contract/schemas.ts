@@ -314,7 +314,7 @@ export const ruleSchema = z.object({
   alarm: z.object({ since: timestampSchema }).optional(),
   /** Why it may not do what its author expects, although it is valid. Left out if there are none. */
   warnings: z.array(ruleWarningSchema).optional(),
-  /** The rule as a sentence, in the words of its devices. Nodes of earlier releases give none. */
+  /** The rule as a sentence, in the words of its devices. Nodes of releases before 0.2.0 give none. */
   text: z.string().optional(),
 });
 export type Rule = z.infer<typeof ruleSchema>;

@@ -9,11 +9,11 @@ import { ruleRecordSchema } from "../published.ts";
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
 
 const storedRuleSchema = ruleRecordSchema.extend({
-  /** The text that `signature` covers. Earlier releases omit it. */
+  /** The text that `signature` covers. Releases before 0.2.0 omit it. */
   text: z.string().optional(),
   signature: z.string(),
   jobGrants: z.record(z.string(), z.string()),
-  /** The meanings of its devices when it was saved or, for a rule of an earlier release, first seen. */
+  /** The meanings of its devices when it was saved or, for a rule of a release before 0.2.0, first seen. */
   meanings: z.record(z.string(), z.string()).optional(),
   /** Why the loop guard or an old card has stopped it. */
   suspension: z.string().optional(),
@@ -32,7 +32,7 @@ const storedRuleSchema = ruleRecordSchema.extend({
     .object({ cause: z.string(), paused: z.array(pausedSchema) })
     .optional()
     .catch(undefined),
-  /** A part of the checkpoint, stored where earlier releases read and write it. */
+  /** A part of the checkpoint, stored where 0.2.0 and 0.3.0 read and write it. */
   pendingOff: z.array(z.string()).optional(),
   /** Oldest first. */
   outcomes: z.array(outcomeSchema.omit({ at: true }).extend({ atMs: timeMsSchema })).optional(),

@@ -2,7 +2,7 @@ import type { EarlierMethod } from "@pi-controller/procedures";
 import { type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { watchPins } from "../contract/index.ts";
-import { pinOwner } from "./owner-procedures.ts";
+import { pinOwner } from "../mesh/owner-procedures.ts";
 
 const PART = "pin-owner.";
 const pollSchema = z.looseObject({
@@ -11,11 +11,11 @@ const pollSchema = z.looseObject({
 });
 const batchSchema = z.looseObject({ changes: z.array(z.looseObject({})) });
 
-/** The pin request methods of the first releases. */
+/** The pin request methods of release 5d809ce. */
 export const earlierPinMethods: readonly EarlierMethod[] = [
   {
     name: "gpio.call",
-    // Those releases cannot change a mode.
+    // That release cannot change a mode.
     standsFor: (procedure) => procedure.startsWith(PART) && procedure !== pinOwner.setMode.name,
     callOf: ({ operation, arguments: given, ...call }, node) => ({
       ...call,

@@ -1,13 +1,13 @@
 import type { ReadonlyDocument, Transaction } from "@pi-controller/document";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { policyCollection, quotasCollection, stopsCollection, stopsIn } from "../collections.ts";
-import { POLICY, plainStop, quotaKey, readSetting, type Setting, stopKey } from "./setting.ts";
+import { POLICY, plainStop, quotaKey, readSetting, type Setting, stopKey } from "../settings/setting.ts";
 
 /** Key of the one policy in its own collection. */
 const POLICY_KEY = "mesh";
 
 /**
- * The first release's unsigned stops, quotas and policy. An upgraded node imports what is on its disk at the time of
+ * Release 5d809ce's unsigned stops, quotas and policy. An upgraded node imports what is on its disk at the time of
  * the upgrade, and nothing later. The records are still maintained for nodes that have not been upgraded.
  */
 export function firstReleaseSettings(mesh: ReadonlyDocument): readonly Setting[] {
@@ -33,7 +33,7 @@ export function observeFirstRelease(mesh: ReadonlyDocument, listener: () => void
   ];
 }
 
-/** Mirrors a setting for nodes that run the first release. */
+/** Mirrors a setting for nodes that run release 5d809ce. */
 export function putForFirstRelease(transaction: Transaction, setting: Setting): void {
   const read = readSetting(setting);
   if (read?.kind === "policy") transaction.put(policyCollection, POLICY_KEY, read.policy);

@@ -32,6 +32,7 @@ const part = { isPart: true, idempotency: "none", isUntimed: true, at } as const
 export const planHere = procedure({
   name: "apps.plan-here",
   summary: "Plan an app on this node",
+  needs: [{ capability: "features-0.2", to: "run apps" }],
   input: onNode.extend({
     ...projectSchema.shape,
     files: appFilesSchema,
@@ -98,6 +99,7 @@ export const readMountsHere = procedure({
   summary: "Measure an app's mounts on this node",
   input: onNode,
   output: z.object({ items: z.array(appMountSchema) }),
+  needs: [{ capability: "features-0.3", to: "list the data of an app" }],
   right: { verb: "get", resource: "app-contents", name: "name" },
   ...slowRead,
 });

@@ -30,9 +30,9 @@ export const stepInputs = {
   }),
   /** `fallback` gives the app back to `from`. */
   "apps.prepare-move": toRecord.extend({ from: nodeIdSchema, fallback: appRecordSchema }),
-  /** Only between nodes newer than 0.2.0. `apps.receive` then has `isLive`. */
   "apps.copy": named.extend({ from: nodeIdSchema }),
   "apps.hold": named.extend({ handOverVersion: z.int(), fallback: appRecordSchema }),
+  /** Without `isLive`, it asks for the single pass of 0.2.0, which 0.3.0 makes too, and this release refuses. */
   "apps.receive": named.extend({ from: nodeIdSchema, isLive: z.boolean().optional() }),
   "apps.hand-over": toRecord,
   /** In a move, it first waits for the record with `handOverVersion`. */

@@ -52,7 +52,7 @@ const pendingRestoreSchema = z.object({
   pendingKit: pendingKitSchema.optional(),
   /** Pin quotas and policy, signed by the admin who restored the mesh. */
   settings: z.array(z.unknown()),
-  /** Earlier releases did not keep it. */
+  /** Nodes of 0.1.0 did not keep it. */
   source: restoreSourceSchema.optional(),
 });
 export type PendingRestore = z.infer<typeof pendingRestoreSchema>;

@@ -16,18 +16,16 @@ import { savedReservationSchema } from "./format/mesh-content.ts";
 /** The key in collections of the mesh document that hold a single record. */
 export const MESH = "mesh";
 
-/** Unsigned: earlier releases read and write only this one. */
+/** Unsigned: releases 5d809ce and e8588053 read and write only this one. */
 export const scheduleCollection = defineCollection({ name: "backup-schedule", schema: backupScheduleSchema });
 
-const versionedScheduleSchema = z.object({
+export const versionedScheduleSchema = z.object({
   schedule: backupScheduleSchema,
   /** The higher one wins, so that nobody can bring back an earlier schedule. */
   version: z.int().nonnegative(),
 });
 export type VersionedSchedule = z.infer<typeof versionedScheduleSchema>;
 const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });
-/** A node's own copy. Earlier releases stored no signature. */
-export const keptScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().default("") });
 export type SignedSchedule = z.infer<typeof signedScheduleSchema>;
 export const signedScheduleCollection = defineCollection({
   name: "signed-backup-schedule",
@@ -55,7 +53,7 @@ export const MAX_FORMER_NODES = 1_000;
 export const restorationSchema = z.object({
   meshName: z.string().max(64),
   madeAt: timestampSchema,
-  /** The nodes of the original mesh, whose signatures stay valid. Earlier releases did not store them. */
+  /** The nodes of the original mesh, whose signatures stay valid. Release 5d809ce did not store them. */
   nodes: z.array(nodeIdSchema).max(MAX_FORMER_NODES).exactOptional(),
   /** Parts of the backup that the restoring peer could not read. */
   skippedParts: z.array(z.string()).exactOptional(),
@@ -76,7 +74,7 @@ export const MAX_CLUSTER_COPIES = 2_000;
 const copiesSchema = z.object({
   /** The ids of backups of the mesh. */
   copies: z.array(ulidSchema).max(MAX_COPIES),
-  /** The files with the data of clusters. Older releases leave it out if there are none. */
+  /** The files with the data of clusters. Releases 5d809ce and e8588053 leave it out if there are none. */
   clusterCopies: z
     .array(z.object({ id: ulidSchema, backup: ulidSchema, cluster: savedClusterIdSchema }))
     .max(MAX_CLUSTER_COPIES)

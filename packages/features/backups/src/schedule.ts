@@ -10,10 +10,10 @@ import {
 } from "@pi-controller/feature/versioned-collection";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { keptScheduleSchema } from "./compat/kept-schedule.ts";
 import { type BackupSchedule, scheduleBackups } from "./contract/index.ts";
 import type { BackupNodes } from "./ports.ts";
 import {
-  keptScheduleSchema,
   MESH,
   type SignedSchedule,
   scheduleCollection,
@@ -37,7 +37,7 @@ export interface ScheduleComponents extends VersionedCollectionComponents, Pick<
 
 /**
  * When the mesh is backed up. Any member can write to the mesh document, so each node follows the latest schedule that a
- * user has signed, and keeps it in a file of its own. The unsigned record, which earlier releases use, can only add backups.
+ * user has signed, and keeps it in a file of its own. The unsigned record, which 5d809ce and e8588053 use, can only add backups.
  */
 export class Schedule implements Service {
   readonly name = "backup schedule";

@@ -1,6 +1,5 @@
 // Lets a node trigger a schedule while its user is away, as a rule does. The user signs a grant for one schedule and one node.
-// The signature of each copy is that grant, followed by the node's own signature over the copy. Earlier releases refuse such a
-// job, but can still read it from their history.
+// The signature of each copy is that grant, followed by the node's own signature over the copy.
 import { isDeepStrictEqual } from "node:util";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import { MeshError } from "@pi-controller/schema";

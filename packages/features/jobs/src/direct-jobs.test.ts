@@ -73,7 +73,7 @@ it("queues a direct job for any node if none has room", async () => {
   expect(await outcomeOf(mesh, id)).toEqual({ state: "succeeded", starts: 3 });
 });
 
-it("offers a direct job to nodes of an earlier release", async () => {
+it("offers a direct job to nodes of version 0.2.0", async () => {
   const mesh = await startMesh();
   interceptStarts(mesh, () => Promise.reject(new MeshError("UNIMPLEMENTED", "Unknown method")));
   const { id, targets } = await mesh.submit(JOB);

@@ -22,7 +22,7 @@ export const statusSchema = z.object({
   isExecuting: z.boolean(),
   /** Its latest runs. */
   runs: runRecordsSchema,
-  /** The latest run that the asking node is known to have started. Earlier releases leave it out. */
+  /** The latest run that the asking node is known to have started. Version 0.1.0 leaves it out. */
   witnessed: runKeySchema.optional(),
 });
 export type Status = z.infer<typeof statusSchema>;
@@ -112,6 +112,9 @@ export const findAtNode = procedure({
 export const inspectAtNode = procedure({
   name: "node-jobs.inspect",
   summary: "Report why this node cannot start a job now",
+  needs: [
+    { capability: "features-0.2", to: "send safe transactions", fields: ["demand.needs.safeTransactions"] },
+  ],
   input: z.strictObject({ node, demand: jobSpecSchema.pick({ asRoot: true, image: true, needs: true }) }),
   output: z.object({ reasons: z.array(reasonSchema).max(64), enforcesLimits: z.boolean() }),
   right: { verb: "list", resource: "jobs" },

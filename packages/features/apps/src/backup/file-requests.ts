@@ -8,7 +8,7 @@ import type { AppsComponents } from "../components.ts";
 import type { BackupListing, browseAppBackup, restoreAppFile } from "../contract/index.ts";
 import { liveNodesOf, requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
 import { browseHere, lendRepository, offerBackupFile } from "../node-procedures.ts";
-import { responseTo } from "../root/archive.ts";
+import { responseTo } from "../root/transfer.ts";
 import { reach, requestTo } from "../transfer/client.ts";
 import { offerSchema } from "../transfer/transfers.ts";
 import { repositoriesOf } from "./listed-backups.ts";

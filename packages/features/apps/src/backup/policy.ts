@@ -96,7 +96,7 @@ export async function plannedBackupRemarks(
   return remarks;
 }
 
-/** Nodes of earlier releases do not answer, and so are never chosen. */
+/** Nodes of version 0.1.0 do not answer, and so are never chosen. */
 async function findKeeper(
   { calls, clock, nodes }: Components,
   appNodes: readonly NodeId[],

@@ -13,7 +13,7 @@ const CHANGES: Readonly<Record<Service["change"], string>> = {
   remove: "removed",
 };
 
-/** For the plans of earlier releases, which do not list the data. */
+/** For the plans of version 0.2.0, which do not list the data. */
 const MOUNT_NOTES: Readonly<Record<Service["volumes"][number]["kind"], readonly string[]>> = {
   volume: [],
   folder: [],

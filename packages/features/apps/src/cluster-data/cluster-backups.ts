@@ -152,7 +152,7 @@ export class ClusterBackups implements DataBackups {
       throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
   }
 
-  /** Opens the repository at the first keeper that can take it. A node of an earlier release cannot. */
+  /** Opens the repository at the first keeper that can take it. A node of version 0.1.0 cannot. */
   async #open(dataSet: DataSet): Promise<OpenRepository & { readonly isNew: boolean }> {
     const { keepers, nodes } = this.#components;
     let failure: unknown;

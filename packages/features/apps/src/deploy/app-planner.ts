@@ -145,7 +145,7 @@ export class AppPlanner {
 
 /** A node that cannot be asked refuses in its plan. */
 export async function askForPlan(
-  { calls, nodes }: Pick<AppsComponents, "calls" | "nodes">,
+  { calls }: Pick<AppsComponents, "calls">,
   {
     adopt,
     bundle,
@@ -170,10 +170,6 @@ export async function askForPlan(
     return { ...offer, plan: { ...offer.plan, node } };
   } catch (error) {
     if (!(error instanceof MeshError) || error.code === "PERMISSION_DENIED") throw error;
-    const reason =
-      error.code === "UNIMPLEMENTED"
-        ? `Upgrade ${nodes.nameOf(node)} before it can run apps.`
-        : error.message;
-    return { plan: refusedPlan(node, reason), web: null, availableMemoryBytes: 0, proxyPort: null };
+    return { plan: refusedPlan(node, error.message), web: null, availableMemoryBytes: 0, proxyPort: null };
   }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AppMount, NodePlan } from "../contract/index.ts";
-import { judgeMove, type MoveFacts } from "./move-plan.ts";
+import { judgeMove } from "./move-plan.ts";
 
 const disk = { id: "1", mountPoint: "/", device: "card", freeBytes: 9e9, totalBytes: 9e9 };
 const photos: AppMount = {
@@ -21,13 +21,8 @@ const photos: AppMount = {
 const samba = { name: "samba", app: null, isRunning: true, isReadOnly: false };
 const left: Partial<AppMount> = { uses: ["backup"] };
 
-/** @param there undefined for a destination of version 0.2.0 */
-function judge(
-  here: Partial<AppMount>,
-  there: Partial<AppMount> | undefined,
-  facts: Partial<MoveFacts> = {},
-) {
-  const mounts = there && [
+function judge(here: Partial<AppMount>, there: Partial<AppMount>) {
+  const mounts = [
     { ...photos, source: "/other" },
     { ...photos, source: here.source ?? photos.source, isEmpty: true, ...there },
   ];
@@ -39,28 +34,24 @@ function judge(
     mounts: [{ ...photos, ...here }],
     plan,
     withoutHostData: false,
-    ...facts,
   });
 }
 
-it.each<[RegExp, Partial<AppMount>, Partial<AppMount> | undefined]>([
-  [/^Upgrade b before/, {}, undefined],
+it.each<[RegExp, Partial<AppMount>, Partial<AppMount>]>([
   [/samba on b can write/, {}, { users: [samba] }],
   [/^b: .* free disk space/, { bytes: 10e9 }, { source: "/srv" }],
   [/^Unplugged$/, { problem: { message: "Unplugged" } as AppMount["problem"] }, {}],
   [/and is empty on b\. .* --mount \/srv\/photos=backup,move$/, left, {}],
   [/and does not exist on b/, { ...left, isChosen: true }, { source: "/srv" }],
-  [/and may be missing on b\. .* --without-host-data$/, { ...left, bytes: null }, undefined],
+  [/and is empty on b\. .* --without-host-data$/, { ...left, bytes: null }, {}],
   [/stays on a\. .* --without-host-data$/, { ...left, path: null }, {}],
 ])("refuses a move with %s", (refusal, here, there) => {
   expect(judge(here, there).refusals).toEqual([expect.stringMatching(refusal)]);
 });
 
-it.each<[RegExp, Partial<AppMount>, Partial<AppMount> | undefined]>([
+it.each<[RegExp, Partial<AppMount>, Partial<AppMount>]>([
   [/^The data is copied first.* \/srv\/photos is copied \(5.* MB\)\.$/, {}, {}],
   [/The app's folder is copied\.$/, { source: ".", bytes: null, disk: null }, {}],
-  [/^The app is down while all .* MB\)\.$/, { kind: "volume" }, undefined],
-  [/^The app is down while all/, { exists: false }, undefined],
   [/already has data on b/, {}, { isEmpty: false }],
   [/from the disk at \/ to the disk at \/mnt on b/, {}, { disk: { ...disk, mountPoint: "/mnt" } }],
   [/The container samba keeps using the old copy/, { users: [{ ...samba, isRunning: false }] }, {}],
@@ -70,26 +61,4 @@ it.each<[RegExp, Partial<AppMount>, Partial<AppMount> | undefined]>([
 ])("allows a move with the remark %s", (remark, here, there) => {
   const { refusals, remarks } = judge(here, there);
   expect([refusals, remarks.join(" ")]).toEqual([[], expect.stringMatching(remark)]);
-});
-
-it("assumes that the outside mounts on a source of version 0.2.0 have data", () => {
-  const volume = (kind: string, source: string) => ({ kind, source, isReadOnly: true });
-  const services = [
-    {
-      change: "create",
-      volumes: [
-        volume("host", "/srv"),
-        volume("external", "shared"),
-        volume("volume", "data"),
-        volume("host", "/etc/localtime"),
-      ],
-    },
-    { change: "remove", volumes: [volume("host", "/old")] },
-  ];
-  const { refusals } = judge(
-    {},
-    {},
-    { mounts: undefined, plan: { refusals: [], mounts: [], services } as unknown as NodePlan },
-  );
-  expect(refusals.map((refusal) => refusal.split(" ")[0])).toEqual(["/srv", "shared"]);
 });

@@ -4,8 +4,6 @@ import type * as z from "zod";
 import type { AppMount, NodePlan, planAppMove } from "../contract/index.ts";
 import { isWithin } from "../files/paths.ts";
 import { findShortage, isLeftOut } from "../mounts/checks.ts";
-import { holdsNoData } from "../mounts/defaults.ts";
-import { outlivesApp } from "../mounts/mount-requests.ts";
 
 export type MovePlan = z.infer<typeof planAppMove.output>;
 
@@ -14,22 +12,18 @@ export interface MoveFacts {
   /** The nodes' names. */
   readonly from: string;
   readonly to: string;
-  /** On the source; undefined if it has version 0.2.0. */
-  readonly mounts: readonly AppMount[] | undefined;
+  /** On the source. */
+  readonly mounts: readonly AppMount[];
   /** On the destination. */
   readonly plan: NodePlan;
   readonly withoutHostData: boolean;
 }
 
-/** @returns also whether both nodes can copy while the app runs */
-export function judgeMove(facts: MoveFacts): MovePlan & { readonly isLive: boolean } {
+export function judgeMove(facts: MoveFacts): MovePlan {
   const { mounts, plan, to } = facts;
-  if (plan.refusals.length > 0)
-    return { isLive: false, remarks: [], refusals: plan.refusals.map(({ message }) => message) };
-  const isLive = mounts !== undefined && plan.mounts !== undefined;
-  const all = mounts ?? outsideMountsIn(plan);
-  const moved = all.filter(({ uses }) => uses.includes("move"));
-  const verdicts = all.map((mount) => (moved.includes(mount) ? judgeMoved : judgeLeft)(mount, facts));
+  if (plan.refusals.length > 0) return { remarks: [], refusals: plan.refusals.map(({ message }) => message) };
+  const moved = mounts.filter(({ uses }) => uses.includes("move"));
+  const verdicts = mounts.map((mount) => (moved.includes(mount) ? judgeMoved : judgeLeft)(mount, facts));
   const shortage = findShortage(
     moved.flatMap((mount) => {
       const disk = counterpartOf(mount, plan)?.disk;
@@ -37,17 +31,15 @@ export function judgeMove(facts: MoveFacts): MovePlan & { readonly isLive: boole
     }),
   );
   const refusals = [
-    ...all.flatMap(({ problem }) => problem?.message ?? []),
+    ...mounts.flatMap(({ problem }) => problem?.message ?? []),
     ...verdicts.flatMap((verdict) => verdict.refusals),
     ...(shortage === undefined ? [] : [`${to}: ${shortage.message}.`]),
   ];
   const remarks = [
-    isLive
-      ? "The data is copied first. The app is then down while the latest changes are copied and it starts."
-      : "The app is down while all of its data is copied, because one of the nodes has version 0.2.0.",
+    "The data is copied first. The app is then down while the latest changes are copied and it starts.",
     ...verdicts.flatMap((verdict) => verdict.remarks),
   ];
-  return { isLive, refusals: [...new Set(refusals)], remarks: [...new Set(remarks)] };
+  return { refusals: [...new Set(refusals)], remarks: [...new Set(remarks)] };
 }
 
 /** The same mount on the destination, or else the one around it. */
@@ -57,14 +49,12 @@ function counterpartOf({ source }: AppMount, { mounts = [] }: NodePlan): AppMoun
   );
 }
 
-function judgeMoved(mount: AppMount, { from, mounts = [], plan, to }: MoveFacts): MovePlan {
+function judgeMoved(mount: AppMount, { from, plan, to }: MoveFacts): MovePlan {
   const { bytes, source, users } = mount;
   const there = plan.mounts?.find((each) => each.source === source);
   const what = source === "." ? "The app's folder" : source;
   const remarks = [`${what} is copied${bytes === null ? "" : ` (${formatDiskBytes(bytes)})`}.`];
   const refusals: string[] = [];
-  if (plan.mounts === undefined && mount.exists && outlivesApp(mount, mounts))
-    refusals.push(`Upgrade ${to} before it can receive ${source}.`);
   for (const [node, others] of [
     [from, users],
     [to, there?.users ?? []],
@@ -87,8 +77,7 @@ function judgeLeft(mount: AppMount, { from, name, plan, to, withoutHostData }: M
   const there = plan.mounts?.find((each) => each.source === source);
   // A volume of another driver has no path to look at.
   const isMissing = !isEmpty && path !== null && there?.isEmpty !== false;
-  const lack =
-    plan.mounts === undefined ? "may be missing" : there?.exists === true ? "is empty" : "does not exist";
+  const lack = there?.exists === true ? "is empty" : "does not exist";
   const fact = `${source} stays on ${from}${isMissing ? `, and ${lack} on ${to}` : ""}.`;
   if (withoutHostData || !(isMissing || (isLeftOut(mount, "move") && source !== "/tmp")))
     return { refusals: [], remarks: [fact] };
@@ -99,28 +88,4 @@ function judgeLeft(mount: AppMount, { from, name, plan, to, withoutHostData }: M
     ],
     remarks: [],
   };
-}
-
-/** Version 0.2.0 lists no mounts, and moves none of these. They are assumed to have data. */
-function outsideMountsIn({ services }: NodePlan): AppMount[] {
-  const unknown = { disk: null, bytes: null, reason: null, problem: null, users: [], uses: [] };
-  return services
-    .filter(({ change }) => change !== "remove")
-    .flatMap(({ volumes }) => volumes)
-    .flatMap(({ isReadOnly, kind, source }): AppMount[] =>
-      (kind === "host" || kind === "external") && !holdsNoData(source)
-        ? [
-            {
-              ...unknown,
-              source,
-              kind,
-              isReadOnly,
-              path: source,
-              exists: true,
-              isEmpty: false,
-              isChosen: false,
-            },
-          ]
-        : [],
-    );
 }

@@ -1,5 +1,5 @@
 import type { OperationView } from "@pi-controller/operations";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, requireCapability } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { choosePolicy, policyRemarks } from "../backup/policy.ts";
@@ -29,7 +29,7 @@ async function survey(
   { name, node: to, withoutHostData }: MoveRequest,
   call: CallContext,
 ) {
-  const { calls, nodes, registry } = components;
+  const { calls, membership, nodes, registry } = components;
   const nameOf = (node: string): string => nodes.nameOf(node);
   const before = registry.require(name);
   requireIdle(components, name);
@@ -41,20 +41,19 @@ async function survey(
     );
   const [from] = liveNodesOf(components, before);
   if (from === to) throw new MeshError("FAILED_PRECONDITION", `App ${name} is already on ${nameOf(to)}`);
+  for (const node of [from, to])
+    requireCapability(membership, node, { capability: "features-0.3", to: "move an app" });
   const { bundle, revision } = await requireRevision(components, before, call);
   const [{ plan }, source, dependents] = await Promise.all([
     askForPlan(components, { node: to, name, bundle, web: revision.web }, call),
-    calls.call(readMountsHere, { node: from, name }, call).catch((error: unknown) => {
-      if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return undefined;
-      throw error;
-    }),
+    calls.call(readMountsHere, { node: from, name }, call),
     remarksOnDependents(components, { name, nodes: [from] }, call),
   ]);
   const verdict = judgeMove({
     name,
     from: nameOf(from),
     to: nameOf(to),
-    mounts: source?.items,
+    mounts: source.items,
     plan,
     withoutHostData,
   });
@@ -80,11 +79,7 @@ export async function startMove(
 ): Promise<OperationView> {
   const { newId, nodes, registry } = components;
   const { name, node: to } = request;
-  const { backup, before, from, isLive, refusals, remarks, revision } = await survey(
-    components,
-    request,
-    call,
-  );
+  const { backup, before, from, refusals, remarks, revision } = await survey(components, request, call);
   if (refusals.length > 0)
     throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"), {
       manual: "reference/compose#moves-and-restores",
@@ -107,9 +102,9 @@ export async function startMove(
   const handOverVersion = handOver.version;
   const steps = [
     step(to, "apps.prepare-move", { name, record, from, fallback }, "Fetch the files and images"),
-    ...(isLive ? [step(to, "apps.copy", { name, from }, "Copy the data")] : []),
+    step(to, "apps.copy", { name, from }, "Copy the data"),
     step(from, "apps.hold", { name, handOverVersion, fallback }, "Stop the app"),
-    step(to, "apps.receive", { name, from, isLive }, isLive ? "Copy what has changed" : "Copy the data"),
+    step(to, "apps.receive", { name, from, isLive: true }, "Copy what has changed"),
     step(from, "apps.hand-over", { name, record: handOver }, "Hand the app over"),
     step(to, "apps.apply", { name, handOverVersion }, "Start the app, and wait until it is healthy"),
   ];

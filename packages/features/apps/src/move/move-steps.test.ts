@@ -5,12 +5,18 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
 import { type MoveComponents, MoveSteps } from "./move-steps.ts";
 
-const recordOf = (version: number, copy = "first", node = "a") => ({ version, instances: [{ node, copy }] });
+const recordOf = (version: number, copy = "first", node = "node-id-a") => ({
+  version,
+  instances: [{ node, copy }],
+});
 const OFFER = { port: 4_180, certificate: "-----BEGIN CERTIFICATE-----", addresses: [] };
-const receiver = {
-  operation: "move",
-  steps: [{ action: "apps.receive", input: { name: "wiki", from: "node-id-a" } }],
-} as never;
+function askingWith(from: string, ...actions: string[]): never {
+  return {
+    operation: "move",
+    steps: actions.map((action) => ({ action, input: { name: "wiki", from } })),
+  } as never;
+}
+const receiver = askingWith("node-id-a", "apps.copy", "apps.receive");
 const changed = refusal("ABORTED", "has changed since the move was planned");
 
 function start({
@@ -25,7 +31,7 @@ function start({
   const steps = new MoveSteps({
     clock,
     transfers: { reach: async (_: unknown, signal: AbortSignal) => exports.push(signal) },
-    nodes: { self: "a", nameOf: String },
+    nodes: { self: "node-id-a", nameOf: String },
     apps: { get: () => ({ committed: { record: committed }, departure }), update },
     registry: { get: () => newest, publish, observe: () => () => {} },
     tasks: { cancelBackups: async () => {}, run },
@@ -82,6 +88,13 @@ describe("the source", () => {
     expect(await isSent).toBe(false);
     steps.endTransfers("wiki");
     expect(run.mock.lastCall?.[1]).toHaveProperty("signal.aborted", true);
+  });
+
+  it.each([
+    ["a move from another node", askingWith("node-id-c", "apps.copy", "apps.receive"), "not receiving"],
+    ["the single pass of version 0.2.0", askingWith("node-id-a", "apps.receive"), "upgrade it first"],
+  ])("sends no data for %s", async (_what, asking, message) => {
+    await expect(start().steps.export({ ...OFFER, token: "a".repeat(43) }, asking)).rejects.toThrow(message);
   });
 
   it("gives neither files nor data to a node that has no step of a move", async () => {

@@ -9,7 +9,7 @@ import { pinsOf } from "../node/local-apps.ts";
 import type { handedOverSchema, Preparation } from "../node/preparation.ts";
 import { copyOn } from "../records.ts";
 import { askingStep, type StepInput } from "../step-inputs.ts";
-import { relay, type TwoPassRelay, twoPassRelay } from "../transfer/relay.ts";
+import { type TwoPassRelay, twoPassRelay } from "../transfer/relay.ts";
 import { type Offer, offerSchema } from "../transfer/transfers.ts";
 
 /** Shorter than a query's timeout. The destination asks again. */
@@ -83,22 +83,22 @@ export class MoveSteps {
   async copy({ from, name }: StepInput<"apps.copy">, step: StepContext): Promise<void> {
     const kept = await this.#awaitedData(name, step);
     if (kept === undefined) return;
-    const running = this.#imports.get(name) ?? (await this.#startImport({ from, name, isLive: true }, kept));
+    const running = this.#imports.get(name) ?? (await this.#startImport(name, kept));
     await this.#importUntil(running.copied.promise, { from, name, running }, step);
   }
 
   /** On the destination, once the app is held. It never repeats the first pass, which could keep the app down for hours. */
-  async receive(input: StepInput<"apps.receive">, step: StepContext): Promise<void> {
-    const { from, isLive, name } = input;
+  async receive({ from, isLive, name }: StepInput<"apps.receive">, step: StepContext): Promise<void> {
+    if (isLive !== true) throw singlePassRefusal();
     const kept = await this.#awaitedData(name, step);
     if (kept === undefined) return;
-    const running = isLive === true ? this.#imports.get(name) : await this.#startImport(input, kept);
+    const running = this.#imports.get(name);
     if (running === undefined)
       throw new MeshError("ABORTED", `The copy of the data was interrupted. Move app ${name} again`);
     running.held.resolve();
     await this.#importUntil(running.done, { from, name, running }, step).catch((error: unknown) => {
       const isRetryable = error instanceof MeshError && error.code === "UNAVAILABLE";
-      throw isLive === true && isRetryable ? new MeshError("ABORTED", error.message) : error;
+      throw isRetryable ? new MeshError("ABORTED", error.message) : error;
     });
   }
 
@@ -135,17 +135,17 @@ export class MoveSteps {
     }
   }
 
-  async #startImport({ isLive, name: app }: StepInput<"apps.receive">, kept: string): Promise<Import> {
+  async #startImport(app: string, kept: string): Promise<Import> {
     const { tasks, transfers } = this.#components;
     const passes = twoPassRelay();
-    const transfer = await transfers.open(isLive === true ? passes : relay());
+    const transfer = await transfers.open(passes);
     const { offer, socket } = transfer;
     const abort = new AbortController();
     const { signal } = abort;
     const receive = async () => {
       try {
         const endpoint = { ...(await transfers.reach(offer, signal)), socket };
-        return await tasks.run({ kind: "import", app, endpoint, kept, isLive }, { signal });
+        return await tasks.run({ kind: "import", app, endpoint, kept }, { signal });
       } finally {
         if (this.#imports.get(app)?.offer === offer) this.#imports.delete(app);
         await transfer.close();
@@ -204,14 +204,10 @@ export class MoveSteps {
     const name = askingStep(from, "apps.receive")?.name;
     const offer = offerSchema.safeParse(payload).data;
     const copy = askingStep(from, "apps.copy");
-    const isLive = copy?.from === nodes.self && copy.name === name;
-    if (
-      name === undefined ||
-      offer === undefined ||
-      (!isLive && apps.get(name).departure?.operation !== from.operation)
-    )
+    if (name !== undefined && copy === undefined) throw singlePassRefusal();
+    if (offer === undefined || copy?.from !== nodes.self || name !== copy.name)
       throw new MeshError("PERMISSION_DENIED", "That node is not receiving an app from this one");
-    const sent = this.#exportTo(name, offer, isLive).then(
+    const sent = this.#exportTo(name, offer).then(
       () => true,
       (error: unknown) => {
         // UNAVAILABLE would make the destination ask again.
@@ -228,7 +224,7 @@ export class MoveSteps {
     }
   }
 
-  #exportTo(app: string, offer: Offer, isLive: boolean): Promise<unknown> {
+  #exportTo(app: string, offer: Offer): Promise<unknown> {
     const { tasks, transfers } = this.#components;
     const running = this.#exports.get(app);
     if (running?.token === offer.token) return running.done;
@@ -238,8 +234,13 @@ export class MoveSteps {
     const done = tasks
       .cancelBackups(app)
       .then(() => transfers.reach(offer, signal))
-      .then((endpoint) => tasks.run({ kind: "export", app, endpoint, isLive }, { signal }));
+      .then((endpoint) => tasks.run({ kind: "export", app, endpoint }, { signal }));
     this.#exports.set(app, { token: offer.token, abort, done });
     return done;
   }
+}
+
+/** Nodes of 0.2.0 and 0.3.0 plan such a move whenever a node of 0.2.0 takes part. */
+function singlePassRefusal(): MeshError {
+  return new MeshError("FAILED_PRECONDITION", "A node in this move runs version 0.2.0: upgrade it first");
 }

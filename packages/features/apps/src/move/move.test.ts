@@ -190,12 +190,12 @@ it.each([
   await expect(mesh.call(moveApp, TO_B)).rejects.toThrow(message);
 });
 
-it("moves in one pass from a node that cannot list its mounts", async () => {
+it.each(["a", "b"])("refuses a move while %s has version 0.2.0", async (node) => {
   const mesh = await AppMesh.withWiki();
-  mesh.machine("a").failures.set("inspectAppMounts", new MeshError("UNIMPLEMENTED", "Unknown procedure"));
-  const { steps } = await mesh.succeed(moveApp, TO_B);
-  expect(steps.filter(({ id }) => id.startsWith("copy"))).toEqual([]);
-  expect([mesh.serving(), mesh.data("b")]).toEqual([["b"], mesh.world.writes]);
+  mesh.describe(node, { release: "0.2.0" });
+  await expect(mesh.call(moveApp, TO_B, { at: "c" })).rejects.toThrow(
+    `${node} runs an older version, which cannot move an app: upgrade it first`,
+  );
 });
 
 it("names the apps that a move cuts off", async () => {

@@ -2,6 +2,7 @@
 import { lstat } from "node:fs/promises";
 import { ifThere } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { finishRenaming } from "../compat/renaming.ts";
 import { isWithin } from "../files/paths.ts";
 import {
   type AppData,
@@ -25,7 +26,6 @@ import {
   writeKept,
 } from "./kept.ts";
 import { activationFile } from "./places.ts";
-import { finishRenaming } from "./renaming.ts";
 import { createInStore, type PartSize, requireRoomFor } from "./stores.ts";
 import { entryKind, finishMoving, isEmptyFolder, moveContents } from "./trees.ts";
 

@@ -8,7 +8,6 @@ import { MeshError } from "@pi-controller/schema";
 import { requestTo } from "../transfer/client.ts";
 import type { Endpoint } from "../transfer/transfers.ts";
 import { type AppData, flush, type Part, removeFolder, requireRoom } from "./app-data.ts";
-import { responseTo } from "./archive.ts";
 import { move, partsIn } from "./kept.ts";
 import { CLUSTER_DATA_FOLDER, taskPlacesOf } from "./places.ts";
 import { podFreezer } from "./pod-freezer.ts";
@@ -16,6 +15,7 @@ import { installRestic } from "./programs.ts";
 import { type Restic, withRestic } from "./restic.ts";
 import { backUp, restore, tryRestore } from "./snapshots.ts";
 import type { TaskContext, TaskOf } from "./task-context.ts";
+import { responseTo } from "./transfer.ts";
 
 const OBJECTS_FILE = "project/objects.jsonl";
 

@@ -3,7 +3,6 @@ import { MeshError } from "@pi-controller/schema";
 import { MAX_APP_FILE_BYTES } from "../contract/index.ts";
 import { activate } from "./activation.ts";
 import type { AppData } from "./app-data.ts";
-import { exportData, importData } from "./archive.ts";
 import { isNearlyFull, reserveSpace } from "./full-disk.ts";
 import { hideNewStores } from "./hidden-stores.ts";
 import type { MountLayout } from "./inputs.ts";
@@ -14,7 +13,6 @@ import { siteOf } from "./mount-site.ts";
 import { mountedData, noteBackup } from "./mounted-data.ts";
 import { pauseOf } from "./pause.ts";
 import { placesOf, revisionFolder, taskPlacesOf } from "./places.ts";
-import { requireData } from "./presence.ts";
 import { type Restic, withRestic } from "./restic.ts";
 import { listFiles, restoreFile, sendFile } from "./snapshot-files.ts";
 import { backUp, restore, tryRestore } from "./snapshots.ts";
@@ -39,20 +37,16 @@ export const dataTasks = {
     await discard(await wholeDataOf(context, app), kept);
   },
 
-  async export(context: TaskContext, { app, endpoint, isLive }: TaskOf<"export">) {
+  async export(context: TaskContext, { app, endpoint }: TaskOf<"export">) {
     const { clock, signal } = context;
     const requireHeld = (): Promise<void> => requireInactive(context, app);
     const data = await wholeDataOf(context, app);
-    if (isLive === true) return sendData({ clock, data, requireHeld }, endpoint, signal);
-    await requireHeld();
-    await requireData(siteOf(context.access, app));
-    return exportData(data, endpoint, signal);
+    return sendData({ clock, data, requireHeld }, endpoint, signal);
   },
 
-  async import(context: TaskContext, { app, endpoint, isLive, kept }: TaskOf<"import">) {
+  async import(context: TaskContext, { app, endpoint, kept }: TaskOf<"import">) {
     await createAppFolder(context.access, app);
-    const receive = isLive === true ? receiveData : importData;
-    return receive(dataOf(context, app), endpoint, labelOf(context, kept, "move"), context.signal);
+    return receiveData(dataOf(context, app), endpoint, labelOf(context, kept, "move"), context.signal);
   },
 
   async backup(context: TaskContext, task: TaskOf<"backup">) {

@@ -210,12 +210,11 @@ const taskSchema = z.discriminatedUnion("kind", [
     reason: keptDataSchema.shape.reason,
   }),
   app.extend({ ...kind("discard"), kept: ulidSchema }),
-  // These two meet at a relay on the destination. With `isLive`, a first pass is copied while the app runs.
-  app.extend({ ...kind("export"), endpoint: endpointSchema, isLive: z.boolean().optional() }),
+  // These two meet at a relay on the destination. A first pass is copied while the app runs.
+  app.extend({ ...kind("export"), endpoint: endpointSchema }),
   app.extend({
     ...kind("import"),
     endpoint: endpointSchema,
-    isLive: z.boolean().optional(),
     kept: ulidSchema,
   }),
   withRepository.extend({

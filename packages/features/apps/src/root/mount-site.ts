@@ -45,7 +45,7 @@ interface MountingContainer extends ContainerDescription {
     | null;
 }
 
-/** By digest: the layouts of revisions that an earlier release installed, which Compose takes a second to work out. */
+/** By digest: the layouts of revisions that version 0.2.0 installed, which Compose takes a second to work out. */
 const derivedLayouts = new Map<string, MountLayout>();
 
 export function siteOf(access: RootAccess, app: string, adopted?: MountQuery["adopted"]): MountSite {

@@ -5,7 +5,6 @@ import { BACKUP_PAGE_ENTRIES, type BackupEntry, type BackupListing } from "../co
 import { requestTo } from "../transfer/client.ts";
 import type { Endpoint } from "../transfer/transfers.ts";
 import { type AppData, flush, type Part } from "./app-data.ts";
-import { responseTo } from "./archive.ts";
 import { isInScratch, withScratch } from "./kept.ts";
 import { merge } from "./merge.ts";
 import type { Restic } from "./restic.ts";
@@ -18,6 +17,7 @@ import {
   visitEntries,
 } from "./snapshot-contents.ts";
 import { requireRoomFor, scratchFor } from "./stores.ts";
+import { responseTo } from "./transfer.ts";
 
 const KINDS = new Map<string, BackupEntry["kind"]>([
   ["file", "file"],

@@ -54,7 +54,7 @@ function summarizeTask(task: AppTask): string {
 export function lockOf(task: AppTask, ownFolder: string): string {
   if (["await-health", "look-up", "pull", "send-file"].includes(task.kind)) return ownFolder;
   // It only reads. It also waits until the app is held, which cannot happen while a start waits for the lock.
-  if (task.kind === "export" && task.isLive === true) return ownFolder;
+  if (task.kind === "export") return ownFolder;
   if (task.kind === "list-files") return `${LOCKS_FOLDER}/.${task.kind}`;
   return `${LOCKS_FOLDER}/${"app" in task ? task.app : `.${task.kind}`}`;
 }

@@ -161,7 +161,7 @@ export const machineTasks: Tasks = {
     machine.apps.get(app)?.kept.delete(kept);
   },
 
-  async export({ machine, signal, work }, { app, endpoint, isLive }) {
+  async export({ machine, signal, work }, { app, endpoint }) {
     const folder = machine.folderOf(app);
     machine.requireWholeData(app);
     const connect = () => machine.world.connect(machine.name, endpoint).relay;
@@ -170,15 +170,13 @@ export const machineTasks: Tasks = {
     const { memory } = machine;
     relay.sender = () => machine.memory === memory && !signal.aborted;
     while (connect().receiver === undefined) await machine.pause(POLL_MS, signal);
-    if (isLive === true) {
-      await work("copying");
-      const { copied, held } = machine.world.connect(machine.name, endpoint).handler as TwoPassRelay;
-      let isHeld = false;
-      void held.promise.then(() => (isHeld = true));
-      copied.resolve();
-      while (connect().receiver?.() === true && !isHeld) await machine.pause(POLL_MS, signal);
-      if (!isHeld) throw brokenTransfer();
-    }
+    await work("copying");
+    const { copied, held } = machine.world.connect(machine.name, endpoint).handler as TwoPassRelay;
+    let isHeld = false;
+    void held.promise.then(() => (isHeld = true));
+    copied.resolve();
+    while (connect().receiver?.() === true && !isHeld) await machine.pause(POLL_MS, signal);
+    if (!isHeld) throw brokenTransfer();
     requireInactive(folder, app);
     await machine.stop(app);
     const { data } = folder;

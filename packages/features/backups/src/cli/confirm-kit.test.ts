@@ -6,7 +6,7 @@ import { confirmPrintedKit, createPendingKit } from "./confirm-kit.ts";
 
 const kit = { password: "secret", text: "the whole kit" };
 
-it("creates the kit without confirmation on a node of an earlier release", async () => {
+it("creates the kit without confirmation on a node of version 0.2.0", async () => {
   const call = vi
     .fn()
     .mockImplementation((_, input: unknown) => parseInput(passwordInputSchema, input, "request"));

@@ -41,7 +41,7 @@ export async function confirmPrintedKit(
       return;
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      // On a node of an earlier release, the kit is already in effect.
+      // On a node of version 0.2.0, the kit is already in effect.
       if (error.code === "NOT_FOUND" || error.code === "UNIMPLEMENTED") return;
       if (!isPerson || error.code !== "INVALID_ARGUMENT") throw error;
       terminal.note(`${error.message}\n`);

@@ -7,7 +7,7 @@ export const targetViewSchema = z.object({
   /** The node that makes the copies. */
   node: nodeIdSchema,
   nodeName: z.string(),
-  /** The names of the other nodes that have the credentials, and take over in this order. Earlier releases leave it out. */
+  /** The names of the other nodes that have the credentials, and take over in this order. Nodes of 0.2.0 leave it out. */
   standbyNames: z.array(z.string()).optional(),
   kind: z.enum(["folder", "s3", "ssh"]),
   place: z.string(),

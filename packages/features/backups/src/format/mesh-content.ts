@@ -17,7 +17,7 @@ export type SavedParts = z.infer<typeof savedPartsSchema>;
 
 /**
  * The layout of `mesh.json`. The five parts of the first release keep their own fields, where every release looks for them.
- * All later parts go into `parts`, which older releases ignore.
+ * All later parts go into `parts`, which releases 5d809ce and e8588053 ignore.
  */
 export const meshContentSchema = z.object({
   /** Users, roles and API tokens, each as it was signed. */
@@ -31,7 +31,7 @@ export const meshContentSchema = z.object({
   backups: z.object({
     kit: kitViewSchema,
     schedule: backupScheduleSchema,
-    /** Whether the kit can reset a password. The kits of earlier releases say on paper that they cannot. */
+    /** Whether the kit can reset a password. The kits of version 0.2.0 say on paper that they cannot. */
     isKitConfirmed: z.boolean().exactOptional(),
   }),
 });

@@ -170,7 +170,7 @@ describe("a target on a server", () => {
     expect([bucket.writes, at("a").all()]).toMatchObject([[1], [{ problem: null }]]);
   });
 
-  it("is shared without a login if an earlier release stored it", async () => {
+  it("is shared without a login if version 0.2.0 stored it", async () => {
     const { bucket, contextOf, copy, mesh } = await startMesh("a", "b");
     const { documents, state } = contextOf("a");
     await state.open("targets", targetsFormat).set(ID, BUCKET);
@@ -185,7 +185,7 @@ describe("a target on a server", () => {
     expect(bucket.writes).toEqual([1]);
   });
 
-  it.each(["its card", "a card from an earlier release"])(
+  it.each(["its card", "a card from version 0.2.0"])(
     "stays removed when its node returns with %s",
     async (card) => {
       const { add, at, bucket, cardsWith, copy, mesh } = await startMesh("a", "b", "c");

@@ -56,12 +56,12 @@ export interface SharedTargetsComponents
   readonly onInherited?: (message: string) => void;
   /** Signs with this node's key, deterministically. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
-  /** The targets that were added on this node. They stay in that file, which is the one that earlier releases read. */
+  /** The targets that were added on this node. They stay in that file, which is the one that nodes of 0.2.0 read. */
   readonly secrets: Pick<StateMap<TargetSettings>, "all" | "get" | "set">;
 }
 
 /**
- * Keeps the credentials of each SSH and S3 target on three nodes. No user signs them: targets from earlier releases have no
+ * Keeps the credentials of each SSH and S3 target on three nodes. No user signs them: targets from version 0.2.0 have no
  * signature, and one would lapse with the very node that the target has to outlive. So any member can plant one,
  * and the owner is asked to check each target that outlives a node that it came from.
  */
@@ -162,7 +162,7 @@ export class SharedTargets implements Service {
   }
 
   async #updateFile(): Promise<void> {
-    // These were added or changed by an earlier release, or just before a power cut.
+    // These were added or changed by version 0.2.0, or just before a power cut.
     for (const [id, settings] of this.#components.secrets.all()) {
       const isShared = canonicalJson(settings) === canonicalJson(this.settingsOf(id) ?? null);
       if (settings.kind !== "folder" && !isShared && this.#isListed(id)) await this.#create(id, settings);

@@ -38,7 +38,7 @@ async function* contentOf(path: string): AsyncGenerator<Uint8Array> {
 
 /**
  * Replaces the key and its passphrase by the decrypted key. The settings are sealed anyway, the passphrase may protect
- * other keys too, and earlier releases can read neither that field nor every key format.
+ * other keys too, and releases 5d809ce and e8588053 can read neither that field nor every key format.
  *
  * @throws MeshError INVALID_ARGUMENT naming `privateKey` or `passphrase`
  */

@@ -131,9 +131,7 @@ export class Queries {
 
   async plan(spec: JobSpec, call: CallContext): Promise<PlacementPreview> {
     const { calls, members, now, submissions } = this.#components;
-    const { asRoot, image, placement, schedule } = spec;
-    // They have no bearing on placement, and earlier releases refuse the field.
-    const { safeTransactions: _, ...needs } = spec.needs;
+    const { asRoot, image, needs, placement, schedule } = spec;
     checkSpec(spec, [], now());
     requireRole(this.#components, spec);
     const targets = submissions.targetsOf(spec);
@@ -149,7 +147,7 @@ export class Queries {
       .map((id) => {
         const answer = answers.find(({ node }) => node === id)?.value;
         const silence =
-          unreachable.find((node) => node.id === id)?.reason ?? "its version does not support jobs";
+          unreachable.find((node) => node.id === id)?.reason ?? "its version does not support this job";
         return {
           ...members.named(id),
           reasons: answer?.reasons ?? [silence],

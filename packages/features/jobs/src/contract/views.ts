@@ -155,7 +155,7 @@ export const placementPreviewSchema = z.object({
   ),
   /** The next five times of a schedule. */
   nextRuns: z.array(timestampSchema),
-  /** The time zone of a schedule. Earlier releases omit it. */
+  /** The time zone of a schedule. Nodes of 0.1.0 omit it. */
   timeZone: z.string().optional(),
   /** For a schedule in a cluster: how Kubernetes will treat it differently. */
   notes: z.array(z.string()).optional(),

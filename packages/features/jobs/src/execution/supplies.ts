@@ -82,7 +82,7 @@ function roleAccess({ apiUrl, signer }: SupplyComponents, { job, runId }: Supply
   }
 }
 
-/** The right is checked before each run, as for pins. An earlier release may also have admitted the job without checking it. */
+/** The right is checked before each run, as for pins. Version 0.1.0 may also have admitted the job without checking it. */
 function serialAccess({ evidence }: SupplyComponents, job: AcceptedJob): Supplies {
   if (!usesSerialPorts(job.spec)) return {};
   const { signer } = evidence.recallIntent(job.signed.signature);

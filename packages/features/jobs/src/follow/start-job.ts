@@ -1,5 +1,5 @@
-import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
+import { withoutDirect } from "../compat/direct-jobs.ts";
 import { type Job, submitJob } from "../contract/index.ts";
 import { answersTo, type CallOptions, type JobCaller, type JobUpdate, updatesOf } from "./watch-job.ts";
 
@@ -26,17 +26,8 @@ export async function startJob(
     const job = (await response.next()).value as Job;
     return { job, updates: updatesOf(client, { id: job.id, response }, following) };
   } catch (error) {
-    const { direct, ...rest } = request;
-    if (direct === undefined || !isDirectUnknown(error)) throw error;
-    return startJob(client, { ...rest, ...(direct && { reschedule: false }) }, options);
+    const fallback = withoutDirect(request, error);
+    if (fallback === undefined) throw error;
+    return startJob(client, fallback, options);
   }
-}
-
-/** Nodes before 0.3.0 refuse the field. */
-function isDirectUnknown(error: unknown): boolean {
-  if (!(error instanceof MeshError) || error.code !== "INVALID_ARGUMENT") return false;
-  return (
-    error.details.fields?.some(({ field, message }) => field === "direct" && message === "unknown field") ===
-    true
-  );
 }

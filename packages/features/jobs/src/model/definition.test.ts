@@ -5,7 +5,7 @@ import { type JobDefinition, parseJob, textOf } from "./definition.ts";
 const safeTransactions = { "spi-0.0": { transfers: [{ bytes: [0] }] } };
 const needs = { devices: ["spi-0.0"], safeTransactions };
 
-describe("a job with fields that earlier releases lack", () => {
+describe("a job with fields that nodes of 0.1.0 lack", () => {
   const job: JobDefinition = {
     id: "pump",
     revision: 1,
@@ -33,7 +33,7 @@ describe("a job with fields that earlier releases lack", () => {
     expect(parseJob(signed)).toStrictEqual({ ...withRole, signed });
   });
 
-  it("stores its role as a label that no node of an earlier release has", () => {
+  it("stores its role as a label that no node of version 0.1.0 has", () => {
     const text = textOf({ ...job, isNamed: true, spec: { ...job.spec, role: "operator" } });
     expect(JSON.parse(text)).toHaveProperty("spec.needs.labels", "needs-upgrade-for-role=operator");
     expect(text).not.toMatch(/"(role|isNamed)"/);
@@ -48,12 +48,12 @@ describe("a job with fields that earlier releases lack", () => {
     }
   });
 
-  it("marks its serial ports with a label that no node of an earlier release has", () => {
+  it("marks its serial ports with a label that no node of version 0.1.0 has", () => {
     const text = textOf({ ...job, spec: { ...job.spec, needs: { serialPorts: ["/dev/ttyUSB0"] } } });
     expect(JSON.parse(text)).toHaveProperty("spec.needs", { labels: "needs-upgrade-for-serial-ports" });
   });
 
-  it("is serialized without fields that earlier releases would reject", () => {
+  it("is serialized without fields that nodes of 0.1.0 would reject", () => {
     expect(JSON.parse(textOf(job))).toHaveProperty("spec.needs", { devices: needs.devices });
   });
 

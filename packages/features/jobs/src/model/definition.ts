@@ -9,6 +9,7 @@ import {
   ulidSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { decodeNewFields, encodeNewFields } from "../compat/new-fields.ts";
 import { secretsBindingSchema } from "../contract/attachments.ts";
 import {
   type JobSpec,
@@ -20,7 +21,6 @@ import {
   scheduleSchema,
 } from "../contract/spec.ts";
 import { jobIdSchema } from "../contract/views.ts";
-import { decodeNewFields, encodeNewFields } from "./new-fields.ts";
 
 export const MAX_CUSTODIANS = 3;
 

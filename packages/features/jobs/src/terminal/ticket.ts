@@ -26,7 +26,7 @@ export type Ticket = z.infer<typeof ticketSchema>;
 export function ticketBytes({ asRoot, container, expiresAtMs, id, isPiped, node }: Ticket): Uint8Array {
   const place = container === undefined ? [] : [container.app, container.service];
   const { argv, isOneOff, user, workdir } = container?.command ?? {};
-  // Earlier releases verify the tickets of plain shells.
+  // Nodes of 0.2.0 verify the tickets of plain shells.
   const command = (argv ?? isPiped) === undefined ? [] : [argv, isOneOff, user, workdir, isPiped];
   return inDomain("terminal ticket", JSON.stringify([id, node, asRoot, expiresAtMs, ...place, ...command]));
 }

@@ -2,7 +2,7 @@
 import { createCipheriv, randomBytes } from "node:crypto";
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import { EXACT_COPY } from "../archive.ts";
+import { EXACT_COPY } from "../transfer.ts";
 import type { Send } from "./frames.ts";
 import { type Entry, inodeOf } from "./listing.ts";
 import { withProgram } from "./programs.ts";

@@ -7,7 +7,7 @@ import { requestTo } from "../../transfer/client.ts";
 import { PASSES } from "../../transfer/relay.ts";
 import type { Endpoint } from "../../transfer/transfers.ts";
 import { type AppData, flush, type Part } from "../app-data.ts";
-import { EXACT_COPY, responseTo, transferError } from "../archive.ts";
+import { EXACT_COPY, responseTo, transferError } from "../transfer.ts";
 import { encodeHead, type Send } from "./frames.ts";
 import { LargeFiles } from "./large-files.ts";
 import { changedPaths, ctimeOf, type Listing, list, pathIn } from "./listing.ts";

@@ -1,11 +1,11 @@
-// Earlier releases cannot read a stored job with an unknown field, so a node could not go back to them. In a job's signed text,
-// newer fields therefore travel inside fields that those releases know.
+// Version 0.1.0 refuses a job with an unknown field, and so would not pause or delete it either. In a job's signed text, the fields
+// of 0.2.0 therefore travel inside older ones. Stored jobs have this form, and their signatures cover it.
 import { parseJson } from "@pi-controller/schema";
 import type { JobSpec } from "../contract/spec.ts";
 
 const SAFE_TRANSACTIONS_VARIABLE = "PICTL_SAFE_TRANSACTIONS";
 const NAMED_VARIABLE = "PICTL_JOB_IS_NAMED";
-/** No node has this label. An earlier release therefore does not run the job without its role, and shows the label as the reason. */
+/** No node has this label. Version 0.1.0 therefore does not run the job without its role, and shows the label as the reason. */
 const ROLE_LABEL = "needs-upgrade-for-role";
 const ROLE_TERM = new RegExp(`^(?:(.*),)?${ROLE_LABEL}=([^,]*)$`);
 const SERIAL_PORTS_VARIABLE = "PICTL_SERIAL_PORTS";
@@ -13,7 +13,7 @@ const SERIAL_PORTS_VARIABLE = "PICTL_SERIAL_PORTS";
 const SERIAL_LABEL = "needs-upgrade-for-serial-ports";
 const SERIAL_TERM = new RegExp(`^(?:(.*),)?${SERIAL_LABEL}$`);
 
-/** @returns a specification that earlier releases can read */
+/** @returns a specification that nodes of 0.1.0 can read */
 export function encodeNewFields({ role, ...spec }: JobSpec, isNamed: boolean): JobSpec {
   const { safeTransactions, serialPorts = [], ...needs } = spec.needs;
   const env = { ...spec.env };

@@ -1,7 +1,7 @@
 import { mkdir } from "node:fs/promises";
-import { type AppData, flush, liveMountsOf, sizeOf } from "./app-data.ts";
-import { discard, type KeptLabel, move, partsIn, readKept, writeKept } from "./kept.ts";
-import { activationFile } from "./places.ts";
+import { type AppData, flush, liveMountsOf, sizeOf } from "../root/app-data.ts";
+import { discard, type KeptLabel, move, partsIn, readKept, writeKept } from "../root/kept.ts";
+import { activationFile } from "../root/places.ts";
 
 /** Finishes an activation that version 0.2.0 has begun. That version swapped whole folders by renaming them. */
 export async function finishRenaming(

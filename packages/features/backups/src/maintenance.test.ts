@@ -389,3 +389,14 @@ it("requires a target's drive to be mounted for every folder under its mount poi
   expect(readdirSync(drive)).toEqual([]);
   await targets.add({ kind: "folder", place: `${drive}-2` });
 });
+
+it("remembers why a scheduled backup failed, until another node has made one", async () => {
+  const all = nodes.map(({ startMaintenance }) => startMaintenance(24));
+  const failures = async (): Promise<string[]> => {
+    await Promise.allSettled(all.map((each) => each.check()));
+    return all.flatMap(({ failure }) => failure ?? []);
+  };
+  expect(await failures()).toEqual(["The disk is full"]);
+  await make(0, 1);
+  await expect.poll(failures, SOON).toEqual([]);
+});

@@ -26,11 +26,11 @@ async function changeReport(mesh: AppMesh, changes: Partial<InstanceReport>): Pr
   for (const report of reports.all()) await reports.put(WIKI.name, { ...report, ...changes });
 }
 
-/** Dates the backups that c keeps two days back. */
+/** Dates the backups of node a two days back. */
 async function ageBackups(mesh: AppMesh): Promise<void> {
   const repositories = mesh.node("c").documents.own.collection(repositoriesCollection);
   const at = new Date(mesh.clock.now() - 2 * DAY_MS).toISOString();
-  for (const each of repositories.all())
+  for (const each of repositories.all().filter(({ backups }) => backups[0]?.node === idOf("a")))
     await repositories.put(each.id, { ...each, backups: each.backups.map((backup) => ({ ...backup, at })) });
   await mesh.clock.advance(1_000);
 }
@@ -111,12 +111,12 @@ it("lists a move only when it waits for a node that is down", async () => {
   expect(await problemsOn(mesh)).toMatchObject([{ title: "A change of the app wiki is stuck" }]);
 });
 
-it("makes an incident of a rollback", async () => {
+it("makes an incident of a rollback, under the operation that failed", async () => {
   const mesh = await AppMesh.withWiki({ backup: null });
-  await mesh.operate(deployApp, { ...WIKI, files: wikiFiles("broken") });
+  const { id } = await mesh.operate(deployApp, { ...WIKI, files: wikiFiles("broken") });
   const { problems } = mesh.peer("a").features.apps;
-  expect(mesh.events.flatMap((event) => problems?.incidentOf?.(event)?.title ?? [])).toEqual([
-    "The app wiki on a was rolled back",
+  expect(mesh.events.flatMap((event) => problems?.incidentOf?.(event) ?? [])).toMatchObject([
+    { title: "The app wiki on a was rolled back", causes: [`operation ${id}`] },
   ]);
 });
 
@@ -137,6 +137,18 @@ describe("an app's backup", () => {
     expect(await problemsOn(mesh)).toMatchObject([{ title: "The backup of the app wiki on a is overdue" }]);
     await mesh.call(stopApp, WIKI);
     expect(await problemsOn(mesh)).toEqual([]);
+  });
+
+  it("is overdue although another instance has a recent one", async () => {
+    const labels = { role: "web" };
+    const mesh = await AppMesh.of([{ name: "a", labels }, { name: "b", labels }, "c"]);
+    await mesh.up({ files: wikiFiles(), labels: "role=web", backup: { keeper: idOf("c") } });
+    await mesh.backUp();
+    await ageBackups(mesh);
+    expect([await problemsOn(mesh, "a"), await problemsOn(mesh, "b")]).toMatchObject([
+      [{ key: "app backup wiki" }],
+      [],
+    ]);
   });
 
   it("has one problem for each kind of risk", async () => {

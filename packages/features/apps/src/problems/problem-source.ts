@@ -14,7 +14,7 @@ export function appProblemSource(
   components: AppsComponents,
   outage: () => string | undefined,
 ): AppProblemSource {
-  const { nodes, registry } = components;
+  const { registry } = components;
   const hasApps = (): boolean => registry.all().some(({ state }) => state !== "deleted");
   let current = (): readonly Finding[] => [{ undecided: "app *" }];
   return {
@@ -28,19 +28,19 @@ export function appProblemSource(
       const { placementProblems } = await import("./placement-problems.ts");
       return placementProblems(components);
     },
-    incidentOf: (event) =>
-      event.type === "apps.app.rolled-back" ? rollback(event, nodes.nameOf(nodes.self)) : undefined,
+    incidentOf: (event) => (event.type === "apps.app.rolled-back" ? rollback(components, event) : undefined),
   };
 }
 
-function rollback({ data }: MeshEvent, nodeName: string): Problem {
+function rollback({ nodes, operations }: AppsComponents, { data }: MeshEvent): Problem {
   const name = String(data["app"]);
   return {
     ...aboutApp(name),
     key: `app rollback ${name}`,
-    title: `The app ${name} on ${nodeName} was rolled back`,
+    title: `The app ${name} on ${nodes.nameOf(nodes.self)} was rolled back`,
     text: asSentence(`The change failed: ${String(data["reason"])}`),
     remedy: "Fix the cause, and try again.",
     manual: "guides/compose#change-update-and-undo",
+    causes: operations.list({ subject: name, limit: 1 }).items.map(({ id }) => `operation ${id}`),
   };
 }

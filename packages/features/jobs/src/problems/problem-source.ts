@@ -4,14 +4,7 @@ import { asSentence } from "@pi-controller/feature/sentence";
 import { formatDiskBytes, type MeshEvent } from "@pi-controller/schema";
 import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerLoader } from "../scheduler-loader.ts";
-
-/** The defaults for all problems of jobs. */
-export const ABOUT_JOBS = {
-  severity: "warning",
-  page: "jobs",
-  manual: "guides/jobs#manage-jobs",
-  right: { verb: "list", resource: "jobs" },
-} as const satisfies Partial<Problem>;
+import { ABOUT_JOBS } from "./about-jobs.ts";
 
 /** It never loads the scheduler, which is running wherever there are schedules or services. */
 export function jobProblemSource(

@@ -11,7 +11,7 @@ import { newestFirst, type RunRecord } from "../model/runs.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { suspensionOf } from "../revocation.ts";
 import { commandOf } from "../sensors/sensor-job.ts";
-import { ABOUT_JOBS } from "./problem-source.ts";
+import { ABOUT_JOBS } from "./about-jobs.ts";
 import { runVerdict } from "./run-verdict.ts";
 
 /** Enough to see past retries, and past runs that gave way to others. */

@@ -37,19 +37,17 @@ export function mergeReports(reported: readonly ReportedProblem[]): Entry[] {
   return [...entries.values()];
 }
 
-/** Puts each problem under its root cause, which becomes as severe as its worst effect. @returns the most urgent first */
+/** Puts each problem under its root cause, which becomes as severe as its worst effect. */
 export function groupByCause(entries: readonly Entry[]): Group[] {
   const byKey = Map.groupBy(entries, ({ key }) => key);
   const causeOf = (effect: Entry): Entry | undefined =>
     effect.causes?.flatMap((key) => byKey.get(key) ?? []).find((cause) => canCause(cause, effect));
   const byRoot = Map.groupBy(entries.toSorted(byUrgency), (entry) => rootCause(entry, causeOf));
-  return [...byRoot]
-    .map(([root, members]) => ({
-      ...root,
-      severity: (members[0] ?? root).severity,
-      effects: members.filter((member) => member !== root),
-    }))
-    .sort(byUrgency);
+  return [...byRoot].map(([root, members]) => ({
+    ...root,
+    severity: (members[0] ?? root).severity,
+    effects: members.filter((member) => member !== root),
+  }));
 }
 
 /** A key without a name, such as `disk`, means the node's own. One node's full disk explains nothing on another. */

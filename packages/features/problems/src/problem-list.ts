@@ -3,7 +3,7 @@ import type { Requester } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { visibleTo } from "./audience.ts";
 import type { ProblemDescription, ProblemView } from "./contract/index.ts";
-import { type Entry, type Group, groupByCause, mergeReports } from "./grouping.ts";
+import { byUrgency, type Entry, type Group, groupByCause, mergeReports } from "./grouping.ts";
 import type { ProblemsComponents } from "./ports.ts";
 import { dismissalsCollection } from "./records.ts";
 import { collectReports, reportOf } from "./reports.ts";
@@ -83,7 +83,7 @@ export class ProblemList {
     this.#collecting ??= this.#collect().finally(() => {
       this.#collecting = undefined;
     });
-    return groupByCause(visibleTo(requester, await this.#collecting));
+    return visibleTo(requester, groupByCause(await this.#collecting)).sort(byUrgency);
   }
 
   async #collect(): Promise<Entry[]> {

@@ -6,7 +6,7 @@ import {
 } from "@pi-controller/feature/problems";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { Emitter } from "@pi-controller/runtime";
-import { type MeshEvent, MINUTE_MS } from "@pi-controller/schema";
+import { MeshError, type MeshEvent, MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { visibleTo } from "./audience.ts";
 import { dismissProblem, listProblems, restoreProblem } from "./contract/index.ts";
@@ -133,10 +133,20 @@ describe("the list of problems", () => {
     expect(await list()).toMatchObject([{ severity: later }]);
   });
 
+  it("gives a family member one entry for the devices of a dead node", () => {
+    const effects = ["fan", "pump"].map((name) =>
+      problem(name, { causes: ["node x"], family: { devices: [name], title: `The ${name} is off` } }),
+    );
+    const groups = groupByCause(mergeReports([problem("node x"), ...effects]));
+    expect(
+      visibleTo({ refusal: ({ resource }) => (resource === "devices" ? undefined : "No") }, groups),
+    ).toMatchObject([{ title: "The fan is off, and 1 more", effects: [{ title: "The pump is off" }] }]);
+  });
+
   it("tells a family member only about their own devices, in plain words", () => {
     const about = (name: string) =>
       problem(`device ${name}`, { text: "GPIO17", family: { devices: [name], title: `${name} is broken` } });
-    const entries = mergeReports([problem("disk"), about("heater"), about("safe")]);
+    const entries = groupByCause(mergeReports([problem("disk"), about("heater"), about("safe")]));
     expect(
       visibleTo({ refusal: ({ name }) => (name === "heater" ? undefined : "No") }, entries),
     ).toMatchObject([{ title: "heater is broken", text: undefined, remedy: "", page: "devices/heater" }]);
@@ -222,7 +232,7 @@ describe("an incident", () => {
 
   it("is listed although the card is full", async () => {
     const { happenOnB, mesh, titles } = await threeNodes();
-    mesh.node("b").replica.writeError = new Error("ENOSPC");
+    mesh.node("b").replica.writeError = new MeshError("RESOURCE_EXHAUSTED", "The disk is full");
     await happenOnB("tripped");
     expect(await titles()).toEqual(["tripped"]);
   });

@@ -12,3 +12,10 @@ it("sets no deadline on a procedure that checks a password", () => {
   expect(confirmed.map(({ name }) => name)).toContain("power.restart");
   expect(confirmed.filter(({ isUntimed }) => !isUntimed).map(({ name }) => name)).toEqual([]);
 });
+
+it("announces the replacement of a cluster's tokens, and no other change of configuration", () => {
+  const announced = procedures.filter(
+    ({ announcement, changes }) => announcement && changes !== "credentials",
+  );
+  expect(announced.map(({ name }) => name)).toEqual(["clusters.rotate-tokens"]);
+});

@@ -175,6 +175,11 @@ export interface ProcedureDefinition<
   readonly changes?: ChangeKind;
   /** The kind of change instead, if the input has the caller's optional password. */
   readonly changesWithPassword?: ChangeKind;
+  /**
+   * Follows the user's name in the security alert about a call, as in "ada created an API token". Null if the handler emits
+   * a more detailed event. Without it, only a change of credentials is announced, by its summary.
+   */
+  readonly announcement?: string | null;
   /** The input has a code of the caller's second factor, which the handler checks. So the gateway asks for none. */
   readonly takesCode?: true;
   /**

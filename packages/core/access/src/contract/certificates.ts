@@ -44,6 +44,7 @@ export const certifyNodes = procedure({
   ...confirmedByPassword,
   name: "certificates.certify",
   summary: "Certify the nodes that are new, or have a new name or address",
+  announcement: "certified the nodes that were waiting",
   input: confirmationSchema.extend({
     shareAddress: z
       .ipv4("must be an IPv4 address")
@@ -73,6 +74,7 @@ export const replaceRoot = procedure({
   ...confirmedByPassword,
   name: "root-certificate.replace",
   summary: "Start replacing the mesh's root certificate",
+  announcement: null,
   description: "Devices may trust either root until you finish the replacement, or for 180 days at most.",
   input: confirmationSchema,
   output: rootStatusSchema,
@@ -87,6 +89,7 @@ export const finishRootReplacement = procedure({
   ...confirmedByPassword,
   name: "root-certificate.finish",
   summary: "Finish replacing the mesh's root certificate",
+  announcement: null,
   description: "Devices that trust only the old root can no longer verify the nodes.",
   input: confirmationSchema.extend({
     force: z.boolean().optional().describe("Finish even if some nodes do not work with the new root yet"),
@@ -103,6 +106,7 @@ export const cancelRootReplacement = procedure({
   ...confirmedByPassword,
   name: "root-certificate.cancel",
   summary: "Cancel the replacement of the mesh's root certificate, and keep the old one",
+  announcement: null,
   description: "Devices that trust only the new root can no longer verify the nodes.",
   input: confirmationSchema,
   output: rootStatusSchema,
@@ -130,6 +134,7 @@ export const issueClientCertificate = procedure({
   ...confirmedByPassword,
   name: "client-certificates.issue",
   summary: "Sign a client certificate for a program",
+  announcement: "issued a client certificate",
   description: "Do not publish the certificate: with it, a stolen node could act as its user.",
   input: clientCertificateRequestSchema,
   output: newClientCertificateSchema,
@@ -143,6 +148,7 @@ export const revokeClientCertificate = procedure({
   ...confirmedByPassword,
   name: "client-certificates.revoke",
   summary: "Revoke a client certificate",
+  announcement: "revoked a client certificate",
   input: confirmationSchema.extend({
     fingerprint: sha256Schema,
   }),

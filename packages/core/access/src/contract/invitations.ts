@@ -52,6 +52,7 @@ export const inviteUser = procedure({
   ...confirmedByPassword,
   name: "users.invite",
   summary: "Add a user who chooses their own password, with a link that works once",
+  announcement: null,
   description: "To revoke the link, remove the user, or give them a new link.",
   input: z.strictObject({
     displayName: displayNameSchema.describe(
@@ -72,6 +73,7 @@ export const reinviteUser = procedure({
   ...confirmedByPassword,
   name: "users.reinvite",
   summary: "Give a user a new link with which to choose a password",
+  announcement: null,
   description: "Their earlier link, password, second factor, sessions and API tokens stop working at once.",
   input: termsSchema.extend({ id: userIdSchema }),
   output: newInvitationSchema,

@@ -83,6 +83,7 @@ export const logOutEverywhere = procedure({
   ...confirmedByPassword,
   name: "logins.revoke-all",
   summary: "Log out everywhere: end your sessions on all nodes, even those that are off",
+  announcement: null,
   description:
     "What the sessions have signed stays valid. Client certificates are revoked only if you are an admin.",
   input: logoutRequestSchema,
@@ -96,6 +97,7 @@ export const logOutUser = procedure({
   ...confirmedByPassword,
   name: "users.log-out",
   summary: "Log a user out everywhere, as an admin",
+  announcement: null,
   description: "What their sessions have signed stays valid, and so does their password.",
   input: logoutRequestSchema.extend({ id: userIdSchema }),
   output: logoutResultSchema,

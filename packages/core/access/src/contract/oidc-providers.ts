@@ -29,6 +29,7 @@ export const trustOidcProvider = procedure({
   ...confirmedByPassword,
   name: "oidc-providers.trust",
   summary: "Let logins through this node's OpenID provider work on all nodes",
+  announcement: "trusted an OpenID provider",
   description:
     "Repeat it after the provider has changed its signing keys. A mesh trusts one issuer at a time.",
   input: confirmationSchema,
@@ -43,6 +44,7 @@ export const revokeOidcProvider = procedure({
   ...confirmedByPassword,
   name: "oidc-providers.revoke",
   summary: "End and refuse the logins through an OpenID provider, on all nodes",
+  announcement: "revoked an OpenID provider",
   description: "It applies to all entries with the same issuer.",
   input: confirmationSchema.extend({
     id: z.string().regex(/^[a-z0-9]{16}$/, "must be the id of an OpenID provider"),

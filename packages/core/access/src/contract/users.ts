@@ -62,6 +62,7 @@ export const createUser = procedure({
   ...confirmedByPassword,
   name: "users.create",
   summary: "Add a user",
+  announcement: null,
   input: userCreationSchema,
   output: userViewSchema,
   returns: "The user was added",
@@ -85,6 +86,7 @@ export const updateUser = procedure({
   ...confirmedByPassword,
   name: "users.update",
   summary: "Change a user's roles, disable the user, or reset their password",
+  announcement: null,
   description:
     "Fields that are left out are not changed. A new password ends the user's sessions and API tokens, and removes their second factor.",
   input: userChangeSchema.extend(user),
@@ -99,6 +101,7 @@ export const removeUser = procedure({
   ...confirmedByPassword,
   name: "users.remove",
   summary: "Remove a user permanently",
+  announcement: null,
   description:
     "Removing an admin needs more than half of the nodes. Without them, the request fails after it has disabled the user and " +
     "removed their admin role; repeat it later.",
@@ -115,6 +118,7 @@ export const resetSecondFactor = procedure({
   ...confirmedByPassword,
   name: "users.reset-second-factor",
   summary: "Remove the second factor of a user who has lost it",
+  announcement: null,
   description: "Ends the user's sessions. Their password and API tokens stay valid.",
   input: confirmationSchema.extend(user),
   output: z.null(),
@@ -138,6 +142,7 @@ export const requireSecondFactor = procedure({
   ...confirmedByPassword,
   name: "second-factor.require",
   summary: "Require a second factor of everybody, of admins, or of nobody",
+  announcement: null,
   description:
     "Users who lack one can still log in with their password, but only to set one up or to stop outputs.",
   input: secondFactorPolicyChangeSchema,
@@ -163,6 +168,7 @@ export const putRole = procedure({
   ...confirmedByPassword,
   name: "roles.put",
   summary: "Create or replace a role",
+  announcement: "saved a role",
   input: roleChangeSchema.extend(role),
   output: roleViewSchema,
   returns: "The saved role",
@@ -175,6 +181,7 @@ export const removeRole = procedure({
   ...confirmedByPassword,
   name: "roles.remove",
   summary: "Remove a role that no user has",
+  announcement: "removed a role",
   input: confirmationSchema.extend(role),
   output: z.null(),
   returns: "The role is removed",

@@ -80,6 +80,7 @@ export const rotateClusterTokens = procedure({
   output: clusterChangeSchema,
   right,
   changes: "configuration",
+  announcement: "began to replace a cluster's tokens",
   effect: "destructive",
   http: { method: "POST", path: "/api/v1/clusters/{id}/rotate-tokens", status: 202 },
 });

@@ -19,6 +19,7 @@ export const keepMachine = procedure({
   output: z.null(),
   right: { verb: "revoke", resource: "nodes", name: "id" },
   changes: "credentials",
+  announcement: "chose the machine that keeps a node's identity",
   effect: "destructive",
   isUntimed: true,
   http: { method: "POST", path: "/api/v1/nodes/{id}/keep-machine" },

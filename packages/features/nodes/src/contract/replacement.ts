@@ -71,6 +71,7 @@ export const replaceNode = procedure({
   output: replacementSchema,
   right: REPLACE_NODES,
   changes: "credentials",
+  announcement: "began to replace a node",
   effect: "destructive",
   idempotency: "none",
   isUntimed: true,

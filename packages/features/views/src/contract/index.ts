@@ -146,6 +146,7 @@ export const pairTablet = procedure({
   output: tabletSchema,
   right: { verb: "create", resource: "tablets" },
   changes: "credentials",
+  announcement: "paired a wall tablet",
   errors: ["ALREADY_EXISTS", "NOT_FOUND", "RESOURCE_EXHAUSTED"],
   http: { method: "POST", path: tabletsPath, status: 201 },
 });
@@ -157,6 +158,7 @@ export const deleteTablet = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "tablets", name: "name" },
   changes: "credentials",
+  announcement: "removed a wall tablet",
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${tabletsPath}/{name}` },
 });
